@@ -41,11 +41,11 @@ spec:
               type: object
               properties:
                 addons:
-                  description: "What comes with it. Default: Odgm, a data grid; an empty list means functions without
+                  description: "Addons of the class. Default: Odgm, a data grid; an empty list means functions without
                     data."
                   type: array
                   items:
-                    description: What can come with a class.
+                    description: Addons of a class.
                     type: string
                     enum:
                       - Odgm
@@ -62,11 +62,11 @@ spec:
                   type: object
                   properties:
                     assignments:
-                      description: "Who holds which partition: one entry per partition, in their order. Default: the
+                      description: "Members of each partition: one entry per partition, in their order. Default: the
                         operator decides."
                       type: array
                       items:
-                        description: Who holds one partition.
+                        description: Members of one partition.
                         type: object
                         properties:
                           owners:
@@ -283,7 +283,7 @@ spec:
                           pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                           maxLength: 32
                 constraints:
-                  description: What it may never exceed.
+                  description: Limits.
                   type: object
                   properties:
                     budget:
@@ -344,7 +344,7 @@ spec:
                       minimum: 1
                       maximum: 1000
                 deletionPolicy:
-                  description: What becomes of the data when this object goes. Default Retain.
+                  description: Fate of the data when this object is deleted. Default Retain.
                   type: string
                   enum:
                     - Retain
@@ -364,16 +364,17 @@ spec:
                   type: object
                   properties:
                     cooldownSeconds:
-                      description: How long after a change nothing changes. Default 120.
+                      description: How long after a change nothing changes. Default 120 to scale down; scaling up waits
+                        until the effect of the change can be measured.
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 86400
                     dimensions:
-                      description: What Enforce may change. Default FunctionReplicas.
+                      description: Settings that Enforce may change. Default FunctionReplicas.
                       type: array
                       items:
-                        description: What enforcement may change.
+                        description: Settings that enforcement may change.
                         type: string
                         enum:
                           - FunctionReplicas
@@ -384,7 +385,8 @@ spec:
                       maxItems: 5
                       x-kubernetes-list-type: set
                     maxDeltaPercent:
-                      description: Most that one step changes, in percent of the present value. Default 30.
+                      description: Most that one step changes, in percent of the present value, but at least one pod.
+                        Default 30 to scale down, 100 to scale up.
                       type: integer
                       format: int32
                       minimum: 1
@@ -397,7 +399,8 @@ spec:
                         - Observe
                         - Enforce
                     stabilitySeconds:
-                      description: How long a recommendation must stand before it is applied. Default 180.
+                      description: How long a recommendation must stand before it is applied. Default 180 to scale down,
+                        30 to scale up.
                       type: integer
                       format: int32
                       minimum: 0
@@ -422,7 +425,7 @@ spec:
                         minimum: 0
                         maximum: 2592000
                       constraints:
-                        description: What it may never exceed; narrows the deployment's.
+                        description: Limits; narrow those of the deployment.
                         type: object
                         properties:
                           hardLatencyMs:
@@ -450,8 +453,8 @@ spec:
                         type: object
                         properties:
                           output:
-                            description: "The result: a JSONPath template over input, object and steps. Default: the last step's
-                              result."
+                            description: "The result: a JSONPath template over input, self, object and steps. Default: the last
+                              step's result."
                             type: string
                             maxLength: 4096
                           steps:
@@ -474,7 +477,7 @@ spec:
                                         minLength: 1
                                         maxLength: 128
                                       value:
-                                        description: A JSONPath template.
+                                        description: 'A JSONPath template: "$.input.name", "Hello {$.input.name}", or a value in JSON.'
                                         type: string
                                         maxLength: 4096
                                     required:
@@ -507,7 +510,7 @@ spec:
                                   minLength: 1
                                   maxLength: 63
                                 retry:
-                                  description: "What happens when it fails. Default: the macro fails."
+                                  description: "Retries after a failure. Default: the macro fails."
                                   type: object
                                   properties:
                                     backoffMs:
@@ -523,8 +526,10 @@ spec:
                                       minimum: 1
                                       maximum: 100
                                 target:
-                                  description: "The object it is called on: a JSONPath template that gives an object id, \"$.self\"
-                                    for the macro's own, nothing for a stateless call."
+                                  description: "The object it is called on: a JSONPath template that gives an id, or
+                                    \"Class/partition/id\" for one of another class, \"$.self\" for
+                                    the macro's own. Default: a call of the macro's class without an
+                                    object; \"Class/partition\" is one of another class."
                                   type: string
                                   maxLength: 1024
                                 timeoutMs:
@@ -557,6 +562,291 @@ spec:
                         description: Where it runs.
                         type: object
                         properties:
+                          code:
+                            description: "A class from its source: a Deployment that serves all its methods. A package writes it
+                              at `classes[].code`."
+                            type: object
+                            properties:
+                              configMapKeyRef:
+                                description: "Where the module is instead: a ConfigMap in the same namespace, with the label
+                                  oaas.io/class-source. A change of it rolls out like one of
+                                  `source`."
+                                type: object
+                                properties:
+                                  key:
+                                    description: Key in it.
+                                    type: string
+                                    pattern: ^[-._a-zA-Z0-9]+$
+                                    maxLength: 253
+                                  name:
+                                    description: Name of the ConfigMap.
+                                    type: string
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    minLength: 1
+                                    maxLength: 253
+                                required:
+                                  - key
+                                  - name
+                              env:
+                                description: Environment variables.
+                                type: array
+                                items:
+                                  description: An environment variable.
+                                  type: object
+                                  properties:
+                                    name:
+                                      description: Name of the variable.
+                                      type: string
+                                      pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
+                                      maxLength: 253
+                                    value:
+                                      description: Its value, with $(OTHER) expanded.
+                                      type: string
+                                      maxLength: 8192
+                                    valueFrom:
+                                      description: Where the value comes from.
+                                      type: object
+                                      properties:
+                                        configMapKeyRef:
+                                          description: A key of a ConfigMap in the same namespace.
+                                          type: object
+                                          properties:
+                                            key:
+                                              description: Key in it.
+                                              type: string
+                                              pattern: ^[-._a-zA-Z0-9]+$
+                                              maxLength: 253
+                                            name:
+                                              description: Name of the ConfigMap or Secret.
+                                              type: string
+                                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                              minLength: 1
+                                              maxLength: 253
+                                            optional:
+                                              description: Start the pod although object or key is missing.
+                                              type: boolean
+                                          required:
+                                            - key
+                                            - name
+                                        fieldRef:
+                                          description: A field of the pod.
+                                          type: object
+                                          properties:
+                                            fieldPath:
+                                              description: Path, such as metadata.name.
+                                              type: string
+                                              minLength: 1
+                                              maxLength: 253
+                                          required:
+                                            - fieldPath
+                                        secretKeyRef:
+                                          description: A key of a Secret in the same namespace.
+                                          type: object
+                                          properties:
+                                            key:
+                                              description: Key in it.
+                                              type: string
+                                              pattern: ^[-._a-zA-Z0-9]+$
+                                              maxLength: 253
+                                            name:
+                                              description: Name of the ConfigMap or Secret.
+                                              type: string
+                                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                              minLength: 1
+                                              maxLength: 253
+                                            optional:
+                                              description: Start the pod although object or key is missing.
+                                              type: boolean
+                                          required:
+                                            - key
+                                            - name
+                                      x-kubernetes-validations:
+                                        - rule: "[has(self.configMapKeyRef), has(self.secretKeyRef), has(self.fieldRef)].exists_one(x, x)"
+                                          message: set exactly one of configMapKeyRef, secretKeyRef, fieldRef
+                                  required:
+                                    - name
+                                  x-kubernetes-validations:
+                                    - rule: "!(has(self.value) && has(self.valueFrom))"
+                                      message: set value or valueFrom, not both
+                                      fieldPath: .valueFrom
+                                maxItems: 128
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - name
+                              envFrom:
+                                description: Whole ConfigMaps and Secrets as environment variables; `env` wins over them.
+                                type: array
+                                items:
+                                  description: All keys of a ConfigMap or Secret.
+                                  type: object
+                                  properties:
+                                    configMapRef:
+                                      description: A ConfigMap in the same namespace.
+                                      type: object
+                                      properties:
+                                        name:
+                                          description: Name of the object.
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          description: Start the pod although it is missing.
+                                          type: boolean
+                                      required:
+                                        - name
+                                    prefix:
+                                      description: Put before each key.
+                                      type: string
+                                      pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
+                                      maxLength: 128
+                                    secretRef:
+                                      description: A Secret in the same namespace.
+                                      type: object
+                                      properties:
+                                        name:
+                                          description: Name of the object.
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          description: Start the pod although it is missing.
+                                          type: boolean
+                                      required:
+                                        - name
+                                  x-kubernetes-validations:
+                                    - rule: has(self.configMapRef) != has(self.secretRef)
+                                      message: set exactly one of configMapRef, secretRef
+                                maxItems: 16
+                                x-kubernetes-list-type: atomic
+                              resources:
+                                description: CPU, memory and other resources of the container.
+                                type: object
+                                properties:
+                                  limits:
+                                    description: What the kernel or the device plugin enforces, by resource name.
+                                    type: object
+                                    additionalProperties:
+                                      description: A Kubernetes quantity, such as 500m or 1Gi.
+                                      anyOf:
+                                        - type: integer
+                                        - type: string
+                                      x-kubernetes-int-or-string: true
+                                      pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                      maxLength: 32
+                                    maxProperties: 8
+                                  requests:
+                                    description: What the scheduler reserves, by resource name.
+                                    type: object
+                                    additionalProperties:
+                                      description: A Kubernetes quantity, such as 500m or 1Gi.
+                                      anyOf:
+                                        - type: integer
+                                        - type: string
+                                      x-kubernetes-int-or-string: true
+                                      pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                      maxLength: 32
+                                    maxProperties: 8
+                              source:
+                                description: One module whose default export is the class. It imports "oaas" and Node's own modules.
+                                type: string
+                                minLength: 1
+                                maxLength: 131072
+                              volumes:
+                                description: Volumes and where they are mounted.
+                                type: array
+                                items:
+                                  description: A volume and where it is mounted.
+                                  type: object
+                                  properties:
+                                    configMap:
+                                      description: Files from a ConfigMap.
+                                      type: object
+                                      properties:
+                                        name:
+                                          description: Name of the object.
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          description: Start the pod although it is missing.
+                                          type: boolean
+                                      required:
+                                        - name
+                                    emptyDir:
+                                      description: Empty at start, gone with the pod.
+                                      type: object
+                                      properties:
+                                        medium:
+                                          description: "Memory: on tmpfs, counted as the container's memory. Default: the node's disk."
+                                          type: string
+                                          enum:
+                                            - Memory
+                                        sizeLimit:
+                                          description: Most that may be in it.
+                                          anyOf:
+                                            - type: integer
+                                            - type: string
+                                          x-kubernetes-int-or-string: true
+                                          pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                          maxLength: 32
+                                    mountPath:
+                                      description: Where it appears in the container.
+                                      type: string
+                                      pattern: ^/[^:]*$
+                                      maxLength: 512
+                                    name:
+                                      description: Name, unique in the list.
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                      minLength: 1
+                                      maxLength: 63
+                                    persistentVolumeClaim:
+                                      description: An existing claim.
+                                      type: object
+                                      properties:
+                                        name:
+                                          description: Name of the object.
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                      required:
+                                        - name
+                                    readOnly:
+                                      description: Whether the container may not write to it.
+                                      type: boolean
+                                    secret:
+                                      description: Files from a Secret.
+                                      type: object
+                                      properties:
+                                        name:
+                                          description: Name of the object.
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          description: Start the pod although it is missing.
+                                          type: boolean
+                                      required:
+                                        - name
+                                  required:
+                                    - mountPath
+                                    - name
+                                  x-kubernetes-validations:
+                                    - rule: "[has(self.emptyDir), has(self.configMap), has(self.secret),
+                                        has(self.persistentVolumeClaim)].exists_one(x, x)"
+                                      message: set exactly one of emptyDir, configMap, secret, persistentVolumeClaim
+                                maxItems: 14
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - name
+                            x-kubernetes-validations:
+                              - rule: has(self.source) != has(self.configMapKeyRef)
+                                message: set exactly one of source, configMapKeyRef
                           deployment:
                             description: A Deployment of its own.
                             type: object
@@ -1028,7 +1318,7 @@ spec:
                                       - rule: "[has(self.grpc), has(self.httpGet), has(self.tcpSocket), has(self.exec)].exists_one(x, x)"
                                         message: set exactly one of grpc, httpGet, tcpSocket, exec
                               protocol:
-                                description: "What it speaks there: Grpc is oprc.OprcFunction over h2c, Http one POST per call.
+                                description: "Protocol at that port: Grpc is oprc.OprcFunction over h2c, Http a POST per call.
                                   Default Grpc."
                                 type: string
                                 enum:
@@ -1686,7 +1976,7 @@ spec:
                                       - rule: "[has(self.grpc), has(self.httpGet), has(self.tcpSocket), has(self.exec)].exists_one(x, x)"
                                         message: set exactly one of grpc, httpGet, tcpSocket, exec
                               protocol:
-                                description: "What it speaks there: Grpc is oprc.OprcFunction over h2c, Http one POST per call.
+                                description: "Protocol at that port: Grpc is oprc.OprcFunction over h2c, Http a POST per call.
                                   Default Grpc."
                                 type: string
                                 enum:
@@ -1860,16 +2150,26 @@ spec:
                                   self.maxScale"
                                 message: minScale must not be above maxScale
                                 fieldPath: .minScale
+                          staticProtocol:
+                            description: Protocol of `staticUrl`, whatever its scheme. Default Grpc.
+                            type: string
+                            enum:
+                              - Grpc
+                              - Http
                           staticUrl:
                             description: "An address outside: http://host[:port]/ or grpc://host:port."
                             type: string
                             pattern: ^(https?|grpcs?)://[^\s/?#@]+(/[^\s]*)?$
                             maxLength: 1024
                         x-kubernetes-validations:
-                          - rule: "[has(self.deployment), has(self.knative), has(self.staticUrl)].exists_one(x, x)"
-                            message: set exactly one of deployment, knative, staticUrl
+                          - rule: "[has(self.deployment), has(self.knative), has(self.staticUrl), has(self.code)].exists_one(x,
+                              x)"
+                            message: set exactly one of deployment, knative, staticUrl, code
+                          - rule: "!has(self.staticProtocol) || has(self.staticUrl)"
+                            message: staticProtocol is for staticUrl; a deployment has a protocol of its own
+                            fieldPath: .staticProtocol
                       requirements:
-                        description: What it shall reach; narrows the deployment's.
+                        description: Targets; narrow those of the deployment.
                         type: object
                         properties:
                           availability:
@@ -1937,7 +2237,8 @@ spec:
                         minimum: 1
                         maximum: 3600000
                       type:
-                        description: "What the function is. Task: a workload of the user. Builtin: part of the data grid.
+                        description: "Type of the function. Task: a workload of the user. Builtin: part of the data grid;
+                          its name or the part behind the last dot, is new, get, update or delete.
                           Macro: a flow of other functions. Logical: a contract that a subclass must
                           bind. Default Task."
                         type: string
@@ -1947,7 +2248,7 @@ spec:
                           - Macro
                           - Logical
                       variables:
-                        description: What it expects in its payload, for people and tools.
+                        description: Expected fields of the payload, for people and tools.
                         type: array
                         items:
                           description: A variable of a function's payload.
@@ -1991,7 +2292,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 requirements:
-                  description: What it shall reach.
+                  description: Targets.
                   type: object
                   properties:
                     availability:
@@ -2052,7 +2353,7 @@ spec:
                       maxItems: 64
                       x-kubernetes-list-type: atomic
                     consistency:
-                      description: What a reader may rely on. Default None.
+                      description: Guarantee for readers. Default None.
                       type: string
                       enum:
                         - None
@@ -2105,7 +2406,7 @@ spec:
                         type: object
                         properties:
                           access:
-                            description: Who may call it. Default Public.
+                            description: "Callers that are allowed. Default Public: all."
                             type: string
                             enum:
                               - Public
@@ -2188,16 +2489,16 @@ spec:
                         type: object
                         properties:
                           access:
-                            description: Who may read and write it from where. Default Public.
+                            description: "Functions that may read and write it. Default Public: all callers."
                             type: string
                             enum:
                               - Public
                               - Internal
                               - Private
                           default:
-                            description: "What every read of an object answers for the entry while it has none, in the JSON of
-                              its type: a String in quotes, Bytes as base64 in quotes. It is not
-                              stored: a change counts at once."
+                            description: "Value that reads return while an object lacks the entry, in the JSON of its type: a
+                              String in quotes, Bytes as base64 in quotes. It is not stored: a
+                              change counts at once."
                             type: string
                             maxLength: 4096
                           name:
@@ -2258,7 +2559,7 @@ spec:
                         type: object
                         properties:
                           access:
-                            description: Who may follow it from where. Default Public.
+                            description: "Functions that may follow it. Default Public: all callers."
                             type: string
                             enum:
                               - Public
@@ -2321,10 +2622,10 @@ spec:
                           pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                           maxLength: 32
                     timers:
-                      description: What time starts.
+                      description: Functions that are called at certain times.
                       type: array
                       items:
-                        description: "What time starts: at a schedule or at an interval."
+                        description: A call at scheduled times or at an interval.
                         type: object
                         properties:
                           intervalSeconds:
@@ -2345,10 +2646,10 @@ spec:
                             pattern: ^(\S+ ){4}\S+$
                             maxLength: 128
                           suspend:
-                            description: Whether it rests. Default false.
+                            description: Whether it is paused. Default false.
                             type: boolean
                           target:
-                            description: What it calls.
+                            description: Function that it calls.
                             type: object
                             properties:
                               class:
@@ -2409,10 +2710,10 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     triggers:
-                      description: What a change of an object or the end of a function starts.
+                      description: Functions that are called when an object changes or a function ends.
                       type: array
                       items:
-                        description: What a change or the end of a function starts.
+                        description: A call that a change or the end of a function starts.
                         type: object
                         properties:
                           name:
@@ -2422,14 +2723,14 @@ spec:
                             minLength: 1
                             maxLength: 63
                           source:
-                            description: What starts it.
+                            description: Events that start it.
                             type: object
                             properties:
                               events:
                                 description: Which events.
                                 type: array
                                 items:
-                                  description: What may happen to an entry or a function.
+                                  description: Events of an entry or a function.
                                   type: string
                                   enum:
                                     - Created
@@ -2463,7 +2764,7 @@ spec:
                                 message: a function has the events Completed, Failed
                                 fieldPath: .events
                           target:
-                            description: What it calls.
+                            description: Function that it calls.
                             type: object
                             properties:
                               class:
@@ -2564,7 +2865,7 @@ spec:
                     - Enabled
                     - Disabled
                 suspend:
-                  description: Nothing is reconciled; what runs goes on.
+                  description: Nothing is reconciled; running pods stay.
                   type: boolean
                 telemetry:
                   description: OpenTelemetry.
@@ -2574,7 +2875,7 @@ spec:
                       description: "Default: the operator's flag."
                       type: boolean
                     logLevel:
-                      description: What the data pods log. Default Info.
+                      description: Lowest log level of the data pods. Default Info.
                       type: string
                       enum:
                         - Debug
@@ -2676,7 +2977,7 @@ spec:
                   message: "collection.shardType is immutable: copy the objects into a new class"
                   fieldPath: .collection.shardType
             status:
-              description: "What was seen. Conditions: Ready, FunctionsReady, DataReady, NfrObserved, NfrMet."
+              description: "Observed state. Conditions: Ready, FunctionsReady, DataReady, NfrObserved, NfrMet."
               type: object
               properties:
                 acceptedGeneration:
@@ -2685,6 +2986,10 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                address:
+                  description: Path at the gateway, with the namespace unless it owns the short address.
+                  type: string
+                  maxLength: 512
                 collection:
                   description: The data.
                   type: object
@@ -2795,7 +3100,7 @@ spec:
                           - Down
                           - Deleted
                       message:
-                        description: What a person should know.
+                        description: Explanation for people.
                         type: string
                         maxLength: 1024
                       name:
@@ -2822,10 +3127,62 @@ spec:
                         format: int32
                         minimum: 0
                         maximum: 2147483647
+                      rollback:
+                        description: It went back to its last good version; gone with the next edit.
+                        type: object
+                        properties:
+                          message:
+                            description: How it failed.
+                            type: string
+                            maxLength: 512
+                          refused:
+                            description: Digest of the version that failed.
+                            type: string
+                            maxLength: 64
+                          replicaSet:
+                            description: ReplicaSet of the version that runs.
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            minLength: 1
+                            maxLength: 253
+                          time:
+                            description: When.
+                            type: string
+                            format: date-time
+                            maxLength: 64
+                        required:
+                          - message
+                          - refused
+                          - replicaSet
+                          - time
                       url:
                         description: Where it is called.
                         type: string
                         maxLength: 1024
+                    required:
+                      - name
+                  maxItems: 64
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                methods:
+                  description: Methods of the class's code that every pod offers.
+                  type: array
+                  items:
+                    description: A method of the class's code.
+                    type: object
+                    properties:
+                      name:
+                        description: Its name.
+                        type: string
+                        pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                        maxLength: 128
+                      readonly:
+                        description: It changes nothing.
+                        type: boolean
+                      stateless:
+                        description: It needs no object.
+                        type: boolean
                     required:
                       - name
                   maxItems: 64
@@ -2837,7 +3194,7 @@ spec:
                   type: object
                   properties:
                     applied:
-                      description: What is in force.
+                      description: Values in force.
                       type: array
                       items:
                         description: One number that follows from measurements.
@@ -2848,7 +3205,7 @@ spec:
                             type: string
                             maxLength: 512
                           dimension:
-                            description: What it is about.
+                            description: Subject of the value.
                             type: string
                             enum:
                               - FunctionReplicas
@@ -2857,7 +3214,7 @@ spec:
                               - DataReplicas
                               - Partitions
                           name:
-                            description: Binding, or "collection" for the data.
+                            description: Function, or "collection" for the data.
                             type: string
                             pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                             maxLength: 128
@@ -2878,11 +3235,150 @@ spec:
                           - target
                       maxItems: 128
                       x-kubernetes-list-type: atomic
-                    observed:
-                      description: What was measured.
+                    memory:
+                      description: Records that enforcement keeps for each function.
                       type: array
                       items:
-                        description: Measurements of one function or of the data; what is unknown is absent, never zero.
+                        description: Records that enforcement keeps for the pods of one function.
+                        type: object
+                        properties:
+                          futile:
+                            description: More pods than these did not help at this load.
+                            type: object
+                            properties:
+                              latencyMs:
+                                description: 95th percentile.
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              pods:
+                                description: Number of pods.
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                maximum: 2147483647
+                              throughputRps:
+                                description: Calls per second.
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              time:
+                                description: Since when.
+                                type: string
+                                format: date-time
+                                maxLength: 64
+                            required:
+                              - pods
+                              - time
+                          limit:
+                            description: Calls per second of all pods when they last missed a goal, and how many pods there
+                              were.
+                            type: object
+                            properties:
+                              latencyMs:
+                                description: 95th percentile.
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              pods:
+                                description: Number of pods.
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                maximum: 2147483647
+                              throughputRps:
+                                description: Calls per second.
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              time:
+                                description: Since when.
+                                type: string
+                                format: date-time
+                                maxLength: 64
+                            required:
+                              - pods
+                              - time
+                          name:
+                            description: Its name.
+                            type: string
+                            pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                            maxLength: 128
+                          trial:
+                            description: Pods and figures before the last step up, until it has proven useful.
+                            type: object
+                            properties:
+                              latencyMs:
+                                description: 95th percentile.
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              pods:
+                                description: Number of pods.
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                maximum: 2147483647
+                              throughputRps:
+                                description: Calls per second.
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              time:
+                                description: Since when.
+                                type: string
+                                format: date-time
+                                maxLength: 64
+                            required:
+                              - pods
+                              - time
+                          wish:
+                            description: The change that is wanted, and since when.
+                            type: object
+                            properties:
+                              latencyMs:
+                                description: 95th percentile.
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              pods:
+                                description: Number of pods.
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                maximum: 2147483647
+                              throughputRps:
+                                description: Calls per second.
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              time:
+                                description: Since when.
+                                type: string
+                                format: date-time
+                                maxLength: 64
+                            required:
+                              - pods
+                              - time
+                        required:
+                          - name
+                      maxItems: 64
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                    observed:
+                      description: Measured values.
+                      type: array
+                      items:
+                        description: Measurements of one function or of the data; unknown ones are absent, never zero.
                         type: object
                         properties:
                           availability:
@@ -2910,7 +3406,7 @@ spec:
                             minimum: 0
                             maximum: 9007199254740991
                           name:
-                            description: Binding, or "collection" for the data.
+                            description: Function, or "collection" for the data.
                             type: string
                             pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                             maxLength: 128
@@ -2932,7 +3428,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     recommended:
-                      description: What would meet the requirements.
+                      description: Values that would meet the requirements.
                       type: array
                       items:
                         description: One number that follows from measurements.
@@ -2943,7 +3439,7 @@ spec:
                             type: string
                             maxLength: 512
                           dimension:
-                            description: What it is about.
+                            description: Subject of the value.
                             type: string
                             enum:
                               - FunctionReplicas
@@ -2952,7 +3448,7 @@ spec:
                               - DataReplicas
                               - Partitions
                           name:
-                            description: Binding, or "collection" for the data.
+                            description: Function, or "collection" for the data.
                             type: string
                             pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                             maxLength: 128
@@ -2973,6 +3469,10 @@ spec:
                           - target
                       maxItems: 128
                       x-kubernetes-list-type: atomic
+                    summary:
+                      description: Measured value beside its goal, for the function that is furthest from its goals.
+                      type: string
+                      maxLength: 256
                 observedGeneration:
                   description: The generation of spec that this status is about; -1 until a controller has seen the
                     object.
@@ -3015,6 +3515,9 @@ spec:
         - name: Data
           type: string
           jsonPath: .status.conditions[?(@.type=="DataReady")].status
+        - name: Goals
+          type: string
+          jsonPath: .status.nfr.summary
         - name: NFR
           type: string
           priority: 1
@@ -3023,6 +3526,10 @@ spec:
           type: string
           priority: 1
           jsonPath: .status.template
+        - name: Address
+          type: string
+          priority: 1
+          jsonPath: .status.address
         - name: Message
           type: string
           priority: 1

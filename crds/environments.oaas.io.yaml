@@ -37,17 +37,17 @@ spec:
             metadata:
               type: object
             spec:
-              description: What an environment is and how it is reached.
+              description: Kind and address of an environment.
               type: object
               properties:
                 availability:
-                  description: "Share of time in which it is there. Default: what was observed."
+                  description: "Share of time in which it is available. Default: the observed share."
                   type: string
                   pattern: ^(0(\.[0-9]{1,9})?|1(\.0{1,9})?)$
                   minLength: 1
                   maxLength: 11
                 cordoned:
-                  description: Nothing new is placed here; what is here stays.
+                  description: Nothing new is placed here; existing deployments stay.
                   type: boolean
                 defaultTemplate:
                   description: "Template for what names none. Default: by tier."
@@ -110,7 +110,7 @@ spec:
                   minLength: 1
                   maxLength: 63
                 tier:
-                  description: What kind of place it is; suggests a template. Default Cloud.
+                  description: Kind of place; suggests a template. Default Cloud.
                   type: string
                   enum:
                     - Dev
@@ -144,7 +144,7 @@ spec:
                     clusters; make a new Environment"
                   fieldPath: .kubeconfigSecretRef
             status:
-              description: "What was seen of an environment. Conditions: Ready, Reachable, OperatorReady."
+              description: "Observed state of an environment. Conditions: Ready, Reachable, OperatorReady."
               type: object
               properties:
                 acceptedGeneration:
@@ -154,7 +154,7 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 allocatable:
-                  description: What pods may request in all, by resource name.
+                  description: Resources that all pods together may request, by name.
                   type: object
                   additionalProperties:
                     description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -253,6 +253,10 @@ spec:
                   description: The operator that works there.
                   type: object
                   properties:
+                    ready:
+                      description: Ready and desired pods of the operators, such as `3/4`.
+                      type: string
+                      maxLength: 32
                     version:
                       description: Its version.
                       type: string
@@ -288,6 +292,9 @@ spec:
         - name: Nodes
           type: integer
           jsonPath: .status.readyNodes
+        - name: Operators
+          type: string
+          jsonPath: .status.operator.ready
         - name: Cordoned
           type: boolean
           jsonPath: .spec.cordoned

@@ -41,11 +41,11 @@ spec:
               type: object
               properties:
                 assignments:
-                  description: "Who holds which partition: one entry per partition, in their order. Default: the
+                  description: "Members of each partition: one entry per partition, in their order. Default: the
                     operator decides."
                   type: array
                   items:
-                    description: Who holds one partition.
+                    description: Members of one partition.
                     type: object
                     properties:
                       owners:
@@ -88,7 +88,7 @@ spec:
                   pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                   maxLength: 192
                 deletionPolicy:
-                  description: What becomes of the data when this object goes. Default Retain.
+                  description: Fate of the data when this object is deleted. Default Retain.
                   type: string
                   enum:
                     - Retain
@@ -260,7 +260,7 @@ spec:
                       maxItems: 64
                       x-kubernetes-list-type: atomic
                     consistency:
-                      description: What a reader may rely on. Default None.
+                      description: Guarantee for readers. Default None.
                       type: string
                       enum:
                         - None
@@ -313,7 +313,7 @@ spec:
                         type: object
                         properties:
                           access:
-                            description: Who may call it. Default Public.
+                            description: "Callers that are allowed. Default Public: all."
                             type: string
                             enum:
                               - Public
@@ -396,16 +396,16 @@ spec:
                         type: object
                         properties:
                           access:
-                            description: Who may read and write it from where. Default Public.
+                            description: "Functions that may read and write it. Default Public: all callers."
                             type: string
                             enum:
                               - Public
                               - Internal
                               - Private
                           default:
-                            description: "What every read of an object answers for the entry while it has none, in the JSON of
-                              its type: a String in quotes, Bytes as base64 in quotes. It is not
-                              stored: a change counts at once."
+                            description: "Value that reads return while an object lacks the entry, in the JSON of its type: a
+                              String in quotes, Bytes as base64 in quotes. It is not stored: a
+                              change counts at once."
                             type: string
                             maxLength: 4096
                           name:
@@ -466,7 +466,7 @@ spec:
                         type: object
                         properties:
                           access:
-                            description: Who may follow it from where. Default Public.
+                            description: "Functions that may follow it. Default Public: all callers."
                             type: string
                             enum:
                               - Public
@@ -529,10 +529,10 @@ spec:
                           pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                           maxLength: 32
                     timers:
-                      description: What time starts.
+                      description: Functions that are called at certain times.
                       type: array
                       items:
-                        description: "What time starts: at a schedule or at an interval."
+                        description: A call at scheduled times or at an interval.
                         type: object
                         properties:
                           intervalSeconds:
@@ -553,10 +553,10 @@ spec:
                             pattern: ^(\S+ ){4}\S+$
                             maxLength: 128
                           suspend:
-                            description: Whether it rests. Default false.
+                            description: Whether it is paused. Default false.
                             type: boolean
                           target:
-                            description: What it calls.
+                            description: Function that it calls.
                             type: object
                             properties:
                               class:
@@ -617,10 +617,10 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     triggers:
-                      description: What a change of an object or the end of a function starts.
+                      description: Functions that are called when an object changes or a function ends.
                       type: array
                       items:
-                        description: What a change or the end of a function starts.
+                        description: A call that a change or the end of a function starts.
                         type: object
                         properties:
                           name:
@@ -630,14 +630,14 @@ spec:
                             minLength: 1
                             maxLength: 63
                           source:
-                            description: What starts it.
+                            description: Events that start it.
                             type: object
                             properties:
                               events:
                                 description: Which events.
                                 type: array
                                 items:
-                                  description: What may happen to an entry or a function.
+                                  description: Events of an entry or a function.
                                   type: string
                                   enum:
                                     - Created
@@ -671,7 +671,7 @@ spec:
                                 message: a function has the events Completed, Failed
                                 fieldPath: .events
                           target:
-                            description: What it calls.
+                            description: Function that it calls.
                             type: object
                             properties:
                               class:
@@ -808,9 +808,124 @@ spec:
                         format: int32
                         minimum: 0
                         maximum: 2592000
+                      builtin:
+                        description: Operation that the data pods carry out; replaces an address.
+                        type: string
+                        enum:
+                          - New
+                          - Get
+                          - Update
+                          - Delete
                       disabled:
                         description: It is not served. Default false.
                         type: boolean
+                      latencyGoalMs:
+                        description: "Time within which 95 of 100 calls shall end. Gateways count the calls that take
+                          longer; none is ended for it. Default: no goal."
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 2147483647
+                      macro:
+                        description: A flow that the data pods carry out, in place of an address.
+                        type: object
+                        properties:
+                          output:
+                            description: "The result: a JSONPath template over input, self, object and steps. Default: the last
+                              step's result."
+                            type: string
+                            maxLength: 4096
+                          steps:
+                            description: The steps.
+                            type: array
+                            items:
+                              description: One step of a flow.
+                              type: object
+                              properties:
+                                args:
+                                  description: Arguments by name.
+                                  type: array
+                                  items:
+                                    description: An argument of a step.
+                                    type: object
+                                    properties:
+                                      name:
+                                        description: Name, unique in the list.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 128
+                                      value:
+                                        description: 'A JSONPath template: "$.input.name", "Hello {$.input.name}", or a value in JSON.'
+                                        type: string
+                                        maxLength: 4096
+                                    required:
+                                      - name
+                                      - value
+                                  maxItems: 64
+                                  x-kubernetes-list-type: map
+                                  x-kubernetes-list-map-keys:
+                                    - name
+                                dependsOn:
+                                  description: Steps that must have ended before.
+                                  type: array
+                                  items:
+                                    description: A DNS label (RFC 1123).
+                                    type: string
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                    minLength: 1
+                                    maxLength: 63
+                                  maxItems: 64
+                                  x-kubernetes-list-type: set
+                                function:
+                                  description: Binding of the target's class.
+                                  type: string
+                                  pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                                  maxLength: 128
+                                name:
+                                  description: Name, unique in the macro.
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                  minLength: 1
+                                  maxLength: 63
+                                retry:
+                                  description: "Retries after a failure. Default: the macro fails."
+                                  type: object
+                                  properties:
+                                    backoffMs:
+                                      description: Wait before the second try; doubles, with jitter. Default 100.
+                                      type: integer
+                                      format: int32
+                                      minimum: 0
+                                      maximum: 600000
+                                    maxAttempts:
+                                      description: Tries in all. Default 1.
+                                      type: integer
+                                      format: int32
+                                      minimum: 1
+                                      maximum: 100
+                                target:
+                                  description: "The object it is called on: a JSONPath template that gives an id, or
+                                    \"Class/partition/id\" for one of another class, \"$.self\" for
+                                    the macro's own. Default: a call of the macro's class without an
+                                    object; \"Class/partition\" is one of another class."
+                                  type: string
+                                  maxLength: 1024
+                                timeoutMs:
+                                  description: "Time for the step. Default: the called function's."
+                                  type: integer
+                                  format: int32
+                                  minimum: 1
+                                  maximum: 3600000
+                              required:
+                                - function
+                                - name
+                            minItems: 1
+                            maxItems: 64
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
+                              - name
+                        required:
+                          - steps
                       maxConcurrency:
                         description: "Calls at the same time from one data pod, or one gateway if stateless; more wait, then
                           are refused. 0: no limit. Default 0."
@@ -824,7 +939,7 @@ spec:
                         pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                         maxLength: 128
                       protocol:
-                        description: What it speaks there. Default Grpc.
+                        description: Protocol at that address. Default Grpc.
                         type: string
                         enum:
                           - Grpc
@@ -851,8 +966,8 @@ spec:
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: has(self.url) || (has(self.disabled) && self.disabled)
-                        message: url is needed unless disabled
+                      - rule: has(self.url) || has(self.macro) || has(self.builtin) || (has(self.disabled) && self.disabled)
+                        message: url is needed unless disabled, or a macro or builtin
                         fieldPath: .url
                   maxItems: 64
                   x-kubernetes-list-type: map
@@ -892,7 +1007,7 @@ spec:
                       pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                       maxLength: 32
                 suspend:
-                  description: Nothing is reconciled; what runs goes on.
+                  description: Nothing is reconciled; running pods stay.
                   type: boolean
                 telemetry:
                   description: OpenTelemetry of the data pods.
@@ -902,7 +1017,7 @@ spec:
                       description: "Default: the operator's flag."
                       type: boolean
                     logLevel:
-                      description: What the data pods log. Default Info.
+                      description: Lowest log level of the data pods. Default Info.
                       type: string
                       enum:
                         - Debug
@@ -1020,7 +1135,7 @@ spec:
                   message: "storage.size cannot shrink: claims only grow (default 1Gi)"
                   fieldPath: .storage.size
             status:
-              description: "What was seen. Conditions: Ready, DataReady, FullyReplicated, Rebalancing."
+              description: "Observed state. Conditions: Ready, DataReady, FullyReplicated, Rebalancing."
               type: object
               properties:
                 acceptedGeneration:

@@ -51,8 +51,294 @@ spec:
                     description: A class of objects.
                     type: object
                     properties:
+                      code:
+                        description: The class in TypeScript. Its decorated methods can be called without a binding; a
+                          binding of a method's name sets access and the like. Consistency defaults
+                          to ReadYourWrites, calls on one object run in turn, and a class that no
+                          deployment names is deployed under its name in lower case.
+                        type: object
+                        properties:
+                          configMapKeyRef:
+                            description: "Where the module is instead: a ConfigMap in the same namespace, with the label
+                              oaas.io/class-source. A change of it rolls out like one of `source`."
+                            type: object
+                            properties:
+                              key:
+                                description: Key in it.
+                                type: string
+                                pattern: ^[-._a-zA-Z0-9]+$
+                                maxLength: 253
+                              name:
+                                description: Name of the ConfigMap.
+                                type: string
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                minLength: 1
+                                maxLength: 253
+                            required:
+                              - key
+                              - name
+                          env:
+                            description: Environment variables.
+                            type: array
+                            items:
+                              description: An environment variable.
+                              type: object
+                              properties:
+                                name:
+                                  description: Name of the variable.
+                                  type: string
+                                  pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
+                                  maxLength: 253
+                                value:
+                                  description: Its value, with $(OTHER) expanded.
+                                  type: string
+                                  maxLength: 8192
+                                valueFrom:
+                                  description: Where the value comes from.
+                                  type: object
+                                  properties:
+                                    configMapKeyRef:
+                                      description: A key of a ConfigMap in the same namespace.
+                                      type: object
+                                      properties:
+                                        key:
+                                          description: Key in it.
+                                          type: string
+                                          pattern: ^[-._a-zA-Z0-9]+$
+                                          maxLength: 253
+                                        name:
+                                          description: Name of the ConfigMap or Secret.
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          description: Start the pod although object or key is missing.
+                                          type: boolean
+                                      required:
+                                        - key
+                                        - name
+                                    fieldRef:
+                                      description: A field of the pod.
+                                      type: object
+                                      properties:
+                                        fieldPath:
+                                          description: Path, such as metadata.name.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                      required:
+                                        - fieldPath
+                                    secretKeyRef:
+                                      description: A key of a Secret in the same namespace.
+                                      type: object
+                                      properties:
+                                        key:
+                                          description: Key in it.
+                                          type: string
+                                          pattern: ^[-._a-zA-Z0-9]+$
+                                          maxLength: 253
+                                        name:
+                                          description: Name of the ConfigMap or Secret.
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          description: Start the pod although object or key is missing.
+                                          type: boolean
+                                      required:
+                                        - key
+                                        - name
+                                  x-kubernetes-validations:
+                                    - rule: "[has(self.configMapKeyRef), has(self.secretKeyRef), has(self.fieldRef)].exists_one(x, x)"
+                                      message: set exactly one of configMapKeyRef, secretKeyRef, fieldRef
+                              required:
+                                - name
+                              x-kubernetes-validations:
+                                - rule: "!(has(self.value) && has(self.valueFrom))"
+                                  message: set value or valueFrom, not both
+                                  fieldPath: .valueFrom
+                            maxItems: 128
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
+                              - name
+                          envFrom:
+                            description: Whole ConfigMaps and Secrets as environment variables; `env` wins over them.
+                            type: array
+                            items:
+                              description: All keys of a ConfigMap or Secret.
+                              type: object
+                              properties:
+                                configMapRef:
+                                  description: A ConfigMap in the same namespace.
+                                  type: object
+                                  properties:
+                                    name:
+                                      description: Name of the object.
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                    optional:
+                                      description: Start the pod although it is missing.
+                                      type: boolean
+                                  required:
+                                    - name
+                                prefix:
+                                  description: Put before each key.
+                                  type: string
+                                  pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
+                                  maxLength: 128
+                                secretRef:
+                                  description: A Secret in the same namespace.
+                                  type: object
+                                  properties:
+                                    name:
+                                      description: Name of the object.
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                    optional:
+                                      description: Start the pod although it is missing.
+                                      type: boolean
+                                  required:
+                                    - name
+                              x-kubernetes-validations:
+                                - rule: has(self.configMapRef) != has(self.secretRef)
+                                  message: set exactly one of configMapRef, secretRef
+                            maxItems: 16
+                            x-kubernetes-list-type: atomic
+                          resources:
+                            description: CPU, memory and other resources of the container.
+                            type: object
+                            properties:
+                              limits:
+                                description: What the kernel or the device plugin enforces, by resource name.
+                                type: object
+                                additionalProperties:
+                                  description: A Kubernetes quantity, such as 500m or 1Gi.
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  x-kubernetes-int-or-string: true
+                                  pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                  maxLength: 32
+                                maxProperties: 8
+                              requests:
+                                description: What the scheduler reserves, by resource name.
+                                type: object
+                                additionalProperties:
+                                  description: A Kubernetes quantity, such as 500m or 1Gi.
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  x-kubernetes-int-or-string: true
+                                  pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                  maxLength: 32
+                                maxProperties: 8
+                          source:
+                            description: One module whose default export is the class. It imports "oaas" and Node's own modules.
+                            type: string
+                            minLength: 1
+                            maxLength: 131072
+                          volumes:
+                            description: Volumes and where they are mounted.
+                            type: array
+                            items:
+                              description: A volume and where it is mounted.
+                              type: object
+                              properties:
+                                configMap:
+                                  description: Files from a ConfigMap.
+                                  type: object
+                                  properties:
+                                    name:
+                                      description: Name of the object.
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                    optional:
+                                      description: Start the pod although it is missing.
+                                      type: boolean
+                                  required:
+                                    - name
+                                emptyDir:
+                                  description: Empty at start, gone with the pod.
+                                  type: object
+                                  properties:
+                                    medium:
+                                      description: "Memory: on tmpfs, counted as the container's memory. Default: the node's disk."
+                                      type: string
+                                      enum:
+                                        - Memory
+                                    sizeLimit:
+                                      description: Most that may be in it.
+                                      anyOf:
+                                        - type: integer
+                                        - type: string
+                                      x-kubernetes-int-or-string: true
+                                      pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                      maxLength: 32
+                                mountPath:
+                                  description: Where it appears in the container.
+                                  type: string
+                                  pattern: ^/[^:]*$
+                                  maxLength: 512
+                                name:
+                                  description: Name, unique in the list.
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                  minLength: 1
+                                  maxLength: 63
+                                persistentVolumeClaim:
+                                  description: An existing claim.
+                                  type: object
+                                  properties:
+                                    name:
+                                      description: Name of the object.
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                  required:
+                                    - name
+                                readOnly:
+                                  description: Whether the container may not write to it.
+                                  type: boolean
+                                secret:
+                                  description: Files from a Secret.
+                                  type: object
+                                  properties:
+                                    name:
+                                      description: Name of the object.
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                    optional:
+                                      description: Start the pod although it is missing.
+                                      type: boolean
+                                  required:
+                                    - name
+                              required:
+                                - mountPath
+                                - name
+                              x-kubernetes-validations:
+                                - rule: "[has(self.emptyDir), has(self.configMap), has(self.secret),
+                                    has(self.persistentVolumeClaim)].exists_one(x, x)"
+                                  message: set exactly one of emptyDir, configMap, secret, persistentVolumeClaim
+                            maxItems: 14
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
+                              - name
+                        x-kubernetes-validations:
+                          - rule: has(self.source) != has(self.configMapKeyRef)
+                            message: set exactly one of source, configMapKeyRef
                       consistency:
-                        description: What a reader may rely on. Default None.
+                        description: Guarantee for readers. Default None.
                         type: string
                         enum:
                           - None
@@ -105,7 +391,7 @@ spec:
                           type: object
                           properties:
                             access:
-                              description: Who may call it. Default Public.
+                              description: "Callers that are allowed. Default Public: all."
                               type: string
                               enum:
                                 - Public
@@ -188,16 +474,16 @@ spec:
                           type: object
                           properties:
                             access:
-                              description: Who may read and write it from where. Default Public.
+                              description: "Functions that may read and write it. Default Public: all callers."
                               type: string
                               enum:
                                 - Public
                                 - Internal
                                 - Private
                             default:
-                              description: "What every read of an object answers for the entry while it has none, in the JSON of
-                                its type: a String in quotes, Bytes as base64 in quotes. It is not
-                                stored: a change counts at once."
+                              description: "Value that reads return while an object lacks the entry, in the JSON of its type: a
+                                String in quotes, Bytes as base64 in quotes. It is not stored: a
+                                change counts at once."
                               type: string
                               maxLength: 4096
                             name:
@@ -244,7 +530,7 @@ spec:
                         pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
                         maxLength: 63
                       parents:
-                        description: Classes that it inherits from, the nearest first; what it says itself wins.
+                        description: Classes that it inherits from, the nearest first; its own settings win.
                         type: array
                         items:
                           description: '"Class", or "package.Class" for one of another package.'
@@ -273,7 +559,7 @@ spec:
                           type: object
                           properties:
                             access:
-                              description: Who may follow it from where. Default Public.
+                              description: "Functions that may follow it. Default Public: all callers."
                               type: string
                               enum:
                                 - Public
@@ -342,10 +628,10 @@ spec:
                             pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                             maxLength: 32
                       timers:
-                        description: What time starts.
+                        description: Functions that are called at certain times.
                         type: array
                         items:
-                          description: "What time starts: at a schedule or at an interval."
+                          description: A call at scheduled times or at an interval.
                           type: object
                           properties:
                             intervalSeconds:
@@ -366,10 +652,10 @@ spec:
                               pattern: ^(\S+ ){4}\S+$
                               maxLength: 128
                             suspend:
-                              description: Whether it rests. Default false.
+                              description: Whether it is paused. Default false.
                               type: boolean
                             target:
-                              description: What it calls.
+                              description: Function that it calls.
                               type: object
                               properties:
                                 class:
@@ -430,10 +716,10 @@ spec:
                         x-kubernetes-list-map-keys:
                           - name
                       triggers:
-                        description: What a change of an object or the end of a function starts.
+                        description: Functions that are called when an object changes or a function ends.
                         type: array
                         items:
-                          description: What a change or the end of a function starts.
+                          description: A call that a change or the end of a function starts.
                           type: object
                           properties:
                             name:
@@ -443,14 +729,14 @@ spec:
                               minLength: 1
                               maxLength: 63
                             source:
-                              description: What starts it.
+                              description: Events that start it.
                               type: object
                               properties:
                                 events:
                                   description: Which events.
                                   type: array
                                   items:
-                                    description: What may happen to an entry or a function.
+                                    description: Events of an entry or a function.
                                     type: string
                                     enum:
                                       - Created
@@ -484,7 +770,7 @@ spec:
                                   message: a function has the events Completed, Failed
                                   fieldPath: .events
                             target:
-                              description: What it calls.
+                              description: Function that it calls.
                               type: object
                               properties:
                                 class:
@@ -600,10 +886,10 @@ spec:
                     type: object
                     properties:
                       assignments:
-                        description: "Who holds which partition: one entry per partition, in their order; members by id."
+                        description: "Members of each partition by id: one entry per partition, in their order."
                         type: array
                         items:
-                          description: Who holds one partition.
+                          description: Members of one partition.
                           type: object
                           properties:
                             owners:
@@ -658,7 +944,7 @@ spec:
                         pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                         maxLength: 192
                       constraints:
-                        description: What it may never exceed.
+                        description: Limits.
                         type: object
                         properties:
                           budget:
@@ -719,7 +1005,7 @@ spec:
                             minimum: 1
                             maximum: 1000
                       deletionPolicy:
-                        description: What becomes of the data when the deployment goes. Default Retain.
+                        description: Fate of the data when the deployment is removed. Default Retain.
                         type: string
                         enum:
                           - Retain
@@ -729,16 +1015,17 @@ spec:
                         type: object
                         properties:
                           cooldownSeconds:
-                            description: How long after a change nothing changes. Default 120.
+                            description: How long after a change nothing changes. Default 120 to scale down; scaling up waits
+                              until the effect of the change can be measured.
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 86400
                           dimensions:
-                            description: What Enforce may change. Default FunctionReplicas.
+                            description: Settings that Enforce may change. Default FunctionReplicas.
                             type: array
                             items:
-                              description: What enforcement may change.
+                              description: Settings that enforcement may change.
                               type: string
                               enum:
                                 - FunctionReplicas
@@ -749,7 +1036,8 @@ spec:
                             maxItems: 5
                             x-kubernetes-list-type: set
                           maxDeltaPercent:
-                            description: Most that one step changes, in percent of the present value. Default 30.
+                            description: Most that one step changes, in percent of the present value, but at least one pod.
+                              Default 30 to scale down, 100 to scale up.
                             type: integer
                             format: int32
                             minimum: 1
@@ -762,7 +1050,8 @@ spec:
                               - Observe
                               - Enforce
                           stabilitySeconds:
-                            description: How long a recommendation must stand before it is applied. Default 180.
+                            description: How long a recommendation must stand before it is applied. Default 180 to scale down,
+                              30 to scale up.
                             type: integer
                             format: int32
                             minimum: 0
@@ -886,7 +1175,7 @@ spec:
                         minimum: 1
                         maximum: 9
                       requirements:
-                        description: What it shall reach.
+                        description: Targets.
                         type: object
                         properties:
                           availability:
@@ -946,7 +1235,7 @@ spec:
                             description: "Default: the operator's flag."
                             type: boolean
                           logLevel:
-                            description: What the data pods log. Default Info.
+                            description: Lowest log level of the data pods. Default Info.
                             type: string
                             enum:
                               - Debug
@@ -1036,7 +1325,7 @@ spec:
                         minimum: 0
                         maximum: 2592000
                       constraints:
-                        description: What it may never exceed; narrows the deployment's.
+                        description: Limits; narrow those of the deployment.
                         type: object
                         properties:
                           hardLatencyMs:
@@ -1064,8 +1353,8 @@ spec:
                         type: object
                         properties:
                           output:
-                            description: "The result: a JSONPath template over input, object and steps. Default: the last step's
-                              result."
+                            description: "The result: a JSONPath template over input, self, object and steps. Default: the last
+                              step's result."
                             type: string
                             maxLength: 4096
                           steps:
@@ -1088,7 +1377,7 @@ spec:
                                         minLength: 1
                                         maxLength: 128
                                       value:
-                                        description: A JSONPath template.
+                                        description: 'A JSONPath template: "$.input.name", "Hello {$.input.name}", or a value in JSON.'
                                         type: string
                                         maxLength: 4096
                                     required:
@@ -1121,7 +1410,7 @@ spec:
                                   minLength: 1
                                   maxLength: 63
                                 retry:
-                                  description: "What happens when it fails. Default: the macro fails."
+                                  description: "Retries after a failure. Default: the macro fails."
                                   type: object
                                   properties:
                                     backoffMs:
@@ -1137,8 +1426,10 @@ spec:
                                       minimum: 1
                                       maximum: 100
                                 target:
-                                  description: "The object it is called on: a JSONPath template that gives an object id, \"$.self\"
-                                    for the macro's own, nothing for a stateless call."
+                                  description: "The object it is called on: a JSONPath template that gives an id, or
+                                    \"Class/partition/id\" for one of another class, \"$.self\" for
+                                    the macro's own. Default: a call of the macro's class without an
+                                    object; \"Class/partition\" is one of another class."
                                   type: string
                                   maxLength: 1024
                                 timeoutMs:
@@ -1171,6 +1462,291 @@ spec:
                         description: Where it runs.
                         type: object
                         properties:
+                          code:
+                            description: "A class from its source: a Deployment that serves all its methods. A package writes it
+                              at `classes[].code`."
+                            type: object
+                            properties:
+                              configMapKeyRef:
+                                description: "Where the module is instead: a ConfigMap in the same namespace, with the label
+                                  oaas.io/class-source. A change of it rolls out like one of
+                                  `source`."
+                                type: object
+                                properties:
+                                  key:
+                                    description: Key in it.
+                                    type: string
+                                    pattern: ^[-._a-zA-Z0-9]+$
+                                    maxLength: 253
+                                  name:
+                                    description: Name of the ConfigMap.
+                                    type: string
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    minLength: 1
+                                    maxLength: 253
+                                required:
+                                  - key
+                                  - name
+                              env:
+                                description: Environment variables.
+                                type: array
+                                items:
+                                  description: An environment variable.
+                                  type: object
+                                  properties:
+                                    name:
+                                      description: Name of the variable.
+                                      type: string
+                                      pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
+                                      maxLength: 253
+                                    value:
+                                      description: Its value, with $(OTHER) expanded.
+                                      type: string
+                                      maxLength: 8192
+                                    valueFrom:
+                                      description: Where the value comes from.
+                                      type: object
+                                      properties:
+                                        configMapKeyRef:
+                                          description: A key of a ConfigMap in the same namespace.
+                                          type: object
+                                          properties:
+                                            key:
+                                              description: Key in it.
+                                              type: string
+                                              pattern: ^[-._a-zA-Z0-9]+$
+                                              maxLength: 253
+                                            name:
+                                              description: Name of the ConfigMap or Secret.
+                                              type: string
+                                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                              minLength: 1
+                                              maxLength: 253
+                                            optional:
+                                              description: Start the pod although object or key is missing.
+                                              type: boolean
+                                          required:
+                                            - key
+                                            - name
+                                        fieldRef:
+                                          description: A field of the pod.
+                                          type: object
+                                          properties:
+                                            fieldPath:
+                                              description: Path, such as metadata.name.
+                                              type: string
+                                              minLength: 1
+                                              maxLength: 253
+                                          required:
+                                            - fieldPath
+                                        secretKeyRef:
+                                          description: A key of a Secret in the same namespace.
+                                          type: object
+                                          properties:
+                                            key:
+                                              description: Key in it.
+                                              type: string
+                                              pattern: ^[-._a-zA-Z0-9]+$
+                                              maxLength: 253
+                                            name:
+                                              description: Name of the ConfigMap or Secret.
+                                              type: string
+                                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                              minLength: 1
+                                              maxLength: 253
+                                            optional:
+                                              description: Start the pod although object or key is missing.
+                                              type: boolean
+                                          required:
+                                            - key
+                                            - name
+                                      x-kubernetes-validations:
+                                        - rule: "[has(self.configMapKeyRef), has(self.secretKeyRef), has(self.fieldRef)].exists_one(x, x)"
+                                          message: set exactly one of configMapKeyRef, secretKeyRef, fieldRef
+                                  required:
+                                    - name
+                                  x-kubernetes-validations:
+                                    - rule: "!(has(self.value) && has(self.valueFrom))"
+                                      message: set value or valueFrom, not both
+                                      fieldPath: .valueFrom
+                                maxItems: 128
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - name
+                              envFrom:
+                                description: Whole ConfigMaps and Secrets as environment variables; `env` wins over them.
+                                type: array
+                                items:
+                                  description: All keys of a ConfigMap or Secret.
+                                  type: object
+                                  properties:
+                                    configMapRef:
+                                      description: A ConfigMap in the same namespace.
+                                      type: object
+                                      properties:
+                                        name:
+                                          description: Name of the object.
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          description: Start the pod although it is missing.
+                                          type: boolean
+                                      required:
+                                        - name
+                                    prefix:
+                                      description: Put before each key.
+                                      type: string
+                                      pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
+                                      maxLength: 128
+                                    secretRef:
+                                      description: A Secret in the same namespace.
+                                      type: object
+                                      properties:
+                                        name:
+                                          description: Name of the object.
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          description: Start the pod although it is missing.
+                                          type: boolean
+                                      required:
+                                        - name
+                                  x-kubernetes-validations:
+                                    - rule: has(self.configMapRef) != has(self.secretRef)
+                                      message: set exactly one of configMapRef, secretRef
+                                maxItems: 16
+                                x-kubernetes-list-type: atomic
+                              resources:
+                                description: CPU, memory and other resources of the container.
+                                type: object
+                                properties:
+                                  limits:
+                                    description: What the kernel or the device plugin enforces, by resource name.
+                                    type: object
+                                    additionalProperties:
+                                      description: A Kubernetes quantity, such as 500m or 1Gi.
+                                      anyOf:
+                                        - type: integer
+                                        - type: string
+                                      x-kubernetes-int-or-string: true
+                                      pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                      maxLength: 32
+                                    maxProperties: 8
+                                  requests:
+                                    description: What the scheduler reserves, by resource name.
+                                    type: object
+                                    additionalProperties:
+                                      description: A Kubernetes quantity, such as 500m or 1Gi.
+                                      anyOf:
+                                        - type: integer
+                                        - type: string
+                                      x-kubernetes-int-or-string: true
+                                      pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                      maxLength: 32
+                                    maxProperties: 8
+                              source:
+                                description: One module whose default export is the class. It imports "oaas" and Node's own modules.
+                                type: string
+                                minLength: 1
+                                maxLength: 131072
+                              volumes:
+                                description: Volumes and where they are mounted.
+                                type: array
+                                items:
+                                  description: A volume and where it is mounted.
+                                  type: object
+                                  properties:
+                                    configMap:
+                                      description: Files from a ConfigMap.
+                                      type: object
+                                      properties:
+                                        name:
+                                          description: Name of the object.
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          description: Start the pod although it is missing.
+                                          type: boolean
+                                      required:
+                                        - name
+                                    emptyDir:
+                                      description: Empty at start, gone with the pod.
+                                      type: object
+                                      properties:
+                                        medium:
+                                          description: "Memory: on tmpfs, counted as the container's memory. Default: the node's disk."
+                                          type: string
+                                          enum:
+                                            - Memory
+                                        sizeLimit:
+                                          description: Most that may be in it.
+                                          anyOf:
+                                            - type: integer
+                                            - type: string
+                                          x-kubernetes-int-or-string: true
+                                          pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                          maxLength: 32
+                                    mountPath:
+                                      description: Where it appears in the container.
+                                      type: string
+                                      pattern: ^/[^:]*$
+                                      maxLength: 512
+                                    name:
+                                      description: Name, unique in the list.
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                      minLength: 1
+                                      maxLength: 63
+                                    persistentVolumeClaim:
+                                      description: An existing claim.
+                                      type: object
+                                      properties:
+                                        name:
+                                          description: Name of the object.
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                      required:
+                                        - name
+                                    readOnly:
+                                      description: Whether the container may not write to it.
+                                      type: boolean
+                                    secret:
+                                      description: Files from a Secret.
+                                      type: object
+                                      properties:
+                                        name:
+                                          description: Name of the object.
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          description: Start the pod although it is missing.
+                                          type: boolean
+                                      required:
+                                        - name
+                                  required:
+                                    - mountPath
+                                    - name
+                                  x-kubernetes-validations:
+                                    - rule: "[has(self.emptyDir), has(self.configMap), has(self.secret),
+                                        has(self.persistentVolumeClaim)].exists_one(x, x)"
+                                      message: set exactly one of emptyDir, configMap, secret, persistentVolumeClaim
+                                maxItems: 14
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - name
+                            x-kubernetes-validations:
+                              - rule: has(self.source) != has(self.configMapKeyRef)
+                                message: set exactly one of source, configMapKeyRef
                           deployment:
                             description: A Deployment of its own.
                             type: object
@@ -1642,7 +2218,7 @@ spec:
                                       - rule: "[has(self.grpc), has(self.httpGet), has(self.tcpSocket), has(self.exec)].exists_one(x, x)"
                                         message: set exactly one of grpc, httpGet, tcpSocket, exec
                               protocol:
-                                description: "What it speaks there: Grpc is oprc.OprcFunction over h2c, Http one POST per call.
+                                description: "Protocol at that port: Grpc is oprc.OprcFunction over h2c, Http a POST per call.
                                   Default Grpc."
                                 type: string
                                 enum:
@@ -2300,7 +2876,7 @@ spec:
                                       - rule: "[has(self.grpc), has(self.httpGet), has(self.tcpSocket), has(self.exec)].exists_one(x, x)"
                                         message: set exactly one of grpc, httpGet, tcpSocket, exec
                               protocol:
-                                description: "What it speaks there: Grpc is oprc.OprcFunction over h2c, Http one POST per call.
+                                description: "Protocol at that port: Grpc is oprc.OprcFunction over h2c, Http a POST per call.
                                   Default Grpc."
                                 type: string
                                 enum:
@@ -2474,16 +3050,26 @@ spec:
                                   self.maxScale"
                                 message: minScale must not be above maxScale
                                 fieldPath: .minScale
+                          staticProtocol:
+                            description: Protocol of `staticUrl`, whatever its scheme. Default Grpc.
+                            type: string
+                            enum:
+                              - Grpc
+                              - Http
                           staticUrl:
                             description: "An address outside: http://host[:port]/ or grpc://host:port."
                             type: string
                             pattern: ^(https?|grpcs?)://[^\s/?#@]+(/[^\s]*)?$
                             maxLength: 1024
                         x-kubernetes-validations:
-                          - rule: "[has(self.deployment), has(self.knative), has(self.staticUrl)].exists_one(x, x)"
-                            message: set exactly one of deployment, knative, staticUrl
+                          - rule: "[has(self.deployment), has(self.knative), has(self.staticUrl), has(self.code)].exists_one(x,
+                              x)"
+                            message: set exactly one of deployment, knative, staticUrl, code
+                          - rule: "!has(self.staticProtocol) || has(self.staticUrl)"
+                            message: staticProtocol is for staticUrl; a deployment has a protocol of its own
+                            fieldPath: .staticProtocol
                       requirements:
-                        description: What it shall reach; narrows the deployment's.
+                        description: Targets; narrow those of the deployment.
                         type: object
                         properties:
                           availability:
@@ -2551,7 +3137,8 @@ spec:
                         minimum: 1
                         maximum: 3600000
                       type:
-                        description: "What the function is. Task: a workload of the user. Builtin: part of the data grid.
+                        description: "Type of the function. Task: a workload of the user. Builtin: part of the data grid;
+                          its name or the part behind the last dot, is new, get, update or delete.
                           Macro: a flow of other functions. Logical: a contract that a subclass must
                           bind. Default Task."
                         type: string
@@ -2561,7 +3148,7 @@ spec:
                           - Macro
                           - Logical
                       variables:
-                        description: What it expects in its payload, for people and tools.
+                        description: Expected fields of the payload, for people and tools.
                         type: array
                         items:
                           description: A variable of a function's payload.
@@ -2611,7 +3198,7 @@ spec:
                     - Enabled
                     - Disabled
                 suspend:
-                  description: Nothing is reconciled; what runs goes on.
+                  description: Nothing is reconciled; running pods stay.
                   type: boolean
                 tags:
                   description: For people and tools.
@@ -2629,7 +3216,7 @@ spec:
                   minLength: 1
                   maxLength: 64
             status:
-              description: "What was seen of a package. Conditions: Ready, Valid, Planned, Deployed."
+              description: "Observed state of a package. Conditions: Ready, Valid, Planned, Deployed."
               type: object
               properties:
                 acceptedGeneration:
@@ -2662,7 +3249,7 @@ spec:
                               pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                               maxLength: 192
                             member:
-                              description: What it is.
+                              description: Kind of the member.
                               type: string
                               enum:
                                 - Function
@@ -2755,6 +3342,10 @@ spec:
                         pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
                         minLength: 1
                         maxLength: 25
+                      address:
+                        description: Path of its class at the gateway.
+                        type: string
+                        maxLength: 512
                       condition:
                         description: The worst of its environments.
                         type: string
@@ -2776,7 +3367,7 @@ spec:
                         maxItems: 32
                         x-kubernetes-list-type: atomic
                       message:
-                        description: What a person should know.
+                        description: Explanation for people.
                         type: string
                         maxLength: 1024
                       name:

@@ -174,7 +174,7 @@ spec:
                   message: "volumeClaimTemplate.storageClassName is immutable: drain this target and make another"
                   fieldPath: .volumeClaimTemplate.storageClassName
             status:
-              description: "What was seen. Conditions: Ready, DiskHealthy, Registered, Drained."
+              description: "Observed state. Conditions: Ready, DiskHealthy, Registered, Drained."
               type: object
               properties:
                 acceptedGeneration:
@@ -192,19 +192,19 @@ spec:
                   type: object
                   properties:
                     availableBytes:
-                      description: What is left.
+                      description: Bytes left.
                       type: integer
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
                     totalBytes:
-                      description: What may be used.
+                      description: Bytes in total.
                       type: integer
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
                     usedBytes:
-                      description: What is used.
+                      description: Bytes in use.
                       type: integer
                       format: int64
                       minimum: 0
@@ -281,7 +281,7 @@ spec:
                         minimum: 0
                         maximum: 2147483647
                       message:
-                        description: What happened.
+                        description: Message of the error.
                         type: string
                         maxLength: 512
                       time:

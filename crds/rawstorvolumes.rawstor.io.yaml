@@ -41,7 +41,7 @@ spec:
               type: object
               properties:
                 deletionPolicy:
-                  description: What becomes of the data when this object goes. Default Retain.
+                  description: Fate of the data when this object is deleted. Default Retain.
                   type: string
                   enum:
                     - Retain
@@ -81,8 +81,8 @@ spec:
                         - None
                         - Xxh3
                     chunkSize:
-                      description: "Size of a chunk: Whole for one chunk per object (local storage), else a power of two
-                        from 1Mi to 1Ti. Immutable. Default 64Mi."
+                      description: "Size of a chunk: Whole for one chunk per object, else a power of two from 1Mi to 1Ti.
+                        Immutable. Default Whole."
                       type: string
                       enum:
                         - Whole
@@ -148,7 +148,7 @@ spec:
                       required:
                         - secretRef
                     failureDomain:
-                      description: What no two copies of a chunk may share. Default Host.
+                      description: Domain that no two copies of a chunk share. Default Host.
                       type: string
                       enum:
                         - Target
@@ -242,7 +242,7 @@ spec:
                             maxLength: 63
                           maxProperties: 16
                 qos:
-                  description: What its clients together may use.
+                  description: Limits of all its clients together.
                   type: object
                   properties:
                     bytesPerSecond:
@@ -268,7 +268,7 @@ spec:
                   pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                   maxLength: 32
                 source:
-                  description: "What it is filled with when it is made. Immutable. Default: zeros."
+                  description: "Initial content. Immutable. Default: zeros."
                   type: object
                   properties:
                     snapshotId:
@@ -310,9 +310,9 @@ spec:
                 - rule: "(has(self.volumeId) ? self.volumeId : '') == (has(oldSelf.volumeId) ? oldSelf.volumeId : '')"
                   message: "volumeId is immutable: make another RawstorVolume for the other volume"
                   fieldPath: .volumeId
-                - rule: "(has(self.policy) && has(self.policy.chunkSize) ? self.policy.chunkSize : '64Mi') ==
+                - rule: "(has(self.policy) && has(self.policy.chunkSize) ? self.policy.chunkSize : 'Whole') ==
                     (has(oldSelf.policy) && has(oldSelf.policy.chunkSize) ? oldSelf.policy.chunkSize
-                    : '64Mi')"
+                    : 'Whole')"
                   message: "policy.chunkSize is immutable: copy the data into a new volume"
                   fieldPath: .policy.chunkSize
                 - rule: "(has(self.policy) && has(self.policy.checksum) ? self.policy.checksum : 'Xxh3') ==
@@ -355,7 +355,7 @@ spec:
                   message: "size cannot shrink: copy the data into a smaller volume"
                   fieldPath: .size
             status:
-              description: "What was seen. Conditions: Ready, Allocated, Redundant, Exported."
+              description: "Observed state. Conditions: Ready, Allocated, Redundant, Exported."
               type: object
               properties:
                 acceptedGeneration:
@@ -420,10 +420,43 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+                copies:
+                  description: Its copies, if each is on one target as a whole.
+                  type: array
+                  items:
+                    description: A copy of the volume.
+                    type: object
+                    properties:
+                      state:
+                        description: "Current: it has every write. Syncing: it is being filled. Out: it lacks writes."
+                        type: string
+                        enum:
+                          - Current
+                          - Syncing
+                          - Out
+                      target:
+                        description: The OstTarget.
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        minLength: 1
+                        maxLength: 253
+                    required:
+                      - state
+                      - target
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - target
                 endpoint:
                   description: Where the export answers, host:port.
                   type: string
                   maxLength: 260
+                node:
+                  description: Node that uses it.
+                  type: string
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                  minLength: 1
+                  maxLength: 253
                 observedGeneration:
                   description: The generation of spec that this status is about; -1 until a controller has seen the
                     object.
@@ -448,7 +481,7 @@ spec:
                       minLength: 1
                       maxLength: 11
                     totalBytes:
-                      description: Bytes to be copied in all.
+                      description: Total bytes to copy.
                       type: integer
                       format: int64
                       minimum: 0
@@ -482,6 +515,12 @@ spec:
                     - degraded
                     - lost
                     - whole
+                sizeBytes:
+                  description: Size that clients see, in bytes.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
                 targets:
                   description: Targets that hold some of them.
                   type: integer
@@ -509,8 +548,12 @@ spec:
         - name: Redundant
           type: string
           jsonPath: .status.conditions[?(@.type=="Redundant")].status
+        - name: Node
+          type: string
+          jsonPath: .status.node
         - name: Endpoint
           type: string
+          priority: 1
           jsonPath: .status.endpoint
         - name: Mode
           type: string

@@ -1,5 +1,5 @@
-// Bytes that lie in several arrays, one behind the other. Whoever puts a large value between small
-// fields refers to it instead of copying it; a socket takes such a list as it is.
+// Bytes that lie in several arrays, one behind the other. A large value between small fields is
+// referred to instead of copied; a socket takes such a list as it is.
 
 /** In order; none of the arrays may change any more. */
 export type Rope = readonly Uint8Array[];

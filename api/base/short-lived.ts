@@ -1,7 +1,7 @@
 // Arrays for bytes that are soon somewhere else: keys, records and answers on their way to a log or
 // a socket. V8 gives an array of more than 64 bytes memory of its own, and a smaller one as soon as
-// somebody wants a view of it. That costs a microsecond, and the collector another one. These lie
-// side by side in memory that is shared.
+// a view of it is taken. That costs a microsecond, and the collector another one. These lie side by
+// side in memory that is shared.
 
 /** Bytes that are shared out before there are new ones. */
 const SHARED_BYTES = 16 * 1024;
@@ -26,14 +26,14 @@ class SharedMemory {
 const MEMORY = new SharedMemory();
 
 /**
- * As many zeros. Whoever keeps a short array for long keeps 16 KiB with it, and does better with
- * one of its own.
+ * As many zeros. A short array that is kept for long keeps 16 KiB with it: make it with `new
+ * Uint8Array` instead.
  */
 export function shortLivedBytes(length: number): Uint8Array<ArrayBuffer> {
   return length > SHORT_BYTES_MAX ? new Uint8Array(length) : MEMORY.take(length);
 }
 
-/** The same bytes, which nobody else changes. As short-lived as {@link shortLivedBytes}. */
+/** The same bytes, which no other code changes. As short-lived as {@link shortLivedBytes}. */
 export function shortLivedCopy(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   const copy = shortLivedBytes(bytes.byteLength);
   copy.set(bytes);

@@ -36,3 +36,19 @@ export function utf8Decode(bytes: Uint8Array): string | undefined {
     return undefined;
   }
 }
+
+/** The longest beginning of `text` with at most `bytesMax` bytes in UTF-8 and no half character. */
+export function cutUtf8(text: string, bytesMax: number): string {
+  const bytes = utf8Encode(text);
+  if (bytes.length <= bytesMax) return text;
+  let end = bytesMax;
+  while (end > 0 && ((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1;
+  return utf8Decode(bytes.subarray(0, end)) ?? "";
+}
+
+/** The longest beginning of `text` of at most `lengthMax` units and no half character. */
+export function cutText(text: string, lengthMax: number): string {
+  if (text.length <= lengthMax) return text;
+  const last = text.charCodeAt(lengthMax - 1);
+  return text.slice(0, last >= 0xd800 && last <= 0xdbff ? lengthMax - 1 : lengthMax);
+}

@@ -5,10 +5,11 @@ import type {
   KeySpec,
   OPackageClass,
   ReferenceSpec,
+  StateType,
   Storage,
 } from "../oaas/v1alpha1/index.ts";
 
-import { nonEmpty, present } from "./parts.ts";
+import { classRef, namedValues, nonEmpty, outputClassOf, present } from "./parts.ts";
 import type { Field, Fields } from "./reader.ts";
 import { ACCESSES, CONSISTENCIES, KEY_TYPES, STATE_TYPES, STORAGE_PROVIDERS } from "./words.ts";
 
@@ -31,8 +32,8 @@ export function convertClass(field: Field, context: PackageContext): OPackageCla
   const references = fields.get("refSpec", "ref_spec", "refSpecs")?.items() ?? [];
   const spec = present<Omit<OPackageClass, "name">>({
     description: fields.get("description")?.text(),
-    stateType: fields.get("stateType", "state_type")?.word(STATE_TYPES),
-    parents: nonEmpty(fields.get("parents")?.texts() ?? []),
+    stateType: stateTypeOf(fields.get("stateType", "state_type")),
+    parents: nonEmpty((fields.get("parents")?.texts() ?? []).map(classRef)),
     ...state,
     partitioning: "Explicit",
     references: nonEmpty(references.flatMap((item) => convertReference(item) ?? [])),
@@ -42,8 +43,19 @@ export function convertClass(field: Field, context: PackageContext): OPackageCla
   const removal = fields.get("markForRemoval", "mark_for_removal");
   if (removal?.boolean() === true) removal.refuse("remove the class from the document instead");
   fields.leave("the API server versions objects", "_rev");
+  fields.leave("every object is of one kind here", "objectType", "object_type");
+  fields.leave("write it as requirements of a deployment or function", "qos", "requirements");
   fields.done();
   return name === undefined ? undefined : { name, ...spec };
+}
+
+/** Files of an object are entries here, as every other value. */
+function stateTypeOf(field: Field | undefined): StateType | undefined {
+  if (field?.source.kind !== "scalar" || field.source.text.toUpperCase() !== "FILES") {
+    return field?.word(STATE_TYPES);
+  }
+  field.warn("kept as Normal: files are entries of the object, read and written at the gateway");
+  return "Normal";
 }
 
 function className(fields: Fields, context: PackageContext): string | undefined {
@@ -131,14 +143,14 @@ function convertReference(field: Field): ReferenceSpec | undefined {
   const access = fields.get("access")?.word(ACCESSES);
   fields.done();
   if (name === undefined || target === undefined) return field.refuse("needs name and cls");
-  return present<ReferenceSpec>({ name, class: target, access });
+  return present<ReferenceSpec>({ name, class: classRef(target), access });
 }
 
 function convertBinding(field: Field, context: PackageContext): FunctionBinding | undefined {
   const fields = field.fields();
   if (fields === undefined) return undefined;
-  const name = fields.get("name")?.text();
   const called = fields.get("function", "function_key");
+  const name = fields.get("name")?.text() ?? lastPart(called);
   const target = called === undefined ? undefined : functionRef(called, context);
   const condition = fields.get("condition");
   const conditionText = condition?.text();
@@ -148,19 +160,32 @@ function convertBinding(field: Field, context: PackageContext): FunctionBinding 
   const binding = present<Omit<FunctionBinding, "name">>({
     function: target === name ? undefined : target,
     access: fields.get("access", "access_modifier")?.word(ACCESSES),
-    stateless: fields.get("stateless")?.boolean(),
-    immutable: fields.get("immutable")?.boolean(),
-    outputClass: fields.get("outputCls", "output_cls")?.text(),
+    stateless: fields.get("stateless", "noMain")?.boolean(),
+    immutable: fields.get("immutable", "forceImmutable")?.boolean(),
+    outputClass: outputClassOf(fields.get("outputCls", "output_cls")),
+    defaultArgs: namedValues(fields.get("defaultArgs", "default_args")),
     defaultRoute: fields.get("defaultRoute", "default_route")?.boolean(),
     condition: conditionText === "" ? undefined : conditionText,
   });
+  fields.leave("write it as defaultArgs, or into the function", "override");
   const parameters = fields.get("parameters");
   if (parameters !== undefined && parameters.items().length > 0) {
     parameters.warn("left out: describe them as variables of the function");
   }
   fields.done();
   if (name === undefined) return field.refuse("has no name");
+  if (target?.startsWith("builtin/") === true && !/[/.](new|get|update|delete)$/.test(target)) {
+    field.warn(
+      "left out: package builtin has new, get, update and delete; the gateway lists objects",
+    );
+    return undefined;
+  }
   return { name, ...binding };
+}
+
+/** A binding without a name goes by the last part of its function's. */
+function lastPart(called: Field | undefined): string | undefined {
+  return called?.source.kind === "scalar" ? called.source.text.split(".").at(-1) : undefined;
 }
 
 /** "Record.echo", ".echo", "package.echo" or a dependency's "other.echo". */

@@ -2,6 +2,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { describe, expect, it } from "@jest/globals";
+import { parse } from "yaml";
+
+import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
 
 import { convert } from "./index.ts";
 import type { Conversion, Note } from "./index.ts";
@@ -18,6 +21,7 @@ describe("documents of upstream's shapes", () => {
   it.each([
     "oaas-rs-package.yaml",
     "java-package.json",
+    "java-files.yaml",
     "odgm-collection.json",
     "class-runtime.yaml",
   ])("%s", (name) => {
@@ -25,6 +29,51 @@ describe("documents of upstream's shapes", () => {
     expect(texts(refusals)).toEqual([]);
     expect(texts(warnings)).toMatchSnapshot("warnings");
     expect(objects).toMatchSnapshot("objects");
+  });
+});
+
+it("functions of package builtin are those of its sample", () => {
+  const sample = join(import.meta.dirname, "..", "..", "config", "samples", "builtin.yaml");
+  const { spec } = parse(readFileSync(sample, "utf8")) as OPackage;
+  const known = (spec.functions ?? []).map(({ name }) => `builtin/${name}`);
+  const [found] = fixture("java-files.yaml").objects as readonly OPackage[];
+  const bindings = found?.spec.classes?.flatMap(({ functions = [] }) => functions) ?? [];
+  const used = bindings.map((one) => one.function ?? "").filter((name) => /^builtin/.test(name));
+  expect(used).toEqual(["builtin/logical.new", "builtin/delete"]);
+  expect(known).toEqual(expect.arrayContaining(used));
+});
+
+describe("a file as people save it converts the same:", () => {
+  const text = readFileSync(join(import.meta.dirname, "testdata", "java-files.yaml"), "utf8");
+  const want = convert(text).objects;
+
+  it.each([
+    ["with the line ends of Windows", text.replaceAll("\n", "\r\n")],
+    ["with those of an old Mac", text.replaceAll("\n", "\r")],
+    ["with a mark at its begin", `\ufeff${text}`],
+    [
+      "with tabs before values and at line ends",
+      text.replaceAll(": ", ":\t").replace("\n", "\t\n"),
+    ],
+    [
+      "with fields in another letter case",
+      text.replace(/stateType|keySpecs|outputCls|custom|macro:|steps|name/g, (word) =>
+        word.toUpperCase(),
+      ),
+    ],
+  ])("%s", (_name, saved) => {
+    const { objects, refusals } = convert(saved);
+    expect(refusals).toEqual([]);
+    expect(objects).toEqual(want);
+  });
+
+  it.each([
+    ["name: p\nclasses:\n\t- key: A\n", 3, /[Tt]abs.*use spaces/],
+    ["name: p\nclasses:\n\u00a0 - key: A\n", 3, /a special space/],
+  ])("or the cause is named: %j", (saved, line, message) => {
+    expect(convert(saved).refusals).toMatchObject([
+      { line, message: expect.stringMatching(message) },
+    ]);
   });
 });
 

@@ -6,15 +6,24 @@ import type {
   EnvVar,
   FunctionSpec,
   KnativeProvision,
-  Macro,
-  MacroStep,
   Provision,
   Scale,
   Variable,
 } from "../oaas/v1alpha1/index.ts";
 
-import { constraints, INT32, nonEmpty, PORT, present, requirements, resources } from "./parts.ts";
+import {
+  constraints,
+  INT32,
+  nonEmpty,
+  outputClassOf,
+  PORT,
+  present,
+  requirements,
+  resources,
+} from "./parts.ts";
+import { macroOf } from "./macros.ts";
 import type { Field, Fields } from "./reader.ts";
+import { entryOf } from "./source.ts";
 import { FUNCTION_STATES, FUNCTION_TYPES, PULL_POLICIES } from "./words.ts";
 
 /** Port of a function of upstream that names none: what its Deployment template takes. */
@@ -31,12 +40,12 @@ export function convertFunction(
   const kind = fields.get("function_type", "type")?.word(FUNCTION_TYPES) ?? "Task";
   const config = configOf(fields);
   const provisioned = provisionOf(fields, config.env);
-  const qos = fields.get("requirements", "qos_requirement", "nfr_requirements");
+  const qos = fields.get("requirements", "qos", "qos_requirement", "nfr_requirements");
   const spec = present<Omit<FunctionSpec, "name">>({
     type: kind === "Wasm" ? undefined : kind,
     description: fields.get("description")?.text(),
     variables: variablesOf(fields.get("variableDescriptions", "variable_descriptions")),
-    outputClass: fields.get("outputCls", "output_cls")?.text(),
+    outputClass: outputClassOf(fields.get("outputCls", "output_cls")),
     immutable: fields.get("immutable")?.boolean(),
     provision: provisioned?.provision,
     scale: provisioned?.scale,
@@ -75,7 +84,7 @@ function functionName(fields: Fields, packageName: string | undefined): string |
   return field.refuse(`${JSON.stringify(text)} cannot be the name of a function`);
 }
 
-/** `config`: in Java {timeout, env}, in oaas-rs the environment itself. */
+/** `config`: in Java {timeout, env, custom}, in oaas-rs the environment itself. */
 function configOf(fields: Fields): {
   readonly timeout: Field | undefined;
   readonly env: readonly EnvVar[];
@@ -86,11 +95,15 @@ function configOf(fields: Fields): {
     return { timeout: undefined, env: [] };
   }
   const names = [...config.source.entries.keys()];
-  const nested = config.source.entries.get("env")?.kind === "map";
-  const java = nested || (fields.has("name") && names.length === 1 && names[0] === "timeout");
+  const { entries } = config.source;
+  const nested = ["env", "custom"].some((name) => entryOf(entries, name)?.kind === "map");
+  const java =
+    nested || (fields.has("name") && names.length === 1 && names[0]?.toLowerCase() === "timeout");
   if (!java) return { timeout: undefined, env: envOf(config) };
   const inner = config.fields();
-  const result = { timeout: inner?.get("timeout"), env: envOf(inner?.get("env")) };
+  const env = mergedEnv(envOf(inner?.get("env")), envOf(inner?.get("custom")), config);
+  const result = { timeout: inner?.get("timeout"), env };
+  inner?.leave("functions get the request as it was sent", "offloadingMode");
   inner?.done();
   return result;
 }
@@ -171,17 +184,13 @@ function knativeProvision(fields: Fields, config: readonly EnvVar[]): Provisione
   const knative = present<Omit<KnativeProvision, "image">>({
     minScale: fields.get("minScale", "min_scale")?.integer({ min: 0, max: 1000 }),
     maxScale: fields.get("maxScale", "max_scale")?.integer({ min: 0, max: 1000 }),
-    concurrency: fields.get("concurrency")?.integer(INT32),
+    concurrency: fields.get("concurrency", "targetConcurrency")?.integer(INT32),
     port: fields.get("port")?.integer(PORT),
     env: nonEmpty(env),
     imagePullPolicy: fields.get("pullPolicy", "pull_policy")?.word(PULL_POLICIES),
-    resources: resources({
-      requestCpu: fields.get("requestsCpu", "requests_cpu"),
-      requestMemory: fields.get("requestsMemory", "requests_memory"),
-      limitCpu: fields.get("cpu"),
-      limitMemory: fields.get("memory"),
-    }),
+    resources: javaResources(fields),
   });
+  fields.leave("Knative's own setting decides", "scaleDownDelay");
   fields.done();
   const text = image?.text();
   if (text === undefined) return fields.field.refuse("has no image");
@@ -195,10 +204,22 @@ function dockerProvision(fields: Fields, config: readonly EnvVar[]): Provisioned
     port: portOf(fields.get("port"), env),
     env: nonEmpty(env),
     imagePullPolicy: fields.get("pullPolicy", "pull_policy")?.word(PULL_POLICIES),
+    resources: javaResources(fields),
   });
   fields.done();
   if (image === undefined) return fields.field.refuse("has no image");
   return { provision: { deployment: { image, ...parts } }, scale: undefined };
+}
+
+/** What Java's provisions say of CPU and memory, and of HTTP/2. */
+function javaResources(fields: Fields): ContainerParts["resources"] | undefined {
+  fields.leave("say protocol of the provision, if it is not the default", "http2");
+  return resources({
+    requestCpu: fields.get("requestsCpu", "requests_cpu"),
+    requestMemory: fields.get("requestsMemory", "requests_memory"),
+    limitCpu: fields.get("cpu", "limitsCpu", "limits_cpu"),
+    limitMemory: fields.get("memory", "limitsMemory", "limits_memory"),
+  });
 }
 
 /** The port that is named, else what HTTP_PORT tells the function, else upstream's default. */
@@ -242,45 +263,4 @@ function variablesOf(field: Field | undefined): readonly Variable[] | undefined 
       return [present<Variable>({ name, description, required: undefined })];
     }),
   );
-}
-
-function macroOf(field: Field | undefined): Macro | undefined {
-  const fields = field?.fields();
-  if (fields === undefined) return undefined;
-  const steps = fields
-    .get("steps")
-    ?.items()
-    .flatMap((item, index) => stepOf(item, index) ?? []);
-  const output = fields.get("output", "export")?.text();
-  fields.done();
-  if (steps === undefined || steps.length === 0) return fields.field.refuse("has no steps");
-  return present<Macro>({ steps, output });
-}
-
-function stepOf(field: Field, index: number): MacroStep | undefined {
-  const fields = field.fields();
-  if (fields === undefined) return undefined;
-  const named = fields.get("as", "name");
-  const name = named?.text() ?? `step-${index + 1}`;
-  if (!/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(name)) {
-    named?.refuse(`${JSON.stringify(name)} cannot name a step: lower-case letters, digits and -`);
-  }
-  const called = fields.get("function");
-  const args = fields.get("args")?.entries() ?? [];
-  const step = present<Omit<MacroStep, "name" | "function">>({
-    target: fields.get("target")?.text(),
-    args: nonEmpty(
-      args.flatMap(([argument, entry]) => {
-        const value = entry.text();
-        return value === undefined ? [] : [{ name: argument, value }];
-      }),
-    ),
-    dependsOn: nonEmpty(fields.get("dependsOn", "depends_on")?.texts() ?? []),
-    timeoutMs: fields.get("timeoutMs", "timeout")?.integer({ min: 1, max: 3_600_000 }),
-  });
-  fields.get("argRefs", "arg_refs")?.refuse("write these arguments as JSONPath templates in args");
-  fields.done();
-  const functionText = called?.text();
-  if (functionText === undefined) return field.refuse("has no function");
-  return { name, function: functionText, ...step };
 }

@@ -8,7 +8,7 @@ import { convertCollection } from "./odgm-collection.ts";
 import { convertPackage } from "./opackage.ts";
 import { Field, Notes } from "./reader.ts";
 import type { Note } from "./reader.ts";
-import { parseSource } from "./source.ts";
+import { entryOf, parseSource } from "./source.ts";
 import type { Source } from "./source.ts";
 
 export type { Note } from "./reader.ts";
@@ -84,6 +84,6 @@ function convertDocument(field: Field): readonly (OPackage | ClassRuntime | Odgm
 
 function textOf(source: Source, name: string): string | undefined {
   if (source.kind !== "map") return undefined;
-  const value = source.entries.get(name);
+  const value = entryOf(source.entries, name);
   return value?.kind === "scalar" ? value.text : undefined;
 }

@@ -1,6 +1,6 @@
 // Upstream's package: OPackage of Java (camelCase, UPPER_CASE) and of oaas-rs (snake_case).
 
-import type { OPackage, OPackageSpec } from "../oaas/v1alpha1/index.ts";
+import type { OPackage, OPackageClass, OPackageSpec } from "../oaas/v1alpha1/index.ts";
 
 import { convertClass } from "./classes.ts";
 import type { PackageContext } from "./classes.ts";
@@ -8,6 +8,10 @@ import { convertDeployment } from "./deployments.ts";
 import { convertFunction } from "./functions.ts";
 import { dnsLabel, leaveObserved, nonEmpty, present } from "./parts.ts";
 import type { Field, Fields } from "./reader.ts";
+import { entryOf } from "./source.ts";
+
+/** Always there on the Java platform, and never declared. */
+const BUILTIN = "builtin";
 
 /** One package, or undefined after refusals. */
 export function convertPackage(fields: Fields): OPackage | undefined {
@@ -22,13 +26,25 @@ export function convertPackage(fields: Fields): OPackage | undefined {
   const context: PackageContext = {
     packageName: name,
     functions: new Set(functionNames(functionFields)),
-    dependencies: new Set(dependencies),
+    dependencies: new Set([...dependencies, BUILTIN]),
   };
   const classFields = fields.get("classes")?.items() ?? [];
   unique(classFields, ["key", "name", "_key"]);
   const classes = classFields.flatMap((item) => convertClass(item, context) ?? []);
   const deploymentFields = fields.get("deployments")?.items() ?? [];
   const deployments = deploymentFields.flatMap((item) => convertDeployment(item, context) ?? []);
+  if (usesBuiltin(classes) && !dependencies.includes(BUILTIN)) {
+    dependencies.push(BUILTIN);
+    fields.field.warn(
+      "needs package builtin: apply config/samples/builtin.yaml, which has the functions new, " +
+        "get, update and delete",
+    );
+  }
+  const [first] = classes;
+  if (first !== undefined && deployments.length === 0) {
+    const example = `deployments: [{name: ${first.name.toLowerCase()}, class: ${first.name}}]`;
+    fields.field.warn(`has no deployments, so nothing of it runs: add some, such as ${example}`);
+  }
   const disabled = fields.get("disabled")?.boolean();
   const about = aboutOf(fields.get("metadata"));
   const spec = present<OPackageSpec>({
@@ -44,6 +60,15 @@ export function convertPackage(fields: Fields): OPackage | undefined {
   });
   fields.done();
   return { apiVersion: "oaas.io/v1alpha1", kind: "OPackage", metadata: { name }, spec };
+}
+
+/** True if something refers to the package that the Java platform brings along. */
+function usesBuiltin(classes: readonly OPackageClass[]): boolean {
+  return classes.some(
+    ({ parents = [], functions = [] }) =>
+      parents.some((parent) => parent.startsWith(`${BUILTIN}.`)) ||
+      functions.some((binding) => binding.function?.startsWith(`${BUILTIN}/`)),
+  );
 }
 
 type About = Pick<OPackageSpec, "description" | "author" | "tags">;
@@ -79,7 +104,7 @@ function unique(fields: readonly Field[], names: readonly string[]): void {
 function nameOf(field: Field, names: readonly string[]): string | undefined {
   if (field.source.kind !== "map") return undefined;
   for (const name of names) {
-    const source = field.source.entries.get(name);
+    const source = entryOf(field.source.entries, name);
     if (source?.kind === "scalar" && source.type !== "null") return source.text;
   }
   return undefined;

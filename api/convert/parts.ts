@@ -43,6 +43,17 @@ export function dnsLabel(field: Field | undefined, what: string): string | undef
   );
 }
 
+/** `.Class` is one of the same package. */
+export function classRef(text: string): string {
+  return text.replace(/^\./, "");
+}
+
+/** The class of the object that a function makes; `none` and `void` stand for no object. */
+export function outputClassOf(field: Field | undefined): string | undefined {
+  const text = field?.text();
+  return text === undefined || /^(none|void)?$/i.test(text) ? undefined : classRef(text);
+}
+
 /** A map of strings as a list by name, in its order. */
 export function namedValues(field: Field | undefined): readonly NamedValue[] | undefined {
   if (field === undefined) return undefined;

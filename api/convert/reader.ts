@@ -1,7 +1,8 @@
 // Reading a foreign document without losing anything: every field is asked for by its names, every
-// value is taken exactly or refused, and what nobody asked for is told.
+// value is taken exactly or refused, and fields that were not asked for are reported.
 
 import type { ScalarSource, Source } from "./source.ts";
+import { entryOf } from "./source.ts";
 
 /** Something that a person must know about the conversion. */
 export interface Note {
@@ -88,8 +89,8 @@ export class Field {
   boolean(): boolean | undefined {
     const scalar = this.#scalar("true or false");
     if (scalar === undefined) return undefined;
-    if (scalar.text === "true") return true;
-    if (scalar.text === "false") return false;
+    if (scalar.text.toLowerCase() === "true") return true;
+    if (scalar.text.toLowerCase() === "false") return false;
     return this.refuse(`${scalar.text} is not true or false`);
   }
 
@@ -130,7 +131,7 @@ export class Field {
   }
 }
 
-/** The fields of a map, by name and alias. */
+/** The fields of a map, by name and alias, in any letter case. */
 export class Fields {
   readonly field: Field;
   readonly #entries: ReadonlyMap<string, Source>;
@@ -144,13 +145,17 @@ export class Fields {
   }
 
   has(name: string): boolean {
-    const source = this.#entries.get(name);
+    const source = entryOf(this.#entries, name);
     return source !== undefined && !(source.kind === "scalar" && source.type === "null");
   }
 
   /** The field under one of its names. Two names with different values are refused. */
   get(...names: readonly string[]): Field | undefined {
-    const found = names.flatMap((name) => {
+    const wanted = names.map((name) => name.toLowerCase());
+    const written = [...this.#entries.keys()]
+      .filter((key) => wanted.includes(key.toLowerCase()))
+      .sort((a, b) => wanted.indexOf(a.toLowerCase()) - wanted.indexOf(b.toLowerCase()));
+    const found = written.flatMap((name) => {
       this.#asked.add(name);
       const source = this.#entries.get(name);
       if (source === undefined || (source.kind === "scalar" && source.type === "null")) return [];
@@ -169,7 +174,7 @@ export class Fields {
     for (const name of names) this.get(name)?.warn(`left out: ${reason}`);
   }
 
-  /** Warns about every field that nobody asked for. */
+  /** Warns about every field that was not asked for. */
   done(): void {
     for (const [name, source] of this.#entries) {
       if (this.#asked.has(name)) continue;

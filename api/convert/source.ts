@@ -35,12 +35,18 @@ export function parseSource(
   text: string,
 ): { readonly documents: readonly Source[] } | { readonly problems: readonly SyntaxProblem[] } {
   const lines = new LineCounter();
-  const parsed = parseAllDocuments(text, { lineCounter: lines, prettyErrors: false });
+  const plain = text.replaceAll(/\r\n?/g, "\n");
+  const odd = /^[ \t]*[\u00a0\u2000-\u200b\u3000]/m.exec(plain);
+  if (odd !== null) {
+    const line = plain.slice(0, odd.index).split("\n").length;
+    return { problems: [{ line, message: "is indented with a special space: use plain ones" }] };
+  }
+  const parsed = parseAllDocuments(plain, { lineCounter: lines, prettyErrors: false });
   const documents = Array.isArray(parsed) ? (parsed as readonly Document[]) : [];
   const problems = documents.flatMap((document) =>
     document.errors.map((error) => ({
       line: lines.linePos(error.pos[0]).line,
-      message: error.message,
+      message: error.code === "TAB_AS_INDENT" ? `${error.message}: use spaces` : error.message,
     })),
   );
   if (problems.length > 0) return { problems };
@@ -48,6 +54,15 @@ export function parseSource(
     document.contents === null ? [] : [treeOf(document.contents, document, lines)],
   );
   return { documents: trees.filter((tree) => tree.kind !== "scalar" || tree.type !== "null") };
+}
+
+/** The entry of a map of fields under this name, in whatever case it is written. */
+export function entryOf(entries: ReadonlyMap<string, Source>, name: string): Source | undefined {
+  const exact = entries.get(name);
+  if (exact !== undefined) return exact;
+  const wanted = name.toLowerCase();
+  for (const [key, source] of entries) if (key.toLowerCase() === wanted) return source;
+  return undefined;
 }
 
 function treeOf(node: Node, document: Document, lines: LineCounter): Source {

@@ -13,7 +13,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file oprc-route.proto.
  */
 export const file_oprc_route: GenFile = /*@__PURE__*/
-  fileDesc("ChBvcHJjLXJvdXRlLnByb3RvEgRvcHJjIhMKEUNsc1JvdXRpbmdSZXF1ZXN0IjEKD0Nsc1JvdXRpbmdUYWJsZRIeCgRjbHNzGAEgAygLMhAub3ByYy5DbHNSb3V0aW5nIvMCCgpDbHNSb3V0aW5nEgwKBG5hbWUYASABKAkSEgoKcGFydGl0aW9ucxgCIAEoBRInCgdyb3V0aW5nGAMgAygLMhYub3ByYy5QYXJ0aXRpb25Sb3V0aW5nEhMKCmdlbmVyYXRpb24Y6AcgASgEEikKDHBhcnRpdGlvbmluZxjpByABKA4yEi5vcHJjLlBhcnRpdGlvbmluZxIfCgVzbG90cxjqByADKAsyDy5vcHJjLlNsb3RSYW5nZRInCglmdW5jdGlvbnMY6wcgAygLMhMub3ByYy5GdW5jdGlvblJvdXRlEhUKDGxpbmtfYWRkcmVzcxjsByABKAkSFgoNbGlua19pZGVudGl0eRjtByABKAkSEQoIZGlzYWJsZWQY7gcgASgIEhAKB3JlbW92ZWQY7wcgASgIEhUKDHNuYXBzaG90X2VuZBjwByABKAgSEAoHcGFja2FnZRjxByABKAkSEwoKc2hhcmRfdHlwZRjyByABKAkiOwoJU2xvdFJhbmdlEg0KBWZpcnN0GAEgASgNEgwKBGxhc3QYAiABKA0SEQoJcGFydGl0aW9uGAMgASgNItsBChBQYXJ0aXRpb25Sb3V0aW5nEh8KBGRhdGEYASABKAsyES5vcHJjLkRhdGFSb3V0aW5nEjgKCWZ1bmN0aW9ucxgDIAMoCzIlLm9wcmMuUGFydGl0aW9uUm91dGluZy5GdW5jdGlvbnNFbnRyeRInCghyZXBsaWNhcxjoByADKAsyFC5vcHJjLlJlcGxpY2FSb3V0aW5nGkMKDkZ1bmN0aW9uc0VudHJ5EgsKA2tleRgBIAEoCRIgCgV2YWx1ZRgCIAEoCzIRLm9wcmMuRnVuY1JvdXRpbmc6AjgBIjYKDlJlcGxpY2FSb3V0aW5nEg4KBm1lbWJlchgBIAEoBBIUCgxsaW5rX2FkZHJlc3MYAiABKAkiMQoLRGF0YVJvdXRpbmcSCwoDdXJsGAEgASgJEhUKDGxpbmtfYWRkcmVzcxjoByABKAkiGgoLRnVuY1JvdXRpbmcSCwoDdXJsGAEgASgJIs8CCg1GdW5jdGlvblJvdXRlEgwKBG5hbWUYASABKAkSCwoDdXJsGAIgASgJEhEKCXN0YXRlbGVzcxgDIAEoCBIkCgZhY2Nlc3MYBCABKA4yFC5vcHJjLkFjY2Vzc01vZGlmaWVyEhAKCGRpc2FibGVkGAUgASgIEhIKCnRpbWVvdXRfbXMYBiABKA0SEQoJaW1tdXRhYmxlGAcgASgIEhUKDWRlZmF1bHRfcm91dGUYCCABKAgSOgoMZGVmYXVsdF9hcmdzGAkgAygLMiQub3ByYy5GdW5jdGlvblJvdXRlLkRlZmF1bHRBcmdzRW50cnkSFwoPbWF4X2NvbmN1cnJlbmN5GAogASgNEhEKCWNvbmRpdGlvbhgLIAEoCRoyChBEZWZhdWx0QXJnc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEqYAoMUGFydGl0aW9uaW5nEhwKGFBBUlRJVElPTklOR19VTlNQRUNJRklFRBAAEhcKE1BBUlRJVElPTklOR19IQVNIRUQQARIZChVQQVJUSVRJT05JTkdfRVhQTElDSVQQAiqIAQoOQWNjZXNzTW9kaWZpZXISHwobQUNDRVNTX01PRElGSUVSX1VOU1BFQ0lGSUVEEAASGgoWQUNDRVNTX01PRElGSUVSX1BVQkxJQxABEhwKGEFDQ0VTU19NT0RJRklFUl9JTlRFUk5BTBACEhsKF0FDQ0VTU19NT0RJRklFUl9QUklWQVRFEAMykQEKDlJvdXRpbmdTZXJ2aWNlEj8KDUdldENsc1JvdXRpbmcSFy5vcHJjLkNsc1JvdXRpbmdSZXF1ZXN0GhUub3ByYy5DbHNSb3V0aW5nVGFibGUSPgoPV2F0Y2hDbHNSb3V0aW5nEhcub3ByYy5DbHNSb3V0aW5nUmVxdWVzdBoQLm9wcmMuQ2xzUm91dGluZzABYgZwcm90bzM");
+  fileDesc("ChBvcHJjLXJvdXRlLnByb3RvEgRvcHJjIhMKEUNsc1JvdXRpbmdSZXF1ZXN0IjEKD0Nsc1JvdXRpbmdUYWJsZRIeCgRjbHNzGAEgAygLMhAub3ByYy5DbHNSb3V0aW5nIqIDCgpDbHNSb3V0aW5nEgwKBG5hbWUYASABKAkSEgoKcGFydGl0aW9ucxgCIAEoBRInCgdyb3V0aW5nGAMgAygLMhYub3ByYy5QYXJ0aXRpb25Sb3V0aW5nEhMKCmdlbmVyYXRpb24Y6AcgASgEEikKDHBhcnRpdGlvbmluZxjpByABKA4yEi5vcHJjLlBhcnRpdGlvbmluZxIfCgVzbG90cxjqByADKAsyDy5vcHJjLlNsb3RSYW5nZRInCglmdW5jdGlvbnMY6wcgAygLMhMub3ByYy5GdW5jdGlvblJvdXRlEhUKDGxpbmtfYWRkcmVzcxjsByABKAkSFgoNbGlua19pZGVudGl0eRjtByABKAkSEQoIZGlzYWJsZWQY7gcgASgIEhAKB3JlbW92ZWQY7wcgASgIEhUKDHNuYXBzaG90X2VuZBjwByABKAgSEAoHcGFja2FnZRjxByABKAkSEwoKc2hhcmRfdHlwZRjyByABKAkSEgoJbmFtZXNwYWNlGPMHIAEoCRIZChBvdGhlcl9uYW1lc3BhY2VzGPQHIAMoCSI7CglTbG90UmFuZ2USDQoFZmlyc3QYASABKA0SDAoEbGFzdBgCIAEoDRIRCglwYXJ0aXRpb24YAyABKA0i2wEKEFBhcnRpdGlvblJvdXRpbmcSHwoEZGF0YRgBIAEoCzIRLm9wcmMuRGF0YVJvdXRpbmcSOAoJZnVuY3Rpb25zGAMgAygLMiUub3ByYy5QYXJ0aXRpb25Sb3V0aW5nLkZ1bmN0aW9uc0VudHJ5EicKCHJlcGxpY2FzGOgHIAMoCzIULm9wcmMuUmVwbGljYVJvdXRpbmcaQwoORnVuY3Rpb25zRW50cnkSCwoDa2V5GAEgASgJEiAKBXZhbHVlGAIgASgLMhEub3ByYy5GdW5jUm91dGluZzoCOAEiNgoOUmVwbGljYVJvdXRpbmcSDgoGbWVtYmVyGAEgASgEEhQKDGxpbmtfYWRkcmVzcxgCIAEoCSIxCgtEYXRhUm91dGluZxILCgN1cmwYASABKAkSFQoMbGlua19hZGRyZXNzGOgHIAEoCSIaCgtGdW5jUm91dGluZxILCgN1cmwYASABKAki+gIKDUZ1bmN0aW9uUm91dGUSDAoEbmFtZRgBIAEoCRILCgN1cmwYAiABKAkSEQoJc3RhdGVsZXNzGAMgASgIEiQKBmFjY2VzcxgEIAEoDjIULm9wcmMuQWNjZXNzTW9kaWZpZXISEAoIZGlzYWJsZWQYBSABKAgSEgoKdGltZW91dF9tcxgGIAEoDRIRCglpbW11dGFibGUYByABKAgSFQoNZGVmYXVsdF9yb3V0ZRgIIAEoCBI6CgxkZWZhdWx0X2FyZ3MYCSADKAsyJC5vcHJjLkZ1bmN0aW9uUm91dGUuRGVmYXVsdEFyZ3NFbnRyeRIXCg9tYXhfY29uY3VycmVuY3kYCiABKA0SEQoJY29uZGl0aW9uGAsgASgJEhAKCHByb3RvY29sGAwgASgJEhcKD2xhdGVuY3lfZ29hbF9tcxgNIAEoDRoyChBEZWZhdWx0QXJnc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEqYAoMUGFydGl0aW9uaW5nEhwKGFBBUlRJVElPTklOR19VTlNQRUNJRklFRBAAEhcKE1BBUlRJVElPTklOR19IQVNIRUQQARIZChVQQVJUSVRJT05JTkdfRVhQTElDSVQQAiqIAQoOQWNjZXNzTW9kaWZpZXISHwobQUNDRVNTX01PRElGSUVSX1VOU1BFQ0lGSUVEEAASGgoWQUNDRVNTX01PRElGSUVSX1BVQkxJQxABEhwKGEFDQ0VTU19NT0RJRklFUl9JTlRFUk5BTBACEhsKF0FDQ0VTU19NT0RJRklFUl9QUklWQVRFEAMykQEKDlJvdXRpbmdTZXJ2aWNlEj8KDUdldENsc1JvdXRpbmcSFy5vcHJjLkNsc1JvdXRpbmdSZXF1ZXN0GhUub3ByYy5DbHNSb3V0aW5nVGFibGUSPgoPV2F0Y2hDbHNSb3V0aW5nEhcub3ByYy5DbHNSb3V0aW5nUmVxdWVzdBoQLm9wcmMuQ2xzUm91dGluZzABYgZwcm90bzM");
 
 /**
  * @generated from message oprc.ClsRoutingRequest
@@ -50,6 +50,9 @@ export const ClsRoutingTableSchema: GenMessage<ClsRoutingTable> = /*@__PURE__*/
  */
 export type ClsRouting = Message<"oprc.ClsRouting"> & {
   /**
+   * "package.Class" for the class that answers where callers name no namespace, and
+   * "NAMESPACE/package.Class" for those of the same name in other namespaces.
+   *
    * @generated from field: string name = 1;
    */
   name: string;
@@ -134,6 +137,21 @@ export type ClsRouting = Message<"oprc.ClsRouting"> & {
    * @generated from field: string shard_type = 1010;
    */
   shardType: string;
+
+  /**
+   * Where the class is.
+   *
+   * @generated from field: string namespace = 1011;
+   */
+  namespace: string;
+
+  /**
+   * Of a class that answers without a namespace: others that have, or had, a class of this name of
+   * their own. Their functions never reach this one unless they name its namespace.
+   *
+   * @generated from field: repeated string other_namespaces = 1012;
+   */
+  otherNamespaces: string[];
 };
 
 /**
@@ -338,6 +356,20 @@ export type FunctionRoute = Message<"oprc.FunctionRoute"> & {
    * @generated from field: string condition = 11;
    */
   condition: string;
+
+  /**
+   * What the function speaks: "Http" is one POST for each call; empty = gRPC.
+   *
+   * @generated from field: string protocol = 12;
+   */
+  protocol: string;
+
+  /**
+   * Time within which 95 of 100 calls shall end; 0 = no goal. Gateways count the calls beyond it.
+   *
+   * @generated from field: uint32 latency_goal_ms = 13;
+   */
+  latencyGoalMs: number;
 };
 
 /**

@@ -1,12 +1,12 @@
 // Condition types of all kinds. Ready, Reconciling and Stalled follow kstatus: Stalled=True is a
-// terminal failure until somebody edits something, Reconciling=True is work under way, both are
-// absent otherwise. Source: sigs.k8s.io/cli-utils pkg/kstatus/status.
+// terminal failure until an object is edited, Reconciling=True is work under way, both are absent
+// otherwise. Source: sigs.k8s.io/cli-utils pkg/kstatus/status.
 
 /** The summary that every object carries. */
 export const READY = "Ready";
 /** True while work goes on; absent otherwise. */
 export const RECONCILING = "Reconciling";
-/** True if nothing will happen until somebody changes something; absent otherwise. */
+/** True if nothing will happen until an object is changed; absent otherwise. */
 export const STALLED = "Stalled";
 
 /** OPackage: the document is consistent in itself and with what it refers to. */

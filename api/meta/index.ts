@@ -12,6 +12,7 @@ export type { ChildIdentity } from "./child-name.ts";
 export { apiVersionOf } from "./kube-types.ts";
 export type {
   Condition,
+  ConditionDraft,
   ConditionStatus,
   DecimalString,
   DnsLabel,
@@ -42,6 +43,7 @@ export {
   ownerUidLabel,
   RAWSTOR_GROUP,
   RAWSTOR_SYSTEM_NAMESPACE,
+  CERTIFICATE_ANNOTATIONS,
 } from "./names.ts";
 export { REASONS } from "./reasons.ts";
 export type { Reason } from "./reasons.ts";

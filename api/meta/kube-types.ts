@@ -1,6 +1,6 @@
 // Building blocks of every kind that are Kubernetes' own vocabulary, narrowed and bounded so that
 // the compiler of hack/gen can turn them into a structural schema with a small CEL cost.
-// Source: kubernetes/community api-conventions.md; core/v1.
+// Source: the API conventions of Kubernetes; core/v1.
 
 import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 
@@ -128,6 +128,9 @@ export interface Condition {
    */
   readonly message: string;
 }
+
+/** A condition as a controller states it; the status writer adds time and generation. */
+export type ConditionDraft = Pick<Condition, "type" | "status" | "reason" | "message">;
 
 /** Whether a condition holds. */
 export type ConditionStatus = "True" | "False" | "Unknown";

@@ -33,6 +33,8 @@ export const LABELS = {
   rawstorOwnerUid: "rawstor.io/owner-uid",
   /** Marks the Secrets with certificates, which the operator watches by metadata only. */
   certificate: "oaas.io/certificate",
+  /** Marks the ConfigMaps with sources of classes: no others are watched. */
+  classSource: "oaas.io/class-source",
 } as const;
 
 /** Inventory label of a group: `<group>/owner-uid`. */
@@ -53,6 +55,12 @@ export const ANNOTATIONS = {
   certificateExpiry: "oaas.io/certificate-expiry",
   /** Changes when a pod template must roll though nothing else in it did. */
   restartedAt: "oaas.io/restarted-at",
+  /** RFC 3339: when the run of a Job was due. */
+  dueAt: "oaas.io/due-at",
+  /** Generation of spec for which the Job was made. */
+  generation: "oaas.io/generation",
+  /** Source of a class, in the template of its pods: each revision keeps its own. */
+  classSource: "oaas.io/class-source",
 } as const;
 
 /** Finalizers, one per kind that needs one. */
@@ -72,7 +80,10 @@ export const FIELD_MANAGERS = {
   opackage: "oaas-opackage",
   classRuntime: "oaas-class-runtime",
   odgmCollection: "oaas-odgm-collection",
+  odgmBackup: "oaas-odgm-backup",
+  odgmRestore: "oaas-odgm-restore",
   routes: "oaas-routes",
+  addresses: "oaas-addresses",
   certificates: "oaas-certificates",
   ostTarget: "rawstor-ost-target",
   rawstorVolume: "rawstor-volume",
@@ -80,3 +91,11 @@ export const FIELD_MANAGERS = {
 
 /** Value of `app.kubernetes.io/managed-by` on what each operator makes. */
 export const MANAGED_BY = { oaas: "oaas-operator", rawstor: "rawstor-operator" } as const;
+
+/** Annotations of TLS Secrets: their CA bundle, the CA that has signed, and when to renew. */
+export const CERTIFICATE_ANNOTATIONS = {
+  bundle: "oaas.io/tls-bundle",
+  issuer: "oaas.io/tls-issuer",
+  /** RFC 3339. */
+  renewAt: "oaas.io/tls-renew-at",
+} as const;

@@ -7,6 +7,7 @@ export const REASONS = {
   Succeeded: "Succeeded",
   Disabled: "Disabled",
   Suspended: "Suspended",
+  NothingDeployed: "NothingDeployed",
   // Under way.
   Progressing: "Progressing",
   Pending: "Pending",
@@ -19,7 +20,7 @@ export const REASONS = {
   Draining: "Draining",
   Deleting: "Deleting",
   Resyncing: "Resyncing",
-  // Refused until somebody edits the object.
+  // Refused until the object is edited.
   Invalid: "Invalid",
   Unsupported: "Unsupported",
   NameConflict: "NameConflict",
@@ -38,6 +39,8 @@ export const REASONS = {
   PodSecurityViolation: "PodSecurityViolation",
   PodsRejected: "PodsRejected",
   ProgressDeadlineExceeded: "ProgressDeadlineExceeded",
+  RunFailed: "RunFailed",
+  RolledBack: "RolledBack",
   // Data trouble.
   IdentityLost: "IdentityLost",
   StorageFull: "StorageFull",

@@ -8,19 +8,35 @@ export const FUNCTION_PORTS = { container: 8080, service: 80 } as const;
 /** Environment names that every function container gets. */
 export const FUNCTION_ENV = {
   port: "HTTP_PORT",
+  host: "HTTP_HOST",
   odgmService: "ODGM_SERVICE",
   odgmEnabled: "ODGM_ENABLED",
   class: "OAAS_CLASS",
+  callTimeoutMs: "OAAS_CALL_TIMEOUT_MS",
 } as const;
+
+/** Calls under way are given their time when a pod ends; so long after its end it is not called. */
+export const FUNCTION_PRE_STOP_SECONDS = 3;
+/** For what is left to do once the last call has been answered. */
+const ENDING_SECONDS = 7;
+
+/** Seconds between the deletion of a pod and its end, if its calls may take `timeoutMs`. */
+export function functionGraceSeconds(timeoutMs: number): number {
+  return FUNCTION_PRE_STOP_SECONDS + Math.ceil(timeoutMs / 1000) + ENDING_SECONDS;
+}
 
 /** What a function is told. */
 export interface FunctionConfig {
-  /** TCP port on all addresses. */
+  /** TCP port. */
   readonly port: number;
+  /** Address to listen on; all of them if absent, as pods need it. */
+  readonly host?: string;
   /** host:port of the data service of the class (gRPC, plaintext inside of the cluster). */
   readonly odgmService?: string;
   /** Wire id "package.Class" of the class that the function was deployed for. */
   readonly class?: string;
+  /** Longest time of one call, in milliseconds: after SIGTERM those under way have as long. */
+  readonly callTimeoutMs?: number;
 }
 
 /** Result of {@link parseFunctionEnv}. */
@@ -32,6 +48,10 @@ export type FunctionEnvResult =
 export function renderFunctionEnv(config: FunctionConfig): Readonly<Record<string, string>> {
   return {
     [FUNCTION_ENV.port]: String(config.port),
+    ...(config.host === undefined ? {} : { [FUNCTION_ENV.host]: config.host }),
+    ...(config.callTimeoutMs === undefined
+      ? {}
+      : { [FUNCTION_ENV.callTimeoutMs]: String(config.callTimeoutMs) }),
     ...(config.class === undefined ? {} : { [FUNCTION_ENV.class]: config.class }),
     [FUNCTION_ENV.odgmEnabled]: config.odgmService === undefined ? "false" : "true",
     ...(config.odgmService === undefined ? {} : { [FUNCTION_ENV.odgmService]: config.odgmService }),
@@ -53,14 +73,21 @@ export function parseFunctionEnv(
   if (enabled && service !== undefined && !/^\S+:\d{1,5}$/.test(service)) {
     problems.push(`${FUNCTION_ENV.odgmService}: "${service}" is not HOST:PORT`);
   }
+  const timeout = env[FUNCTION_ENV.callTimeoutMs];
+  if (timeout !== undefined && !/^[1-9]\d{0,6}$/.test(timeout)) {
+    problems.push(`${FUNCTION_ENV.callTimeoutMs}: "${timeout}" is not 1 to 9999999 milliseconds`);
+  }
   if (problems.length > 0) return { kind: "invalid", problems };
   const cls = env[FUNCTION_ENV.class];
+  const host = env[FUNCTION_ENV.host];
   return {
     kind: "ok",
     config: {
       port,
+      ...(host === undefined || host === "" ? {} : { host }),
       ...(enabled && service !== undefined && service !== "" ? { odgmService: service } : {}),
       ...(cls === undefined || cls === "" ? {} : { class: cls }),
+      ...(timeout === undefined ? {} : { callTimeoutMs: Number(timeout) }),
     },
   };
 }

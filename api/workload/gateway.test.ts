@@ -24,8 +24,8 @@ const routed = {
 describe("parseGatewayEnv", () => {
   it("has upstream's defaults", () => {
     const config = parsed({ ...routed });
-    expect(config.listen).toEqual({ host: "0.0.0.0", port: 8080 });
-    expect(config.healthListen).toEqual({ host: "0.0.0.0", port: 9090 });
+    expect(config.listen).toEqual({ host: "::", port: 8080 });
+    expect(config.healthListen).toEqual({ host: "::", port: 9090 });
     expect(config.requestTimeoutMs).toBe(30_000);
     expect(config.maxPayloadBytes).toBe(4_194_304);
   });
@@ -54,6 +54,12 @@ describe("parseGatewayEnv", () => {
     expect(parsed(named).logLevel).toBe("error");
   });
 
+  it("lets no page of another origin in unless it is listed", () => {
+    expect(parsed({ ...routed }).corsOrigins).toEqual([]);
+    const env = { ...routed, OPRC_GW_CORS_ORIGINS: "https://a.b, http://localhost:5173" };
+    expect(parsed(env).corsOrigins).toEqual(["https://a.b", "http://localhost:5173"]);
+  });
+
   it("does not read our own names without the prefix", () => {
     expect(parsed({ ...routed, LISTEN: "127.0.0.1:1" }).listen.port).toBe(8080);
   });
@@ -63,6 +69,13 @@ describe("parseGatewayEnv", () => {
     ["a port too large", { OPRC_GW_HTTP_PORT: "70000" }, "HTTP_PORT"],
     ["an address without port", { OPRC_GW_LISTEN: "127.0.0.1" }, "LISTEN"],
     ["insecure on all addresses", { OPRC_GW_INSECURE: "true" }, "insecure is allowed only on loop"],
+    ["an origin with a path", { OPRC_GW_CORS_ORIGINS: "https://a.b/c" }, "CORS_ORIGINS"],
+    ["any origin among others", { OPRC_GW_CORS_ORIGINS: "*,https://a.b" }, "the only entry"],
+    [
+      "cookies of any origin",
+      { OPRC_GW_CORS_ORIGINS: "*", OPRC_GW_CORS_CREDENTIALS: "true" },
+      "CORS_CREDENTIALS",
+    ],
     ["both forms of targets", { OPRC_GW_ODGM: "127.0.0.1:8080" }, "cannot be given together"],
   ])("refuses %s by name", (_name, env, message) => {
     expect(problems({ ...routed, ...env }).join("\n")).toContain(message);

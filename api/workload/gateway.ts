@@ -1,7 +1,9 @@
-// What the gateway image is promised by whoever starts it: ports, mounted paths, environment names
-// and their schema. One side renders, the other parses. Command line flags are turned into the same
+// The interface between the gateway image and its pod: ports, mounted paths, environment names and
+// their schema. One side renders, the other parses. Command line flags are turned into the same
 // names (flags win), so that there is one schema. Upstream's five names are honoured with and
 // without their prefix; our own only with it.
+
+import { ANY_HOST } from "#api/base/index.ts";
 
 /** Ports of the gateway container. */
 export const GATEWAY_PORTS = { api: 8080, health: 9090 } as const;
@@ -42,6 +44,8 @@ export const GATEWAY_ENV = {
   routesFile: "ROUTES",
   odgm: "ODGM",
   insecure: "INSECURE",
+  corsOrigins: "CORS_ORIGINS",
+  corsCredentials: "CORS_CREDENTIALS",
   logLevel: "LOG_LEVEL",
   logFormat: "LOG_FORMAT",
 } as const;
@@ -80,7 +84,12 @@ export type GatewayTargets =
       /** routes.json: table at start, read again whenever it changes. */
       readonly routesFile?: string;
     }
-  | { readonly kind: "standalone"; readonly odgm: HostPort };
+  | {
+      readonly kind: "standalone";
+      readonly odgm: HostPort;
+      /** It finds the partition of an object by itself; else callers name it. */
+      readonly findsPartitions?: boolean;
+    };
 
 /** Everything that the gateway program needs to start. */
 export interface GatewayConfig {
@@ -105,6 +114,10 @@ export interface GatewayConfig {
   readonly retryAttempts: number;
   /** Pause before the first further attempt; doubles. */
   readonly retryBackoffMs: number;
+  /** Web pages of other origins that may read answers: `https://host[:port]`, or "*" alone. */
+  readonly corsOrigins: readonly string[];
+  /** Cookies and HTTP authentication go with their calls. Never with "*". */
+  readonly corsCredentials: boolean;
   readonly logLevel: "debug" | "info" | "warn" | "error";
   readonly logFormat: "json" | "plain";
 }
@@ -128,7 +141,7 @@ export function parseHostPort(text: string): HostPort | undefined {
   const port = Number(match[3]);
   if (port > 65535) return undefined;
   const host = match[1] ?? match[2] ?? "";
-  return { host: host === "" ? "0.0.0.0" : host, port };
+  return { host: host === "" ? ANY_HOST : host, port };
 }
 
 /** The inverse of {@link parseHostPort}. */
@@ -191,6 +204,32 @@ class Reader {
   }
 }
 
+/** As browsers write one: in lower case, without a path or the port that its scheme has anyway. */
+function isOrigin(text: string): boolean {
+  const isUsualPort = /^(http:.*:80|https:.*:443)$/.test(text);
+  return !isUsualPort && /^https?:\/\/([a-z0-9._-]+|\[[0-9a-f:.]+\])(:\d{1,5})?$/.test(text);
+}
+
+function readCors(read: Reader): Pick<GatewayConfig, "corsOrigins" | "corsCredentials"> {
+  const name = GATEWAY_ENV_PREFIX + GATEWAY_ENV.corsOrigins;
+  const corsOrigins = (read.text(GATEWAY_ENV.corsOrigins) ?? "")
+    .split(",")
+    .map((origin) => origin.trim())
+    .filter((origin) => origin !== "");
+  for (const origin of corsOrigins) {
+    if (origin === "*" || isOrigin(origin)) continue;
+    read.problems.push(`${name}: "${origin}" is no origin such as https://shop.example`);
+  }
+  const isAny = corsOrigins.includes("*");
+  if (isAny && corsOrigins.length > 1) read.problems.push(`${name}: "*" must be the only entry`);
+  const corsCredentials = read.flag(GATEWAY_ENV.corsCredentials);
+  if (corsCredentials && (isAny || corsOrigins.length === 0)) {
+    const credentials = GATEWAY_ENV_PREFIX + GATEWAY_ENV.corsCredentials;
+    read.problems.push(`${credentials}: is for origins that ${name} lists by name`);
+  }
+  return { corsOrigins, corsCredentials };
+}
+
 function readTargets(read: Reader): GatewayTargets {
   const odgm = read.address(GATEWAY_ENV.odgm);
   const routing = read.address(GATEWAY_ENV.routing);
@@ -231,7 +270,7 @@ function readHealthListen(
   if (targets.kind === "standalone" && !named) return undefined;
   const otherwise = GATEWAY_PORTS.health;
   const port = read.integer(GATEWAY_ENV.metricsPort, { min: 0, max: 65535, otherwise });
-  return { host: isLoopbackHost(listen.host) ? listen.host : "0.0.0.0", port };
+  return { host: isLoopbackHost(listen.host) ? listen.host : ANY_HOST, port };
 }
 
 function checkSecurity(read: Reader, config: GatewayConfig): void {
@@ -276,7 +315,7 @@ export function parseGatewayEnv(env: Env): GatewayEnvResult {
     max: 65535,
     otherwise: GATEWAY_PORTS.api,
   });
-  const listen = read.address(GATEWAY_ENV.listen) ?? { host: "0.0.0.0", port };
+  const listen = read.address(GATEWAY_ENV.listen) ?? { host: ANY_HOST, port };
   const targets = readTargets(read);
   const tlsDir = read.text(GATEWAY_ENV.tlsDir);
   const config: GatewayConfig = {
@@ -306,6 +345,7 @@ export function parseGatewayEnv(env: Env): GatewayEnvResult {
       max: 60_000,
       otherwise: 25,
     }),
+    ...readCors(read),
     logLevel: read.oneOf(
       GATEWAY_ENV.logLevel,
       ["debug", "info", "warn", "error"],
@@ -333,6 +373,8 @@ export function renderGatewayEnv(config: GatewayConfig): Readonly<Record<string,
     [GATEWAY_ENV.maxConnections, String(config.maxConnections)],
     [GATEWAY_ENV.retryAttempts, String(config.retryAttempts)],
     [GATEWAY_ENV.retryBackoffMs, String(config.retryBackoffMs)],
+    [GATEWAY_ENV.corsOrigins, config.corsOrigins.join(",") || undefined],
+    [GATEWAY_ENV.corsCredentials, config.corsCredentials ? "true" : undefined],
     [GATEWAY_ENV.logLevel, config.logLevel],
     [GATEWAY_ENV.logFormat, config.logFormat],
   ];

@@ -13,6 +13,7 @@ export interface CollectionNames {
   /** ServiceAccount of the members, without a token. */
   readonly serviceAccount: string;
   readonly disruptionBudget: string;
+  readonly networkPolicy: string;
   /** Secret with the members' certificate. */
   readonly tlsSecret: string;
   /** ConfigMap with identity and incarnations; outlives the collection under Retain. */
@@ -29,6 +30,7 @@ export function collectionNames(namespace: string, name: string): CollectionName
     statefulSet: child("StatefulSet", ""),
     serviceAccount: child("ServiceAccount", ""),
     disruptionBudget: child("PodDisruptionBudget", ""),
+    networkPolicy: child("NetworkPolicy", ""),
     tlsSecret: `${name}-tls`,
     identity: `${name}-identity`,
   };
@@ -48,4 +50,12 @@ export function memberAddresses(
 /** host:port of the plaintext data service for functions: value of ODGM_SERVICE. */
 export function dataServiceAddress(namespace: string, name: string): string {
   return `${collectionNames(namespace, name).service}.${namespace}.svc:${ODGM_PORTS.grpc}`;
+}
+
+/** URI SAN of a collection's members. */
+export function collectionIdentity(
+  clusterUid: string,
+  key: { readonly namespace: string; readonly name: string },
+): string {
+  return `spiffe://${clusterUid}/ns/${key.namespace}/odgm/${key.name}`;
 }

@@ -27,8 +27,8 @@ describe("odgm environment", () => {
       kind: "member",
       collection: pod.collection,
       ordinal: 1,
-      linkListen: { host: "0.0.0.0", port: 8081 },
-      adminListen: { host: "0.0.0.0", port: 8082 },
+      linkListen: { host: "::", port: 8081 },
+      adminListen: { host: "::", port: 8082 },
       tls: {
         folder: "/tls",
         adminIdentity: pod.adminIdentity,
@@ -36,7 +36,7 @@ describe("odgm environment", () => {
       },
     });
     expect(parsed.dataDir).toBe("/data");
-    expect(parsed.healthListen).toEqual({ host: "0.0.0.0", port: 9090 });
+    expect(parsed.healthListen).toEqual({ host: "::", port: 9090 });
     expect(parsed.logFormat).toBe("json");
   });
 
@@ -48,7 +48,7 @@ describe("odgm environment", () => {
   it("is standalone without a collection name, and then serves no link and no admin port", () => {
     const parsed = config({ ODGM_DATA_DIR: "d", ODGM_COLLECTION: "[]", ODGM_HTTP_PORT: "9000" });
     expect(parsed.role).toEqual({ kind: "standalone", collections: "[]", format: false });
-    expect(parsed.listen).toEqual({ host: "0.0.0.0", port: 9000 });
+    expect(parsed.listen).toEqual({ host: "::", port: 9000 });
     expect(parsed.healthListen).toBeUndefined();
   });
 
@@ -76,7 +76,7 @@ describe("odgm environment", () => {
     {
       name: "insecure beyond loopback",
       given: { ...asSeen("0"), ODGM_INSECURE: "true" },
-      want: /ODGM_INSECURE: refused, 0\.0\.0\.0/,
+      want: /ODGM_INSECURE: refused, ::/,
     },
     { name: "no ordinal", given: asSeen("x"), want: /ODGM_ORDINAL/ },
     {

@@ -1,7 +1,8 @@
-// What the odgm image is promised by whoever starts it: ports, probes, mounted paths, environment
-// names and their schema. The controller renders a pod's environment, the program parses it.
-// Command line flags are turned into the same names (flags win), so there is one schema. The seeds'
-// names are honoured under their own spelling; what is not is in ODGM_ENV_NOT_SERVED with a reason.
+// The interface between the odgm image and its pod: ports, probes, mounted paths, environment names
+// and their schema. The controller renders a pod's environment, the program parses it. Command line
+// flags are turned into the same names (flags win), so there is one schema. Upstream's names are
+// honoured under their own spelling; what is not is in ODGM_ENV_NOT_SERVED with a reason.
+import { ANY_HOST } from "#api/base/index.ts";
 import type { HostPort } from "./gateway.ts";
 import { isLoopbackHost, parseHostPort } from "./gateway.ts";
 
@@ -96,7 +97,7 @@ export const ODGM_ENV_NOT_SERVED: Readonly<Record<string, string>> = {
   OPRC_ZENOH_MAX_SESSIONS: "a client has one session",
   OPRC_ZENOH_MAX_LINKS: "a client has one link",
   OPRC_ZENOH_BUFFER_SIZE: "the buffers are bounded by themselves",
-  OPRC_ZENOH_DEFAULT_TIMEOUT: "who asks says how long it waits",
+  OPRC_ZENOH_DEFAULT_TIMEOUT: "callers set their timeout",
   OPRC_ZENOH_ADMINSPACE_ENABLED: "the admin space of the router shows its clients",
   OPRC_ZENOH_SHARE_SESSION: "was for upstream's own tests",
   OTEL_EXPORTER_OTLP_ENDPOINT: "metrics are on /metrics; traces are handed on, not exported yet",
@@ -225,7 +226,7 @@ export function parseOdgmEnv(env: Env): OdgmEnvResult {
   const reader = new EnvReader(env);
   const role = parseRole(reader, env);
   const listen = reader.address(ODGM_ENV.listen, {
-    host: "0.0.0.0",
+    host: ANY_HOST,
     port: reader.integer(ODGM_ENV.httpPort, { min: 0, max: 65535, otherwise: ODGM_PORTS.grpc }),
   });
   const dataDir = reader.text(ODGM_ENV.dataDir);
@@ -235,7 +236,7 @@ export function parseOdgmEnv(env: Env): OdgmEnvResult {
     listen,
     healthListen:
       role.kind === "member" || reader.text(ODGM_ENV.healthListen) !== undefined
-        ? reader.address(ODGM_ENV.healthListen, { host: "0.0.0.0", port: ODGM_PORTS.health })
+        ? reader.address(ODGM_ENV.healthListen, { host: ANY_HOST, port: ODGM_PORTS.health })
         : undefined,
     dataDir: dataDir ?? "",
     reflection: reader.flag(ODGM_ENV.reflection, false),
@@ -312,11 +313,11 @@ function parseRole(reader: EnvReader, env: Env): OdgmRole {
     };
   }
   const linkListen = reader.address(ODGM_ENV.linkListen, {
-    host: "0.0.0.0",
+    host: ANY_HOST,
     port: ODGM_PORTS.link,
   });
   const adminListen = reader.address(ODGM_ENV.adminListen, {
-    host: "0.0.0.0",
+    host: ANY_HOST,
     port: ODGM_PORTS.admin,
   });
   const ordinal = parseOrdinal(reader, env);

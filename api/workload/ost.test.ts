@@ -18,6 +18,7 @@ const full: OstConfig = {
   cluster: "c-1",
   target: "t-1",
   capacityBytes: 10 * 2 ** 30,
+  keyFile: "/keys/key",
   writeBacklogBytes: 1 << 20,
   listLimit: 10,
   connectionsMax: 5,

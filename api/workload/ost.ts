@@ -1,19 +1,24 @@
 // What the OstTarget controller promises the ost image and what the image promises back: ports,
 // paths, environment, probes, exit codes, the status document. The controller renders it, the
 // program parses it; the flags of the program are made from the same table.
-import { assertNever } from "#api/base/index.ts";
+import { ANY_HOST, assertNever } from "#api/base/index.ts";
+
+import { formatHostPort } from "./gateway.ts";
 
 /** Rawstor protocol, and HTTP for health, status and metrics. */
 export const ostPorts = { protocol: 7777, health: 9090 } as const;
 
 /** Where the disk is mounted, and the only path that the program writes to. */
 export const ostDataDir = "/data";
+/** Where the key of the cluster's targets is mounted. */
+export const ostKeyDir = "/key";
 
 /**
  * `/healthz`: the process turns its loop. `/readyz`: it accepts connections and writes; 503 with
- * the reason while recovering, after a failed sync, and at the end. `/status`: {@link OstStatus}.
+ * the reason while recovering, after a failed sync, and at the end. A full disk is told with 200:
+ * objects can still be read and released. `/status`: {@link OstStatus}.
  * `/closed`: `PUT ?for=X` refuses new objects durably, `DELETE ?for=X` takes them again unless they
- * are refused for somebody else (409); 204 once it is so.
+ * are refused for another X (409); 204 once it is so.
  */
 export const ostHealthPaths = {
   live: "/healthz",
@@ -110,6 +115,8 @@ export interface OstConfig {
   readonly target?: string;
   /** Sum of object sizes allowed. Absent: the size of the file system. */
   readonly capacityBytes?: number;
+  /** File with the key of the cluster's targets. Absent: no volumes are served. */
+  readonly keyFile?: string;
   /** WRITE payload in flight per connection, above which WRITE is answered -EBUSY. */
   readonly writeBacklogBytes: number;
   /** Ids per LIST page at most. */
@@ -136,6 +143,8 @@ export interface OstOption {
   readonly description: string;
   /** As text, the way a user would write it. Absent: the setting is optional and unset. */
   readonly fallback?: string;
+  /** Smallest and largest number that make sense. */
+  readonly range?: readonly [number, number];
 }
 
 /** All settings, in the order in which `--help` shows them. Flags win over the environment. */
@@ -145,7 +154,7 @@ export const ostOptions: readonly OstOption[] = [
     env: "OST_LISTEN",
     flag: "--listen",
     kind: "endpoint",
-    description: "HOST:PORT of the Rawstor protocol",
+    description: "HOST:PORT of the Rawstor protocol; :PORT = all addresses",
     fallback: "127.0.0.1:7777",
   },
   {
@@ -191,6 +200,14 @@ export const ostOptions: readonly OstOption[] = [
     flag: "--capacity",
     kind: "bytes",
     description: "sum of object sizes allowed, e.g. 10Gi; unset = size of the file system",
+    range: [4096, Number.MAX_SAFE_INTEGER],
+  },
+  {
+    key: "keyFile",
+    env: "OST_KEY_FILE",
+    flag: "--key-file",
+    kind: "text",
+    description: "file with the key of the cluster's targets; unset = no volumes are served",
   },
   {
     key: "writeBacklogBytes",
@@ -199,6 +216,7 @@ export const ostOptions: readonly OstOption[] = [
     kind: "bytes",
     description: "WRITE bytes in flight per connection before -EBUSY",
     fallback: "256Mi",
+    range: [4096, 2 ** 40],
   },
   {
     key: "listLimit",
@@ -207,6 +225,7 @@ export const ostOptions: readonly OstOption[] = [
     kind: "count",
     description: "ids per LIST page",
     fallback: "1000",
+    range: [1, 1_000_000],
   },
   {
     key: "connectionsMax",
@@ -215,6 +234,7 @@ export const ostOptions: readonly OstOption[] = [
     kind: "count",
     description: "connections at a time; further ones are closed at once",
     fallback: "4096",
+    range: [1, 1_000_000],
   },
   {
     key: "spinMicroseconds",
@@ -223,6 +243,7 @@ export const ostOptions: readonly OstOption[] = [
     kind: "count",
     description: "poll this long after an answer before sleeping; less latency for more CPU",
     fallback: "0",
+    range: [0, 1_000_000],
   },
   {
     key: "logLevel",
@@ -264,7 +285,7 @@ export function parseOstSettings(settings: OstSettings): OstConfigResult {
   for (const option of ostOptions) {
     const text = settings[option.key] ?? option.fallback;
     if (text === undefined) continue;
-    const parsed = parseValue(option.kind, text);
+    const parsed = parseInRange(option, text);
     if (parsed.kind === "ok") values[option.key] = parsed.value;
     else problems.push({ option, message: `${JSON.stringify(text)} is not ${parsed.expected}` });
   }
@@ -280,7 +301,7 @@ export function renderOstEnv(
   const entries = ostOptions.flatMap(({ key, env, fallback }) => {
     const value = config[key];
     if (value === undefined) return [];
-    const text = typeof value === "object" ? `${value.host}:${String(value.port)}` : String(value);
+    const text = typeof value === "object" ? formatHostPort(value) : String(value);
     return text === fallback ? [] : [{ name: env, value: text }];
   });
   return entries.sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -293,16 +314,25 @@ type Parsed =
 const good = (value: unknown): Parsed => ({ kind: "ok", value });
 const bad = (expected: string): Parsed => ({ kind: "bad", expected });
 
+function parseInRange({ kind, range }: OstOption, text: string): Parsed {
+  const parsed = parseValue(kind, text);
+  if (range === undefined || parsed.kind === "bad") return parsed;
+  const [least, most] = range;
+  const value = Number(parsed.value);
+  if (value < least) return bad(`at least ${String(least)}`);
+  return value > most ? bad(`at most ${String(most)}`) : parsed;
+}
+
 function parseValue(kind: Kind, text: string): Parsed {
   switch (kind) {
     case "text":
       return good(text);
     case "endpoint": {
-      const match = /^(.+):(\d{1,5})$/.exec(text);
+      const match = /^(.*):(\d{1,5})$/.exec(text);
       const port = Number(match?.[2]);
       const host = match?.[1]?.replace(/^\[(.*)\]$/, "$1");
       if (host === undefined || !(port <= 65535)) return bad("HOST:PORT");
-      return good({ host, port });
+      return good({ host: host === "" ? ANY_HOST : host, port });
     }
     case "count":
       return /^\d{1,9}$/.test(text) ? good(Number(text)) : bad("a whole number");
@@ -350,7 +380,10 @@ export interface OstStatus {
   /** UUID drawn when the disk was formatted. */
   readonly incarnation: string;
   readonly formatVersion: number;
-  /** Failed: a sync failed; reads go on, writes answer -EIO until the process is restarted. */
+  /**
+   * Failed: a sync failed, in this run or an earlier one; reads go on, writes answer -EIO until a
+   * person has checked the disk and removed the file `SUSPECT` from it.
+   */
   readonly state: "Recovering" | "Serving" | "Failed" | "Stopping";
   readonly capacityBytes: number;
   /** Sum of the sizes of all objects. */

@@ -1,9 +1,9 @@
-// Machine reasons of the data plane: why a call was not answered, in one list for whoever says it
-// (odgm, links, gateway) and whoever decides by it (odgm when it hands calls on, the gateway when
-// it tries again or turns a failure into HTTP). They travel in `Reply.reason` of oaas-stream.proto
-// and in the gRPC trailer `oaas-reason`.
+// Machine reasons of the data plane: why a call was not answered, in one list for the programs that
+// give them (odgm, links, gateway) and those that decide by them (odgm when it hands calls on, the
+// gateway when it tries again or turns a failure into HTTP). They travel in `Reply.reason` of
+// oaas-stream.proto and in the gRPC trailer `oaas-reason`.
 
-/** gRPC status codes (grpc/doc/statuscodes.md). */
+/** gRPC status codes. */
 export const GrpcCode = {
   ok: 0,
   cancelled: 1,
@@ -40,6 +40,11 @@ export interface ReasonRow {
    * or adds to an overload.
    */
   readonly notDone?: true;
+  /**
+   * A start, an election or a move that is under way ends it: worth waiting for as long as the
+   * caller does. Only beside `notDone`.
+   */
+  readonly passes?: true;
 }
 
 const { invalidArgument, notFound, failedPrecondition, aborted, permissionDenied } = GrpcCode;
@@ -58,6 +63,8 @@ export const REASON_ROWS = {
   INVALID_SESSION_TOKEN: { code: invalidArgument, http: 400 },
   INVALID_CONSISTENCY: { code: invalidArgument, http: 400 },
   INVALID_IDEMPOTENCY_KEY: { code: invalidArgument, http: 400 },
+  /** No name of a namespace, or two different ones in path and header. */
+  INVALID_NAMESPACE: { code: invalidArgument, http: 400 },
   MALFORMED_REQUEST: { code: invalidArgument, http: 400 },
   MALFORMED_BATCH: { code: invalidArgument, http: 400 },
   PARTITION_REQUIRED: { code: invalidArgument, http: 400 },
@@ -89,11 +96,13 @@ export const REASON_ROWS = {
   TOKEN_STALE: { code: aborted, http: 409 },
   /** A call that comes back to an object whose running call waits for it. */
   CALL_CYCLE: { code: failedPrecondition, http: 409 },
+  /** A call that holds an object would wait for one that an older call holds. */
+  LOCK_CONFLICT: { code: aborted, http: 409, later: true },
   /** The idempotency key came with another request before. */
   KEY_REUSED: { code: failedPrecondition, http: 422 },
   /** The client session is not known (any more): whether the write ran before cannot be told. */
   SESSION_EXPIRED: { code: failedPrecondition, http: 409 },
-  /** The write ran before, and the client has said that it has the answer. */
+  /** The write ran before, and the client has confirmed the answer already. */
   REQUEST_SETTLED: { code: failedPrecondition, http: 409 },
   /** The function has answered, with more bytes than are kept. */
   RESULT_NOT_KEPT: { code: failedPrecondition, http: 409 },
@@ -104,24 +113,26 @@ export const REASON_ROWS = {
   WRONG_PARTITION: { code: failedPrecondition, http: 409 },
   WRONG_MEMBER: { code: failedPrecondition, http: 409 },
   /** Only to callers that asked for hints; others are handed on to the leader. */
-  NOT_LEADER: { code: unavailable, http: 503, later: true, notDone: true },
+  NOT_LEADER: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
   /** The group has no leader that is known here: nothing was proposed. */
-  NO_LEADER: { code: unavailable, http: 503, later: true, notDone: true },
+  NO_LEADER: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
   INCARNATION_MISMATCH: { code: failedPrecondition, http: 409 },
   GENERATION_CONFLICT: { code: failedPrecondition, http: 409 },
+  /** A backup is restored into partitions without objects only. */
+  NOT_EMPTY: { code: failedPrecondition, http: 409 },
   NOT_META_VOTER: { code: failedPrecondition, http: 409 },
   STORE_FORMATTED: { code: failedPrecondition, http: 409 },
 
   // The member or shard cannot take it now.
-  STORE_EMPTY: { code: unavailable, http: 503, later: true, notDone: true },
+  STORE_EMPTY: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
   STORE_FOREIGN: { code: unavailable, http: 503, later: true, notDone: true },
   STORE_REFUSED: { code: unavailable, http: 503, later: true, notDone: true },
-  NO_GENERATION: { code: unavailable, http: 503, later: true, notDone: true },
+  NO_GENERATION: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
   NO_ROUTES: { code: unavailable, http: 503, later: true },
   /** The slot of the object is on its way to this partition; it serves it in a moment. */
-  SLOT_MOVING: { code: unavailable, http: 503, later: true, notDone: true },
-  SHARD_NOT_READY: { code: unavailable, http: 503, later: true, notDone: true },
-  SHUTTING_DOWN: { code: unavailable, http: 503, later: true, notDone: true },
+  SLOT_MOVING: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
+  SHARD_NOT_READY: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
+  SHUTTING_DOWN: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
   /** A replica of a bounded class has not heard of another one for longer than the bound. */
   STALE: { code: unavailable, http: 503, later: true, notDone: true },
   /** A replica has not got as far as the session token of the read says, and did not in time. */
@@ -140,12 +151,15 @@ export const REASON_ROWS = {
   INTERNAL: { code: internal, http: 502, rest: "GRPC_ERROR" },
 
   // The way there. LINK_DOWN and LINK_BUSY: surely not sent. LINK_LOST: sent, outcome unknown.
-  LINK_DOWN: { code: unavailable, http: 502, rest: "UNAVAILABLE", later: true, notDone: true },
+  LINK_DOWN: {
+    ...{ code: unavailable, http: 502, rest: "UNAVAILABLE", later: true },
+    ...{ notDone: true, passes: true },
+  },
   LINK_BUSY: { code: resourceExhausted, http: 503, rest: "OVERLOADED", later: true },
   LINK_LOST: { code: unavailable, http: 502, rest: "UNAVAILABLE", later: true },
   INVALID_LINK: { code: unavailable, http: 502, rest: "UNAVAILABLE", later: true },
   /**
-   * A write was handed over and nobody can say whether it was carried out. Not UNAVAILABLE, which
+   * A write was handed over and may have been carried out. Not UNAVAILABLE, which
    * clients take as leave to send again, and without Retry-After for the same reason.
    */
   OUTCOME_UNKNOWN: { code: unknown, http: 502 },
@@ -169,4 +183,9 @@ export function reasonRow(reason: string): ReasonRow | undefined {
 /** Whether a failure with this reason says that nothing was done and that asking again may help. */
 export function isNotDone(reason: string): boolean {
   return reasonRow(reason)?.notDone === true;
+}
+
+/** Whether nothing was done, and what stands in the way ends by itself in a moment. */
+export function isPassing(reason: string): boolean {
+  return reasonRow(reason)?.passes === true;
 }

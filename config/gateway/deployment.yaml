@@ -23,7 +23,8 @@ spec:
       serviceAccountName: gateway
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 30
+      # A gateway ends with its last call, and none is cut within five minutes.
+      terminationGracePeriodSeconds: 315
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -31,10 +32,13 @@ spec:
         fsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
+      # Two nodes wherever two may be used, also for the pods of one rollout among themselves.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          matchLabelKeys: [pod-template-hash]
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: gateway
@@ -56,11 +60,18 @@ spec:
               containerPort: 8080
             - name: health
               containerPort: 9090
+          # A slow machine may take minutes to start a program; killing it makes that worse.
+          startupProbe:
+            httpGet:
+              path: /healthz
+              port: health
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet:
               path: /healthz
               port: health
-            initialDelaySeconds: 10
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6

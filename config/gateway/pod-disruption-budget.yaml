@@ -6,6 +6,8 @@ metadata:
     app.kubernetes.io/name: gateway
 spec:
   maxUnavailable: 1
+  # A pod that does not work anyway holds up no drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       app.kubernetes.io/name: gateway

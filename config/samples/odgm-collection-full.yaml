@@ -52,8 +52,29 @@ spec:
       timeoutMs: 30000
       asyncResultTtlSeconds: 3600
       maxConcurrency: 64
+      latencyGoalMs: 100
     - name: cancel
       disabled: true
+    - name: read
+      builtin: Get
+    - name: reorder
+      macro:
+        steps:
+          - name: before
+            function: read
+            target: "{$.input.order}"
+          - name: again
+            function: submit
+            target: $.self
+            args:
+              - name: items
+                value: "{$.steps.before.result.items}"
+            dependsOn: [before]
+            retry:
+              maxAttempts: 3
+              backoffMs: 200
+            timeoutMs: 10000
+        output: "{$.steps.again.result}"
   zenohRouters:
     - zenoh.edge.example.com:7447
   resources:

@@ -130,6 +130,12 @@ spec:
           target:
             partition: 0
             function: apply
+    - name: Poster
+      description: Runs from its source, which lies in a ConfigMap.
+      code:
+        configMapKeyRef:
+          name: poster
+          key: poster.ts
   functions:
     - name: describe
       type: Logical
@@ -144,6 +150,7 @@ spec:
           required: true
       provision:
         staticUrl: http://describe.media.example.com:8080/
+        staticProtocol: Http
     - name: transcode
       type: Task
       description: Makes a rendition.

@@ -1,4 +1,4 @@
-# Two copies, chunks of 64 MiB over all targets.
+# Two copies, on two nodes.
 apiVersion: rawstor.io/v1alpha1
 kind: RawstorVolume
 metadata:

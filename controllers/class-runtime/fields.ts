@@ -8,15 +8,18 @@ import type { Problem } from "#controllers/objects/index.ts";
 import {
   KNATIVE_UNSUPPORTED,
   RAFT_PERSISTENT,
+  servedClassFields,
+  servedFunctionFields,
   stateTypeProblems,
   timerProblems,
   unsupported,
   unsupportedFunctionValues,
   bindingProblems,
+  enforcementProblems,
   keyProblems,
 } from "#controllers/objects/index.ts";
 
-/** Served fields, relative to spec, alphabetical; an entry serves everything below it. */
+/** Served fields, relative to spec; an entry serves everything below it. */
 export const CLASS_RUNTIME_SERVED: readonly string[] = [
   "addons",
   "class",
@@ -34,51 +37,33 @@ export const CLASS_RUNTIME_SERVED: readonly string[] = [
   "constraints.maxReplicas",
   "deletionPolicy",
   "disabledFunctions",
+  "enforcement",
   "environment",
-  "functions[].asyncResultTtlSeconds",
-  "functions[].constraints",
-  "functions[].description",
-  "functions[].immutable",
-  "functions[].name",
-  "functions[].provision.deployment",
-  "functions[].provision.staticUrl",
-  "functions[].requirements",
-  "functions[].scale.max",
-  "functions[].scale.min",
-  "functions[].scale.targetCpuUtilization",
-  "functions[].state",
-  "functions[].timeoutMs",
-  "functions[].type",
-  "functions[].variables",
+  ...servedFunctionFields("functions[]"),
+  "functions[].provision.code",
   "requirements.availability",
   "requirements.latencyMs",
   "requirements.throughputRps",
   "resolvedClass.ancestors",
-  "resolvedClass.consistency",
-  "resolvedClass.description",
-  "resolvedClass.events",
-  "resolvedClass.functions[].access",
-  "resolvedClass.functions[].concurrency",
-  "resolvedClass.functions[].condition",
-  "resolvedClass.functions[].defaultArgs",
-  "resolvedClass.functions[].defaultRoute",
-  "resolvedClass.functions[].function",
-  "resolvedClass.functions[].immutable",
-  "resolvedClass.functions[].name",
-  "resolvedClass.functions[].stateless",
-  "resolvedClass.keys",
-  "resolvedClass.partitioning",
-  "resolvedClass.persistent",
-  "resolvedClass.stalenessBoundSeconds",
-  "resolvedClass.stateType",
-  "resolvedClass.storage",
-  "resolvedClass.timers",
-  "resolvedClass.triggers",
-  "resolvedClass.ttlSeconds",
+  ...servedClassFields("resolvedClass"),
   "standbyFunctions",
   "state",
   "suspend",
   "templateHint",
+].toSorted();
+
+/** Fields that the kind has and that are not served yet, as in the table above. */
+export const CLASS_RUNTIME_UNSERVED: readonly string[] = [
+  "collection.assignments",
+  "collection.group",
+  "constraints.budget",
+  "functions[].outputClass",
+  "functions[].provision.knative",
+  "functions[].scale.concurrency",
+  "requirements.locality",
+  "resolvedClass.functions[].outputClass",
+  "resolvedClass.references",
+  "telemetry",
 ];
 
 /** Values of served fields that are legal and not served yet. */
@@ -87,6 +72,7 @@ export function unsupportedValues(spec: ClassRuntimeSpec): readonly Problem[] {
   if (spec.templateHint === "Knative") {
     found.push(unsupported("spec.templateHint", KNATIVE_UNSUPPORTED));
   }
+  found.push(...enforcementProblems(spec.enforcement, "spec.enforcement"));
   const shardType = spec.collection?.shardType ?? "Basic";
   const keys = spec.resolvedClass?.keys ?? [];
   found.push(...keyProblems(keys, "spec.resolvedClass", shardType));
@@ -109,7 +95,14 @@ export function unsupportedValues(spec: ClassRuntimeSpec): readonly Problem[] {
   }
   found.push(...stateTypeProblems(spec.resolvedClass?.stateType, "spec.resolvedClass"));
   (spec.functions ?? []).forEach((fn, index) => {
-    found.push(...unsupportedFunctionValues(fn, `spec.functions[${index}]`));
+    const path = `spec.functions[${index}]`;
+    found.push(...unsupportedFunctionValues(fn, path));
+    const isInner = fn.type === "Macro" || fn.type === "Builtin";
+    if (isInner && !hasData) {
+      const where = "run where the objects are, and there are none; add odgm";
+      const message = `${fn.type} functions ${where}`;
+      found.push(unsupported(`${path}.type`, message));
+    }
   });
   return found;
 }

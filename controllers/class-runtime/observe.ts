@@ -1,21 +1,31 @@
 // All reads of one pass over a ClassRuntime, from caches only.
 
+import type { ReplicaSet } from "kubernetes-types/apps/v1.js";
 import type { HorizontalPodAutoscaler } from "kubernetes-types/autoscaling/v2.js";
-import type { Pod } from "kubernetes-types/core/v1.js";
+import type { ConfigMap, Pod } from "kubernetes-types/core/v1.js";
 
 import { LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
-import type { ClassRuntime, Environment, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import type {
+  ClassRuntime,
+  Environment,
+  OdgmCollection,
+  SourceSelector,
+} from "#api/oaas/v1alpha1/index.ts";
 import {
   CLASS_RUNTIME,
   DEFAULT_ENVIRONMENT,
   ENVIRONMENT,
   ODGM_COLLECTION,
 } from "#api/oaas/v1alpha1/index.ts";
+import { classAddressName, parseClassAddress } from "#api/workload/class-address.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
-import type { ObservedEnvironment, ObservedRuntime } from "./plan.ts";
+import type { ClassRuntimeDefaults, ObservedEnvironment, ObservedRuntime } from "./plan.ts";
 import { firstClaimant } from "./plan/claim.ts";
+import { sourceKey } from "./plan/source.ts";
+import type { GoalsPort } from "./port.ts";
+import { NOTHING_MEASURED } from "./port.ts";
 import { FUNCTION_COMPONENT } from "./render/names.ts";
 
 /** ClassRuntimes. */
@@ -31,13 +41,16 @@ export const FUNCTION_PODS = [
   `${LABELS.component}=${FUNCTION_COMPONENT}`,
 ].join(",");
 
-/** Index over runtimes: who claims a class in an environment. */
+/** Index over runtimes: the claim to a class of a namespace in an environment. */
 export const CLAIM_INDEX = "claim";
 
-/** What a runtime claims: `environment/class`. */
-export function claimOf(runtime: ClassRuntime): string {
-  return `${runtime.spec.environment ?? DEFAULT_ENVIRONMENT}/${runtime.spec.class}`;
+/** What a runtime claims: `namespace/environment/class`. */
+export function claimOf({ metadata, spec }: ClassRuntime): string {
+  return `${metadata.namespace ?? ""}/${spec.environment ?? DEFAULT_ENVIRONMENT}/${spec.class}`;
 }
+
+/** Index over runtimes: their class. */
+export const CLASS_INDEX = "class";
 
 /** Index over pods and runtimes: `namespace/value of the runtime label`. */
 export const RUNTIME_LABEL_INDEX = "runtime-label";
@@ -51,7 +64,7 @@ export function runtimeLabelKey(runtime: ClassRuntime): string {
 }
 
 /** The runtime that a pod names, as keys of {@link RUNTIME_LABEL_INDEX}. */
-export function podLabelKeys(pod: Pod): readonly string[] {
+export function podLabelKeys(pod: Pod | ReplicaSet): readonly string[] {
   const value = pod.metadata?.labels?.[LABELS.runtime];
   return value === undefined ? [] : [`${pod.metadata?.namespace ?? ""}/${value}`];
 }
@@ -64,7 +77,12 @@ export function scaledKeys(autoscaler: HorizontalPodAutoscaler): readonly string
 }
 
 /** Reads a runtime and everything that its plan and status depend on; undefined if it is gone. */
-export function observe(key: ObjectKey, reader: Reader): ObservedRuntime | undefined {
+export function observe(
+  key: ObjectKey,
+  reader: Reader,
+  { systemNamespace }: ClassRuntimeDefaults,
+  port: GoalsPort = NOTHING_MEASURED,
+): ObservedRuntime | undefined {
   const runtime = reader.get(RUNTIMES, key);
   if (runtime === undefined) return undefined;
   const { uid, namespace = "" } = runtime.metadata;
@@ -74,29 +92,70 @@ export function observe(key: ObjectKey, reader: Reader): ObservedRuntime | undef
   const owner = firstClaimant(claimants);
   const isFirst = owner === undefined || owner.metadata?.uid === uid;
   const deployments = reader.owned(KINDS.Deployment, uid);
+  const environment = observeEnvironment(runtime, reader);
+  const names = deployments.map((found) => found.metadata.name);
+  const record = { namespace: systemNamespace, name: classAddressName(runtime.spec.class) };
   return {
     runtime,
-    environment: observeEnvironment(runtime, reader),
+    environment,
     claimedBy: isFirst
       ? undefined
       : `${owner.metadata.namespace ?? ""}/${owner.metadata.name ?? ""}`,
+    address: parseClassAddress(reader.get(KINDS.ConfigMap, record)?.data),
     deployments: new Map(deployments.map((found) => [found.metadata.name, found])),
     pods: reader.list(KINDS.Pod, {
       index: { name: RUNTIME_LABEL_INDEX, value: runtimeLabelKey(runtime) },
     }),
+    replicaSets: reader.list(KINDS.ReplicaSet, {
+      index: { name: RUNTIME_LABEL_INDEX, value: runtimeLabelKey(runtime) },
+    }),
     autoscaled: new Set(
-      deployments
-        .map(({ metadata }) => metadata.name)
-        .filter((name) => isScaled(`${namespace}/${name}`, reader)),
+      names.filter((name) => autoscalersOf(`${namespace}/${name}`, reader).length > 0),
     ),
+    foreignAutoscaled: new Set(
+      names.filter((name) => autoscalersOf(`${namespace}/${name}`, reader).some(isForeign)),
+    ),
+    hasMetricsApi: port.hasMetricsApi(),
+    measured: port.measured({
+      namespace,
+      class: runtime.spec.class,
+      source: environment.kind === "found" ? environment.environment.spec.prometheusUrl : undefined,
+    }),
     collection: reader.owned(COLLECTIONS, uid)[0],
+    sources: observeSources(runtime, reader),
   };
 }
 
-/** Whether an autoscaler, ours or the user's, is pointed at this Deployment. */
-function isScaled(value: string, reader: Reader): boolean {
-  const index = { name: SCALED_INDEX, value };
-  return reader.list(KINDS.HorizontalPodAutoscaler, { index }).length > 0;
+/** ConfigMaps to which the code of a runtime points. */
+function sourceRefs({ spec }: ClassRuntime): readonly SourceSelector[] {
+  return (spec.functions ?? []).flatMap(({ provision }) => provision?.code?.configMapKeyRef ?? []);
+}
+
+function observeSources(runtime: ClassRuntime, reader: Reader): ReadonlyMap<string, string> {
+  const { namespace = "" } = runtime.metadata;
+  const found = sourceRefs(runtime).flatMap((ref) => {
+    const text = reader.get(KINDS.ConfigMap, { namespace, name: ref.name })?.data?.[ref.key];
+    return text === undefined ? [] : [[sourceKey(ref), text] as const];
+  });
+  return new Map(found);
+}
+
+/** The runtimes whose code lies in this ConfigMap. */
+export function runtimesOfSource(source: Live<ConfigMap>, reader: Reader): readonly ObjectKey[] {
+  const { namespace, name } = source.metadata;
+  const isOurs = (runtime: ClassRuntime): boolean =>
+    runtime.metadata.namespace === namespace &&
+    sourceRefs(runtime).some((ref) => ref.name === name);
+  return keysOf(reader.list(RUNTIMES).filter(isOurs));
+}
+
+/** The autoscalers, ours or the user's, that are pointed at this Deployment. */
+function autoscalersOf(value: string, reader: Reader): readonly Live<HorizontalPodAutoscaler>[] {
+  return reader.list(KINDS.HorizontalPodAutoscaler, { index: { name: SCALED_INDEX, value } });
+}
+
+function isForeign({ metadata }: Live<HorizontalPodAutoscaler>): boolean {
+  return metadata.labels?.[LABELS.managedBy] !== MANAGED_BY.oaas;
 }
 
 function observeEnvironment(runtime: ClassRuntime, reader: Reader): ObservedEnvironment {
@@ -113,6 +172,20 @@ export function runtimeOfPod(pod: Live<Pod>, reader: Reader): readonly ObjectKey
   );
 }
 
+/** The runtime whose function an autoscaler scales, ours or the user's. */
+export function runtimeOfAutoscaler(
+  autoscaler: Live<HorizontalPodAutoscaler>,
+  reader: Reader,
+): readonly ObjectKey[] {
+  const { namespace = "" } = autoscaler.metadata;
+  const name = autoscaler.spec?.scaleTargetRef.name ?? "";
+  const deployment = reader.get(KINDS.Deployment, { namespace, name });
+  const value = deployment?.metadata.labels?.[LABELS.runtime];
+  if (value === undefined) return [];
+  const index = { name: RUNTIME_LABEL_INDEX, value: `${namespace}/${value}` };
+  return keysOf(reader.list(RUNTIMES, { index }));
+}
+
 /** The runtimes that are placed in an environment. */
 export function runtimesInEnvironment(
   environment: Live<Environment>,
@@ -125,7 +198,13 @@ export function runtimesInEnvironment(
   );
 }
 
-/** The runtimes that claim the same class in the same environment. */
+/** The runtimes of the class whose address this record is about. */
+export function runtimesOfRecord(record: Live<ConfigMap>, reader: Reader): readonly ObjectKey[] {
+  const value = parseClassAddress(record.data)?.cls ?? "";
+  return keysOf(reader.list(RUNTIMES, { index: { name: CLASS_INDEX, value } }));
+}
+
+/** The runtimes that claim the same class in the same namespace and environment. */
 export function rivals(changed: Live<ClassRuntime>, reader: Reader): readonly ObjectKey[] {
   const value = claimOf(changed);
   return keysOf(

@@ -272,13 +272,12 @@ describe("a runtime is refused", () => {
         "out or set true",
     },
     {
-      name: "for a function that speaks plain HTTP",
-      observed: observe({
-        functions: [fn({ provision: { deployment: { image: "i:1", protocol: "Http" } } })],
-      }),
+      name: "for a function over gRPC at a path",
+      observed: observe({ functions: [fn({ provision: { staticUrl: "https://f.example/v1" } })] }),
       reason: "Unsupported",
       message:
-        "spec.functions[0].provision.deployment.protocol: protocol Http is not served yet; use Grpc",
+        "spec.functions[0].provision.staticUrl: gRPC is called at http://host:port; a path or TLS " +
+        "needs provision.staticProtocol Http",
     },
     {
       name: "for a class that somebody else has claimed",

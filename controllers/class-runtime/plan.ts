@@ -3,82 +3,57 @@
 // how many data pods. A plan is whole even when it is refused, so that status can still tell about
 // the children that are there.
 
-import { REASONS } from "#api/meta/index.ts";
+import { LABELS, labelValue, REASONS } from "#api/meta/index.ts";
+import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 import type {
   ClassRuntime,
   EffectiveEnvironment,
   Environment,
   FunctionBinding,
   FunctionConstraints,
+  FunctionRequirements,
   FunctionSpec,
-  OdgmCollection,
+  MethodStatus,
   Template,
 } from "#api/oaas/v1alpha1/index.ts";
 import {
   effectiveClassRuntime,
   effectiveEnvironment,
   effectiveFunction,
+  provisionProtocol,
 } from "#api/oaas/v1alpha1/index.ts";
 import { FUNCTION_PORTS } from "#api/workload/function.ts";
-import type { Problem } from "#controllers/objects/index.ts";
+import type { Halt, Problem } from "#controllers/objects/index.ts";
 import {
   invalid,
   KNATIVE_UNSUPPORTED,
   refusalOf,
   unsupported,
 } from "#controllers/objects/index.ts";
-import type { Deployment } from "kubernetes-types/apps/v1.js";
-import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { unsupportedValues } from "./fields.ts";
-import { planScale, scaleProblems } from "./plan/scale.ts";
-import type { ScalePlan } from "./plan/scale.ts";
+import { methodsOf, withMethods } from "./plan/methods.ts";
+import type { FunctionPlan, ObservedEnvironment, ObservedRuntime } from "./plan/observed.ts";
+import type { ClassGoals } from "./plan/goals/class-goals.ts";
+import { goalsOf, isEnforced, planGoals } from "./plan/goals/class-goals.ts";
+import { readMemory } from "./plan/goals/memory.ts";
+import { boundsOfScale, enforceScale, planScale, scaleProblems } from "./plan/scale.ts";
+import { planRollback, versionOf } from "./plan/rollback.ts";
+import { missingSource, sourceOf, sourceProblems } from "./plan/source.ts";
 import { chooseTemplate } from "./plan/template.ts";
 import type { ServedTemplate } from "./plan/template.ts";
-import { functionUrl } from "./render/names.ts";
+import { functionChildName, functionUrl } from "./render/names.ts";
 
-/** Where the runtime is placed, as seen. Implied: `default` without an object of that name. */
-export type ObservedEnvironment =
-  | { readonly kind: "found"; readonly environment: Environment }
-  | { readonly kind: "implied" }
-  | { readonly kind: "missing" };
-
-/** All reads of one pass. */
-export interface ObservedRuntime {
-  readonly runtime: ClassRuntime;
-  readonly environment: ObservedEnvironment;
-  /** `namespace/name` of the runtime that claimed the class before this one, if any. */
-  readonly claimedBy: string | undefined;
-  /** Deployments of ours, by name. */
-  readonly deployments: ReadonlyMap<string, Deployment>;
-  /** Pods of our functions, in any order. */
-  readonly pods: readonly Pod[];
-  /** Names of Deployments in the namespace that an autoscaler, ours or not, is pointed at. */
-  readonly autoscaled: ReadonlySet<string>;
-  readonly collection: OdgmCollection | undefined;
-}
+export type { FunctionPlan, ObservedEnvironment, ObservedRuntime };
 
 /** Settings of the operator that this controller needs. */
 export interface ClassRuntimeDefaults {
+  /** Image that runs classes from their source; without it they are refused. */
+  readonly runnerImage?: string | undefined;
+  /** Names of Secrets for that image, in the runtime's namespace. */
+  readonly imagePullSecrets?: readonly string[] | undefined;
   /** Namespace of the gateway, the only caller from outside of the runtime's namespace. */
   readonly systemNamespace: string;
-}
-
-/** One function: where it is called, and what runs it. */
-export interface FunctionPlan {
-  readonly spec: FunctionSpec;
-  /** False: no pods, and its routes are disabled. */
-  readonly served: boolean;
-  /** Only one replica of a partition calls it at a time. */
-  readonly standby: boolean;
-  /** Undefined for a function without a workload and without an address. */
-  readonly url: string | undefined;
-  /** Undefined: nothing of ours runs it. */
-  readonly scale: ScalePlan | undefined;
-  /** Time for one call, within the hard limits. */
-  readonly timeoutMs: number;
-  /** Calls at the same time from one caller; 0: no limit. */
-  readonly maxConcurrency: number;
 }
 
 /** The data pods. */
@@ -90,19 +65,19 @@ export interface CollectionPlan {
 
 /** What happens next. `halt` says why nothing may be touched. */
 export interface RuntimePlan {
-  readonly halt:
-    | { readonly kind: "refused"; readonly reason: string; readonly message: string }
-    | { readonly kind: "held"; readonly reason: string; readonly message: string }
-    | undefined;
+  readonly halt: Halt | undefined;
   readonly template: ServedTemplate;
   readonly templateReason: string;
   readonly functions: readonly FunctionPlan[];
+  /** Methods of the class's code. */
+  readonly methods: readonly MethodStatus[];
   /** Undefined: a class without data. */
   readonly collection: CollectionPlan | undefined;
   /** Labels of the nodes on which everything runs. */
   readonly nodeSelector: Readonly<Record<string, string>>;
   /** In whose network the objects are served, too. */
   readonly zenohRouters: readonly string[];
+  readonly goals: ClassGoals;
 }
 
 const NO_LIMIT = Number.POSITIVE_INFINITY;
@@ -110,23 +85,76 @@ const NO_LIMIT = Number.POSITIVE_INFINITY;
 const dataNodes: Readonly<Record<ServedTemplate, number>> = { Dev: 1, Edge: 2, Cloud: 3 };
 
 /** Decides; see the head of the file. */
-export function plan(observed: ObservedRuntime): RuntimePlan {
+export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan {
   const { spec } = observed.runtime;
   const environment = environmentOf(observed);
   const choice = chooseTemplate(spec, environment);
   const template = choice.template === "Knative" ? "Dev" : choice.template;
   const functions = (spec.functions ?? []).map((fn) =>
-    planFunction(observed.runtime, fn, template),
+    withRollback(observed, withGoals(observed, planFunction(observed.runtime, fn, template)), now),
   );
+  const methods = methodsOf(observed.runtime, observed.pods);
   return {
     halt: haltOf(observed, choice.template),
     template,
     templateReason: choice.reason,
     functions,
+    methods,
     collection: planCollection(observed, template),
     nodeSelector: environment.nodeSelector,
     zenohRouters: environment.zenohRouters,
+    goals: planGoals(observed, functions, namesOfFunctions(observed.runtime, methods), now),
   };
+}
+
+/** Under which names each function is called. */
+function namesOfFunctions(
+  runtime: ClassRuntime,
+  methods: readonly MethodStatus[],
+): ReadonlyMap<string, readonly string[]> {
+  const names = new Map<string, string[]>();
+  for (const binding of bindingsOf(runtime, methods)) {
+    const target = binding.function ?? binding.name;
+    names.set(target, [...(names.get(target) ?? []), binding.name]);
+  }
+  return names;
+}
+
+/** The function with the version that runs instead of the present one, if that fails. */
+function withRollback(observed: ObservedRuntime, fn: FunctionPlan, now: Date): FunctionPlan {
+  if (fn.scale === undefined) return fn;
+  const { runtime, deployments, pods, replicaSets = [] } = observed;
+  const { name, provision } = fn.spec;
+  const deployment = deployments.get(functionChildName(runtime, "Deployment", name));
+  const isOurs = ({ metadata }: { readonly metadata?: ObjectMeta }): boolean =>
+    metadata?.labels?.[LABELS.function] === labelValue(name);
+  const source = sourceOf(provision?.code, observed.sources);
+  const rollback = planRollback(
+    {
+      wanted: versionOf(runtime.metadata.generation ?? 0, source),
+      told: runtime.status?.functions?.find((told) => told.name === name)?.rollback,
+      deployment,
+      pods: pods.filter(isOurs),
+      replicaSets: replicaSets.filter(isOurs),
+    },
+    now,
+  );
+  return rollback === undefined ? fn : { ...fn, rollback };
+}
+
+/** The function with the pods that its goals have led to, as status has recorded them. */
+function withGoals(observed: ObservedRuntime, fn: FunctionPlan): FunctionPlan {
+  const { runtime, deployments, foreignAutoscaled, hasMetricsApi = true } = observed;
+  const { spec, status } = runtime;
+  const name = functionChildName(runtime, "Deployment", fn.spec.name);
+  if (fn.scale === undefined || !isEnforced(spec, fn.spec)) return fn;
+  // The user's own autoscaler decides.
+  if (foreignAutoscaled?.has(name) === true) return fn;
+  const bounds = boundsOfScale(fn.scale, fn.spec, spec.constraints);
+  const isDirect = fn.scale.kind === "fixed" || !hasMetricsApi;
+  const present = isDirect ? deployments.get(name)?.spec?.replicas : undefined;
+  const target = readMemory(status?.nfr, fn.spec.name).target ?? present ?? bounds.min;
+  return { ...fn, bounds, scale: enforceScale(fn.scale, bounds, target, hasMetricsApi) };
 }
 
 interface Place extends EffectiveEnvironment {
@@ -159,6 +187,10 @@ function haltOf(observed: ObservedRuntime, template: Template): RuntimePlan["hal
       message: `spec.environment: there is no Environment ${environment}`,
     };
   }
+  const missing = missingSource(spec.functions ?? [], observed.sources);
+  if (missing !== undefined) {
+    return { kind: "held", reason: REASONS.NotFound, message: missing };
+  }
   if (spec.suspend === true) {
     return { kind: "held", reason: REASONS.Suspended, message: "spec.suspend is set" };
   }
@@ -173,6 +205,7 @@ function problemsOf(observed: ObservedRuntime, template: Template): readonly Pro
   functions.forEach((fn, i) => {
     const path = `spec.functions[${i}]`;
     found.push(...scaleProblems(fn, spec.constraints, path));
+    found.push(...sourceProblems(fn, observed.sources, path));
     if (fn.type === "Logical") {
       found.push(invalid(`${path}.type`, "a Logical function cannot run; bind a Task instead"));
     }
@@ -232,7 +265,7 @@ function planFunction(
     effectiveClassRuntime(spec).state === "Enabled" &&
     state !== "Disabled" &&
     !(spec.disabledFunctions ?? []).includes(fn.name);
-  const deployed = fn.provision?.deployment !== undefined;
+  const deployed = fn.provision?.deployment !== undefined || fn.provision?.code !== undefined;
   return {
     spec: fn,
     served,
@@ -245,6 +278,7 @@ function planFunction(
       spec.constraints?.hardLatencyMs ?? NO_LIMIT,
     ),
     maxConcurrency: concurrencyOf(fn, spec.constraints),
+    protocol: provisionProtocol(fn.provision),
   };
 }
 
@@ -256,6 +290,14 @@ export function concurrencyOf(
   const limits = [fn?.constraints, constraints].map((limit) => limit?.maxConcurrency ?? 0);
   const set = limits.filter((limit) => limit > 0);
   return set.length === 0 ? 0 : Math.min(...set);
+}
+
+/** The shorter one of the function's own goal and that of its runtime; undefined: no goal. */
+export function latencyGoalOf(
+  fn: FunctionSpec | undefined,
+  requirements: FunctionRequirements | undefined,
+): number | undefined {
+  return goalsOf(fn, requirements).latencyMs;
 }
 
 /**
@@ -279,12 +321,18 @@ function planCollection(
 }
 
 /**
- * The bindings of the class; a runtime made by hand without a resolved class binds every function
- * under its own name.
+ * The bindings of the class, those of its code's methods included; a runtime made by hand without a
+ * resolved class binds every function under its own name.
  */
-export function bindingsOf(runtime: ClassRuntime): readonly FunctionBinding[] {
-  const { resolvedClass, functions } = runtime.spec;
-  return resolvedClass === undefined
-    ? (functions ?? []).map((fn) => ({ name: fn.name }))
-    : (resolvedClass.functions ?? []);
+export function bindingsOf(
+  runtime: ClassRuntime,
+  methods: readonly MethodStatus[] = runtime.status?.methods ?? [],
+): readonly FunctionBinding[] {
+  const { resolvedClass, functions = [] } = runtime.spec;
+  const code = functions.find((fn) => fn.provision?.code !== undefined);
+  const written =
+    resolvedClass === undefined
+      ? functions.filter((fn) => fn !== code).map((fn) => ({ name: fn.name }))
+      : (resolvedClass.functions ?? []);
+  return code === undefined ? written : withMethods(written, code.name, methods);
 }

@@ -1,14 +1,18 @@
 // Declaration of the ClassRuntime controller for the framework.
 
-import { FIELD_MANAGERS } from "#api/meta/index.ts";
+import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
-import type { AnyController } from "#controllers/runtime/index.ts";
+import { ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
+import { CLASS_ADDRESS_SELECTOR } from "#api/workload/class-address.ts";
+import { tellOrigins } from "#controllers/objects/index.ts";
+import type { AnyController, ChildKind } from "#controllers/runtime/index.ts";
 import { defineController, index, KINDS, watch } from "#controllers/runtime/index.ts";
 
-import { CLASS_RUNTIME_SERVED } from "./fields.ts";
+import { CLASS_RUNTIME_SERVED, CLASS_RUNTIME_UNSERVED } from "./fields.ts";
 import {
   CLAIM_INDEX,
   claimOf,
+  CLASS_INDEX,
   COLLECTIONS,
   ENVIRONMENTS,
   FUNCTION_PODS,
@@ -17,65 +21,104 @@ import {
   rivals,
   RUNTIME_LABEL_INDEX,
   runtimeLabelKey,
+  runtimeOfAutoscaler,
   runtimeOfPod,
   RUNTIMES,
   runtimesInEnvironment,
+  runtimesOfRecord,
+  runtimesOfSource,
   SCALED_INDEX,
   scaledKeys,
 } from "./observe.ts";
 import { plan } from "./plan.ts";
+import { isDecided } from "./plan/goals/class-goals.ts";
+import { isGoingBack } from "./plan/rollback.ts";
+import type { GoalsPort } from "./port.ts";
+import { NOTHING_MEASURED } from "./port.ts";
 import type { ClassRuntimeDefaults, ObservedRuntime, RuntimePlan } from "./plan.ts";
-import { render } from "./render.ts";
+import { renderChildren } from "./render.ts";
 import type { ClassRuntimeFields } from "./status.ts";
 import { computeStatus } from "./status.ts";
-import { explainRefusal } from "./status/paths.ts";
+import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
 
-/** The controller of ClassRuntime. */
-export function classRuntimeController(defaults: ClassRuntimeDefaults): AnyController {
+/** Until a decision that status has recorded is carried out. */
+const CARRY_OUT_MS = 100;
+
+const CHILDREN: readonly ChildKind[] = [
+  { kind: KINDS.Deployment },
+  { kind: KINDS.HorizontalPodAutoscaler },
+  { kind: KINDS.NetworkPolicy },
+  { kind: COLLECTIONS, dryRun: true },
+  { kind: KINDS.PodDisruptionBudget },
+  { kind: KINDS.Service },
+  { kind: KINDS.ServiceAccount },
+];
+
+/** The controller of ClassRuntime; without `port` goals are not judged. */
+export function classRuntimeController(
+  defaults: ClassRuntimeDefaults,
+  port: GoalsPort = NOTHING_MEASURED,
+): AnyController {
   return defineController<
     ClassRuntime,
     ObservedRuntime,
     RuntimePlan,
     ClassRuntimeFields,
     never,
-    undefined,
+    GoalsPort,
     ClassRuntimeDefaults
   >({
     name: "class-runtime",
     kind: RUNTIMES,
     fieldManager: FIELD_MANAGERS.classRuntime,
-    children: [
-      { kind: KINDS.Deployment },
-      { kind: KINDS.HorizontalPodAutoscaler },
-      { kind: KINDS.NetworkPolicy },
-      { kind: COLLECTIONS, dryRun: true },
-      { kind: KINDS.PodDisruptionBudget },
-      { kind: KINDS.Service },
-      { kind: KINDS.ServiceAccount },
-    ],
+    children: CHILDREN,
     watches: [
       watch({ kind: ENVIRONMENTS, wakes: runtimesInEnvironment }),
       watch({ kind: KINDS.Pod, labelSelector: FUNCTION_PODS, wakes: runtimeOfPod }),
+      // Their Deployment wakes the runtime; they hold the template of the last good version.
+      watch({ kind: KINDS.ReplicaSet, labelSelector: FUNCTION_PODS }),
       watch({ kind: RUNTIMES, wakes: rivals }),
+      // Of children only those with our label are watched, and users bring their own autoscalers.
+      watch({ kind: KINDS.HorizontalPodAutoscaler, wakes: runtimeOfAutoscaler }),
+      watch({
+        kind: KINDS.ConfigMap,
+        namespaces: [defaults.systemNamespace],
+        labelSelector: CLASS_ADDRESS_SELECTOR,
+        wakes: runtimesOfRecord,
+      }),
+      watch({
+        kind: KINDS.ConfigMap,
+        labelSelector: LABELS.classSource,
+        wakes: runtimesOfSource,
+      }),
     ],
     indexes: [
       index({ kind: RUNTIMES, name: CLAIM_INDEX, values: (runtime) => [claimOf(runtime)] }),
+      index({ kind: RUNTIMES, name: CLASS_INDEX, values: ({ spec }) => [spec.class] }),
       index({
         kind: RUNTIMES,
         name: RUNTIME_LABEL_INDEX,
         values: (runtime) => [runtimeLabelKey(runtime)],
       }),
       index({ kind: KINDS.Pod, name: RUNTIME_LABEL_INDEX, values: podLabelKeys }),
+      index({ kind: KINDS.ReplicaSet, name: RUNTIME_LABEL_INDEX, values: podLabelKeys }),
       index({ kind: KINDS.HorizontalPodAutoscaler, name: SCALED_INDEX, values: scaledKeys }),
     ],
     permissions: [],
     served: CLASS_RUNTIME_SERVED,
-    port: undefined,
+    unserved: CLASS_RUNTIME_UNSERVED,
+    port,
+    sources: [port],
     defaults,
-    observe,
+    observe: (key, reader) => observe(key, reader, defaults, port),
     plan,
-    render,
-    explain: (_observed, _plan, refusal) => explainRefusal(refusal),
+    render: renderChildren,
+    explain: (_observed, _plan, refusal) =>
+      refusal.child?.kind === ODGM_COLLECTION.kind
+        ? { ...refusal, message: tellOrigins(refusal.message, COLLECTION_ORIGINS) }
+        : refusal,
     computeStatus,
+    requeueAfterMs: (_observed, decided) =>
+      isDecided(decided) || isGoingBack(decided) ? CARRY_OUT_MS : undefined,
   });
 }

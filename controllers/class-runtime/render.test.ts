@@ -15,7 +15,7 @@ import { render } from "./render.ts";
 import { functionChildName } from "./render/names.ts";
 
 const folder = join(import.meta.dirname, "testdata");
-const defaults = { systemNamespace: "oaas-system" };
+const defaults = { systemNamespace: "oaas-system", runnerImage: "runner:1" };
 
 function read<T>(name: string): T {
   return parse(readFileSync(join(folder, name), "utf8")) as T;
@@ -43,10 +43,13 @@ function renderAll(observed: ObservedRuntime): readonly Rendered[] {
 
 /** The objects as one YAML text. */
 function yamlOf(objects: readonly unknown[]): string {
-  return objects.map((object) => stringify(object, { lineWidth: 100 })).join("---\n");
+  return objects
+    .map((object) => stringify(object, { lineWidth: 100, aliasDuplicateObjects: false }))
+    .join("---\n");
 }
 
 const edgeOne = (): Partial<ObservedRuntime> => ({
+  sources: new Map([["shelf/shelf.ts", "export default class Shelf {}"]]),
   environment: { kind: "found", environment: read<Environment>("environment.yaml") },
 });
 

@@ -8,21 +8,22 @@ import type {
   OdgmCollectionSpec,
   ResolvedClass,
 } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveBinding, effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
-import { apiVersionOf, LABELS } from "#api/meta/index.ts";
+import { builtinOf, effectiveBinding, effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
+import { apiVersionOf, LABELS, REASONS } from "#api/meta/index.ts";
 import { ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
 import { renderFunctionEnv } from "#api/workload/function.ts";
 import { dataServiceAddress } from "#api/workload/odgm-names.ts";
-import type { Rendered } from "#controllers/objects/index.ts";
+import type { Rendered, RenderedHalt, RenderResult } from "#controllers/objects/index.ts";
 import {
   metadataOf,
   nonEmpty,
   nonEmptyMap,
   present,
+  renderHalt,
   sortObjects,
 } from "#controllers/objects/index.ts";
 
-import { bindingsOf } from "./plan.ts";
+import { bindingsOf, latencyGoalOf } from "./plan.ts";
 import type {
   ClassRuntimeDefaults,
   CollectionPlan,
@@ -30,6 +31,8 @@ import type {
   ObservedRuntime,
   RuntimePlan,
 } from "./plan.ts";
+import { sourceOf } from "./plan/source.ts";
+import { codeParts, runnerEnv } from "./render/code.ts";
 import { functionPort } from "./render/container.ts";
 import {
   collectionName,
@@ -41,12 +44,7 @@ import {
   runtimeLabels,
 } from "./render/names.ts";
 import { TEMPLATES } from "./render/templates.ts";
-
-/** The desired set, or why nothing may be touched. */
-export type RenderResult =
-  | readonly Rendered[]
-  | { readonly refused: { readonly reason: string; readonly message: string } }
-  | { readonly held: { readonly reason: string; readonly message: string } };
+import { withVersion } from "./render/version.ts";
 
 /** Renders the plan. */
 export function render(
@@ -55,11 +53,12 @@ export function render(
   defaults: ClassRuntimeDefaults,
 ): RenderResult {
   const { halt } = plan;
-  if (halt !== undefined) {
-    const { reason, message } = halt;
-    return halt.kind === "refused"
-      ? { refused: { reason, message } }
-      : { held: { reason, message } };
+  if (halt !== undefined) return renderHalt(halt);
+  const unserved = (observed.runtime.spec.functions ?? []).findIndex((fn) => fn.provision?.code);
+  if (unserved !== -1 && defaults.runnerImage === undefined) {
+    const path = `spec.functions[${unserved}].provision.code`;
+    const message = `${path}: the operator was started without --runner-image, which runs it`;
+    return { refused: { reason: REASONS.Unsupported, message } };
   }
   const functions = plan.functions.flatMap((fn) => renderFunction(observed, plan, fn, defaults));
   const data =
@@ -69,39 +68,80 @@ export function render(
   return sortObjects([...functions, ...data]);
 }
 
+/** A child of which a value was read back; see `PolicyChild` of the framework. */
+export interface BasedChild {
+  readonly object: Rendered;
+  readonly basedOn: string;
+}
+
+/**
+ * The plan as it is applied. Counts that others set, too, are read back: those of a Deployment from
+ * its autoscaler, those of a collection from the user. They hold for the state in which they
+ * were seen and are never written over a newer one.
+ */
+export function renderChildren(
+  observed: ObservedRuntime,
+  plan: RuntimePlan,
+  defaults: ClassRuntimeDefaults,
+): RenderedHalt | readonly (Rendered | BasedChild)[] {
+  const rendered = render(observed, plan, defaults);
+  if ("refused" in rendered || "held" in rendered) return rendered;
+  return rendered.map((object) => {
+    const basedOn = readBackFrom(observed, object)?.metadata?.resourceVersion;
+    return basedOn === undefined ? object : { object, basedOn };
+  });
+}
+
+function readBackFrom(
+  { deployments, autoscaled, collection }: ObservedRuntime,
+  { kind, metadata: { name } }: Rendered,
+): { readonly metadata?: { readonly resourceVersion?: string } } | undefined {
+  if (kind === ODGM_COLLECTION.kind) return collection;
+  return kind === "Deployment" && autoscaled.has(name) ? deployments.get(name) : undefined;
+}
+
 function renderFunction(
   observed: ObservedRuntime,
   plan: RuntimePlan,
   fn: FunctionPlan,
   defaults: ClassRuntimeDefaults,
 ): readonly Rendered[] {
-  const parts = fn.spec.provision?.deployment;
+  const code = fn.spec.provision?.code;
+  const parts = fn.spec.provision?.deployment ?? (code && codeParts(code, defaults));
   if (fn.scale === undefined || parts === undefined) return [];
   const { runtime } = observed;
   const deploymentName = functionChildName(runtime, "Deployment", fn.spec.name);
-  return TEMPLATES[plan.template]({
+  const objects = TEMPLATES[plan.template]({
     namespace: namespaceOf(runtime),
     nameOf: (kind) => functionChildName(runtime, kind, fn.spec.name),
     labels: functionLabels(runtime, fn.spec.name),
     annotations: inheritedAnnotations(runtime),
     selector: functionSelector(runtime, fn.spec.name),
     parts,
-    env: renderFunctionEnv(
-      present({
-        port: functionPort(parts),
-        class: runtime.spec.class,
-        odgmService:
-          plan.collection === undefined
-            ? undefined
-            : dataServiceAddress(namespaceOf(runtime), collectionName(runtime)),
-      }),
-    ),
+    source: sourceOf(code, observed.sources),
+    env: {
+      ...(code === undefined ? {} : runnerEnv(namespaceOf(runtime), defaults.systemNamespace)),
+      ...renderFunctionEnv(
+        present({
+          port: functionPort(parts),
+          class: runtime.spec.class,
+          callTimeoutMs: fn.timeoutMs,
+          odgmService:
+            plan.collection === undefined
+              ? undefined
+              : dataServiceAddress(namespaceOf(runtime), collectionName(runtime)),
+        }),
+      ),
+    },
+    timeoutMs: fn.timeoutMs,
     scale: fn.scale,
     liveReplicas: observed.deployments.get(deploymentName)?.spec?.replicas,
     hasAutoscaler: observed.autoscaled.has(deploymentName),
     nodeSelector: plan.nodeSelector,
     systemNamespace: defaults.systemNamespace,
   });
+  const good = fn.rollback?.template;
+  return good === undefined ? objects : objects.map((object) => withVersion(object, good));
 }
 
 /** An OdgmCollection as it is applied: with spec, without status. */
@@ -128,7 +168,7 @@ function renderCollection(
       ...shapeOf(runtime, plan, data),
       collection: spec.class,
       deletionPolicy: effectiveClassRuntime(spec).deletionPolicy,
-      resolvedClass: classWithFunctions(runtime),
+      resolvedClass: classWithFunctions(runtime, plan),
       routes: nonEmpty(routesOf(runtime, plan)),
       zenohRouters: nonEmpty(plan.zenohRouters),
     }),
@@ -136,14 +176,15 @@ function renderCollection(
 }
 
 /** The class with what its bindings leave to their functions: the grid knows bindings only. */
-function classWithFunctions(runtime: ClassRuntime): ResolvedClass | undefined {
+function classWithFunctions(runtime: ClassRuntime, plan: RuntimePlan): ResolvedClass | undefined {
   const { resolvedClass, functions } = runtime.spec;
   const byName = new Map((functions ?? []).map((fn) => [fn.name, fn]));
-  const bindings = bindingsOf(runtime).map((binding) => {
+  const bindings = bindingsOf(runtime, plan.methods).map((binding) => {
     const target = byName.get(binding.function ?? binding.name);
     return present({ ...binding, immutable: binding.immutable ?? target?.immutable });
   });
-  const isSaid = bindings.some(({ immutable }) => immutable !== undefined);
+  const isSaid =
+    plan.methods.length > 0 || bindings.some(({ immutable }) => immutable !== undefined);
   return isSaid ? { ...resolvedClass, functions: bindings } : resolvedClass;
 }
 
@@ -171,23 +212,38 @@ function shapeOf(runtime: ClassRuntime, plan: RuntimePlan, data: CollectionPlan)
 /** One route per binding, sorted as the class lists them. */
 function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRoute[] {
   const byName = new Map(plan.functions.map((fn) => [fn.spec.name, fn]));
-  return bindingsOf(runtime).flatMap((written): readonly FunctionRoute[] => {
+  return bindingsOf(runtime, plan.methods).flatMap((written): readonly FunctionRoute[] => {
     const binding = effectiveBinding(written, undefined);
     const target = byName.get(binding.function);
     if (target === undefined) return [];
-    if (!target.served || target.url === undefined) return [{ name: binding.name, disabled: true }];
+    const way = wayOf(target);
+    if (!target.served || way === undefined) return [{ name: binding.name, disabled: true }];
     const { maxConcurrency } = target;
     const { asyncResultTtlSeconds } = target.spec;
+    const latencyGoalMs = latencyGoalOf(target.spec, runtime.spec.requirements);
     return [
       {
         name: binding.name,
         stateless: binding.stateless,
         timeoutMs: target.timeoutMs,
-        url: target.url,
+        ...way,
+        ...(target.protocol === "Grpc" ? {} : { protocol: target.protocol }),
         ...(target.standby ? { standby: true } : {}),
         ...(maxConcurrency === 0 ? {} : { maxConcurrency }),
+        ...(latencyGoalMs === undefined ? {} : { latencyGoalMs }),
         ...(asyncResultTtlSeconds === undefined ? {} : { asyncResultTtlSeconds }),
       },
     ];
   });
+}
+
+/** An address, or what the data pods do by themselves; undefined: it cannot be called. */
+function wayOf({
+  spec,
+  url,
+}: FunctionPlan): Pick<FunctionRoute, "url" | "macro" | "builtin"> | undefined {
+  if (spec.macro !== undefined) return { macro: spec.macro };
+  const builtin = spec.type === "Builtin" ? builtinOf(spec.name) : undefined;
+  if (builtin !== undefined) return { builtin };
+  return url === undefined ? undefined : { url };
 }

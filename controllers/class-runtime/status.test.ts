@@ -2,6 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 
 import type { ClassRuntime, ClassRuntimeSpec, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { tellOrigins } from "#controllers/objects/index.ts";
 import { computeConditions } from "#controllers/runtime/conditions/conditions.ts";
 import { computeKstatus } from "#controllers/runtime/conditions/kstatus.ts";
 import type { Outcome } from "#controllers/runtime/index.ts";
@@ -10,7 +11,7 @@ import { plan } from "./plan.ts";
 import type { ObservedRuntime } from "./plan.ts";
 import { functionChildName } from "./render/names.ts";
 import { computeStatus } from "./status.ts";
-import { translateCollectionPaths } from "./status/paths.ts";
+import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
 
 const applied: Outcome = {
   kind: "applied",
@@ -131,6 +132,22 @@ describe("conditions of a ClassRuntime", () => {
     });
   });
 
+  it("tells where the class is reached if another namespace has the short address", () => {
+    const seenWith = (owner: string) => {
+      const address = { cls: "p.A", owner, others: [] };
+      const well = { ready: deployment(2), data: collection([dataReady]) };
+      return judge({ ...well, seen: { address } });
+    };
+    const elsewhere = seenWith("first");
+    expect(elsewhere.fields.address).toBe("/api/namespaces/ns/class/p.A");
+    expect(elsewhere.messages["Ready"]).toBe(
+      "functions and data are served at /api/namespaces/ns/class/p.A; " +
+        "/api/class/p.A and its Zenoh keys belong to namespace first",
+    );
+    expect(seenWith("ns").fields.address).toBe("/api/class/p.A");
+    expect(seenWith("ns").messages["Ready"]).toBe("functions and data are served");
+  });
+
   it("functions and data well: current, and nothing but the standing conditions", () => {
     const { conditions, kstatus } = judge({ ready: deployment(2), data: collection([dataReady]) });
     expect(kstatus).toBe("Current");
@@ -176,6 +193,33 @@ describe("conditions of a ClassRuntime", () => {
     const judged = judge({ ready: deployment(2), data: bad });
     expect(judged.conditions).toMatchObject({ Ready: "False StorageFull" });
     expect(judged.messages["DataReady"]).toBe("spec.collection.storage.size is used up");
+  });
+
+  it("data that has served comes before functions, and both are told", () => {
+    const half = { type: "DataReady", status: "False", reason: "Unreachable", message: "1 of 2" };
+    const told = (assignmentGeneration?: number) => {
+      const seen = collection([{ ...half, reason: "WaitingForPods" }]);
+      const status = { ...seen.status, ...(assignmentGeneration && { assignmentGeneration }) };
+      return judge({ ready: deployment(1), data: { ...seen, status } }).messages["Ready"];
+    };
+    expect(told(3)).toBe("1 of 2; function f: 1 of 2 pods are ready");
+    expect(told()).toBe("function f: 1 of 2 pods are ready; 1 of 2");
+    const bad = judge({ ready: deployment(1), data: collection([half]) });
+    expect(bad.conditions).toMatchObject({ Ready: "False Unreachable" });
+  });
+
+  it("an image that cannot be pulled, and a rollout out of time: failed, until an edit", () => {
+    const late = { type: "Progressing", status: "False", reason: "ProgressDeadlineExceeded" };
+    const judged = judge({
+      ready: deployment(1, { conditions: [{ ...late, message: "timed out" }] }),
+      data: collection([dataReady]),
+    });
+    expect(judged.kstatus).toBe("Failed");
+    expect(judged.conditions).toMatchObject({
+      Ready: "False ProgressDeadlineExceeded",
+      Stalled: "True ProgressDeadlineExceeded",
+    });
+    expect(judged.messages["Stalled"]).toBe("function f: timed out");
   });
 
   it("what a collection said about an older spec does not count", () => {
@@ -312,6 +356,6 @@ describe("paths of a collection become those of its runtime", () => {
     ],
     ["nothing to translate", "nothing to translate"],
   ])("%s", (given, want) => {
-    expect(translateCollectionPaths(given)).toBe(want);
+    expect(tellOrigins(given, COLLECTION_ORIGINS)).toBe(want);
   });
 });

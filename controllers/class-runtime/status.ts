@@ -4,7 +4,7 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { conditions as types, LABELS, labelValue, REASONS } from "#api/meta/index.ts";
-import type { Condition } from "#api/meta/index.ts";
+import type { Condition, ConditionDraft } from "#api/meta/index.ts";
 import type {
   ClassRuntimeStatus,
   CollectionSummary,
@@ -12,21 +12,15 @@ import type {
   OdgmCollection,
 } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { counted, present } from "#controllers/objects/index.ts";
+import { counted, nonEmpty, present, tellOrigins } from "#controllers/objects/index.ts";
 
 import type { FunctionPlan, ObservedRuntime, RuntimePlan } from "./plan.ts";
 import { functionChildName } from "./render/names.ts";
-import { translateCollectionPaths } from "./status/paths.ts";
+import { addressOf, elsewhere } from "./status/address.ts";
+import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
+import { goalsStatus } from "./status/goals.ts";
 import { judgeWorkload } from "./status/workload.ts";
 import type { WorkloadHealth } from "./status/workload.ts";
-
-/** A condition without time and generation, which the status writer adds. */
-export interface ConditionDraft {
-  readonly type: string;
-  readonly status: "True" | "False" | "Unknown";
-  readonly reason: string;
-  readonly message: string;
-}
 
 /** Status fields besides conditions and observedGeneration. */
 export type ClassRuntimeFields = Omit<ClassRuntimeStatus, "observedGeneration" | "conditions">;
@@ -51,6 +45,7 @@ export function computeStatus(
   const functions = plan.functions.map((fn) => judgeFunction(observed, fn));
   const functionsReady = functionsCondition(plan, functions);
   const dataReady = dataCondition(plan, observed.collection);
+  const goals = goalsStatus(observed, plan);
   return {
     fields: present({
       acceptedGeneration:
@@ -59,25 +54,18 @@ export function computeStatus(
           : observed.runtime.status?.acceptedGeneration,
       template: plan.template,
       templateReason: plan.templateReason,
+      address: addressOf(observed)?.path,
       functions: functions.length === 0 ? undefined : functions.map((fn) => fn.status),
+      methods: nonEmpty(plan.methods),
       collection: collectionSummary(observed.collection),
+      nfr: goals.nfr,
     }),
     conditions: [
-      ...summary(observed, plan, [functionsReady, dataReady]),
+      ...summary(observed, plan, functions, troublesOf(observed, functionsReady, dataReady)),
       functionsReady,
       dataReady,
-      unmeasured(types.NFR_OBSERVED),
-      unmeasured(types.NFR_MET),
+      ...goals.conditions,
     ],
-  };
-}
-
-function unmeasured(type: string): ConditionDraft {
-  return {
-    type,
-    status: "Unknown",
-    reason: REASONS.NoData,
-    message: "measurements are not served yet",
   };
 }
 
@@ -99,14 +87,17 @@ function judgeFunction(observed: ObservedRuntime, fn: FunctionPlan): JudgedFunct
       condition: "Running" as const,
       ready: true,
       url: fn.url,
-      message: "runs elsewhere; it is not watched from here",
+      message:
+        fn.url === undefined
+          ? "the data pods carry it out"
+          : "runs elsewhere; it is not watched from here",
     });
     return { status, health: undefined };
   }
   const deployment = observed.deployments.get(
     functionChildName(observed.runtime, "Deployment", name),
   );
-  const health = judgeWorkload(deployment, podsOf(observed, name));
+  const health = withRollback(judgeWorkload(deployment, podsOf(observed, name)), fn);
   return {
     health,
     status: present({
@@ -118,8 +109,18 @@ function judgeFunction(observed: ObservedRuntime, fn: FunctionPlan): JudgedFunct
       readyReplicas: health.ready,
       url: fn.url,
       message: health.trouble?.message,
+      rollback: fn.rollback?.told,
     }),
   };
+}
+
+/** Pods of the last good version are no success of the present one. */
+function withRollback(health: WorkloadHealth, { rollback }: FunctionPlan): WorkloadHealth {
+  if (rollback === undefined) return health;
+  const { message: why } = rollback.told;
+  const message = `the last good version runs until the next edit; the present one failed: ${why}`;
+  const trouble = { reason: REASONS.RolledBack, message, failing: true, stalled: true } as const;
+  return { ...health, settled: false, trouble };
 }
 
 function conditionOf(
@@ -182,7 +183,7 @@ function dataCondition(plan: RuntimePlan, collection: OdgmCollection | undefined
   if (seen === undefined) {
     return draft("False", REASONS.WaitingForData, "the collection has not reported yet");
   }
-  return draft(seen.status, seen.reason, translateCollectionPaths(seen.message));
+  return draft(seen.status, seen.reason, tellOrigins(seen.message, COLLECTION_ORIGINS));
 }
 
 /** The collection's condition, if it is about the present spec. */
@@ -205,11 +206,26 @@ function collectionSummary(collection: OdgmCollection | undefined): CollectionSu
   });
 }
 
+/**
+ * What is not as wanted, what weighs most first: objects that cannot be had, whatever functions do.
+ * Only data that is being made, and has never served, comes after them.
+ */
+function troublesOf(
+  { collection }: ObservedRuntime,
+  functions: ConditionDraft,
+  data: ConditionDraft,
+): readonly ConditionDraft[] {
+  const hasServed = collection?.status?.assignmentGeneration !== undefined;
+  const parts = hasServed || isFailing(data) ? [data, functions] : [functions, data];
+  return parts.filter((part) => part.status !== "True");
+}
+
 /** Ready, and Reconciling or Stalled where they hold. */
 function summary(
   observed: ObservedRuntime,
   plan: RuntimePlan,
-  parts: readonly ConditionDraft[],
+  functions: readonly JudgedFunction[],
+  troubles: readonly ConditionDraft[],
 ): readonly ConditionDraft[] {
   const ready = (status: ConditionDraft["status"], reason: string, message: string) => ({
     type: types.READY,
@@ -218,10 +234,11 @@ function summary(
     message,
   });
   const { halt } = plan;
-  const unready = parts.find((part) => part.status !== "True");
+  const [unready] = troubles;
+  const message = troubles.map((trouble) => trouble.message).join("; ");
   if (halt?.kind === "held") {
     const status = unready === undefined && halt.reason === REASONS.Suspended ? "True" : "False";
-    const also = unready === undefined ? "" : `; ${unready.message}`;
+    const also = unready === undefined ? "" : `; ${message}`;
     return [ready(status, halt.reason, halt.message + also)];
   }
   const stalled = stalledBelow(observed.collection);
@@ -232,10 +249,16 @@ function summary(
     const disabled = observed.runtime.spec.state === "Disabled";
     return disabled
       ? [ready("True", REASONS.Disabled, "spec.state is Disabled: nothing is served")]
-      : [ready("True", REASONS.Available, "functions and data are served")];
+      : [ready("True", REASONS.Available, `functions and data are served${elsewhere(observed)}`)];
+  }
+  const draft = ready("False", unready.reason, message);
+  const stuck = functions.find(({ health }) => health?.trouble?.stalled === true);
+  if (stuck?.health?.trouble !== undefined) {
+    const { reason, message: why } = stuck.health.trouble;
+    const told = `function ${stuck.status.name}: ${why}`;
+    return [draft, { type: types.STALLED, status: "True", reason, message: told }];
   }
   const failing = plan.functions.length > 0 && isFailing(unready);
-  const draft = ready("False", unready.reason, unready.message);
   return failing ? [draft] : [draft, { ...draft, type: types.RECONCILING, status: "True" }];
 }
 
@@ -264,7 +287,7 @@ function stalledBelow(
   const stalled = currentCondition(collection, types.STALLED);
   if (stalled?.status !== "True") return undefined;
   const name = collection.metadata.name ?? "";
-  const why = `${stalled.reason}: ${translateCollectionPaths(stalled.message)}`;
+  const why = `${stalled.reason}: ${tellOrigins(stalled.message, COLLECTION_ORIGINS)}`;
   return {
     status: "True",
     reason: REASONS.ChildStalled,

@@ -11,10 +11,19 @@ export const ENVIRONMENT_SERVED: readonly string[] = [
   "cordoned",
   "defaultTemplate",
   "nodeSelector",
+  "prometheusUrl",
   "region",
   "tier",
   "zenohRouters",
   "zone",
+];
+
+/** Fields that the kind has and that are not served yet, as in the table above. */
+export const ENVIRONMENT_UNSERVED: readonly string[] = [
+  "gatewayAddress",
+  "kubeconfigSecretRef",
+  "peerAddress",
+  "remoteNamespace",
 ];
 
 /** Values of served fields that are legal and not served yet. */

@@ -1,7 +1,9 @@
 // All reads of one pass over an Environment, from caches only.
 
+import type { Deployment } from "kubernetes-types/apps/v1.js";
 import type { Node } from "kubernetes-types/core/v1.js";
 
+import { LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime, Environment } from "#api/oaas/v1alpha1/index.ts";
 import {
   CLASS_RUNTIME,
@@ -9,6 +11,7 @@ import {
   effectiveEnvironment,
   ENVIRONMENT,
 } from "#api/oaas/v1alpha1/index.ts";
+import { compareText } from "#controllers/objects/index.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
@@ -30,15 +33,39 @@ export function observe(key: ObjectKey, reader: Reader): ObservedEnvironment | u
     runtimes: reader
       .list(RUNTIMES)
       .filter((r) => (r.spec.environment ?? DEFAULT_ENVIRONMENT) === key.name).length,
+    platform: reader
+      .list(KINDS.Deployment, { labels: { [LABELS.partOf]: PLATFORM } })
+      .map(({ metadata, spec, status }) => ({
+        name: metadata.name,
+        isOperator: metadata.labels?.[LABELS.component] === "operator",
+        replicas: spec?.replicas ?? 1,
+        ready: status?.readyReplicas ?? 0,
+      }))
+      .toSorted((a, b) => compareText(a.name, b.name)),
   };
 }
 
-/** A node concerns every environment: its labels may have changed. */
-export function allEnvironments(_changed: Live<Node>, reader: Reader): readonly ObjectKey[] {
+const PLATFORM = "oaas-operator";
+
+/** Selects the Deployments of the platform itself. */
+export const PLATFORM_SELECTOR = `${LABELS.partOf}=${PLATFORM}`;
+
+/** A node concerns every environment (its labels may have changed), and so do operators. */
+export function allEnvironments(
+  _changed: Live<Node | Deployment>,
+  reader: Reader,
+): readonly ObjectKey[] {
   return reader.list(ENVIRONMENTS).map(({ metadata }) => ({ namespace: "", name: metadata.name }));
 }
 
 /** The environment in which a runtime is placed. */
 export function environmentOf(runtime: Live<ClassRuntime>): readonly ObjectKey[] {
   return [{ namespace: "", name: runtime.spec.environment ?? DEFAULT_ENVIRONMENT }];
+}
+
+/** Of a rollout only the pods that are ready matter here. */
+export function isCountChanged(now: Live<Deployment>, before: Live<Deployment>): boolean {
+  const countOf = ({ spec, status }: Live<Deployment>): string =>
+    `${status?.readyReplicas ?? 0}/${spec?.replicas ?? 1}`;
+  return countOf(now) !== countOf(before);
 }

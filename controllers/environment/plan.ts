@@ -14,6 +14,16 @@ export interface ObservedEnvironment {
   readonly nodes: readonly Node[];
   /** ClassRuntimes placed here. */
   readonly runtimes: number;
+  /** The programs of the platform itself: operators and gateways. */
+  readonly platform: readonly PlatformProgram[];
+}
+
+/** One Deployment of the platform. */
+export interface PlatformProgram {
+  readonly name: string;
+  readonly isOperator: boolean;
+  readonly replicas: number;
+  readonly ready: number;
 }
 
 /** Settings of the operator that this controller needs. */

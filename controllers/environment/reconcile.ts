@@ -5,8 +5,16 @@ import type { Environment } from "#api/oaas/v1alpha1/index.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
 import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
 
-import { ENVIRONMENT_SERVED } from "./fields.ts";
-import { allEnvironments, environmentOf, ENVIRONMENTS, observe, RUNTIMES } from "./observe.ts";
+import { ENVIRONMENT_SERVED, ENVIRONMENT_UNSERVED } from "./fields.ts";
+import {
+  allEnvironments,
+  environmentOf,
+  ENVIRONMENTS,
+  isCountChanged,
+  observe,
+  PLATFORM_SELECTOR,
+  RUNTIMES,
+} from "./observe.ts";
 import type { EnvironmentDefaults, EnvironmentPlan, ObservedEnvironment } from "./plan.ts";
 import { plan } from "./plan.ts";
 import { render } from "./render.ts";
@@ -31,9 +39,16 @@ export function environmentController(defaults: EnvironmentDefaults): AnyControl
     watches: [
       watch({ kind: KINDS.Node, wakes: allEnvironments }),
       watch({ kind: RUNTIMES, wakes: environmentOf }),
+      watch({
+        kind: KINDS.Deployment,
+        labelSelector: PLATFORM_SELECTOR,
+        wakes: allEnvironments,
+        matters: isCountChanged,
+      }),
     ],
     permissions: [],
     served: ENVIRONMENT_SERVED,
+    unserved: ENVIRONMENT_UNSERVED,
     port: undefined,
     defaults,
     observe,

@@ -3,6 +3,7 @@ import type { Node } from "kubernetes-types/core/v1.js";
 
 import type { Environment } from "#api/oaas/v1alpha1/index.ts";
 
+import type { ObservedEnvironment } from "./plan.ts";
 import { plan } from "./plan.ts";
 import { render } from "./render.ts";
 import { computeStatus } from "./status.ts";
@@ -22,14 +23,18 @@ function node(given: {
   };
 }
 
-function judge(spec: Environment["spec"], nodes: readonly Node[]) {
+function judge(
+  spec: Environment["spec"],
+  nodes: readonly Node[],
+  platform: ObservedEnvironment["platform"] = [],
+) {
   const environment: Environment = {
     apiVersion: "oaas.io/v1alpha1",
     kind: "Environment",
     metadata: { name: "e", generation: 1 },
     spec,
   };
-  const observed = { environment, nodes, runtimes: 3 };
+  const observed = { environment, nodes, runtimes: 3, platform };
   const decided = plan(observed, new Date(0), { operatorVersion: "1.2.3" });
   const { fields, conditions } = computeStatus(observed, decided, { kind: "applied" });
   const ready = conditions.find((condition) => condition.type === "Ready");
@@ -78,6 +83,36 @@ describe("status of an Environment", () => {
     expect(judge({ cordoned: true }, [node({})]).ready?.message).toBe(
       "1 of 1 nodes are ready; cordoned: nothing new is placed here",
     );
+  });
+
+  it("tells of operators and gateways that were lost, where kubectl get shows it", () => {
+    const program = (name: string, ready: number) => ({
+      name,
+      isOperator: name.endsWith("operator"),
+      replicas: 2,
+      ready,
+    });
+    const lost = [
+      program("gateway", 2),
+      program("oaas-operator", 1),
+      program("rawstor-operator", 0),
+    ];
+    const { fields, ready, conditions } = judge({}, [node({})], lost);
+    expect(fields.operator).toEqual({ version: "1.2.3", ready: "1/4" });
+    const told =
+      "1 of 2 pods of oaas-operator are ready, 0 of 2 pods of rawstor-operator are ready";
+    expect(ready).toMatchObject({
+      status: "True",
+      reason: "Degraded",
+      message: `1 of 1 nodes are ready; ${told}`,
+    });
+    expect(conditions.find(({ type }) => type === "OperatorReady")).toMatchObject({
+      status: "False",
+      message: `${told}; version 1.2.3 is running`,
+    });
+    const gateway = judge({}, [node({})], [program("gateway", 1), program("oaas-operator", 2)]);
+    expect(gateway.fields.operator).toMatchObject({ ready: "2/2" });
+    expect(gateway.ready).toMatchObject({ status: "True", reason: "Degraded" });
   });
 
   it("has all its conditions from the first visit on", () => {

@@ -3,19 +3,12 @@
 import type { Node } from "kubernetes-types/core/v1.js";
 
 import { conditions as types, REASONS } from "#api/meta/index.ts";
+import type { ConditionDraft } from "#api/meta/index.ts";
 import type { EnvironmentStatus } from "#api/oaas/v1alpha1/index.ts";
 import { ASSUMED_AVAILABILITY, effectiveEnvironment } from "#api/oaas/v1alpha1/index.ts";
 import { sumQuantities } from "#controllers/objects/index.ts";
 
-import type { EnvironmentPlan, ObservedEnvironment } from "./plan.ts";
-
-/** A condition without time and generation, which the status writer adds. */
-export interface ConditionDraft {
-  readonly type: string;
-  readonly status: "True" | "False" | "Unknown";
-  readonly reason: string;
-  readonly message: string;
-}
+import type { EnvironmentPlan, ObservedEnvironment, PlatformProgram } from "./plan.ts";
 
 /** Status fields besides conditions and observedGeneration. */
 export type EnvironmentFields = Omit<EnvironmentStatus, "observedGeneration" | "conditions">;
@@ -47,7 +40,7 @@ export function computeStatus(
       allocatable: allocatableOf(ready),
       availability: spec.availability ?? ASSUMED_AVAILABILITY,
       availabilitySource: spec.availability === undefined ? "Assumed" : "Declared",
-      operator: { version: plan.operatorVersion },
+      operator: { version: plan.operatorVersion, ...operatorsReady(observed.platform) },
       defaultTemplate: effectiveEnvironment(spec).defaultTemplate,
       runtimes: observed.runtimes,
     },
@@ -59,14 +52,39 @@ export function computeStatus(
         reason: REASONS.Available,
         message: "this cluster",
       },
-      {
-        type: types.OPERATOR_READY,
-        status: "True",
-        reason: REASONS.Available,
-        message: `version ${plan.operatorVersion} works here`,
-      },
+      operatorCondition(observed, plan),
     ],
   };
+}
+
+function operatorsReady(platform: readonly PlatformProgram[]): { readonly ready?: string } {
+  const operators = platform.filter(({ isOperator }) => isOperator);
+  if (operators.length === 0) return {};
+  const sum = (of: (one: PlatformProgram) => number): number =>
+    operators.reduce((total, one) => total + of(one), 0);
+  return { ready: `${sum(({ ready }) => ready)}/${sum(({ replicas }) => replicas)}` };
+}
+
+/** Programs of the platform that lack pods; undefined if all are there. */
+function platformTrouble(platform: readonly PlatformProgram[]): string | undefined {
+  const lacking = platform.filter(({ ready, replicas }) => ready < replicas);
+  if (lacking.length === 0) return undefined;
+  return lacking
+    .map(({ name, ready, replicas }) => `${ready} of ${replicas} pods of ${name} are ready`)
+    .join(", ");
+}
+
+/** The operator that writes this works; False if others that shall be there are not. */
+function operatorCondition(observed: ObservedEnvironment, plan: EnvironmentPlan): ConditionDraft {
+  const operators = observed.platform.filter(({ isOperator }) => isOperator);
+  const trouble = platformTrouble(operators);
+  const works = `version ${plan.operatorVersion} is running`;
+  const type = types.OPERATOR_READY;
+  if (trouble === undefined) {
+    return { type, status: "True", reason: REASONS.Available, message: works };
+  }
+  const message = `${trouble}; ${works}`;
+  return { type, status: "False", reason: REASONS.Degraded, message };
 }
 
 function readyCondition(observed: ObservedEnvironment, ready: number): ConditionDraft {
@@ -75,7 +93,10 @@ function readyCondition(observed: ObservedEnvironment, ready: number): Condition
     const cordoned = observed.environment.spec.cordoned === true;
     const message = `${ready} of ${observed.nodes.length} nodes are ready`;
     const also = cordoned ? "; cordoned: nothing new is placed here" : "";
-    return { type, status: "True", reason: REASONS.Available, message: message + also };
+    const trouble = platformTrouble(observed.platform);
+    const reason = trouble === undefined ? REASONS.Available : REASONS.Degraded;
+    const lacks = trouble === undefined ? "" : `; ${trouble}`;
+    return { type, status: "True", reason, message: message + also + lacks };
   }
   if (observed.nodes.length === 0) {
     const message = "no node has the labels of spec.nodeSelector";

@@ -1,6 +1,11 @@
 // Public face: pure builders of Kubernetes objects, shared by all kinds.
 export { networkPolicy, service } from "./network.ts";
 export type { NetworkPolicyInput, PeerInput, PortInput, ServiceInput } from "./network.ts";
+export { tellOrigins } from "./field-origins.ts";
+export type { FieldOrigin } from "./field-origins.ts";
+export { lastWords, oneLine } from "./one-line.ts";
+export { podTrouble, refusedPods } from "./pod-trouble.ts";
+export type { PodTrouble } from "./pod-trouble.ts";
 export { container, mergeEnv, podTemplate, pullPolicyOf } from "./pods.ts";
 export type { ContainerInput, PodInput } from "./pods.ts";
 export {
@@ -16,6 +21,7 @@ export { probe } from "./probes.ts";
 export type { ProbePace, ProbeTarget } from "./probes.ts";
 export {
   counted,
+  enforcementProblems,
   invalid,
   KNATIVE_UNSUPPORTED,
   RAFT_PERSISTENT,
@@ -31,10 +37,11 @@ export {
 export type { Problem } from "./problems.ts";
 export { canonicalQuantity, parseQuantity, sumQuantities } from "./quantity.ts";
 export type { ParsedQuantity } from "./quantity.ts";
-export { metadataOf, sortObjects } from "./rendered.ts";
-export type { MetadataInput, Rendered } from "./rendered.ts";
+export { metadataOf, renderHalt, sortObjects } from "./rendered.ts";
+export type { Halt, MetadataInput, Rendered, RenderedHalt, RenderResult } from "./rendered.ts";
 export { NONROOT_ID, restrictedContainerSecurity, restrictedPodSecurity } from "./security.ts";
+export { servedClassFields, servedFunctionFields } from "./served-fields.ts";
 export { spreadOverNodes } from "./spread.ts";
 export type { SpreadInput } from "./spread.ts";
-export { deployment, statefulSet } from "./workloads.ts";
+export { deployment, PROGRESS_DEADLINE_SECONDS, statefulSet } from "./workloads.ts";
 export type { DeploymentInput, StatefulSetInput } from "./workloads.ts";

@@ -190,6 +190,7 @@ describe("spreadOverNodes", () => {
       labelSelector: { matchLabels: { a: "b" } },
       matchLabelKeys: ["pod-template-hash"],
       maxSkew: 1,
+      nodeTaintsPolicy: "Honor",
       topologyKey: "kubernetes.io/hostname",
       whenUnsatisfiable: "DoNotSchedule",
     });

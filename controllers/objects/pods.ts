@@ -32,6 +32,8 @@ export interface ContainerInput {
   readonly ports?: readonly ContainerPort[] | undefined;
   readonly resources?: ResourceRequirements | undefined;
   readonly volumeMounts?: readonly VolumeMount[] | undefined;
+  /** Time between the pod's deletion and SIGTERM; part of its grace period. */
+  readonly preStopSeconds?: number | undefined;
   readonly startupProbe?: Probe | undefined;
   readonly livenessProbe?: Probe | undefined;
   readonly readinessProbe?: Probe | undefined;
@@ -41,6 +43,8 @@ export interface ContainerInput {
 export interface PodInput {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>> | undefined;
+  /** Run one after another, each to its end, before the others start. */
+  readonly initContainers?: readonly Container[] | undefined;
   readonly containers: readonly Container[];
   readonly volumes?: readonly Volume[] | undefined;
   readonly serviceAccountName?: string | undefined;
@@ -76,9 +80,15 @@ export function container(input: ContainerInput): Container {
     volumeMounts: nonEmpty(
       input.volumeMounts?.toSorted((a, b) => compareText(a.mountPath, b.mountPath)),
     ),
+    lifecycle:
+      input.preStopSeconds === undefined
+        ? undefined
+        : { preStop: { sleep: { seconds: input.preStopSeconds } } },
     startupProbe: input.startupProbe,
     livenessProbe: input.livenessProbe,
     readinessProbe: input.readinessProbe,
+    // What a program says last is why it ended; status tells it.
+    terminationMessagePolicy: "FallbackToLogsOnError",
   });
 }
 
@@ -109,6 +119,7 @@ export function podTemplate(input: PodInput): PodTemplateSpec {
       imagePullSecrets: nonEmpty(
         input.imagePullSecrets?.toSorted((a, b) => compareText(a.name ?? "", b.name ?? "")),
       ),
+      initContainers: nonEmpty(input.initContainers),
       nodeSelector: nonEmptyMap(input.nodeSelector),
       securityContext: restrictedPodSecurity({ ownsVolumes: input.ownsVolumes ?? false }),
       serviceAccountName: input.serviceAccountName,

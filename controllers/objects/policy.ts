@@ -37,9 +37,14 @@ export interface DisruptionInput extends MetadataInput {
   readonly selector: Readonly<Record<string, string>>;
   /** How many pods may be evicted at once; 0 forbids it. */
   readonly maxUnavailable: number;
+  /**
+   * Pods that run but are not ready. AlwaysAllow (default): they hold up no drain. IfHealthyBudget:
+   * they go only while the budget is whole, because of what they may still hold.
+   */
+  readonly unready?: "AlwaysAllow" | "IfHealthyBudget";
 }
 
-/** A PodDisruptionBudget; pods that never became ready do not hold a drain up. */
+/** A PodDisruptionBudget. */
 export function podDisruptionBudget(input: DisruptionInput): Rendered<PodDisruptionBudget> {
   return {
     apiVersion: "policy/v1",
@@ -48,7 +53,7 @@ export function podDisruptionBudget(input: DisruptionInput): Rendered<PodDisrupt
     spec: {
       maxUnavailable: input.maxUnavailable,
       selector: { matchLabels: nonEmptyMap(input.selector) ?? {} },
-      unhealthyPodEvictionPolicy: "AlwaysAllow",
+      unhealthyPodEvictionPolicy: input.unready ?? "AlwaysAllow",
     },
   };
 }

@@ -1,6 +1,7 @@
 // Faults in what a user wrote, found all at once and told with their paths.
 
 import type {
+  Enforcement,
   FunctionBinding,
   FunctionSpec,
   KeySpec,
@@ -9,10 +10,17 @@ import type {
   StateType,
   Timer,
 } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveFunction, effectiveKey, parseSchedule } from "#api/oaas/v1alpha1/index.ts";
+import {
+  builtinOf,
+  effectiveFunction,
+  effectiveKey,
+  parseSchedule,
+  provisionProtocol,
+} from "#api/oaas/v1alpha1/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { conditionProblem } from "#api/workload/condition.ts";
 import { ENTRY_WANTED, entryValueOfJson } from "#api/workload/entry-values.ts";
+import { readFlow } from "#api/workload/flow/index.ts";
 
 /** A field at fault: its path in the user's document, and what is wrong in one sentence. */
 export interface Problem {
@@ -65,8 +73,14 @@ export const KNATIVE_UNSUPPORTED =
 export function unsupportedFunctionValues(fn: FunctionSpec, path: string): readonly Problem[] {
   const found: Problem[] = [];
   const { type, state } = effectiveFunction(fn);
-  if (type === "Builtin" || type === "Macro") {
-    found.push(unsupported(`${path}.type`, `functions of type ${type} are not served yet`));
+  if (type === "Builtin" && builtinOf(fn.name) === undefined) {
+    const message = "data pods serve the Builtin functions new, get, update and delete";
+    found.push(unsupported(`${path}.name`, message));
+  }
+  if (fn.macro !== undefined) {
+    const read = readFlow(fn.macro);
+    const problems = read.kind === "invalid" ? read.problems : [];
+    found.push(...problems.map((p) => invalid(`${path}.macro.${p.path}`, p.message)));
   }
   if (state === "Frozen") {
     found.push(unsupported(`${path}.state`, "Frozen is not served yet; use Enabled or Disabled"));
@@ -74,11 +88,24 @@ export function unsupportedFunctionValues(fn: FunctionSpec, path: string): reado
   if (fn.scale?.min === 0) {
     found.push(unsupported(`${path}.scale.min`, "scaling to zero needs Knative; use at least 1"));
   }
-  if (fn.provision?.deployment?.protocol === "Http") {
-    const field = `${path}.provision.deployment.protocol`;
-    found.push(unsupported(field, "protocol Http is not served yet; use Grpc"));
+  const address = addressProblem(fn);
+  if (address !== undefined) {
+    found.push(unsupported(`${path}.provision.staticUrl`, address));
   }
   return found;
+}
+
+/** Why a function cannot be called at its `staticUrl`; undefined: it can, or has none. */
+function addressProblem({ provision }: FunctionSpec): string | undefined {
+  const url = provision?.staticUrl;
+  if (url === undefined) return undefined;
+  if (provisionProtocol(provision) === "Http") {
+    return url.startsWith("http")
+      ? undefined
+      : "provision.staticProtocol Http needs http:// or https://";
+  }
+  if (/^(http|grpc):\/\/[^/]+\/?$/.test(url)) return undefined;
+  return "gRPC is called at http://host:port; a path or TLS needs provision.staticProtocol Http";
 }
 
 /** Entry types that replicas merge. */
@@ -168,5 +195,18 @@ export function timerProblems(
     if (schedule === undefined || parseSchedule(schedule) !== undefined) return [];
     const message = `"${schedule}" is never due: give minute, hour, day, month and weekday, in UTC`;
     return [invalid(`${path}.timers[${index}].schedule`, message)];
+  });
+}
+
+/** Dimensions that Enforce may name and that are only recommended. */
+export function enforcementProblems(
+  enforcement: Enforcement | undefined,
+  path: string,
+): readonly Problem[] {
+  if (enforcement?.mode !== "Enforce") return [];
+  return (enforcement.dimensions ?? []).flatMap((dimension, i) => {
+    if (dimension === "FunctionReplicas") return [];
+    const message = `${dimension} is recommended in status and not enforced; leave it out`;
+    return [unsupported(`${path}.dimensions[${i}]`, message)];
   });
 }

@@ -11,6 +11,25 @@ export type Rendered<T = object> = T & {
   readonly metadata: ObjectMeta & { readonly name: string };
 };
 
+/** Why nothing may be touched: the document is at fault, or something has to happen first. */
+export interface Halt {
+  readonly kind: "refused" | "held";
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** The desired set, or why nothing may be touched. */
+export type RenderResult = readonly Rendered[] | RenderedHalt;
+
+/** A {@link Halt} as `render` answers it. */
+export type RenderedHalt =
+  { readonly refused: Omit<Halt, "kind"> } | { readonly held: Omit<Halt, "kind"> };
+
+/** See {@link RenderedHalt}. */
+export function renderHalt({ kind, ...why }: Halt): RenderedHalt {
+  return kind === "refused" ? { refused: why } : { held: why };
+}
+
 /** What the builders need to know to write `metadata`. Cluster-scoped objects have no namespace. */
 export interface MetadataInput {
   readonly name: string;

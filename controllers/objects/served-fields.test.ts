@@ -8,20 +8,20 @@ import { describe, expect, it } from "@jest/globals";
 import { parse, parseAllDocuments } from "yaml";
 
 import type { ClassRuntime, Environment, OPackage } from "#api/oaas/v1alpha1/index.ts";
-import { CLASS_RUNTIME_SERVED } from "#controllers/class-runtime/fields.ts";
+import { CLASS_RUNTIME_SERVED, CLASS_RUNTIME_UNSERVED } from "#controllers/class-runtime/fields.ts";
 import { plan as planRuntime } from "#controllers/class-runtime/plan.ts";
 import { render as renderRuntime } from "#controllers/class-runtime/render.ts";
 import { computeStatus as runtimeStatus } from "#controllers/class-runtime/status.ts";
-import { ENVIRONMENT_SERVED } from "#controllers/environment/fields.ts";
+import { ENVIRONMENT_SERVED, ENVIRONMENT_UNSERVED } from "#controllers/environment/fields.ts";
 import { observe as observeEnvironment } from "#controllers/environment/observe.ts";
 import { plan as planEnvironment } from "#controllers/environment/plan.ts";
 import { computeStatus as environmentStatus } from "#controllers/environment/status.ts";
-import { OPACKAGE_SERVED } from "#controllers/opackage/fields.ts";
+import { OPACKAGE_SERVED, OPACKAGE_UNSERVED } from "#controllers/opackage/fields.ts";
 import { plan as planPackage } from "#controllers/opackage/plan.ts";
 import { render as renderPackage } from "#controllers/opackage/render.ts";
 import { computeStatus as packageStatus } from "#controllers/opackage/status.ts";
 import type { Reader } from "#controllers/runtime/index.ts";
-import { findUnsupported } from "#controllers/runtime/index.ts";
+import { explainField, findUnsupported } from "#controllers/runtime/index.ts";
 
 const root = join(import.meta.dirname, "..", "..");
 
@@ -68,16 +68,32 @@ function isServed(table: readonly string[], path: string): boolean {
 }
 
 const kinds = [
-  { kind: "OPackage", crd: "opackages.oaas.io.yaml", table: OPACKAGE_SERVED },
-  { kind: "ClassRuntime", crd: "classruntimes.oaas.io.yaml", table: CLASS_RUNTIME_SERVED },
-  { kind: "Environment", crd: "environments.oaas.io.yaml", table: ENVIRONMENT_SERVED },
+  {
+    kind: "OPackage",
+    crd: "opackages.oaas.io.yaml",
+    table: OPACKAGE_SERVED,
+    unserved: OPACKAGE_UNSERVED,
+  },
+  {
+    kind: "ClassRuntime",
+    crd: "classruntimes.oaas.io.yaml",
+    table: CLASS_RUNTIME_SERVED,
+    unserved: CLASS_RUNTIME_UNSERVED,
+  },
+  {
+    kind: "Environment",
+    crd: "environments.oaas.io.yaml",
+    table: ENVIRONMENT_SERVED,
+    unserved: ENVIRONMENT_UNSERVED,
+  },
 ];
 
-describe.each(kinds)("$kind", ({ crd, table }) => {
+describe.each(kinds)("$kind", ({ crd, table, unserved }) => {
   const all = leafFields(crd);
 
   it("has a table that is sorted and names fields that exist", () => {
     expect(table.toSorted()).toEqual(table);
+    expect(unserved.filter((entry) => isServed(table, entry))).toEqual([]);
     expect(table.filter((entry) => !all.some((leaf) => isServed([entry], leaf)))).toEqual([]);
   });
 
@@ -86,6 +102,7 @@ describe.each(kinds)("$kind", ({ crd, table }) => {
     expect(others).toEqual([]);
     const asWritten = `spec.${path.replaceAll("[]", "[0]")}`;
     expect(asWritten.startsWith(told ?? "nothing was refused")).toBe(true);
+    expect(explainField(told ?? "", { served: table, unserved })).toBe("not served yet");
   });
 
   it("refuses none of the fields in its table", () => {
@@ -145,9 +162,13 @@ function runtimeEffect(spec: ClassRuntime["spec"]): string {
     pods: [],
     autoscaled: new Set<string>(),
     collection: undefined,
+    sources: new Map([["shelf/shelf.ts", "export default class Shelf {}"]]),
   };
   const decided = planRuntime(observed);
-  const objects = renderRuntime(observed, decided, { systemNamespace: "oaas-system" });
+  const objects = renderRuntime(observed, decided, {
+    systemNamespace: "oaas-system",
+    runnerImage: "runner:1",
+  });
   return JSON.stringify([objects, runtimeStatus(observed, decided, { kind: "applied" })]);
 }
 
@@ -180,8 +201,11 @@ const honoured = [
       ["addons", "Odgm is the default; another test has []"],
       ["collection.storage.provider", "Volume is the default; another test has Memory"],
       ["constraints.jurisdiction", "allows; another test refuses"],
+      ["enforcement.cooldownSeconds", "paces changes; see the tests of goals"],
+      ["enforcement.dimensions", "FunctionReplicas is the default"],
+      ["enforcement.maxDeltaPercent", "paces changes; see the tests of goals"],
+      ["enforcement.stabilitySeconds", "paces changes; see the tests of goals"],
       ["functions[].description", "for people"],
-      ["functions[].provision.deployment.protocol", "Grpc is the default and the only one served"],
       ["functions[].requirements.availability", "the runtime's is stricter"],
       ["functions[].requirements.latencyMs", "the runtime's is stricter"],
       ["functions[].requirements.throughputRps", "the runtime's is stricter"],
@@ -206,7 +230,9 @@ const honoured = [
     effect: packageEffect as (spec: never) => string,
     // What is handed down whole is one field here; the runtime's own test goes deeper.
     unit: (path: string) =>
-      path.replace(/^(functions\[\]\.(provision\.deployment|variables)).*$/, "$1"),
+      path
+        .replace(/^(functions\[\]\.(provision\.deployment|variables)).*$/, "$1")
+        .replace(/^(classes\[\]\.code).*$/, "$1"),
     silent: new Map([
       ["author", "for people"],
       ["classes[].state", "Enabled is the default of one of them"],

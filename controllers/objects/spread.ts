@@ -11,18 +11,22 @@ export interface SpreadInput {
   readonly mode: "Hard" | "Soft";
   /** Of a Deployment: a rollout's new pods spread among themselves; otherwise it may jam. */
   readonly perRevision?: boolean | undefined;
+  /** Label of nodes by which places differ; default `kubernetes.io/hostname`. */
+  readonly by?: string | undefined;
 }
 
 /**
- * One constraint over `kubernetes.io/hostname` with a skew of at most one. A node that is down
- * keeps counting as an empty one, so a hard spread never doubles up on the nodes that are left.
+ * One constraint over nodes with a skew of at most one. Only nodes that may take the pods count:
+ * one with a taint (a control plane's, a cordoned or lost node's) would else be the empty one for
+ * which a hard spread waits.
  */
 export function spreadOverNodes(input: SpreadInput): TopologySpreadConstraint {
   return present({
     labelSelector: { matchLabels: nonEmptyMap(input.selector) ?? {} },
     matchLabelKeys: input.perRevision === true ? ["pod-template-hash"] : undefined,
     maxSkew: 1,
-    topologyKey: "kubernetes.io/hostname",
+    nodeTaintsPolicy: "Honor",
+    topologyKey: input.by ?? "kubernetes.io/hostname",
     whenUnsatisfiable: input.mode === "Hard" ? "DoNotSchedule" : "ScheduleAnyway",
   });
 }

@@ -6,6 +6,9 @@ import { nonEmpty, nonEmptyMap, present } from "./present.ts";
 import { metadataOf } from "./rendered.ts";
 import type { MetadataInput, Rendered } from "./rendered.ts";
 
+/** After so long without progress waiting is over: status says that it needs a person. */
+export const PROGRESS_DEADLINE_SECONDS = 120;
+
 /** Input of {@link deployment}. */
 export interface DeploymentInput extends MetadataInput {
   /** Absent: another manager (an autoscaler) owns the count. */
@@ -13,7 +16,7 @@ export interface DeploymentInput extends MetadataInput {
   /** Immutable once created. */
   readonly selector: Readonly<Record<string, string>>;
   readonly template: PodTemplateSpec;
-  /** Seconds until a rollout that makes no progress is reported; default 120. */
+  /** Default {@link PROGRESS_DEADLINE_SECONDS}. */
   readonly progressDeadlineSeconds?: number | undefined;
 }
 
@@ -24,7 +27,7 @@ export function deployment(input: DeploymentInput): Rendered<Deployment> {
     kind: "Deployment",
     metadata: metadataOf(input),
     spec: present({
-      progressDeadlineSeconds: input.progressDeadlineSeconds ?? 120,
+      progressDeadlineSeconds: input.progressDeadlineSeconds ?? PROGRESS_DEADLINE_SECONDS,
       replicas: input.replicas,
       revisionHistoryLimit: 3,
       selector: { matchLabels: nonEmptyMap(input.selector) ?? {} },

@@ -9,9 +9,9 @@ import { parse } from "yaml";
 
 import { MemberStatusSchema, StoreState } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { findUnsupported } from "#controllers/runtime/index.ts";
+import { explainField, findUnsupported } from "#controllers/runtime/index.ts";
 
-import { served } from "./fields.ts";
+import { served, unserved } from "./fields.ts";
 import type { MemberSeen, Observed } from "./plan/observed.ts";
 import { plan } from "./plan/plan.ts";
 import { render } from "./render.ts";
@@ -69,12 +69,14 @@ function onlyField(path: string): unknown {
 describe("the table of served fields", () => {
   it("is sorted and names fields that exist", () => {
     expect(served.toSorted()).toEqual(served);
+    expect(unserved.filter(isServed)).toEqual([]);
     const unknown = served.filter((entry) => !all.some((leaf) => covers(entry, leaf)));
     expect(unknown).toEqual([]);
   });
 
   it.each(all.filter((path) => !isServed(path)))("leaves %s out: refused with its path", (path) => {
     const [told, ...others] = findUnsupported(onlyField(path), served);
+    expect(explainField(told ?? "", { served, unserved })).toBe("not served yet");
     expect(others).toEqual([]);
     expect(`spec.${path.replaceAll("[]", "[0]")}`.startsWith(told ?? "nothing")).toBe(true);
   });
@@ -171,6 +173,7 @@ describe("every served field", () => {
   /** What taking it away does not show, because it says what holds anyway. */
   const silent = new Map([
     ["routes[].disabled", "false is the default; another test has true"],
+    ["routes[].latencyGoalMs", "only gateways hear of it: operators/oaas/routes.test.ts"],
     ["storage.provider", "Volume is the default; another test has Memory"],
     ["suspend", "false is the default; another test has true"],
   ]);

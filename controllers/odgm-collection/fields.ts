@@ -1,4 +1,5 @@
-// The fields of an OdgmCollection that are served; see design "a set field is honoured or refused".
+// The fields of an OdgmCollection that are served; others are refused.
+import { servedClassFields } from "#controllers/objects/index.ts";
 
 /** Paths below `spec`; anything else that is set is refused as Unsupported. */
 export const served: readonly string[] = [
@@ -12,33 +13,17 @@ export const served: readonly string[] = [
   "placement",
   "replicas",
   "resolvedClass.ancestors",
-  "resolvedClass.consistency",
-  "resolvedClass.description",
-  "resolvedClass.events",
-  "resolvedClass.functions[].access",
-  "resolvedClass.functions[].concurrency",
-  "resolvedClass.functions[].condition",
-  "resolvedClass.functions[].defaultArgs",
-  "resolvedClass.functions[].defaultRoute",
-  "resolvedClass.functions[].function",
-  "resolvedClass.functions[].immutable",
-  "resolvedClass.functions[].name",
-  "resolvedClass.functions[].stateless",
-  "resolvedClass.keys",
-  "resolvedClass.partitioning",
-  "resolvedClass.persistent",
-  "resolvedClass.stalenessBoundSeconds",
-  "resolvedClass.stateType",
-  "resolvedClass.storage",
-  "resolvedClass.timers",
-  "resolvedClass.triggers",
-  "resolvedClass.ttlSeconds",
+  ...servedClassFields("resolvedClass"),
   "resources",
   "routes[].activeGroup",
   "routes[].asyncResultTtlSeconds",
+  "routes[].builtin",
   "routes[].disabled",
+  "routes[].latencyGoalMs",
+  "routes[].macro",
   "routes[].maxConcurrency",
   "routes[].name",
+  "routes[].protocol",
   "routes[].standby",
   "routes[].stateless",
   "routes[].timeoutMs",
@@ -47,4 +32,13 @@ export const served: readonly string[] = [
   "storage",
   "suspend",
   "zenohRouters",
+].toSorted();
+
+/** Fields that the kind has and that are not served yet, as in the table above. */
+export const unserved: readonly string[] = [
+  "assignments",
+  "group",
+  "resolvedClass.functions[].outputClass",
+  "resolvedClass.references",
+  "telemetry",
 ];

@@ -1,12 +1,14 @@
 // Reads everything that the plan needs, from caches and from the members' last words.
-import type { PersistentVolumeClaim, Pod, Secret } from "kubernetes-types/core/v1.js";
+import type { ConfigMap, PersistentVolumeClaim, Pod, Secret } from "kubernetes-types/core/v1.js";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 
-import { ANNOTATIONS, LABELS, REASONS } from "#api/meta/index.ts";
+import { ANNOTATIONS, LABELS } from "#api/meta/index.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
+import { classAddressName, parseClassAddress } from "#api/workload/class-address.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
 import { ODGM_PORTS } from "#api/workload/odgm.ts";
+import { podTrouble } from "#controllers/objects/index.ts";
 import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
@@ -24,6 +26,7 @@ import type {
 import { collectionIdentity } from "./plan/san.ts";
 import type { CollectionPort } from "./port.ts";
 import { CERTIFICATE_ANNOTATIONS, ORIGINAL_RECLAIM_POLICY } from "./port.ts";
+import type { CollectionDefaults } from "./render.ts";
 import { podSelector } from "./render.ts";
 
 /** The controller's own kind. */
@@ -34,6 +37,7 @@ export async function observe(
   key: ObjectKey,
   reader: Reader,
   port: CollectionPort,
+  { systemNamespace }: Pick<CollectionDefaults, "systemNamespace">,
 ): Promise<Observed | undefined> {
   const found = reader.get(COLLECTION, key);
   if (found === undefined) {
@@ -56,10 +60,14 @@ export async function observe(
   const secret = reader.get(KINDS.Secret, { ...key, name: names.tlsSecret });
   const set = reader.get(KINDS.StatefulSet, { ...key, name: names.statefulSet });
   const certificate = secret === undefined ? undefined : observeCertificate(secret);
+  const isShort = set !== undefined && pods.length < (set.spec?.replicas ?? 1);
+  // Unlike a Deployment, a StatefulSet has no condition for it.
+  const refusal = isShort ? await port.podRefusal({ ...key, uid: set.metadata.uid }) : undefined;
   return {
     collection,
     ...(set === undefined ? {} : { set: observeSet(set, collection) }),
     pods: pods.map(observePod).sort((a, b) => a.ordinal - b.ordinal),
+    ...(refusal === undefined ? {} : { refusal }),
     claims: reader
       .list(KINDS.PersistentVolumeClaim, filter)
       .map((claim) => observeClaim(claim, reader)),
@@ -70,7 +78,36 @@ export async function observe(
     ...(trust === undefined ? {} : { trust }),
     members: await observeMembers(key, targets, port, effectiveOdgmCollection(found.spec).nodes),
     targets,
+    isAddressElsewhere: isAddressElsewhere(collection, reader, systemNamespace),
   };
+}
+
+/** As the record says; until there is one, the oldest collection of the class has the address. */
+function isAddressElsewhere(
+  collection: Live<OdgmCollection>,
+  reader: Reader,
+  namespace: string,
+): boolean {
+  const { metadata, spec } = collection;
+  if (spec.zenohRouters === undefined) return false;
+  const key = { namespace, name: classAddressName(spec.collection) };
+  const record = parseClassAddress(reader.get(KINDS.ConfigMap, key)?.data);
+  if (record !== undefined) return record.owner !== metadata.namespace;
+  const age = (found: OdgmCollection): string =>
+    `${found.metadata.creationTimestamp ?? ""} ${found.metadata.namespace ?? ""}`;
+  const own = age(collection);
+  return reader
+    .list(COLLECTION)
+    .some((other) => other.spec.collection === spec.collection && age(other) < own);
+}
+
+/** The collections whose Zenoh keys depend on this record. */
+export function collectionsOfRecord(record: Live<ConfigMap>, reader: Reader): readonly ObjectKey[] {
+  const cls = parseClassAddress(record.data)?.cls;
+  return reader
+    .list(COLLECTION)
+    .filter(({ spec }) => spec.collection === cls && spec.zenohRouters !== undefined)
+    .map(({ metadata }) => ({ namespace: metadata.namespace ?? "", name: metadata.name }));
 }
 
 async function observeMembers(
@@ -107,11 +144,19 @@ function ordinalOf(name: string): number {
   return Number(/-(\d+)$/.exec(name)?.[1] ?? "0");
 }
 
+/** Why a container waits that will run; undefined: it does not wait. */
+const STARTING: ReadonlySet<string | undefined> = new Set([
+  undefined,
+  "ContainerCreating",
+  "PodInitializing",
+]);
+
 function observePod(pod: Live<Pod>): ObservedPod {
   const ready = pod.status?.conditions?.some(
     (entry) => entry.type === "Ready" && entry.status === "True",
   );
-  const trouble = podTrouble(pod);
+  // A member that has died once is back in a moment: what it holds is told by its partitions.
+  const trouble = podTrouble(pod, ({ state }) => !STARTING.has(state?.waiting?.reason));
   return {
     name: pod.metadata.name,
     uid: pod.metadata.uid,
@@ -119,33 +164,10 @@ function observePod(pod: Live<Pod>): ObservedPod {
     ready: ready ?? false,
     revision: pod.metadata.labels?.["controller-revision-hash"] ?? "",
     deleting: pod.metadata.deletionTimestamp !== undefined,
-    ...(trouble === undefined ? {} : { trouble }),
+    ...(trouble === undefined
+      ? {}
+      : { trouble: { ...trouble, message: `pod ${pod.metadata.name}: ${trouble.message}` } }),
   };
-}
-
-const WAITING_REASONS: Readonly<Record<string, string>> = {
-  CrashLoopBackOff: REASONS.CrashLooping,
-  CreateContainerConfigError: REASONS.ConfigError,
-  ErrImageNeverPull: REASONS.ImagePullFailed,
-  ErrImagePull: REASONS.ImagePullFailed,
-  ImagePullBackOff: REASONS.ImagePullFailed,
-  InvalidImageName: REASONS.ImagePullFailed,
-};
-
-function podTrouble(pod: Live<Pod>): ObservedPod["trouble"] {
-  const name = pod.metadata.name;
-  for (const container of pod.status?.containerStatuses ?? []) {
-    const waiting = container.state?.waiting;
-    const reason = WAITING_REASONS[waiting?.reason ?? ""];
-    if (waiting === undefined || reason === undefined) continue;
-    const last = container.lastState?.terminated;
-    const exit =
-      last === undefined ? "" : `; last exit code ${last.exitCode} ${last.message ?? ""}`;
-    return { reason, message: `pod ${name}: ${waiting.message ?? waiting.reason ?? ""}${exit}` };
-  }
-  const scheduled = pod.status?.conditions?.find((entry) => entry.type === "PodScheduled");
-  if (scheduled?.status !== "False") return undefined;
-  return { reason: REASONS.Unschedulable, message: `pod ${name}: ${scheduled.message ?? ""}` };
 }
 
 function observeSet(set: Live<StatefulSet>, collection: Live<OdgmCollection>): ObservedSet {
@@ -153,9 +175,11 @@ function observeSet(set: Live<StatefulSet>, collection: Live<OdgmCollection>): O
   const revision = seen ? set.status?.updateRevision : undefined;
   const [template] = set.spec?.volumeClaimTemplates ?? [];
   const claimSize = template?.spec?.resources?.requests?.["storage"];
+  const claimClass = template?.spec?.storageClassName;
   return {
     replicas: set.spec?.replicas ?? 1,
     ...(claimSize === undefined ? {} : { claimSize }),
+    ...(claimClass === undefined ? {} : { claimClass }),
     ...(revision === undefined ? {} : { updateRevision: revision }),
     ...(goesWithAnother(set, collection) ? { isPredecessors: true } : {}),
   };

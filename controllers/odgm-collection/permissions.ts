@@ -34,4 +34,10 @@ export const permissions: readonly {
     verbs: ["create", "patch"],
     reason: "certificates of members; written and watched by metadata, never read",
   },
+  {
+    apiGroups: ["events.k8s.io"],
+    resources: ["events"],
+    verbs: ["list"],
+    reason: "only Events say why pods of a StatefulSet are refused",
+  },
 ];

@@ -47,6 +47,14 @@ export interface Trust {
   readonly issuer: string;
 }
 
+/** Why a StatefulSet has fewer pods than it wants. */
+export interface PodRefusal {
+  /** The API server's words. */
+  readonly message: string;
+  /** Since when it says so. */
+  readonly sinceMs: number;
+}
+
 /** The port. All calls are idempotent. */
 export interface CollectionPort {
   /**
@@ -62,6 +70,11 @@ export interface CollectionPort {
   forget(key: CollectionKey): void;
   /** Undefined until the CA is known. */
   trust(): Trust | undefined;
+  /** What the API server last refused to make for this StatefulSet, if anything is known of it. */
+  podRefusal(set: {
+    readonly namespace: string;
+    readonly uid: string;
+  }): Promise<PodRefusal | undefined>;
   /** Wakes collections when a member or the CA changes. */
   start(wake: (key: CollectionKey) => void): () => void;
 
@@ -97,12 +110,7 @@ export interface CollectionPort {
 }
 
 /** Annotations of TLS Secrets that `observe` reads through a metadata-only watch. */
-export const CERTIFICATE_ANNOTATIONS = {
-  bundle: "oaas.io/tls-bundle",
-  issuer: "oaas.io/tls-issuer",
-  /** RFC 3339. */
-  renewAt: "oaas.io/tls-renew-at",
-} as const;
+export { CERTIFICATE_ANNOTATIONS } from "#api/meta/index.ts";
 
 /** Annotation of a volume: its reclaim policy before we changed it. */
 export const ORIGINAL_RECLAIM_POLICY = "oaas.io/original-reclaim-policy";

@@ -8,6 +8,7 @@ import { MemberStatusSchema, ShardState, StoreState } from "#api/gen/oaas-admin_
 import { LABELS } from "#api/meta/index.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
+import { encodeClassAddress } from "#api/workload/class-address.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
@@ -24,6 +25,7 @@ import type {
   CollectionPort,
   MemberTarget,
   MemberView,
+  PodRefusal,
   Trust,
 } from "./port.ts";
 import { CERTIFICATE_ANNOTATIONS } from "./port.ts";
@@ -46,6 +48,7 @@ class FakePort implements CollectionPort {
   /** Every call that changed something, oldest first. */
   readonly calls: string[] = [];
   committed: CollectionSpec | undefined;
+  refusal: PodRefusal | undefined;
   /** Changing calls that this operator may still make; then it is as good as dead. */
   budget = Number.POSITIVE_INFINITY;
   readonly #server: FakeApiServer;
@@ -72,6 +75,10 @@ class FakePort implements CollectionPort {
 
   trust(): Trust {
     return { clusterUid: "uid", bundle: "b", issuer: "i" };
+  }
+
+  podRefusal(): Promise<PodRefusal | undefined> {
+    return Promise.resolve(this.refusal);
   }
 
   start(wake: (key: CollectionKey) => void): () => void {
@@ -319,6 +326,13 @@ function told(type: string): string {
 
 const record = () => server.read(KINDS.ConfigMap, { ...KEY, name: NAMES.identity })?.data;
 
+/** Routers that the data pods are told. */
+function routers(): string | undefined {
+  const set = server.read(KINDS.StatefulSet, { ...KEY, name: NAMES.statefulSet });
+  const env = set?.spec?.template.spec?.containers[0]?.env;
+  return env?.find(({ name }) => name === "OPRC_ZENOH_PEERS")?.value;
+}
+
 beforeEach(() => {
   server = new FakeApiServer({ clock: world.clock, kinds: [ODGM_COLLECTION] });
   port = new FakePort(server);
@@ -465,6 +479,36 @@ describe("the end", () => {
     expect(record()).toBeUndefined();
     for (const kind of [KINDS.StatefulSet, KINDS.Service, KINDS.ServiceAccount]) {
       expect(server.readAll<object>(kind)).toEqual([]);
+    }
+  });
+});
+
+describe("keys of Zenoh, which have no room for a namespace", () => {
+  const zenohRouters = ["zenoh.messaging.svc:7447"];
+  const WANTED = "tcp/zenoh.messaging.svc:7447";
+
+  it("are those of the oldest collection of a class, until there is a record", async () => {
+    const metadata = { namespace: "first", name: "cart" };
+    const other = { apiVersion: "oaas.io/v1alpha1", kind: "OdgmCollection", metadata };
+    const spec = { collection: "shop.Cart", nodes: 0 };
+    server.userApply(ODGM_COLLECTION, { ...other, spec } as KubeObject);
+    await world.clock.advance(2_000);
+    apply({ zenohRouters });
+    await settled();
+    expect([told("Ready"), routers()]).toEqual(["True Available", undefined]);
+  });
+
+  it("are those of the namespace that the record names", async () => {
+    apply({ zenohRouters });
+    await settled();
+    expect(routers()).toBe(WANTED);
+    for (const owner of ["other", KEY.namespace]) {
+      const { name, ...rest } = encodeClassAddress({ cls: "shop.Cart", owner, others: [] });
+      const metadata = { namespace: DEFAULTS.systemNamespace, name, labels: rest.labels };
+      const record = { apiVersion: "v1", kind: "ConfigMap", metadata, data: rest.data };
+      server.userApply(KINDS.ConfigMap, record);
+      await settled();
+      expect(routers()).toBe(owner === KEY.namespace ? WANTED : undefined);
     }
   });
 });

@@ -1,5 +1,6 @@
 // Declaration of the OdgmCollection controller for the framework.
 import type {
+  ConfigMap,
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
@@ -10,12 +11,13 @@ import type { StorageClass } from "kubernetes-types/storage/v1.js";
 import { assertNever } from "#api/base/index.ts";
 import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { CLASS_ADDRESS_SELECTOR } from "#api/workload/class-address.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
 import type { AnyController, Live, Reader } from "#controllers/runtime/index.ts";
 import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
 
-import { served } from "./fields.ts";
-import { COLLECTION, collectionsOf, observe } from "./observe.ts";
+import { served, unserved } from "./fields.ts";
+import { COLLECTION, collectionsOf, collectionsOfRecord, observe } from "./observe.ts";
 import { permissions } from "./permissions.ts";
 import type { CollectionCall } from "./plan/calls.ts";
 import type { Observed, ObservedCollection } from "./plan/observed.ts";
@@ -122,6 +124,7 @@ export function odgmCollectionController(
     fieldManager: FIELD_MANAGERS.odgmCollection,
     children: [
       { kind: KINDS.ConfigMap },
+      { kind: KINDS.NetworkPolicy },
       { kind: KINDS.PodDisruptionBudget },
       { kind: KINDS.Service },
       { kind: KINDS.ServiceAccount },
@@ -142,13 +145,20 @@ export function odgmCollectionController(
         metadataOnly: true,
         wakes: ofSecret,
       }),
+      watch<ConfigMap>({
+        kind: KINDS.ConfigMap,
+        namespaces: [defaults.systemNamespace],
+        labelSelector: CLASS_ADDRESS_SELECTOR,
+        wakes: collectionsOfRecord,
+      }),
     ],
     sources: [{ start: (wake) => port.start(wake) }],
     permissions,
     served,
+    unserved,
     port,
     defaults,
-    observe,
+    observe: (key, reader, at) => observe(key, reader, at, defaults),
     plan: (observed, now) => ({ ...plan(observed, now), collection: observed.collection }),
     render,
     calls: ({ calls, collection }) => calls.map((call) => ({ collection, call })),

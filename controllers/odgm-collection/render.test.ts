@@ -3,6 +3,7 @@ import { join } from "node:path";
 
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
+import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
 import type { PodDisruptionBudget } from "kubernetes-types/policy/v1.js";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { parse, stringify } from "yaml";
@@ -129,6 +130,59 @@ describe("pods", () => {
   });
 });
 
+describe("pods that are not ready", () => {
+  const policy = (observed: Observed) =>
+    childOf<PodDisruptionBudget>(children(observed), "PodDisruptionBudget").spec
+      ?.unhealthyPodEvictionPolicy;
+  const pods = [0, 1].map((ordinal) => ({
+    name: `cart-${ordinal}`,
+    uid: `p${ordinal}`,
+    ordinal,
+    ready: ordinal === 1,
+    revision: "r",
+    deleting: false,
+  }));
+  const lost = { storeState: StoreState.REFUSED, storeMessage: "suspect" };
+  const seen = (name: string): Observed => ({
+    ...observe(name, { nodes: 2 }),
+    pods,
+    members: new Map([[0, { kind: "known", status: create(MemberStatusSchema, lost) }]]),
+    targets: new Map([[0, { ordinal: 0, address: "10.0.0.1:8082", identity: "" }]]),
+  });
+
+  it("hold up no drain while what they store stays on its volume", () => {
+    expect(policy(seen("minimal.yaml"))).toBe("AlwaysAllow");
+  });
+
+  it("stay while their memory may hold the last copy", () => {
+    expect(policy(seen("memory.yaml"))).toBe("IfHealthyBudget");
+  });
+
+  it("count like the others while the budget is whole", () => {
+    expect(policy(observe("minimal.yaml"))).toBe("IfHealthyBudget");
+  });
+});
+
+describe("where a namespace refuses everything else", () => {
+  it("members hear programs beside them, the gateway, each other, backups and the operator", () => {
+    const { spec } = childOf<NetworkPolicy>(children(observe("minimal.yaml")), "NetworkPolicy");
+    const rules = (spec?.ingress ?? []).map(({ from, ports }) => ({
+      port: ports?.[0]?.port,
+      from: (from ?? []).map(({ namespaceSelector, podSelector }) => [
+        Object.values(namespaceSelector?.matchLabels ?? {}).join(),
+        Object.values(podSelector?.matchLabels ?? {}).join(),
+      ]),
+    }));
+    const gateway = ["oaas-system", "gateway"];
+    expect(rules).toEqual([
+      { port: 8080, from: [["", ""], gateway] },
+      { port: 8081, from: [["", expect.stringContaining("odgm")], ["", "odgm-job"], gateway] },
+      { port: 8082, from: [["oaas-system", "oaas-operator"]] },
+      { port: 9090, from: [] },
+    ]);
+  });
+});
+
 describe("without an identity record", () => {
   const { identity: _identity, ...observed } = observe("minimal.yaml");
   const kinds = (seen: Observed) => children(seen).map(({ object }) => object.kind);
@@ -162,5 +216,31 @@ describe("nothing is touched", () => {
     expect(render(observed, plan(observed, now), defaults)).toMatchObject({
       held: { reason: "WaitingForDependency" },
     });
+  });
+});
+
+describe("what the operator was told", () => {
+  const told = { ...defaults, imagePullSecrets: ["registry"], storageClass: "fast" };
+  const setWith = (observed: Observed): StatefulSet["spec"] => {
+    const rendered = render(observed, plan(observed, now), told) as readonly CollectionChild[];
+    return childOf<StatefulSet>(rendered, "StatefulSet").spec;
+  };
+
+  it("names the Secrets of the image and the class of new claims", () => {
+    const spec = setWith(observe("minimal.yaml"));
+    expect(spec?.template.spec?.imagePullSecrets).toEqual([{ name: "registry" }]);
+    expect(spec?.volumeClaimTemplates?.[0]?.spec?.storageClassName).toBe("fast");
+  });
+
+  it("does not change the class of a StatefulSet that exists: the API server would refuse it", () => {
+    const made = { ...observe("minimal.yaml"), set: { replicas: 1 } };
+    expect(setWith(made)?.volumeClaimTemplates?.[0]?.spec?.storageClassName).toBeUndefined();
+    const slow = { ...made, set: { replicas: 1, claimClass: "slow" } };
+    expect(setWith(slow)?.volumeClaimTemplates?.[0]?.spec?.storageClassName).toBe("slow");
+  });
+
+  it("yields to the class that the collection names", () => {
+    const own = observe("minimal.yaml", { storage: { class: "mine" } });
+    expect(setWith(own)?.volumeClaimTemplates?.[0]?.spec?.storageClassName).toBe("mine");
   });
 });

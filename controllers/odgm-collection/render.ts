@@ -6,6 +6,7 @@ import type { ResourceRequirements } from "#api/meta/index.ts";
 import { LABELS, labelValue } from "#api/meta/index.ts";
 import type { EffectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { BACKUP_COMPONENT } from "#api/workload/backup.ts";
 import { gatewayAddress } from "#api/workload/gateway.ts";
 import type { CollectionNames } from "#api/workload/odgm-names.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
@@ -21,12 +22,14 @@ import {
   canonicalQuantity,
   configMap,
   container,
+  networkPolicy,
   podDisruptionBudget,
   podTemplate,
   present,
   probe,
   service,
   serviceAccount,
+  spreadOverNodes,
   statefulSet,
   sumQuantities,
 } from "#controllers/objects/index.ts";
@@ -41,6 +44,10 @@ export interface CollectionDefaults {
   readonly image: string;
   /** Namespace of the operator and the gateway: part of their identities. */
   readonly systemNamespace: string;
+  /** Names of Secrets for the image, in the collection's namespace. */
+  readonly imagePullSecrets?: readonly string[] | undefined;
+  /** StorageClass of new collections that name none; the cluster's default if not given. */
+  readonly storageClass?: string | undefined;
 }
 
 /** A child and how it is owned; the framework's type, spelled out because pure code has none. */
@@ -127,6 +134,7 @@ export function render(
     },
     ...renderServices(context),
     renderBudget(context),
+    renderNetworkPolicy(context),
     // Claims without a record are taken for data of somebody unknown: the record comes first, and
     // is stored before anything makes claims, also where writing it fails.
     ...(isFirst(context) ? [] : [{ object: renderStatefulSet(context) }]),
@@ -194,9 +202,46 @@ function renderServices(context: Context): readonly CollectionChild[] {
 function renderBudget(context: Context): CollectionChild {
   const { names, labels, selector, plan } = context;
   const { namespace } = context.observed.collection.metadata;
-  const maxUnavailable = plan.mayLoseOne ? 1 : 0;
-  const input = { name: names.disruptionBudget, namespace, labels, selector, maxUnavailable };
-  return { object: podDisruptionBudget(input) };
+  const isFree = !plan.mayLoseOne && plan.maySpareUnready;
+  return {
+    object: podDisruptionBudget({
+      name: names.disruptionBudget,
+      namespace,
+      labels,
+      selector,
+      maxUnavailable: plan.mayLoseOne ? 1 : 0,
+      unready: isFree ? "AlwaysAllow" : "IfHealthyBudget",
+    }),
+  };
+}
+
+/**
+ * Opens what members need where a namespace refuses everything else: data to the programs beside
+ * them, links to each other and the gateway, orders from the operator alone.
+ */
+function renderNetworkPolicy(context: Context): CollectionChild {
+  const { names, labels, selector, defaults } = context;
+  const { namespace } = context.observed.collection.metadata;
+  const system = (name: string) => ({
+    podLabels: { [LABELS.name]: name },
+    namespace: defaults.systemNamespace,
+  });
+  const gateway = system("gateway");
+  const backups = { podLabels: { [LABELS.component]: BACKUP_COMPONENT } };
+  return {
+    object: networkPolicy({
+      name: names.networkPolicy,
+      namespace,
+      labels,
+      podSelector: selector,
+      ingress: [
+        { from: [{ podLabels: {} }, gateway], ports: [ODGM_PORTS.grpc] },
+        { from: [{ podLabels: selector }, backups, gateway], ports: [ODGM_PORTS.link] },
+        { from: [system("oaas-operator")], ports: [ODGM_PORTS.admin] },
+        { from: [], ports: [ODGM_PORTS.health] },
+      ],
+    }),
+  };
 }
 
 const DEFAULT_RESOURCES: ResourceRequirements = {
@@ -237,7 +282,8 @@ function renderContainer(context: Context): Container {
         gatewayIdentity(clusterUid, defaults.systemNamespace),
       ],
       gateway: gatewayAddress(defaults.systemNamespace),
-      zenohRouters: spec.zenohRouters ?? [],
+      // Its keys have no room for a namespace.
+      zenohRouters: observed.isAddressElsewhere === true ? [] : (spec.zenohRouters ?? []),
     }),
     ports: Object.entries(ODGM_PORTS).map(([name, containerPort]) => ({ name, containerPort })),
     resources: resources(context),
@@ -277,15 +323,11 @@ function renderStatefulSet(context: Context): Rendered {
           : []),
       ],
       serviceAccountName: names.serviceAccount,
+      imagePullSecrets: context.defaults.imagePullSecrets?.map((secret) => ({ name: secret })),
       nodeSelector: placement?.nodeSelector,
       tolerations: placement?.tolerations?.map((toleration) => ({ ...toleration })),
       topologySpreadConstraints: [
-        {
-          labelSelector: { matchLabels: { ...selector } },
-          maxSkew: 1,
-          topologyKey: effective.spreadBy,
-          whenUnsatisfiable: placement?.spread === "Hard" ? "DoNotSchedule" : "ScheduleAnyway",
-        },
+        spreadOverNodes({ selector, mode: placement?.spread ?? "Soft", by: effective.spreadBy }),
       ],
       ownsVolumes: true,
     }),
@@ -294,10 +336,13 @@ function renderStatefulSet(context: Context): Rendered {
 }
 
 function claimTemplate(
-  { observed, effective, selector }: Context,
+  { observed, effective, selector, defaults }: Context,
   size: string,
 ): PersistentVolumeClaim {
-  const { class: storageClass } = effective.storage;
+  // As it was made, too, where the collection names none: the operator's default may have changed.
+  const { set } = observed;
+  const unnamed = set === undefined ? defaults.storageClass : set.claimClass;
+  const storageClass = effective.storage.class ?? unnamed;
   return {
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
@@ -305,7 +350,7 @@ function claimTemplate(
     spec: {
       accessModes: ["ReadWriteOnce"],
       // As it was made: the template cannot be changed, claims grow one by one.
-      resources: { requests: { storage: observed.set?.claimSize ?? size } },
+      resources: { requests: { storage: set?.claimSize ?? size } },
       ...(storageClass === undefined ? {} : { storageClassName: storageClass }),
       volumeMode: "Filesystem",
     },

@@ -19,6 +19,7 @@ import { computeStatus } from "./status.ts";
 
 const now = new Date("2030-01-01T00:00:00Z");
 const PARTITIONS = 4;
+const LIMIT = 'pods "cart-0" is forbidden: maximum memory usage per Container is 64Mi';
 
 interface Picture {
   readonly spec?: Partial<Observed["collection"]["spec"]>;
@@ -26,6 +27,7 @@ interface Picture {
   readonly set?: Observed["set"];
   readonly members?: ReadonlyMap<number, MemberSeen>;
   readonly identity?: Observed["identity"];
+  readonly refusal?: Observed["refusal"];
 }
 
 const pod = (ordinal: number, more: Partial<ObservedPod> = {}): ObservedPod => ({
@@ -60,6 +62,7 @@ function observe(picture: Picture): Observed {
     trust: { clusterUid: "uid", bundle: "b", issuer: "i" },
     certificate: { renewAtMs: now.getTime() + 1000, bundle: "b", issuer: "i" },
     ...(picture.identity === undefined ? {} : { identity: picture.identity }),
+    ...(picture.refusal === undefined ? {} : { refusal: picture.refusal }),
     members,
     targets: new Map(
       [...members.keys()].map((n) => [
@@ -160,15 +163,23 @@ const table: readonly {
     ready: "False ImagePullFailed",
     says: "pod cart-0: ImagePullFailed",
     data: "False ImagePullFailed",
+    kstatus: "Failed",
+  },
+  {
+    name: "pods that a LimitRange has just refused",
+    picture: { pods: [], refusal: { message: LIMIT, sinceMs: now.getTime() - 5_000 } },
+    ready: "False PodsRejected",
+    says: `0 of 4 partitions serve; 0 of 2 pods are ready, 2 refused: ${LIMIT}`,
+    data: "False PodsRejected",
     kstatus: "InProgress",
   },
   {
-    name: "pods that quota or Pod Security reject",
-    picture: { pods: [] },
-    ready: "False WaitingForPods",
-    says: "0 of 2 pods are ready and 2 are not created; if this stays, see: kubectl describe",
-    data: "False WaitingForPods",
-    kstatus: "InProgress",
+    name: "pods that a quota refuses for longer than a rollout may take",
+    picture: { pods: [pod(0)], refusal: { message: "exceeded quota: q", sinceMs: 0 } },
+    ready: "False QuotaExceeded",
+    says: "1 of 2 pods are ready, 1 refused: exceeded quota: q",
+    data: "False QuotaExceeded",
+    kstatus: "Failed",
   },
   {
     name: "a StatefulSet that nobody has looked at yet",
@@ -241,7 +252,7 @@ const table: readonly {
     name: "rest",
     picture: { spec: { nodes: 0 }, pods: [], set: { replicas: 0 }, identity: formatted },
     ready: "True Disabled",
-    says: "spec.nodes is 0: it rests, the data is kept in its claims",
+    says: "spec.nodes is 0: it has no pods, the data is kept in its claims",
     data: "False Disabled",
     kstatus: "Current",
   },
@@ -266,7 +277,7 @@ const table: readonly {
 describe("status of", () => {
   it.each(table)("$name", ({ picture, ready, says, data, kstatus }) => {
     const observed = observe(picture);
-    const { conditions } = computeStatus(observed, plan(observed, now));
+    const { conditions } = computeStatus(observed, plan(observed, now), undefined, now);
     const told = (type: string) => {
       const found = conditions.find((condition) => condition.type === type);
       return `${found?.status ?? "absent"} ${found?.reason ?? ""}`;
@@ -276,6 +287,27 @@ describe("status of", () => {
     expect(conditions.find(({ type }) => type === "Ready")?.message).toContain(says);
     const seen = { metadata: { generation: 1 }, status: { observedGeneration: 1, conditions } };
     expect(computeKstatus(seen)).toBe(kstatus);
+  });
+
+  it("counts what others serve when the only voter of the meta group has lost its disk", () => {
+    const empty = member(0, { storeState: StoreState.EMPTY, identity: "", incarnation: "" });
+    const members = new Map([...serving(), [0, empty]]);
+    const observed = observe({ identity: formatted, members });
+    const status = { assignmentGeneration: 7 };
+    const known = { ...observed, collection: { ...observed.collection, status } };
+    const { fields, conditions } = computeStatus(known, plan(known, now));
+    expect(fields).toMatchObject({
+      partitions: { total: 4, serving: 2, unavailable: 2 },
+      objects: 6,
+      assignmentGeneration: 7,
+    });
+    expect(fields.troubledPartitions?.[0]).toMatchObject({
+      state: "Unavailable",
+      message: "no member that answers holds it: member 0 is not formatted",
+    });
+    expect(conditions[0]?.message).toContain(
+      "2 of 4 partitions serve; member 0: its store is empty but held incarnation i0",
+    );
   });
 
   it("counts objects and bytes, and who leads what", () => {
@@ -362,7 +394,7 @@ describe("status of", () => {
     });
   });
 
-  it("is not whole while a replica has yet to fetch what another may have written", () => {
+  it("is not whole while a replica is still fetching the last writes of another one", () => {
     const spec = { shardType: "Mst" as const, replicas: 2 };
     const fetching = (state: ShardState, ordinal: number): Partial<MemberStatus> => {
       const unheard = [`i${1 - ordinal}`];
@@ -377,7 +409,7 @@ describe("status of", () => {
       status: "False",
       message:
         "0 of 4 partitions have all 2 replicas; " +
-        "member 1 has yet to fetch what member 0 may have written",
+        "member 1 is still fetching the last writes of member 0",
     });
     // The cause comes first: member 0 cannot fetch from one that does not serve.
     const starting = withShards(ShardState.STARTING, "reading what is stored");

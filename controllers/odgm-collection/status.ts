@@ -2,10 +2,14 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
+import type { ConditionDraft } from "#api/meta/index.ts";
 import type { OdgmCollectionStatus } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
+import { PROGRESS_DEADLINE_SECONDS, refusedPods } from "#controllers/objects/index.ts";
 
+import type { GroupSeen } from "./plan/groups.ts";
+import { groupsTold } from "./plan/groups.ts";
 import type { Observed } from "./plan/observed.ts";
 import type { CollectionPlan } from "./plan/plan.ts";
 import { slotsLeft, slotsToMove } from "./plan/slots.ts";
@@ -16,13 +20,7 @@ import { summarize } from "./status/partitions.ts";
 /** Everything in status but what the framework adds. */
 export type CollectionFields = Omit<OdgmCollectionStatus, "conditions" | "observedGeneration">;
 
-/** A condition without its times. */
-export interface ConditionDraft {
-  readonly type: string;
-  readonly status: "True" | "False" | "Unknown";
-  readonly reason: string;
-  readonly message: string;
-}
+const PROGRESS_DEADLINE_MS = PROGRESS_DEADLINE_SECONDS * 1000;
 
 function balanced(leaders: ReadonlyMap<number, number>, nodes: number): boolean {
   const counts = Array.from({ length: nodes }, (_, ordinal) => leaders.get(ordinal) ?? 0);
@@ -53,8 +51,8 @@ function dataReady(observed: Observed, plan: CollectionPlan, summary: Summary): 
   }
   const stuck = observed.pods.find((pod) => pod.trouble !== undefined)?.trouble;
   if (stuck !== undefined) return not(stuck.reason, `${counts}; ${stuck.message}`);
-  const pods = podsMessage(observed, plan);
-  if (pods !== undefined) return not(REASONS.WaitingForPods, `${counts}; ${pods}`);
+  const missing = podsMissing(observed, plan);
+  if (missing !== undefined) return not(missing.reason, `${counts}; ${missing.message}`);
   const silent = [...observed.members].find(
     ([ordinal, seen]) => ordinal < plan.nodes && seen.kind === "unreachable",
   );
@@ -64,23 +62,28 @@ function dataReady(observed: Observed, plan: CollectionPlan, summary: Summary): 
 }
 
 /** What is missing of the pods; undefined if all are ready. */
-function podsMessage(observed: Observed, plan: CollectionPlan): string | undefined {
-  const ready = observed.pods.filter((pod) => pod.ready).length;
+function podsMissing(observed: Observed, plan: CollectionPlan): Told | undefined {
+  const { pods, refusal } = observed;
+  const ready = pods.filter((pod) => pod.ready).length;
   if (ready >= plan.nodes) return undefined;
-  const text = `${ready} of ${plan.nodes} pods are ready`;
-  const { length } = observed.pods;
-  if (length >= plan.nodes || observed.set?.updateRevision === undefined) return text;
-  // Quota and Pod Security reject pods before they exist: only the StatefulSet's Events say so.
-  const { namespace, name } = observed.collection.metadata;
-  const set = collectionNames(namespace, name).statefulSet;
-  const look = `kubectl describe statefulset ${set} -n ${namespace}`;
-  return `${text} and ${plan.nodes - length} are not created; if this stays, see: ${look}`;
+  const message = `${ready} of ${plan.nodes} pods are ready`;
+  if (refusal === undefined || pods.length >= plan.nodes) {
+    return { reason: REASONS.WaitingForPods, message };
+  }
+  const why = refusedPods(refusal.message);
+  const missing = plan.nodes - pods.length;
+  return { reason: why.reason, message: `${message}, ${missing} refused: ${why.message}` };
+}
+
+interface Told {
+  readonly reason: string;
+  readonly message: string;
 }
 
 function restMessage(observed: Observed): string {
   const { inMemory } = effectiveOdgmCollection(observed.collection.spec);
-  const what = inMemory ? "what was in memory is gone" : "the data is kept in its claims";
-  return `spec.nodes is 0: it rests, ${what}`;
+  const what = inMemory ? "data in memory is lost" : "the data is kept in its claims";
+  return `spec.nodes is 0: it has no pods, ${what}`;
 }
 
 function isOutdated(observed: Observed): boolean {
@@ -94,12 +97,12 @@ function work(
   plan: CollectionPlan,
   data: ConditionDraft,
   summary: Summary,
-): { readonly reason: string; readonly message: string } | undefined {
+): Told | undefined {
   if (plan.suspended || plan.troubles.length > 0) return undefined;
   if (plan.nodes === 0) {
     const { length } = observed.pods;
     if (length === 0) return undefined;
-    return { reason: REASONS.Progressing, message: `${length} data pods are going to rest` };
+    return { reason: REASONS.Progressing, message: `${length} data pods are being stopped` };
   }
   if (plan.progress !== undefined) return plan.progress;
   if (data.status !== "True" && data.reason !== REASONS.StorageFull) return data;
@@ -171,13 +174,19 @@ function readyCondition(plan: CollectionPlan, data: ConditionDraft): ConditionDr
   return { ...ready, reason: REASONS.Suspended, message };
 }
 
+interface Judged {
+  readonly data: ConditionDraft;
+  readonly summary: Summary;
+  /** Nothing comes of waiting for the pods. */
+  readonly isStuck: boolean;
+}
+
 function drafts(
   observed: Observed,
   plan: CollectionPlan,
-  data: ConditionDraft,
-  summary: Summary,
+  { data, summary, isStuck }: Judged,
 ): readonly ConditionDraft[] {
-  const busy = work(observed, plan, data, summary);
+  const busy = isStuck ? undefined : work(observed, plan, data, summary);
   return [
     readyCondition(plan, data),
     data,
@@ -194,7 +203,7 @@ function drafts(
           },
         ]),
     // Only a person can end a member's trouble.
-    ...(plan.troubles.length === 0
+    ...(plan.troubles.length === 0 && !isStuck
       ? []
       : [{ ...data, type: conditions.STALLED, status: "True" as const }]),
   ];
@@ -210,15 +219,40 @@ function lag({ lagEntries, lagMs }: Summary): Pick<CollectionFields, "lagEntries
   return { ...(lagEntries === 0 ? {} : { lagEntries }), ...(lagMs === 0 ? {} : { lagMs }) };
 }
 
+/** Every partition: without the meta group's only voter others still say what they serve. */
+function groupsToTell(observed: Observed, plan: CollectionPlan): readonly GroupSeen[] {
+  if (plan.committed !== undefined || plan.nodes === 0) return plan.groups;
+  const { shardType } = effectiveOdgmCollection(observed.collection.spec);
+  return groupsTold(observed, shardType, plan.groups.length) ?? plan.groups;
+}
+
+/** As last told where no voter answers: it stays committed. */
+function newestGeneration({ collection }: Observed, plan: CollectionPlan): number | undefined {
+  if (plan.committed === undefined) return collection.status?.assignmentGeneration;
+  return Number(plan.committed.generation);
+}
+
+/** The image cannot be had, or pods have been refused for as long as a rollout may take. */
+function isWaitingInVain({ refusal }: Observed, reason: string, now: Date | undefined): boolean {
+  if (reason === REASONS.ImagePullFailed) return true;
+  if (refusal === undefined || now === undefined) return false;
+  return now.getTime() - refusal.sinceMs > PROGRESS_DEADLINE_MS;
+}
+
 /** Fields and conditions. Refusal, failure and deletion are added by the framework. */
 export function computeStatus(
   observed: Observed,
   plan: CollectionPlan,
+  _outcome?: unknown,
+  now?: Date,
 ): { readonly fields: CollectionFields; readonly conditions: readonly ConditionDraft[] } {
   const { namespace, name } = observed.collection.metadata;
-  const summary = summarize(plan.groups);
+  const summary = summarize(groupsToTell(observed, plan));
   const { leaders, moving, troubled } = summary;
   const rests = plan.nodes === 0;
+  const data = dataReady(observed, plan, summary);
+  const isStuck = data.status !== "True" && isWaitingInVain(observed, data.reason, now);
+  const generation = newestGeneration(observed, plan);
   const selector = Object.entries(podSelector(name)).map(([key, value]) => `${key}=${value}`);
   return {
     fields: {
@@ -232,13 +266,11 @@ export function computeStatus(
       },
       ...(rests || troubled.length === 0 ? {} : { troubledPartitions: troubled }),
       leadersBalanced: balanced(leaders, plan.nodes),
-      ...(plan.committed === undefined
-        ? {}
-        : { assignmentGeneration: Number(plan.committed.generation) }),
+      ...(generation === undefined ? {} : { assignmentGeneration: generation }),
       // Nobody counts what rests.
       ...(rests ? {} : { objects: summary.objects, ...bytes(summary), ...lag(summary) }),
       service: collectionNames(namespace, name).service,
     },
-    conditions: drafts(observed, plan, dataReady(observed, plan, summary), summary),
+    conditions: drafts(observed, plan, { data, summary, isStuck }),
   };
 }

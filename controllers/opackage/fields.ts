@@ -7,40 +7,24 @@ import type { Problem } from "#controllers/objects/index.ts";
 import {
   KNATIVE_UNSUPPORTED,
   RAFT_PERSISTENT,
+  servedClassFields,
+  servedFunctionFields,
   stateTypeProblems,
   unsupported,
   unsupportedFunctionValues,
   bindingProblems,
+  enforcementProblems,
   keyProblems,
 } from "#controllers/objects/index.ts";
 
-/** Served fields, relative to spec, alphabetical; an entry serves everything below it. */
+/** Served fields, relative to spec; an entry serves everything below it. */
 export const OPACKAGE_SERVED: readonly string[] = [
   "author",
-  "classes[].consistency",
-  "classes[].description",
-  "classes[].events",
-  "classes[].functions[].access",
-  "classes[].functions[].concurrency",
-  "classes[].functions[].condition",
-  "classes[].functions[].defaultArgs",
-  "classes[].functions[].defaultRoute",
-  "classes[].functions[].function",
-  "classes[].functions[].immutable",
-  "classes[].functions[].name",
-  "classes[].functions[].stateless",
-  "classes[].keys",
+  "classes[].code",
+  ...servedClassFields("classes[]"),
   "classes[].name",
   "classes[].parents",
-  "classes[].partitioning",
-  "classes[].persistent",
-  "classes[].stalenessBoundSeconds",
   "classes[].state",
-  "classes[].stateType",
-  "classes[].storage",
-  "classes[].timers",
-  "classes[].triggers",
-  "classes[].ttlSeconds",
   "dependencies",
   "deployments[].availableEnvironments",
   "deployments[].class",
@@ -49,6 +33,7 @@ export const OPACKAGE_SERVED: readonly string[] = [
   "deployments[].constraints.maxConcurrency",
   "deployments[].constraints.maxReplicas",
   "deployments[].deletionPolicy",
+  "deployments[].enforcement",
   "deployments[].environments",
   "deployments[].members[].disabledFunctions",
   "deployments[].members[].environment",
@@ -62,25 +47,26 @@ export const OPACKAGE_SERVED: readonly string[] = [
   "deployments[].requirements",
   "deployments[].shardType",
   "description",
-  "functions[].asyncResultTtlSeconds",
-  "functions[].constraints",
-  "functions[].description",
-  "functions[].immutable",
-  "functions[].name",
-  "functions[].provision.deployment",
-  "functions[].provision.staticUrl",
-  "functions[].requirements",
-  "functions[].scale.max",
-  "functions[].scale.min",
-  "functions[].scale.targetCpuUtilization",
-  "functions[].state",
-  "functions[].timeoutMs",
-  "functions[].type",
-  "functions[].variables",
+  ...servedFunctionFields("functions[]"),
   "state",
   "suspend",
   "tags",
   "version",
+].toSorted();
+
+/** Fields that the kind has and that are not served yet, as in the table above. */
+export const OPACKAGE_UNSERVED: readonly string[] = [
+  "classes[].functions[].outputClass",
+  "classes[].references",
+  "deployments[].assignments",
+  "deployments[].constraints.budget",
+  "deployments[].members[].allPartitions",
+  "deployments[].members[].maxShards",
+  "deployments[].telemetry",
+  "functions[].outputClass",
+  "functions[].provision.code",
+  "functions[].provision.knative",
+  "functions[].scale.concurrency",
 ];
 
 /** Values that are legal and not served yet. Deployments are judged when they are planned. */
@@ -99,6 +85,8 @@ export function unsupportedValues(spec: OPackageSpec): readonly Problem[] {
     found.push(...unsupportedFunctionValues(fn, `spec.functions[${i}]`));
   });
   (spec.deployments ?? []).forEach((deployment, i) => {
+    const path = `spec.deployments[${i}].enforcement`;
+    found.push(...enforcementProblems(deployment.enforcement, path));
     (deployment.members ?? []).forEach((member, m) => {
       if (member.template !== "Knative") return;
       const path = `spec.deployments[${i}].members[${m}].template`;

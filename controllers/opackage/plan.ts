@@ -3,10 +3,12 @@
 // runs.
 
 import { REASONS } from "#api/meta/index.ts";
-import type { Problem } from "#controllers/objects/index.ts";
+import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
+import type { Halt, Problem } from "#controllers/objects/index.ts";
 import { refusalOf } from "#controllers/objects/index.ts";
 
 import { unsupportedValues } from "./fields.ts";
+import { pathInPackage, renameProblems, withCode } from "./plan/code.ts";
 import { planDeployments } from "./plan/deployments.ts";
 import type { DeploymentPlan } from "./plan/deployments.ts";
 import { lineageOf } from "./plan/lineage.ts";
@@ -18,10 +20,7 @@ import { validatePackage } from "./plan/validate.ts";
 
 /** What happens next. `halt` says why nothing may be touched. */
 export interface PackagePlan {
-  readonly halt:
-    | { readonly kind: "refused"; readonly reason: string; readonly message: string }
-    | { readonly kind: "held"; readonly reason: string; readonly message: string }
-    | undefined;
+  readonly halt: Halt | undefined;
   /** All that is wrong, in document order as far as it has one. */
   readonly problems: readonly Problem[];
   /** Dependencies that do not exist yet. */
@@ -32,21 +31,39 @@ export interface PackagePlan {
 }
 
 /** Decides; see the head of the file. */
-export function plan(observed: ObservedPackage): PackagePlan {
+export function plan(seen: ObservedPackage): PackagePlan {
+  const written = seen.package.spec;
+  const observed = withCodeOf(seen);
   const { spec } = observed.package;
+  const pathOf = (path: string): string => pathInPackage(written, path);
   const { problems: found, missing } = validatePackage(observed);
-  const deployments = planDeployments(observed);
+  const deployments = planDeployments(observed).map((deployment) => ({
+    ...deployment,
+    path: pathOf(deployment.path),
+    functions: deployment.functions.map((fn) => ({ ...fn, path: fn.path && pathOf(fn.path) })),
+  }));
   const problems = [
     ...found,
     ...deployments.flatMap((deployment) => deployment.problems),
+    ...renameProblems(observed),
     ...unsupportedValues(spec),
-  ];
+  ].map((problem) => ({ ...problem, path: pathOf(problem.path) }));
   return {
     halt: haltOf(problems, missing, spec.suspend === true),
     problems,
     missing,
     classes: resolvedClasses(observed),
     deployments,
+  };
+}
+
+/** What was observed, with the code of every package written out. */
+function withCodeOf(seen: ObservedPackage): ObservedPackage {
+  const expand = (found: OPackage): OPackage => ({ ...found, spec: withCode(found.spec) });
+  return {
+    ...seen,
+    package: expand(seen.package),
+    packages: new Map([...seen.packages].map(([name, found]) => [name, expand(found)])),
   };
 }
 

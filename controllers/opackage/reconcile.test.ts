@@ -398,7 +398,7 @@ describe("trouble below", () => {
       apiVersion: "v1",
       kind: "Pod",
       metadata: { ...key("echo-0"), labels: spec?.template.metadata?.labels ?? {} },
-      spec: { containers: [] },
+      spec: spec?.template.spec,
     } as KubeObject);
     const waiting = { reason: "ImagePullBackOff", message: "Back-off pulling image" };
     const status = {
@@ -414,6 +414,10 @@ describe("trouble below", () => {
       ],
     };
     world.server.userPatch(KINDS.Pod, key("echo-0"), { status }, "status", "kubelet");
+    const { generation: observedGeneration } = metadata;
+    const rollout = { observedGeneration, replicas: 1, updatedReplicas: 1 };
+    const owner = key(metadata.name);
+    world.server.userPatch(KINDS.Deployment, owner, { status: rollout }, "status", "kcm");
     await world.settled();
     const [runtime] = world.server.readAll(RUNTIMES);
     const echo = runtime?.status?.functions?.find((fn) => fn.name === "echo");
@@ -428,11 +432,81 @@ describe("trouble below", () => {
       status: "False",
       reason: "ImagePullFailed",
     });
+    expect(conditionOf(found, "Stalled")).toMatchObject({ reason: "ImagePullFailed" });
     expect(found?.status?.deployments?.[0]).toMatchObject({
       condition: "Down",
       message: expect.stringContaining("function echo: image fn-echo:dev: Back-off"),
     });
     expect(metadata.name).toContain("echo");
+  });
+
+  it("an edit never writes back a count that an autoscaler has just changed", async () => {
+    await ready();
+    const { server } = world;
+    const { name } = deploymentOf(server, "echo").metadata;
+    const scaleTargetRef = { apiVersion: "apps/v1", kind: "Deployment", name };
+    server.userApply(KINDS.HorizontalPodAutoscaler, {
+      apiVersion: "autoscaling/v2",
+      kind: "HorizontalPodAutoscaler",
+      metadata: key("mine"),
+      spec: { scaleTargetRef, minReplicas: 1, maxReplicas: 9 },
+    } as KubeObject);
+    await world.settled();
+    server.holdWatches(KINDS.Deployment);
+    server.userPatch(KINDS.Deployment, key(name), { spec: { replicas: 5 } }, undefined, "kcm");
+    const functions = (quickstart.spec.functions ?? []).map((fn) => ({ ...fn, timeoutMs: 90_000 }));
+    server.userApply(OPACKAGE, packageWith({ functions }));
+    await world.settled();
+    const seen = () => deploymentOf(server, "echo").spec;
+    expect(seen()?.replicas).toBe(5);
+    server.releaseWatches();
+    await world.settled();
+    expect(seen()?.replicas).toBe(5);
+    expect(seen()?.template.spec?.terminationGracePeriodSeconds).toBeGreaterThan(90);
+  });
+
+  it("objects that cannot be had come before functions", async () => {
+    await ready();
+    const [collection] = world.server.readAll(COLLECTIONS);
+    if (collection === undefined) throw new Error("no collection");
+    const half = {
+      type: "DataReady",
+      status: "False",
+      reason: "WaitingForPods",
+      message: "2 of 4 partitions serve; 1 of 2 pods are ready",
+      lastTransitionTime: "2030-01-01T00:00:00Z",
+    };
+    const status = {
+      observedGeneration: collection.metadata.generation,
+      assignmentGeneration: 1,
+      partitions: { total: 4, serving: 2 },
+      conditions: [half],
+    };
+    world.server.userPatch(COLLECTIONS, key(collection.metadata.name), { status }, "status", "o");
+    const echo = deploymentOf(world.server, "echo");
+    const fewer = { status: { ...echo.status, readyReplicas: 1, availableReplicas: 1 } };
+    world.server.userPatch(KINDS.Deployment, key(echo.metadata.name), fewer, "status", "kcm");
+    await world.settled();
+    const found = world.server.read(PACKAGES, key("quickstart"));
+    expect(conditionOf(found, "Ready")).toMatchObject({
+      status: "False",
+      reason: "WaitingForPods",
+      message:
+        "counter in default: 2 of 4 partitions serve; 1 of 2 pods are ready; " +
+        "function echo: 1 of 2 pods are ready",
+    });
+    expect(found?.status?.deployments?.[0]?.condition).toBe("Down");
+  });
+
+  it("a package without deployments says that nothing runs", async () => {
+    world.server.userApply(OPACKAGE, packageWith({ deployments: [] }));
+    await world.settled();
+    const found = world.server.read(PACKAGES, key("quickstart"));
+    expect(conditionOf(found, "Ready")).toMatchObject({
+      status: "True",
+      reason: "NothingDeployed",
+      message: expect.stringContaining("spec.deployments is empty: nothing runs"),
+    });
   });
 
   it("a stalled collection shows in the package, with paths of the package", async () => {
@@ -462,7 +536,7 @@ describe("trouble below", () => {
     const rival: KubeObject = {
       apiVersion: "oaas.io/v1alpha1",
       kind: "ClassRuntime",
-      metadata: { namespace: "other", name: "first" },
+      metadata: { namespace: "default", name: "first" },
       spec: { class: "quickstart.Counter" },
     } as KubeObject;
     world.server.userApply(CLASS_RUNTIME, rival);
@@ -472,10 +546,10 @@ describe("trouble below", () => {
     const found = world.server.read(PACKAGES, key("quickstart"));
     expect(conditionOf(found, "Stalled")?.message).toContain(
       "ClassNameConflict: spec.deployments[0].class: quickstart.Counter is claimed by " +
-        "ClassRuntime other/first",
+        "ClassRuntime default/first",
     );
     expect(deploymentsOf(world.server)).toEqual([]);
-    world.server.userDelete(CLASS_RUNTIME, { namespace: "other", name: "first" });
+    world.server.userDelete(CLASS_RUNTIME, key("first"));
     await world.settled();
     expect(deploymentsOf(world.server)).toHaveLength(3);
   });

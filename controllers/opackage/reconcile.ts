@@ -5,7 +5,7 @@ import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
 import { defineController, index, watch } from "#controllers/runtime/index.ts";
 
-import { OPACKAGE_SERVED } from "./fields.ts";
+import { OPACKAGE_SERVED, OPACKAGE_UNSERVED } from "./fields.ts";
 import {
   allPackages,
   DEPENDENCY_INDEX,
@@ -20,7 +20,7 @@ import { plan } from "./plan.ts";
 import type { PackagePlan } from "./plan.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
 import { dependentsOf } from "./plan/observed.ts";
-import { explainRefusal } from "./plan/paths.ts";
+import { explainRefusal } from "./plan/field-origins.ts";
 import { render } from "./render.ts";
 import type { OPackageFields } from "./status.ts";
 import { computeStatus } from "./status.ts";
@@ -50,6 +50,7 @@ export function opackageController(): AnyController {
     indexes: [index({ kind: PACKAGES, name: DEPENDENCY_INDEX, values: dependencyKeys })],
     permissions: [],
     served: OPACKAGE_SERVED,
+    unserved: OPACKAGE_UNSERVED,
     port: undefined,
     defaults: undefined,
     observe,

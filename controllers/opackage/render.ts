@@ -5,22 +5,23 @@ import type {
   ClassRuntimeSpec,
   CollectionShape,
   Constraints,
+  Enforcement,
   OPackage,
   Requirements,
 } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_RUNTIME, effectiveDeploymentDeletionPolicy } from "#api/oaas/v1alpha1/index.ts";
-import type { Rendered } from "#controllers/objects/index.ts";
-import { metadataOf, nonEmpty, present, sortObjects } from "#controllers/objects/index.ts";
+import type { Rendered, RenderResult } from "#controllers/objects/index.ts";
+import {
+  metadataOf,
+  nonEmpty,
+  present,
+  renderHalt,
+  sortObjects,
+} from "#controllers/objects/index.ts";
 
 import type { PackagePlan } from "./plan.ts";
 import type { DeploymentPlan, RuntimeTarget } from "./plan/deployments.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
-
-/** The desired set, or why nothing may be touched. */
-export type RenderResult =
-  | readonly Rendered[]
-  | { readonly refused: { readonly reason: string; readonly message: string } }
-  | { readonly held: { readonly reason: string; readonly message: string } };
 
 /** A ClassRuntime as it is applied: with spec, without status. */
 interface RenderedRuntime extends Rendered {
@@ -30,12 +31,7 @@ interface RenderedRuntime extends Rendered {
 /** Renders the plan. */
 export function render(observed: ObservedPackage, plan: PackagePlan): RenderResult {
   const { halt } = plan;
-  if (halt !== undefined) {
-    const { reason, message } = halt;
-    return halt.kind === "refused"
-      ? { refused: { reason, message } }
-      : { held: { reason, message } };
-  }
+  if (halt !== undefined) return renderHalt(halt);
   return sortObjects(
     plan.deployments.flatMap((deployment) =>
       deployment.runtimes.map((target) => renderRuntime(observed.package, deployment, target)),
@@ -73,6 +69,7 @@ function renderRuntime(
       constraints: constraintsOf(deployment.constraints),
       deletionPolicy: effectiveDeploymentDeletionPolicy(deployment),
       disabledFunctions: nonEmpty(target.member?.disabledFunctions),
+      enforcement: enforcementOf(deployment.enforcement),
       environment: target.place.name,
       functions: nonEmpty(plan.functions.map((fn) => fn.spec)),
       requirements: requirementsOf(deployment.requirements),
@@ -101,5 +98,9 @@ function requirementsOf(given: Requirements | undefined): Requirements | undefin
 }
 
 function constraintsOf(given: Constraints | undefined): Constraints | undefined {
+  return given === undefined || Object.keys(given).length === 0 ? undefined : given;
+}
+
+function enforcementOf(given: Enforcement | undefined): Enforcement | undefined {
   return given === undefined || Object.keys(given).length === 0 ? undefined : given;
 }

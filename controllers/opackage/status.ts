@@ -3,7 +3,7 @@
 // document.
 
 import { conditions as types, LABELS, REASONS } from "#api/meta/index.ts";
-import type { Condition } from "#api/meta/index.ts";
+import type { Condition, ConditionDraft } from "#api/meta/index.ts";
 import type {
   ClassRuntime,
   ClassStatus,
@@ -20,15 +20,7 @@ import { availabilityText } from "./plan/data.ts";
 import type { DeploymentPlan, RuntimeTarget } from "./plan/deployments.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
 import { dependentsOf } from "./plan/observed.ts";
-import { translateRuntimePaths } from "./plan/paths.ts";
-
-/** A condition without time and generation, which the status writer adds. */
-export interface ConditionDraft {
-  readonly type: string;
-  readonly status: "True" | "False" | "Unknown";
-  readonly reason: string;
-  readonly message: string;
-}
+import { tellRuntimeOrigins } from "./plan/field-origins.ts";
 
 /** Status fields besides conditions and observedGeneration. */
 export type OPackageFields = Omit<OPackageStatus, "observedGeneration" | "conditions">;
@@ -108,8 +100,15 @@ interface JudgedDeployment {
 interface Trouble {
   readonly reason: string;
   readonly message: string;
-  /** The runtime waits for somebody to edit something. */
-  readonly stalled: boolean;
+  /** Why the runtime waits for an edit, if it does. */
+  readonly stalled?: Told;
+  /** Objects that were served cannot be had. */
+  readonly isOutage?: true;
+}
+
+interface Told {
+  readonly reason: string;
+  readonly message: string;
 }
 
 interface JudgedRuntime {
@@ -128,7 +127,6 @@ function judgeDeployment(observed: ObservedPackage, plan: DeploymentPlan): Judge
             trouble: {
               reason: REASONS.Pending,
               message: plan.pending ?? "it is not planned yet",
-              stalled: false,
             },
           },
         ];
@@ -141,6 +139,7 @@ function judgeDeployment(observed: ObservedPackage, plan: DeploymentPlan): Judge
       condition: worst?.condition,
       message: message?.slice(0, MESSAGE_MAX),
       environments: nonEmpty(plan.runtimes.map((target) => target.place.name)),
+      address: addressOf(observed, plan),
       replicas: plan.data?.replicas,
       partitions: plan.data?.partitions,
       shardType: plan.data?.shardType,
@@ -150,7 +149,19 @@ function judgeDeployment(observed: ObservedPackage, plan: DeploymentPlan): Judge
   };
 }
 
-/** Down is worse than Deploying, which is worse than Pending; a stalled runtime beats all. */
+/** As its runtimes tell it. */
+function addressOf(observed: ObservedPackage, plan: DeploymentPlan): string | undefined {
+  const names = new Set(plan.runtimes.map((target) => target.name));
+  const own = observed.runtimes.filter(({ metadata }) => names.has(metadata.name ?? ""));
+  return own.find(({ status }) => status?.address !== undefined)?.status?.address;
+}
+
+/** What is told first: data that is missing, then what waits for an edit. */
+function weight(trouble: Trouble | undefined): number {
+  return (trouble?.isOutage === true ? 20 : 0) + (trouble?.stalled === undefined ? 0 : 10);
+}
+
+/** Down is worse than Deploying, which is worse than Pending; see {@link weight} for the rest. */
 function rank(runtime: JudgedRuntime): number {
   const order: readonly DeploymentCondition[] = [
     "Running",
@@ -159,7 +170,7 @@ function rank(runtime: JudgedRuntime): number {
     "Down",
     "Deleted",
   ];
-  return order.indexOf(runtime.condition) + (runtime.trouble?.stalled === true ? 10 : 0);
+  return order.indexOf(runtime.condition) + weight(runtime.trouble);
 }
 
 function judgeRuntime(
@@ -168,38 +179,64 @@ function judgeRuntime(
   target: RuntimeTarget,
 ): JudgedRuntime {
   const runtime = observed.runtimes.find((one) => one.metadata.name === target.name);
-  const where = `${plan.deployment.name} in ${target.place.name}`;
-  const trouble = (reason: string, message: string, stalled = false): Trouble => ({
-    reason,
-    message: `${where}: ${translateRuntimePaths(message, plan, target)}`,
-    stalled,
-  });
+  const tell = ({ reason, message }: Told): Told => {
+    const where = `${plan.deployment.name} in ${target.place.name}`;
+    return { reason, message: `${where}: ${tellRuntimeOrigins(message, plan, target)}` };
+  };
   if (runtime === undefined) {
-    return { condition: "Pending", trouble: trouble(REASONS.Pending, "not created yet") };
-  }
-  const stalled = conditionOf(runtime, types.STALLED);
-  if (stalled?.status === "True") {
-    const message =
-      stalled.reason === REASONS.ChildStalled
-        ? stalled.message
-        : `${stalled.reason}: ${stalled.message}`;
-    return { condition: "Down", trouble: trouble(REASONS.ChildStalled, message, true) };
+    return {
+      condition: "Pending",
+      trouble: tell({ reason: REASONS.Pending, message: "not created yet" }),
+    };
   }
   const ready = conditionOf(runtime, types.READY);
+  const found = conditionOf(runtime, types.STALLED);
+  if (found?.status === "True" && !ofPods.has(found.reason)) {
+    const isOwn = found.reason === REASONS.ChildStalled;
+    const message = isOwn ? found.message : `${found.reason}: ${found.message}`;
+    const told = tell({ reason: REASONS.ChildStalled, message });
+    return { condition: "Down", trouble: { ...told, stalled: told } };
+  }
   if (ready === undefined) {
     const message = "its runtime has not reported yet";
-    return { condition: "Deploying", trouble: trouble(REASONS.WaitingForChildren, message) };
+    const trouble = tell({ reason: REASONS.WaitingForChildren, message });
+    return { condition: "Deploying", trouble };
   }
   if (ready.status === "True") {
     return { condition: plan.disabled ? "Down" : "Running", trouble: undefined };
   }
+  const outage = isOutage(runtime);
   const down = (runtime.status?.functions ?? []).some(
     (fn) => fn.condition === "Down" && fn.reason !== REASONS.Disabled,
   );
   return {
-    condition: down ? "Down" : "Deploying",
-    trouble: trouble(ready.reason, ready.message),
+    condition: outage || down ? "Down" : "Deploying",
+    trouble: {
+      ...tell(ready),
+      ...(outage ? { isOutage: true } : {}),
+      ...(found?.status === "True" ? { stalled: tell(found) } : {}),
+    },
   };
+}
+
+/** Troubles of pods that a runtime tells as its own: told on by the same word. */
+const ofPods: ReadonlySet<string> = new Set([
+  REASONS.ConfigError,
+  REASONS.CrashLooping,
+  REASONS.ImagePullFailed,
+  REASONS.PodSecurityViolation,
+  REASONS.PodsRejected,
+  REASONS.ProgressDeadlineExceeded,
+  REASONS.QuotaExceeded,
+  REASONS.RolledBack,
+  REASONS.Unschedulable,
+]);
+
+/** Part of the data answers, or none for a reason that does not pass by itself. */
+function isOutage(runtime: ClassRuntime): boolean {
+  const data = conditionOf(runtime, types.DATA_READY);
+  if (data?.status !== "False") return false;
+  return (runtime.status?.collection?.readyPartitions ?? 0) > 0 || !isPassing(data.reason);
 }
 
 /** The runtime's condition, if it is about its present spec. */
@@ -226,7 +263,7 @@ function leavingDeployments(
     byName.set(name, {
       name,
       condition: "Deleted",
-      message: "it left the package; its runtime is going",
+      message: "removed from the package; its runtime is being deleted",
       environments: [runtime.spec.environment ?? DEFAULT_ENVIRONMENT],
     });
   }
@@ -274,7 +311,10 @@ function deployedCondition(
 ): ConditionDraft {
   const draft = { type: types.DEPLOYED };
   const troubled = judged.filter((deployment) => deployment.trouble !== undefined);
-  const worst = troubled.find((one) => one.status.condition === "Down") ?? troubled[0];
+  const isDown = (one: JudgedDeployment): number => (one.status.condition === "Down" ? 1 : 0);
+  const [worst] = troubled.toSorted(
+    (a, b) => weight(b.trouble) + isDown(b) - weight(a.trouble) - isDown(a),
+  );
   if (worst?.trouble !== undefined) {
     const { reason, message } = worst.trouble;
     const others = troubled.length - 1;
@@ -286,8 +326,19 @@ function deployedCondition(
     const message = `${gone.name}: ${gone.message ?? ""}`;
     return { ...draft, status: "False", reason: REASONS.Deleting, message };
   }
-  const message = `${counted(judged.length, "deployment")} as wanted`;
+  if (judged.length === 0) {
+    const message = "spec.deployments is empty: nothing runs, other packages may use the classes";
+    return { ...draft, status: "True", reason: REASONS.NothingDeployed, message };
+  }
+  const message = `${counted(judged.length, "deployment")} as wanted${longAddresses(judged)}`;
   return { ...draft, status: "True", reason: REASONS.Available, message };
+}
+
+/** The addresses with a namespace: those of classes whose short address another one owns. */
+function longAddresses(judged: readonly JudgedDeployment[]): string {
+  const addresses = judged.flatMap(({ status }) => status.address ?? []);
+  const long = new Set(addresses.filter((address) => address.startsWith("/api/namespaces/")));
+  return long.size === 0 ? "" : `, reached at ${[...long].join(", ")}`;
 }
 
 interface Parts {
@@ -312,7 +363,7 @@ function summary(
   if (observed.package.metadata.deletionTimestamp !== undefined) {
     const users = dependentsOf(observed);
     if (users.length === 0) return [ready("False", REASONS.Deleting, "it is being deleted")];
-    const message = `serving until these packages let go of it: ${users.join(", ")}`;
+    const message = `served until these packages no longer depend on it: ${users.join(", ")}`;
     return [ready("False", REASONS.InUse, message)];
   }
   const { valid, planned, deployed } = parts;
@@ -323,17 +374,16 @@ function summary(
     const also = reason === REASONS.Suspended && unready ? `; ${unready.message}` : "";
     return [ready(fine ? "True" : "False", reason, message + also)];
   }
-  const stalled = parts.judged.find((one) => one.trouble?.stalled === true)?.trouble;
+  const stalled = parts.judged.find((one) => one.trouble?.stalled !== undefined)?.trouble?.stalled;
   if (stalled !== undefined) {
-    const { reason, message } = stalled;
-    const draft = ready("False", reason, message);
-    return [draft, { ...draft, type: types.STALLED, status: "True" }];
+    const draft = ready("False", deployed.reason, deployed.message);
+    return [draft, { ...stalled, type: types.STALLED, status: "True" }];
   }
   if (unready === undefined) {
     const off = observed.package.spec.state === "Disabled";
     return off
       ? [ready("True", REASONS.Disabled, "spec.state is Disabled: nothing is served")]
-      : [ready("True", REASONS.Available, deployed.message)];
+      : [ready("True", deployed.reason, deployed.message)];
   }
   const draft = ready("False", unready.reason, unready.message);
   return isPassing(unready.reason) ? [draft, reconciling(unready)] : [draft];

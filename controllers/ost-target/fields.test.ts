@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { describe, expect, it } from "@jest/globals";
 import { parse } from "yaml";
 
-import { findUnsupported } from "#controllers/runtime/index.ts";
+import { explainField, findUnsupported } from "#controllers/runtime/index.ts";
 
-import { served } from "./fields.ts";
+import { served, unserved } from "./fields.ts";
 import type { Observed, ObservedTarget, TargetDefaults } from "./plan/plan.ts";
 import { plan } from "./plan/plan.ts";
 import { render } from "./render.ts";
@@ -71,6 +71,9 @@ function effectOf(target: ObservedTarget, spec: object): string {
   return JSON.stringify([render(observed, next, defaults), computeStatus(observed, next, false)]);
 }
 
+/** Volumes are placed by them: controllers/rawstor-volume. */
+const ELSEWHERE = ["maintenance", "weight"];
+
 describe("the table of served fields", () => {
   it("is sorted and names fields that exist", () => {
     expect(served.toSorted()).toEqual(served);
@@ -81,18 +84,22 @@ describe("the table of served fields", () => {
 
   it.each(all.filter((path) => !isServed(path)))("refuses %s with its path", (path) => {
     expect(findUnsupported(only(path), served)).toEqual([`spec.${path}`]);
+    expect(explainField(`spec.${path}`, { served, unserved })).toBe("not served yet");
   });
 
-  it.each(all.filter(isServed))("serves %s: something comes of it", (path) => {
-    expect(findUnsupported(only(path), served)).toEqual([]);
-    const targets = ["folder", "claim"].map((name) =>
-      read<ObservedTarget>(join(testdata, `${name}.yaml`)),
-    );
-    const differences = targets.flatMap((target) => {
-      const less = without(target.spec, path.split("."));
-      if (less === undefined) return [];
-      return [effectOf(target, less) !== effectOf(target, target.spec)];
-    });
-    expect(differences).toEqual([true, ...(path === "nodeName" ? [true] : [])]);
-  });
+  it.each(all.filter((path) => isServed(path) && !ELSEWHERE.includes(path)))(
+    "serves %s: something comes of it",
+    (path) => {
+      expect(findUnsupported(only(path), served)).toEqual([]);
+      const targets = ["folder", "claim"].map((name) =>
+        read<ObservedTarget>(join(testdata, `${name}.yaml`)),
+      );
+      const differences = targets.flatMap((target) => {
+        const less = without(target.spec, path.split("."));
+        if (less === undefined) return [];
+        return [effectOf(target, less) !== effectOf(target, target.spec)];
+      });
+      expect(differences).toEqual([true, ...(path === "nodeName" ? [true] : [])]);
+    },
+  );
 });

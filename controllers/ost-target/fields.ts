@@ -1,12 +1,17 @@
-// The fields of an OstTarget that are served; see design "a set field is honoured or refused".
+// The fields of an OstTarget that are served; others are refused.
 
 /** Paths below `spec`; anything else that is set is refused as Unsupported. */
 export const served: readonly string[] = [
   "capacity",
   "image",
+  "maintenance",
   "nodeName",
   "path",
   "resources",
   "topology",
   "volumeClaimTemplate",
+  "weight",
 ];
+
+/** Fields that the kind has and that are not served yet, as in the table above. */
+export const unserved: readonly string[] = ["device"];

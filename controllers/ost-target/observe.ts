@@ -1,5 +1,5 @@
 // Reads everything that the plan needs, from caches and from the program's last words.
-import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
+import type { PersistentVolume, PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
 
 import { LABELS, labelValue, REASONS } from "#api/meta/index.ts";
 import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
@@ -9,7 +9,7 @@ import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.t
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
 import type { Observed, TargetDefaults, TargetPod } from "./plan/plan.ts";
-import { TEMPLATE_ANNOTATION } from "./plan/plan.ts";
+import { HOSTNAME_LABEL, TEMPLATE_ANNOTATION } from "./plan/plan.ts";
 import { parseRecord } from "./plan/record.ts";
 import type { TargetPort } from "./port.ts";
 import { podSelector, targetNames } from "./render.ts";
@@ -39,9 +39,13 @@ export async function observe(
   const identity = reader.get(KINDS.ConfigMap, { namespace, name: names.identity });
   const clusterIp = reader.get(KINDS.Service, { namespace, name: names.service })?.spec?.clusterIP;
   const claim = reader.get(KINDS.PersistentVolumeClaim, { namespace, name: names.claim });
+  const volume = reader.get(KINDS.PersistentVolume, { namespace: "", name: names.volume });
+  const volumeHostname = hostnameOf(volume);
   return {
     target,
     claim: claimState(claim),
+    ...(claim === undefined ? {} : { claimUid: claim.metadata.uid }),
+    ...(volumeHostname === undefined ? {} : { volumeHostname }),
     // Of the pod that was asked: another one has not said anything yet.
     seen: live?.metadata.uid === asked?.metadata.uid ? seen : { kind: "absent" },
     othersDown: othersDown(key.name, reader, port, namespace),
@@ -55,6 +59,12 @@ export async function observe(
 function claimState(claim: Live<PersistentVolumeClaim> | undefined): Observed["claim"] {
   if (claim === undefined) return "none";
   return claim.metadata.deletionTimestamp === undefined ? "kept" : "going";
+}
+
+function hostnameOf(volume: PersistentVolume | undefined): string | undefined {
+  return volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms
+    .flatMap((term) => term.matchExpressions ?? [])
+    .find(({ key }) => key === HOSTNAME_LABEL)?.values?.[0];
 }
 
 function podOf(name: string, reader: Reader, namespace: string): Live<Pod> | undefined {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import type { PersistentVolume } from "kubernetes-types/core/v1.js";
 import { parse } from "yaml";
 
 import type { Condition } from "#api/meta/index.ts";
@@ -216,8 +217,7 @@ describe("a new target", () => {
 describe("a target that is refused", () => {
   it.each([
     ["Invalid", "spec.path", { path: "/etc/disk" }],
-    ["Unsupported", "spec.maintenance", { maintenance: "Drain" as const }],
-    ["Unsupported", "spec.weight", { weight: 5 }],
+    ["Unsupported", "spec.device", { device: "/dev/disk/by-id/x" }],
   ])("as %s at %s has no child", async (reason, path, spec) => {
     world.server.userApply(OST_TARGET, targetWith(spec));
     await world.settled();
@@ -233,7 +233,7 @@ describe("a target that is refused", () => {
   it("after it served goes on as it was", async () => {
     await becomeReady();
     const before = statefulSet()?.spec;
-    world.server.userApply(OST_TARGET, targetWith({ maintenance: "Cordon", image: "new:1" }));
+    world.server.userApply(OST_TARGET, targetWith({ device: "/dev/disk/by-id/x", image: "new:1" }));
     await world.settled();
     expect(conditionOf("Stalled")?.reason).toBe("Unsupported");
     expect(statefulSet()?.spec).toEqual(before);
@@ -291,6 +291,26 @@ const CHILDREN = [
 function children(): readonly unknown[] {
   return CHILDREN.flatMap((kind) => world.server.readAll<object>(kind));
 }
+
+describe("a claim that was deleted", () => {
+  const claim = () => world.server.read(KINDS.PersistentVolumeClaim, inSystem(names.claim));
+  const volumeKey = { namespace: "", name: names.volume };
+  const claimRef = () =>
+    world.server.read<PersistentVolume>(KINDS.PersistentVolume, volumeKey)?.spec?.claimRef;
+
+  it("is made again, and the volume is for the new one and no other", async () => {
+    await becomeReady();
+    const first = claim()?.metadata.uid;
+    // As the volume controller binds it.
+    const bound = { spec: { claimRef: { ...claimRef(), uid: first } } };
+    world.server.userPatch(KINDS.PersistentVolume, volumeKey, bound, "", "kube-controller-manager");
+    await world.settled();
+    world.server.userDelete(KINDS.PersistentVolumeClaim, inSystem(names.claim));
+    await world.settled();
+    expect(claim()?.metadata.uid).not.toBe(first);
+    expect(claimRef()).toMatchObject({ ...inSystem(names.claim), uid: claim()?.metadata.uid });
+  });
+});
 
 describe("a target that is deleted", () => {
   it("waits while objects are on it; without them it goes and only the record stays", async () => {

@@ -6,7 +6,7 @@ import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
 import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
 
-import { served } from "./fields.ts";
+import { served, unserved } from "./fields.ts";
 import { finalize } from "./plan/finalize.ts";
 import { observe, TARGET, targetsOf } from "./observe.ts";
 import { permissions } from "./permissions.ts";
@@ -70,7 +70,7 @@ export function ostTargetController(defaults: TargetDefaults, port: TargetPort):
     ],
     sources: [{ start: (wake) => port.start((name) => wake({ namespace: "", name })) }],
     permissions: permissions(defaults.namespace),
-    served,
+    ...{ served, unserved },
     port,
     defaults,
     // One at a time: each sees which pods the one before has sent away.

@@ -38,6 +38,7 @@ function targetOf(name: string, spec: Partial<ObservedTarget["spec"]> = {}): Obs
 function children(observed: Observed): readonly TargetChild[] {
   const rendered = render(observed, plan(observed, now, DEFAULTS), DEFAULTS);
   if ("refused" in rendered) throw new Error(rendered.refused.message);
+  if ("held" in rendered) throw new Error(rendered.held.message);
   return rendered;
 }
 
@@ -69,6 +70,7 @@ describe("before the intent is on record", () => {
   it("there is the record and nothing that touches the disk", () => {
     const fresh: Observed = {
       target: targetOf("folder"),
+      nodeLabels: {},
       claim: "none",
       seen: { kind: "absent" },
       othersDown: [],
@@ -115,4 +117,42 @@ describe("the template's name", () => {
 it("no child has an ownerReference: a drain outlives a foreground delete", () => {
   const all = children(servingTarget(targetOf("folder")));
   expect(new Set(all.map((child) => child.ownership))).toEqual(new Set(["Label"]));
+});
+
+describe("a node whose hostname label is not its name", () => {
+  const HOSTNAME = "kubernetes.io/hostname";
+  const volumeOf = (change: Partial<Observed>): string => {
+    const all = children(servingTarget(targetOf("folder"), change));
+    return JSON.stringify(all.find((child) => child.object.kind === "PersistentVolume")?.object);
+  };
+
+  it("is found by the label for the volume, and by its name for the pod", () => {
+    const nodeLabels = { [HOSTNAME]: "ip-10-0-0-7" };
+    expect(volumeOf({ nodeLabels })).toContain('"values":["ip-10-0-0-7"]');
+    const pod = statefulSetOf(servingTarget(targetOf("folder"), { nodeLabels })).spec?.template
+      .spec;
+    expect(JSON.stringify(pod)).not.toContain(HOSTNAME);
+    expect(JSON.stringify(pod?.affinity)).toContain('"key":"metadata.name"');
+  });
+
+  it("does not change a volume that is there: the API server would refuse it", () => {
+    const nodeLabels = { [HOSTNAME]: "new" };
+    expect(volumeOf({ nodeLabels, volumeHostname: "old" })).toContain('"values":["old"]');
+  });
+
+  it("holds up a target whose node is not known yet", () => {
+    const { nodeLabels: _, ...rest } = servingTarget(targetOf("folder"));
+    expect(render(rest, plan(rest, now, DEFAULTS), DEFAULTS)).toEqual({
+      held: { reason: "NotFound", message: "there is no node node-1" },
+    });
+    expect(children({ ...rest, volumeHostname: "node-1" }).length).toBeGreaterThan(1);
+  });
+});
+
+it("pods pull their image with the operator's Secrets", () => {
+  const observed = servingTarget(targetOf("folder"));
+  const told = { ...DEFAULTS, imagePullSecrets: ["registry"] };
+  const rendered = render(observed, plan(observed, now, told), told) as readonly TargetChild[];
+  const set = rendered.find(({ object }) => object.kind === "StatefulSet")?.object as StatefulSet;
+  expect(set.spec?.template.spec?.imagePullSecrets).toEqual([{ name: "registry" }]);
 });

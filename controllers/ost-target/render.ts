@@ -1,13 +1,19 @@
 // The objects of one target, all in the operator's namespace and none with an ownerReference: a
 // drain must outlive a foreground delete of the target.
-import type { PersistentVolume, PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
+import type {
+  Affinity,
+  PersistentVolume,
+  PersistentVolumeClaim,
+} from "kubernetes-types/core/v1.js";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 
-import { utf8Encode } from "#api/base/index.ts";
-import { childName, LABELS, labelValue, sha256Hex } from "#api/meta/index.ts";
+import { ANY_HOST, utf8Encode } from "#api/base/index.ts";
+import { childName, LABELS, labelValue, REASONS, sha256Hex } from "#api/meta/index.ts";
 import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
+import { rawstorKeySecret } from "#api/workload/mds.ts";
 import {
   ostDataDir,
+  ostKeyDir,
   ostPorts,
   ostProbes,
   ostTerminationGraceSeconds,
@@ -28,7 +34,7 @@ import {
 } from "#controllers/objects/index.ts";
 
 import type { Observed, TargetDefaults, TargetPlan } from "./plan/plan.ts";
-import { TEMPLATE_ANNOTATION } from "./plan/plan.ts";
+import { HOSTNAME_LABEL, TEMPLATE_ANNOTATION } from "./plan/plan.ts";
 import { encodeRecord } from "./plan/record.ts";
 
 /** A child and how it is owned; the framework's type, spelled out because pure code has none. */
@@ -41,7 +47,9 @@ export interface TargetChild {
 
 /** All children, or why nothing is to be touched. */
 export type RenderedTarget =
-  readonly TargetChild[] | { readonly refused: NonNullable<TargetPlan["refusal"]> };
+  | readonly TargetChild[]
+  | { readonly refused: NonNullable<TargetPlan["refusal"]> }
+  | { readonly held: { readonly reason: string; readonly message: string } };
 
 /** Value of the component label of target pods; the watch on pods is narrowed by it. */
 export const COMPONENT = "ost";
@@ -95,6 +103,21 @@ export function render(
   defaults: TargetDefaults,
 ): RenderedTarget {
   if (plan.refusal !== undefined) return { refused: plan.refusal };
+  const { nodeName } = observed.target.spec;
+  const { medium } = effectiveOstTarget(observed.target.spec);
+  // Only the node itself says how a volume finds it, and a volume cannot be changed.
+  const isNodeAsked = medium?.kind === "path" && observed.volumeHostname === undefined;
+  if (isNodeAsked && observed.nodeLabels === undefined) {
+    return { held: { reason: REASONS.NotFound, message: `there is no node ${nodeName}` } };
+  }
+  return renderChildren(observed, plan, defaults);
+}
+
+function renderChildren(
+  observed: Observed,
+  plan: TargetPlan,
+  defaults: TargetDefaults,
+): readonly TargetChild[] {
   const { name } = observed.target.metadata;
   const labels = {
     ...podSelector(name),
@@ -141,8 +164,7 @@ export function templateName(
   plan: TargetPlan,
   defaults: TargetDefaults,
 ): string {
-  const children = render(observed, { ...plan, serve: true, format: "Never" }, defaults);
-  if ("refused" in children) return "";
+  const children = renderChildren(observed, { ...plan, serve: true, format: "Never" }, defaults);
   const set = children.find((child) => child.object.kind === "StatefulSet");
   const annotations = (set?.object as StatefulSet | undefined)?.spec?.template.metadata
     ?.annotations;
@@ -179,6 +201,8 @@ function renderMedium(context: Context): readonly TargetChild[] {
         kind: "PersistentVolumeClaim",
         name: names.claim,
         namespace: defaults.namespace,
+        // Of the present claim: a volume is not bound to one that was made again otherwise.
+        ...(observed.claimUid === undefined ? {} : { uid: observed.claimUid }),
       },
       local: { path: medium.path },
       nodeAffinity: {
@@ -187,9 +211,9 @@ function renderMedium(context: Context): readonly TargetChild[] {
             {
               matchExpressions: [
                 {
-                  key: "kubernetes.io/hostname",
+                  key: HOSTNAME_LABEL,
                   operator: "In",
-                  values: [observed.target.spec.nodeName],
+                  values: [hostname(observed)],
                 },
               ],
             },
@@ -208,6 +232,20 @@ function renderMedium(context: Context): readonly TargetChild[] {
   ];
 }
 
+/** A volume cannot move, so the one that is there decides. */
+function hostname({ volumeHostname, nodeLabels, target }: Observed): string {
+  return volumeHostname ?? nodeLabels?.[HOSTNAME_LABEL] ?? target.spec.nodeName;
+}
+
+/** By the node's name, which no label can contradict. */
+function onNode(name: string): Affinity {
+  const term = { matchFields: [{ key: "metadata.name", operator: "In", values: [name] }] };
+  const nodeSelectorTerms = [term];
+  return {
+    nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } },
+  };
+}
+
 function renderStatefulSet(context: Context): Rendered {
   const { observed, plan, defaults, labels, names } = context;
   const { spec, metadata } = observed.target;
@@ -223,9 +261,10 @@ function renderStatefulSet(context: Context): Rendered {
           image: spec.image ?? defaults.image,
           env: renderOstEnv(
             present({
-              listen: { host: "0.0.0.0", port: ostPorts.protocol },
-              healthListen: { host: "0.0.0.0", port: ostPorts.health },
+              listen: { host: ANY_HOST, port: ostPorts.protocol },
+              healthListen: { host: ANY_HOST, port: ostPorts.health },
               dataDir: ostDataDir,
+              keyFile: `${ostKeyDir}/${rawstorKeySecret.entry}`,
               cluster: defaults.clusterUid,
               target: plan.record.target,
               format,
@@ -237,7 +276,10 @@ function renderStatefulSet(context: Context): Rendered {
             { name: "health", containerPort: ostPorts.health },
           ],
           resources: resources(spec.resources),
-          volumeMounts: [{ name: "data", mountPath: ostDataDir }],
+          volumeMounts: [
+            { name: "data", mountPath: ostDataDir },
+            { name: "key", mountPath: ostKeyDir, readOnly: true },
+          ],
           livenessProbe: probe(
             { kind: "http", path: ostProbes.liveness.path, port: "health" },
             ostProbes.liveness,
@@ -249,11 +291,15 @@ function renderStatefulSet(context: Context): Rendered {
         }),
       ],
       serviceAccountName: names.serviceAccount,
-      nodeSelector: { "kubernetes.io/hostname": spec.nodeName },
+      imagePullSecrets: defaults.imagePullSecrets?.map((secret) => ({ name: secret })),
+      affinity: onNode(spec.nodeName),
       tolerations: [{ operator: "Exists", effect: "NoSchedule" }],
       terminationGracePeriodSeconds: ostTerminationGraceSeconds,
       ownsVolumes: true,
-      volumes: [{ name: "data", persistentVolumeClaim: { claimName: names.claim } }],
+      volumes: [
+        { name: "data", persistentVolumeClaim: { claimName: names.claim } },
+        { name: "key", secret: { secretName: rawstorKeySecret.name, defaultMode: 0o440 } },
+      ],
     });
   const template = sha256Hex(utf8Encode(JSON.stringify(build("Never", {})))).slice(0, 16);
   return statefulSet({

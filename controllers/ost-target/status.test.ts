@@ -73,6 +73,15 @@ describe("a disk that an earlier target closed", () => {
   });
 });
 
+it("says how a volume gets to a node whose hostname label has changed", () => {
+  const nodeLabels = { "kubernetes.io/hostname": "new" };
+  const { one } = seenBy({ ...without("pod"), nodeLabels, volumeHostname: "old" });
+  expect(one("Ready")).toMatchObject({ status: "False", reason: "Unschedulable" });
+  expect(one("Ready")?.message).toMatch(
+    /hostname=old, the node has new: delete Persis.*made again/,
+  );
+});
+
 describe("a target that serves", () => {
   it("shows where, how much, and what is wrong with nothing", () => {
     const { fields, kstatus, one } = seenBy(serving());
@@ -130,7 +139,7 @@ const cases: readonly (readonly [string, Observed, string, KStatus])[] = [
     "its image cannot be pulled",
     serving({ pod: podOf({ ready: false, trouble: noImage }), seen: silent }),
     "ImagePullFailed",
-    "InProgress",
+    "Failed",
   ],
   ["it has another disk", serving(saying({ target: "else" })), "WrongDisk", "Failed"],
   ["a sync failed", serving(saying({ state: "Failed" })), "DiskFailed", "Failed"],

@@ -1,23 +1,19 @@
 // Status of a target from what was seen.
+import { cutText } from "#api/base/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
+import type { ConditionDraft } from "#api/meta/index.ts";
 import type { OstTargetStatus } from "#api/rawstor/v1alpha1/index.ts";
-import { effectiveTopology } from "#api/rawstor/v1alpha1/index.ts";
+import { effectiveOstTarget, effectiveTopology } from "#api/rawstor/v1alpha1/index.ts";
 import type { OstStatus } from "#api/workload/ost.ts";
 import { ostPorts } from "#api/workload/ost.ts";
 import { present } from "#controllers/objects/index.ts";
 
 import type { Observed, TargetPlan } from "./plan/plan.ts";
+import { HOSTNAME_LABEL } from "./plan/plan.ts";
+import { targetNames } from "./render.ts";
 
 /** Everything in status but what the framework adds. */
 export type TargetFields = Omit<OstTargetStatus, "conditions" | "observedGeneration">;
-
-/** A condition without its times. */
-export interface ConditionDraft {
-  readonly type: string;
-  readonly status: "True" | "False" | "Unknown";
-  readonly reason: string;
-  readonly message: string;
-}
 
 /** Longest message of an error in status; see the schema of DiskError. */
 const MESSAGE_MAX = 512;
@@ -61,6 +57,10 @@ function ready(observed: Observed, disk: ConditionDraft): ConditionDraft {
     return { type, status: "False", reason: REASONS.NotFound, message };
   }
   const { pod } = observed;
+  const elsewhere = volumeElsewhere(observed);
+  if (elsewhere !== undefined) {
+    return { type, status: "False", reason: REASONS.Unschedulable, message: elsewhere };
+  }
   if (pod?.trouble !== undefined) return { type, status: "False", ...pod.trouble };
   if (pod?.mayFormat === true && pod.ready) {
     const message = "its disk is formatted; its pod is replaced by one that may not format";
@@ -76,6 +76,24 @@ function ready(observed: Observed, disk: ConditionDraft): ConditionDraft {
     return { type, status: "False", reason: REASONS.WaitingForPods, message };
   }
   return { type, status: "True", reason: REASONS.Available, message: "serving" };
+}
+
+/** The node has got another hostname label since its volume was made. */
+function volumeElsewhere({
+  nodeLabels,
+  pod,
+  target,
+  volumeHostname,
+}: Observed): string | undefined {
+  const hostname = nodeLabels?.[HOSTNAME_LABEL];
+  if (volumeHostname === undefined || hostname === undefined || pod?.ready === true)
+    return undefined;
+  if (volumeHostname === hostname) return undefined;
+  const { claim, volume } = targetNames(target.metadata.name);
+  return (
+    `its volume is for ${HOSTNAME_LABEL}=${volumeHostname}, the node has ${hostname}: delete ` +
+    `PersistentVolumeClaim ${claim} and PersistentVolume ${volume}; both are made again, data stays`
+  );
 }
 
 /** As the end of an earlier target left it; its own end closes it, too. */
@@ -107,7 +125,7 @@ function fieldsOf(observed: Observed): TargetFields {
     lastErrors: status?.lastErrors.map(({ time, code, message }) => ({
       time,
       code,
-      message: message.slice(0, MESSAGE_MAX),
+      message: cutText(message, MESSAGE_MAX),
     })),
     topology: Object.keys(topology).length === 0 ? undefined : topology,
   });
@@ -129,7 +147,9 @@ function drained(observed: Observed): ConditionDraft {
     return { type, status: "Unknown", reason: REASONS.Unreachable, message: "not known" };
   }
   const { objects } = observed.seen.status;
-  const message = objects === 1 ? "1 object is on it" : `${objects} objects are on it`;
+  const count = objects === 1 ? "1 object is on it" : `${objects} objects are on it`;
+  const isDrained = objects > 0 && effectiveOstTarget(observed.target.spec).maintenance === "Drain";
+  const message = isDrained ? `${count}; copies of volumes are being moved away` : count;
   return { type, status: objects === 0 ? "True" : "False", reason: REASONS.Observed, message };
 }
 
@@ -156,13 +176,15 @@ export function computeStatus(
   };
 }
 
-/** A bad disk waits for a person; anything else that is not well may come by itself. */
+/** A bad disk or image waits for a person; anything else that is not well may come by itself. */
 function progress(
   disk: ConditionDraft,
   { status, reason, message }: ConditionDraft,
   isOutdated: boolean,
 ): ConditionDraft {
-  if (disk.status === "False") return { type: conditions.STALLED, status: "True", reason, message };
+  if (disk.status === "False" || reason === REASONS.ImagePullFailed) {
+    return { type: conditions.STALLED, status: "True", reason, message };
+  }
   const type = conditions.RECONCILING;
   if (status !== "True") return { type, status: "True", reason, message };
   if (!isOutdated) return { type, status: "False", reason, message };

@@ -1,77 +1,359 @@
-// Until volumes are served, whatever a RawstorVolume says it is refused by name and has no child.
+// The controller and its real port over an API server in the process; mds is played by the test.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { expect, it } from "@jest/globals";
+import { afterEach, expect, it } from "@jest/globals";
 import { parseAllDocuments } from "yaml";
 
-import type { RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import { RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
+import { seededRng } from "#api/base/testing/seeded-rng.ts";
+import type { OstTarget, RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
+import { OST_TARGET, RAWSTOR_MAP, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
+import type { MapChange } from "#api/workload/volume-map.ts";
+import { changeMap, copiesIn } from "#api/workload/volume-map.ts";
+import { computeKstatus } from "#controllers/runtime/conditions/kstatus.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 import { defineKind, Manager } from "#controllers/runtime/index.ts";
-import { computeKstatus } from "#controllers/runtime/conditions/kstatus.ts";
-import { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
-import { fakeWorld, settle } from "#controllers/runtime/testing/fake-clock.ts";
-import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";
+import { FakeApiServer, fakeWorld, memoryLogger } from "#controllers/runtime/testing/index.ts";
+import { OperatorVolumePort } from "#operators/rawstor/map-port.ts";
 
 import { rawstorVolumeController } from "./reconcile.ts";
 
 const VOLUMES = defineKind<RawstorVolume>(RAWSTOR_VOLUME);
+const MAPS = defineKind<RawstorMap>(RAWSTOR_MAP);
 const samples = join(import.meta.dirname, "..", "..", "config", "samples");
+const GIB = 2 ** 30;
 
-function volumesIn(file: string): readonly KubeObject[] {
-  return parseAllDocuments(readFileSync(join(samples, file), "utf8"))
-    .map((document) => document.toJS() as KubeObject)
-    .filter((object) => object.kind === "RawstorVolume")
-    .map(({ metadata, ...rest }) => ({
-      ...rest,
-      metadata: { ...metadata, namespace: metadata.namespace ?? "default" },
-    }));
-}
+class World {
+  readonly clock = fakeWorld().clock;
+  readonly server = new FakeApiServer({
+    clock: this.clock,
+    kinds: [RAWSTOR_VOLUME, RAWSTOR_MAP, OST_TARGET],
+  });
+  readonly #stopping = new AbortController();
+  readonly #running: Promise<void>;
 
-it.each(["rawstor-volume-minimal.yaml", "rawstor-volume-full.yaml"])(
-  "%s is Stalled Unsupported, once, and nothing else is written",
-  async (file) => {
-    const { clock } = fakeWorld();
-    const server = new FakeApiServer({ clock, kinds: [RAWSTOR_VOLUME] });
+  constructor() {
     const manager = new Manager({
       name: "rawstor-operator",
       identity: "pod-0",
-      cluster: server,
+      cluster: this.server,
       logger: memoryLogger(),
-      clock,
-      timers: clock,
+      clock: this.clock,
+      timers: this.clock,
       rng: seededRng(1),
       freezeObjects: true,
     });
-    manager.add(rawstorVolumeController());
-    const stopping = new AbortController();
-    const running = manager.run(stopping.signal);
-    const volumes = volumesIn(file);
-    expect(volumes.length).toBeGreaterThan(0);
-    for (const volume of volumes) server.userApply(RAWSTOR_VOLUME, volume);
-    await clock.advance(60_000);
-    for (const found of server.readAll(VOLUMES)) {
-      const conditions = found.status?.conditions ?? [];
-      expect(conditions.map(({ type, status, reason }) => [type, status, reason])).toEqual([
-        ["Ready", "False", "Unsupported"],
-        ["Stalled", "True", "Unsupported"],
-      ]);
-      expect(computeKstatus(found)).toBe("Failed");
-    }
-    const writes = server.log.filter(
-      ({ method, path }) => method !== "GET" && !path.includes("/events"),
+    manager.add(
+      rawstorVolumeController({ replaceAfterMs: 300_000 }, new OperatorVolumePort(manager.client)),
     );
-    const kinds = "/apis/rawstor.io/v1alpha1/namespaces/default/rawstorvolumes";
-    expect(writes.map(({ path }) => path).sort()).toEqual(
-      volumes.map(({ metadata }) => `${kinds}/${metadata.name}/status`).sort(),
-    );
-    stopping.abort();
-    for (let turn = 0; turn < 40; turn += 1) {
-      await settle();
-      await clock.advance(1_000);
-    }
-    await running;
-  },
-);
+    this.#running = manager.run(this.#stopping.signal);
+  }
+
+  /** A target that is ready, or has not been since the year 2030, with this much room. */
+  target(
+    name: string,
+    availableBytes: number,
+    spec: Partial<OstTarget["spec"]> = {},
+    isReady = true,
+  ): void {
+    this.server.userApply(OST_TARGET, {
+      apiVersion: "rawstor.io/v1alpha1",
+      kind: "OstTarget",
+      metadata: { name },
+      spec: { nodeName: `node-${name}`, path: "/var/lib/rawstor/disks/a", ...spec },
+    } as KubeObject);
+    const lastTransitionTime = "2030-01-01T00:00:00Z";
+    const ready = {
+      type: "Ready",
+      status: isReady ? "True" : "False",
+      reason: "Available",
+      message: "",
+    };
+    const status = {
+      address: `10.0.0.${name.length}:7777`,
+      capacity: { totalBytes: 100 * GIB, usedBytes: 0, availableBytes },
+      conditions: [{ ...ready, lastTransitionTime }],
+    };
+    this.server.userPatch(OST_TARGET, { namespace: "", name }, { status }, "status", "ost");
+  }
+
+  volume(spec: Partial<RawstorVolume["spec"]>, name = "v"): void {
+    this.server.userApply(RAWSTOR_VOLUME, {
+      apiVersion: "rawstor.io/v1alpha1",
+      kind: "RawstorVolume",
+      metadata: { name, namespace: "default" },
+      spec: { size: "1Gi", ...spec },
+    } as KubeObject);
+  }
+
+  /** A volume with copies on the targets `a` and `bb`; mds has not made them yet. */
+  async volumeOnTwo(): Promise<void> {
+    this.target("a", 10 * GIB);
+    this.target("bb", 10 * GIB);
+    this.volume({});
+    await this.clock.advance(5_000);
+  }
+
+  /** The user names a copy that shall count. */
+  promote(target: string): void {
+    const key = { namespace: "default", name: "v" };
+    const annotations = { "rawstor.io/promote-copy": target };
+    this.server.userPatch(RAWSTOR_VOLUME, key, { metadata: { annotations } });
+  }
+
+  /** As mds would store it. */
+  async change(change: MapChange): Promise<void> {
+    const map = this.map();
+    const outcome = changeMap(map.spec, change);
+    if (outcome.kind !== "changed") throw new Error(JSON.stringify(outcome));
+    const key = { namespace: "", name: map.metadata.name ?? "" };
+    const gone = Object.keys(map.spec).filter((field) => !(field in outcome.spec));
+    const spec = { ...outcome.spec, ...Object.fromEntries(gone.map((field) => [field, null])) };
+    this.server.userPatch(RAWSTOR_MAP, key, { spec }, undefined, "mds");
+    await this.clock.advance(2_000);
+  }
+
+  map(): RawstorMap {
+    const [map] = this.server.readAll(MAPS);
+    if (map === undefined) throw new Error("there is no map");
+    return map;
+  }
+
+  seen(): { readonly conditions: readonly string[]; readonly status: RawstorVolume["status"] } {
+    const [volume] = this.server.readAll(VOLUMES);
+    const list = volume?.status?.conditions ?? [];
+    const conditions = list.map(({ type, status, reason }) => `${type}=${status} ${reason}`);
+    return { conditions, status: volume?.status };
+  }
+
+  message(type: string): string {
+    const found = this.seen().status?.conditions?.find((one) => one.type === type);
+    return found?.message ?? "";
+  }
+
+  async end(): Promise<void> {
+    this.#stopping.abort();
+    const ended = this.#running.then(() => true);
+    for (let turn = 0; turn < 40; turn += 1) await this.clock.advance(1_000);
+    await ended;
+  }
+}
+
+let world = new World();
+
+afterEach(async () => {
+  await world.end();
+  world = new World();
+});
+
+it("a volume gets its copies, is allocated once mds has made them, and tells its user", async () => {
+  for (const name of ["a", "bb", "ccc"]) world.target(name, 10 * GIB);
+  world.volume({});
+  await world.clock.advance(5_000);
+  const { metadata, spec } = world.map();
+  const [volume] = world.server.readAll(VOLUMES);
+  expect(metadata.name).toBe(volume?.metadata.uid);
+  expect(spec).toMatchObject({ sizeBytes: GIB, epoch: 0, volume: { name: "v" } });
+  expect(spec.copies).toHaveLength(2);
+  expect(world.seen().conditions).toContain("Allocated=False Progressing");
+
+  await world.change({ kind: "made" });
+  expect(world.seen().conditions).toEqual([
+    "Ready=True Available",
+    "Allocated=True Succeeded",
+    "Redundant=True Available",
+  ]);
+  expect(world.seen().status).toMatchObject({
+    volumeId: metadata.name,
+    targets: 2,
+    redundancy: { whole: 1, degraded: 0, lost: 0 },
+  });
+
+  await world.change({ kind: "open", holder: "h", node: "node-x" });
+  expect(world.seen().status?.node).toBe("node-x");
+  const target = spec.copies[0]?.target ?? "";
+  await world.change({ kind: "leave-out", holder: "h", target });
+  expect(world.seen().conditions).toContain("Redundant=False Degraded");
+  expect(world.seen().conditions).toContain("Ready=True Available");
+  expect(world.message("Redundant")).toContain(`${target} is out of date`);
+});
+
+it("a volume without a place says which failure domain is short of what", async () => {
+  world.target("a", 10 * GIB);
+  world.target("bb", GIB / 2);
+  world.target("ccc", 10 * GIB, { maintenance: "Cordon" });
+  world.volume({});
+  await world.clock.advance(5_000);
+  expect(world.server.readAll(MAPS)).toEqual([]);
+  expect(world.seen().conditions).toContain("Ready=False Unschedulable");
+  expect(world.message("Ready")).toBe(
+    "2 hosts with 1Gi free wanted, there is node-a; bb has 512Mi left; ccc is cordoned",
+  );
+
+  // As soon as there is room it is made.
+  world.target("dddd", 10 * GIB);
+  await world.clock.advance(5_000);
+  expect(
+    world
+      .map()
+      .spec.copies.map(({ target }) => target)
+      .sort(),
+  ).toEqual(["a", "dddd"]);
+});
+
+it("a volume grows, and never shrinks what it adopts", async () => {
+  world.target("a", 10 * GIB);
+  const policy = { redundancy: { copies: 1 } };
+  world.volume({ policy });
+  await world.clock.advance(5_000);
+  await world.change({ kind: "made" });
+  world.volume({ policy, size: "2Gi" });
+  await world.clock.advance(5_000);
+  expect(world.map().spec).toMatchObject({ sizeBytes: GIB, growToBytes: 2 * GIB });
+  expect(world.seen().conditions).toContain("Reconciling=True Progressing");
+  await world.change({ kind: "open", holder: "h", node: "n" });
+  await world.change({ kind: "grown", holder: "h", sizeBytes: 2 * GIB });
+  expect(world.seen().status?.sizeBytes).toBe(2 * GIB);
+
+  const volumeId = world.map().metadata.name ?? "";
+  world.server.userDelete(RAWSTOR_VOLUME, { namespace: "default", name: "v" });
+  await world.clock.advance(20_000);
+  expect(world.server.readAll(VOLUMES)).toEqual([]);
+  expect(world.map().spec.volume).toBeUndefined();
+
+  world.volume({ policy, volumeId }, "w");
+  await world.clock.advance(5_000);
+  expect(world.seen().conditions).toContain("Stalled=True Invalid");
+  expect(world.message("Stalled")).toContain("spec.size: the volume has 2Gi");
+  world.volume({ policy, volumeId, size: "2Gi" }, "w");
+  await world.clock.advance(5_000);
+  expect(world.map().spec.volume).toMatchObject({ name: "w" });
+});
+
+it("a copy moves away from a target that is drained, and the target is let go last", async () => {
+  for (const name of ["a", "bb", "ccc"]) world.target(name, 10 * GIB);
+  world.volume({});
+  await world.clock.advance(5_000);
+  await world.change({ kind: "made" });
+  const [first = "", second = ""] = world.map().spec.copies.map(({ target }) => target);
+  const third = ["a", "bb", "ccc"].find((name) => name !== first && name !== second) ?? "";
+  world.target(first, 10 * GIB, { maintenance: "Drain" });
+  await world.clock.advance(5_000);
+  const states = () =>
+    world.map().spec.copies.map((one) => {
+      return [one.target, one.state, ...(one.retiring === true ? ["retiring"] : [])].join(" ");
+    });
+  expect(states()).toEqual([`${first} Current`, `${second} Current`, `${third} Out`]);
+  await world.change({ kind: "open", holder: "h", node: "n", isBackground: true });
+  await world.change({ kind: "join", holder: "h", target: third });
+  await world.change({ kind: "synced", holder: "h", target: third });
+  await world.clock.advance(5_000);
+  expect(states()).toEqual([`${first} Current retiring`, `${second} Current`, `${third} Current`]);
+});
+
+it("a copy whose target is away too long is made elsewhere, if there is a place", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  world.target("a", 10 * GIB, {}, false);
+  await world.clock.advance(1_000);
+  expect(world.map().spec.copies).toHaveLength(2);
+  await world.change({ kind: "open", holder: "h", node: "n" });
+  await world.change({ kind: "leave-out", holder: "h", target: "a" });
+  expect(world.message("Redundant")).toBe("1 of 2 copies are current; a is out of date");
+  await world.clock.advance(330_000);
+  expect(world.message("Redundant")).toBe(
+    "1 of 2 copies are current; 1 more host with 1Gi free wanted, there is none; a is not ready",
+  );
+  world.target("ccc", 10 * GIB);
+  await world.clock.advance(5_000);
+  expect(world.map().spec.copies.at(-1)).toMatchObject({ target: "ccc", state: "Out" });
+});
+
+it("a volume that no client has had moves away from a target that is not ready for a minute", async () => {
+  await world.volumeOnTwo();
+  const states = () =>
+    world
+      .map()
+      .spec.copies.map(({ target, state, retiring }) => `${target} ${state} ${retiring === true}`);
+  expect(states().sort()).toEqual(["a Current false", "bb Current false"]);
+  world.target("a", 10 * GIB, {}, false);
+  world.target("ccc", 10 * GIB);
+  await world.clock.advance(100_000);
+  // Its object may be there: mds releases it once the target serves.
+  expect(states()).toEqual(["bb Current false", "ccc Current false", "a Out true"]);
+  expect(world.map().spec.epoch).toBe(0);
+});
+
+it("a copy that lacks writes counts only if a user names it and the other one is away", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  await world.change({ kind: "open", holder: "h", node: "n" });
+  world.promote("a");
+  world.target("bb", 10 * GIB, {}, false);
+  await world.clock.advance(5_000);
+  const current = () => copiesIn(world.map().spec, "Current").map(({ target }) => target);
+  expect(current()).toHaveLength(2);
+  const id = { namespace: "", name: world.map().metadata.name ?? "" };
+  const status = { work: { trouble: "a required copy is unavailable" } };
+  world.server.userPatch(RAWSTOR_MAP, id, { status }, "status", "mds");
+  await world.clock.advance(5_000);
+  expect(current()).toEqual(["a"]);
+});
+
+it("a stale copy is taken only when the current ones are gone and a user names it", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  await world.change({ kind: "open", holder: "h", node: "n" });
+  await world.change({ kind: "leave-out", holder: "h", target: "a" });
+  world.promote("a");
+  await world.clock.advance(5_000);
+  const stateOfA = () => world.map().spec.copies.find(({ target }) => target === "a")?.state;
+  expect(stateOfA()).toBe("Out");
+  world.target("bb", 10 * GIB, {}, false);
+  await world.clock.advance(5_000);
+  expect(stateOfA()).toBe("Current");
+  expect(world.map().spec.lease).toBeUndefined();
+});
+
+it("with Delete a volume goes once nothing uses it and its map is gone", async () => {
+  world.target("a", 10 * GIB);
+  world.volume({ policy: { redundancy: { copies: 1 } }, deletionPolicy: "Delete" });
+  await world.clock.advance(5_000);
+  await world.change({ kind: "made" });
+  await world.change({ kind: "open", holder: "h", node: "node-x" });
+  world.server.userDelete(RAWSTOR_VOLUME, { namespace: "default", name: "v" });
+  await world.clock.advance(20_000);
+  expect(world.message("Ready")).toContain("node node-x uses it");
+  expect(world.map().metadata).not.toHaveProperty("deletionTimestamp");
+
+  await world.change({ kind: "close", holder: "h" });
+  await world.clock.advance(20_000);
+  expect(world.map().metadata).toHaveProperty("deletionTimestamp");
+  expect(world.server.readAll(VOLUMES)).toHaveLength(1);
+  const key = { namespace: "", name: world.map().metadata.name ?? "" };
+  world.server.userPatch(RAWSTOR_MAP, key, { metadata: { finalizers: null } }, undefined, "mds");
+  await world.clock.advance(20_000);
+  expect(world.server.readAll(VOLUMES)).toEqual([]);
+});
+
+it("fields and values that are not served are refused by path, and no map is made", async () => {
+  const text = readFileSync(join(samples, "rawstor-volume-full.yaml"), "utf8");
+  world.target("a", 100 * GIB);
+  for (const document of parseAllDocuments(text)) {
+    const volume = document.toJS() as KubeObject;
+    const metadata = { ...volume.metadata, namespace: "default" };
+    world.server.userApply(RAWSTOR_VOLUME, { ...volume, metadata });
+  }
+  await world.clock.advance(60_000);
+  const found = world.server.readAll(VOLUMES);
+  expect(found.map((volume) => computeKstatus(volume))).toEqual(["Failed", "Failed", "Failed"]);
+  const messages = found.map(
+    ({ status }) => status?.conditions?.find(({ type }) => type === "Stalled")?.message,
+  );
+  expect(messages).toEqual([
+    expect.stringContaining("spec.policy.redundancy.dataShards"),
+    expect.stringContaining("spec.policy.encryption"),
+    expect.stringContaining("spec.source"),
+  ]);
+  expect(world.server.readAll(MAPS)).toEqual([]);
+});

@@ -1,50 +1,78 @@
-// Declaration of the RawstorVolume controller. The kind is part of the API already, but no volume
-// is served yet: every one is refused by name, and nothing is created, changed or pruned.
-import { conditions, FIELD_MANAGERS, REASONS } from "#api/meta/index.ts";
-import type { RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import { RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
-import type { AnyController, Kind } from "#controllers/runtime/index.ts";
-import { defineController, defineKind } from "#controllers/runtime/index.ts";
+// Declaration of the RawstorVolume controller for the framework.
+import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS } from "#api/meta/index.ts";
+import type { OstTarget, RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
+import type { AnyController } from "#controllers/runtime/index.ts";
+import { defineController, watch } from "#controllers/runtime/index.ts";
 
-const VOLUME: Kind<RawstorVolume> = defineKind<RawstorVolume>(RAWSTOR_VOLUME);
-const MESSAGE = "RawstorVolume is not served by this version: delete it, or upgrade the operator";
+import { served } from "./fields.ts";
+import {
+  MAP,
+  observe,
+  TARGET,
+  targetMatters,
+  VOLUME,
+  volumesOfMap,
+  volumesOfTarget,
+} from "./observe.ts";
+import { permissions } from "./permissions.ts";
+import { finalize } from "./plan/finalize.ts";
+import type { Observed, VolumeCall, VolumeDefaults, VolumePlan } from "./plan/plan.ts";
+import { plan } from "./plan/plan.ts";
+import type { VolumePort } from "./port.ts";
+import type { VolumeFields } from "./status.ts";
+import { computeStatus } from "./status.ts";
 
-/** The controller. */
-export function rawstorVolumeController(): AnyController {
+/** A volume may go once its data is gone; after this long it says so as `Stalled`. */
+const FINALIZE_TIMEOUT_MS = 10 * 60 * 1000;
+
+/** Places change slowly, and nothing tells when a target has been away for too long. */
+const LOOK_AGAIN_MS = 30_000;
+
+/** The controller. `port` changes maps. */
+export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePort): AnyController {
   return defineController<
     RawstorVolume,
-    { readonly volume: RawstorVolume },
-    undefined,
-    object,
-    never,
-    undefined,
-    undefined
+    Observed,
+    VolumePlan,
+    VolumeFields,
+    VolumeCall,
+    VolumePort,
+    VolumeDefaults
   >({
     name: "rawstor-volume",
     kind: VOLUME,
     fieldManager: FIELD_MANAGERS.rawstorVolume,
     children: [],
-    permissions: [],
-    port: undefined,
-    defaults: undefined,
-    observe: (key, reader) => {
-      const volume = reader.get(VOLUME, key);
-      return volume === undefined ? undefined : { volume };
+    watches: [
+      watch<RawstorMap>({ kind: MAP, wakes: volumesOfMap }),
+      watch<OstTarget>({ kind: TARGET, wakes: volumesOfTarget, matters: targetMatters }),
+    ],
+    permissions,
+    served,
+    port,
+    defaults,
+    // One at a time: each sees what the one before has promised.
+    concurrency: 1,
+    observe,
+    plan,
+    render: (_observed, next) => (next.refusal === undefined ? [] : { refused: next.refusal }),
+    calls: (next) => next.calls,
+    act: async (calls, at, signal) => {
+      for (const call of calls) await at.change(call, signal);
     },
-    plan: () => undefined,
-    render: () => ({
-      refused: { reason: REASONS.Unsupported, path: "spec", message: MESSAGE },
-    }),
-    computeStatus: () => ({
-      fields: {},
-      conditions: [
-        {
-          type: conditions.READY,
-          status: "False",
-          reason: REASONS.Unsupported,
-          message: MESSAGE,
-        },
-      ],
-    }),
+    computeStatus,
+    requeueAfterMs: ({ map, places }, { trouble, shortage }) => {
+      const isAway = map?.spec.copies.some(
+        (copy) => places.find(({ target }) => target === copy.target)?.downSinceMs !== undefined,
+      );
+      const waits = isAway === true || trouble !== undefined || shortage !== undefined;
+      return waits ? LOOK_AGAIN_MS : undefined;
+    },
+    finalizer: {
+      name: FINALIZERS.rawstorVolume,
+      timeoutMs: FINALIZE_TIMEOUT_MS,
+      escapeAnnotation: ANNOTATIONS.abandonRawstor,
+      finalize,
+    },
   });
 }

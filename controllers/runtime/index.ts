@@ -10,6 +10,7 @@ export {
   parseKey,
 } from "./kinds/kind.ts";
 export type { Kind, KubeObject, Live, LiveObject, ObjectKey } from "./kinds/kind.ts";
+export type { ConditionDraft } from "#api/meta/index.ts";
 export { child, defineController, index, watch } from "./controller/types.ts";
 export type {
   AnyController,
@@ -17,7 +18,6 @@ export type {
   ChangeSet,
   Child,
   ChildKind,
-  ConditionDraft,
   Controller,
   EventDraft,
   Finalization,
@@ -42,6 +42,8 @@ export {
   leasePermissions,
   requiredPermissions,
 } from "./controller/permissions.ts";
+export { explainField } from "./fields/explain.ts";
+export type { KnownFields } from "./fields/explain.ts";
 export { findUnsupported } from "./fields/unsupported.ts";
 export type { FieldTable } from "./fields/unsupported.ts";
 export { SERVICE_ACCOUNT_DIR } from "./client/config.ts";
@@ -118,9 +120,17 @@ export {
   addOperatorFlags,
   addShardFlags,
   clusterConfigOf,
+  parseNames,
   parseListen,
+  podOf,
   shardOfFlags,
 } from "./lifecycle/flags.ts";
 export type { Environment, ListenAddress, OperatorFlags, ShardFlags } from "./lifecycle/flags.ts";
+export {
+  imageBeside,
+  readOwnImage,
+  requireImageBeside,
+  versionOfImage,
+} from "./lifecycle/own-image.ts";
 export { runOperator } from "./lifecycle/run-operator.ts";
 export type { CommonOptions, OperatorParts } from "./lifecycle/run-operator.ts";

@@ -32,6 +32,8 @@ export interface DiskSpec {
   readonly volumes?: number;
   /** Size of each PV in MiB; 256 by default. */
   readonly volumeMib?: number;
+  /** Further local PVs per node of 1 GiB, the default size of a class's data; 2 by default. */
+  readonly large?: number;
   /** Folders for OstTarget per node, `/var/lib/rawstor/disks/disk-1` and so on; 2 by default. */
   readonly raw?: number;
   /** Size of each of them in MiB; 512 by default. */

@@ -8,6 +8,7 @@ import { kindEngine } from "./engines/kind.ts";
 import { kubeconfigEngine } from "./engines/kubeconfig.ts";
 import { localEngine } from "./engines/local/engine.ts";
 import { hostFiles } from "./files.ts";
+export { startMetricsServer, startPrometheus } from "./engines/local/monitoring.ts";
 import { clusterNames, clustersOf, stateBase } from "./engines/local/state.ts";
 import type { CommandRunner } from "./run.ts";
 import { hostRunner } from "./run-host.ts";

@@ -31,6 +31,9 @@ export interface CommandRunner {
   run(argv: readonly string[], options?: CommandOptions): Promise<CommandResult>;
 }
 
+/** Told about progress, one line at a time. */
+export type Say = (line: string) => void;
+
 /** Closed set of failures of the harness. */
 export type ClusterErrorCode =
   | "CLUSTER_COMMAND_FAILED"

@@ -1,14 +1,26 @@
 // Every version that the cluster harness builds or expects, in one place. A change here makes a new
 // folder in the caches, so the old programs stay usable for a checkout of the older commit.
 
-/** Kubernetes; the staging modules `k8s.io/X` follow as v0.MINOR.PATCH. */
-export const KUBERNETES_VERSION = "v1.34.4";
+/**
+ * Kubernetes; the staging modules `k8s.io/X` follow as v0.MINOR.PATCH. Every source of ready-built
+ * programs has this release.
+ */
+export const KUBERNETES_VERSION = "v1.34.3";
 
 /** etcd server; the 3.6 line is the first with everything "consistent list from cache" needs. */
 export const ETCD_VERSION = "v3.6.16";
 
-/** CoreDNS, built with only the plugins that a cluster's DNS uses. */
+/** CoreDNS; compiled here, it has only the plugins that a cluster's DNS uses. */
 export const COREDNS_VERSION = "v1.14.7";
+
+/** Prometheus, for `npm start -- --monitoring`; conda-forge has no newer one. */
+export const PROMETHEUS_VERSION = "v2.34.0";
+
+/** metrics-server, beside it. */
+export const METRICS_SERVER_VERSION = "v0.8.1";
+
+/** Helm, where PATH has none. */
+export const HELM_VERSION = "v4.2.0";
 
 /** The node image of engine `kind`; same minor version as {@link KUBERNETES_VERSION}. */
 export const KIND_NODE_IMAGE = "kindest/node:v1.34.3";

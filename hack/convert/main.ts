@@ -1,12 +1,13 @@
 // `npm run convert -- FILE`: upstream's packages, collections and runtimes as our kinds, on stdout.
 // Warnings go to stderr. Ends with 1, and prints no object, if something cannot be converted.
 
-import { readFile } from "node:fs/promises";
-
 import { stringify } from "yaml";
 
 import { convert } from "#api/convert/index.ts";
-import type { Note } from "#api/convert/index.ts";
+import type { Conversion, Note } from "#api/convert/index.ts";
+
+import { readText } from "./text.ts";
+import { unservedOf } from "./unserved.ts";
 
 const HELP = `npm run convert -- FILE...
 
@@ -25,10 +26,10 @@ async function main(args: readonly string[]): Promise<number> {
   let failed = false;
   const documents: string[] = [];
   for (const file of args) {
-    const text = await readFile(file === "-" ? "/dev/stdin" : file, "utf8");
-    const { objects, warnings, refusals } = convert(text);
+    const { objects, warnings, refusals } = convert(await readText(file));
     for (const note of warnings) tell(file, "warning", note);
     for (const note of refusals) tell(file, "refused", note);
+    for (const object of objects) tellUnserved(object);
     failed ||= refusals.length > 0;
     documents.push(...objects.map((object) => stringify(object, { version: "1.1" })));
   }
@@ -42,4 +43,16 @@ function tell(file: string, what: string, note: Note): void {
   process.stderr.write(`${file}:${note.line}: ${what}: ${path}${note.message}\n`);
 }
 
-process.exitCode = await main(process.argv.slice(2));
+/** What is converted, but would leave the object Stalled. */
+function tellUnserved(object: Conversion["objects"][number]): void {
+  const about = `${object.kind} ${object.metadata.name ?? ""}`;
+  for (const line of unservedOf(object))
+    process.stderr.write(`${about}: not served yet: ${line}\n`);
+}
+
+try {
+  process.exitCode = await main(process.argv.slice(2));
+} catch (cause: unknown) {
+  process.stderr.write(`error: ${cause instanceof Error ? cause.message : String(cause)}\n`);
+  process.exitCode = 1;
+}

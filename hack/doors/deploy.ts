@@ -68,7 +68,7 @@ export async function installKinds(cluster: Cluster): Promise<void> {
   // Server-side: a CRD is larger than the annotation that client-side apply needs.
   const folder = join(ROOT, "crds");
   await cluster.kubectl([...applyServerSide(), "-k", folder]);
-  const kinds = (await readdir(folder)).filter((name) => name !== "kustomization.yaml");
+  const kinds = (await readdir(folder)).filter((name) => name.endsWith(".yaml"));
   const names = kinds.map((file) => file.replace(/^([^.]+)\.(.+)\.yaml$/, "crd/$1.$2"));
   await cluster.kubectl(["wait", "--for=condition=Established", "--timeout=60s", ...names]);
 }

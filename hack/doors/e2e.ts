@@ -1,4 +1,4 @@
-// `npm run e2e [-- JEST ARGUMENTS]`: the tests on a real cluster, or some: `npm run e2e -- scale`.
+// `npm run e2e -- all`: every test on a real cluster; `npm run e2e -- NAME`: files of that name.
 // The cluster stays up for the next run and for looking around; `npm test` removes its own.
 import {
   bringUpE2eCluster,
@@ -7,13 +7,19 @@ import {
   prepareClusterPrograms,
 } from "./e2e-cluster.ts";
 import { runJest } from "./jest.ts";
+import { needNoCluster } from "./long-e2e.ts";
 
+const words = process.argv.slice(2);
+const isAlone = needNoCluster(words);
 await prepareClusterPrograms();
-await bringUpE2eCluster();
-process.exitCode = await runJest(["e2e"], process.argv.slice(2));
-if (process.exitCode !== 0) {
+if (!isAlone) await bringUpE2eCluster();
+const args = words.filter((arg) => arg !== "all");
+process.exitCode = await runJest(["e2e"], args);
+if (process.exitCode !== 0 && !isAlone) {
   const folder = await keepE2eLogs();
   if (folder !== undefined) console.error(`objects, events and logs: ${folder}`);
 }
-console.error(`the cluster stays up: npm run cluster -- status --name ${E2E_CLUSTER}`);
-console.error(`remove it with: npm run down -- --name ${E2E_CLUSTER}`);
+if (!isAlone) {
+  console.error(`the cluster stays up: npm run cluster -- status --name ${E2E_CLUSTER}`);
+  console.error(`remove it with: npm run down -- --name ${E2E_CLUSTER}`);
+}

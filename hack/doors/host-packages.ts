@@ -45,6 +45,11 @@ export const CLUSTER_PROGRAMS: readonly HostProgram[] = [
   },
 ];
 
+/** What the image of the CSI driver takes from this machine besides. */
+export const STORAGE_PROGRAMS: readonly HostProgram[] = [
+  { program: "mkfs.xfs", package: "xfsprogs", purpose: "formats volumes with XFS" },
+];
+
 /** What runs Zenoh's own clients and routers, to which tests compare ours. */
 export const PYTHON_PROGRAMS: readonly HostProgram[] = [
   { program: "python3", package: "python3", purpose: "runs Zenoh's own clients" },
@@ -54,6 +59,7 @@ export const PYTHON_PROGRAMS: readonly HostProgram[] = [
 /** What tests need besides: the recorder of writes that rebuilds a disk after a power failure. */
 export const TEST_PROGRAMS: readonly HostProgram[] = [
   ...PYTHON_PROGRAMS,
+  ...STORAGE_PROGRAMS,
   { program: "strace", package: "strace", purpose: "records what a program writes" },
 ];
 
@@ -73,11 +79,17 @@ export function missingPrograms(
   });
 }
 
-/** Guarantees that the programs are installed; uses apt as root, else throws with advice. */
+const OTHER_ENGINES = "Or choose --engine kind (needs Docker) or --engine kubeconfig.";
+
+/**
+ * Guarantees that the programs are installed; uses apt as root, else throws with advice, which ends
+ * with `otherwise`.
+ */
 export async function ensureHostPrograms(
   runner: CommandRunner,
   say: (line: string) => void,
   wanted: readonly HostProgram[] = CLUSTER_PROGRAMS,
+  otherwise: string = OTHER_ENGINES,
 ): Promise<void> {
   const find = (): readonly HostProgram[] =>
     missingPrograms(wanted, existsSync, process.env["PATH"] ?? "");
@@ -93,7 +105,7 @@ export async function ensureHostPrograms(
       "CLUSTER_HOST",
       `missing: ${listed}. They are not installed for you because ${why}. ` +
         `On Debian or Ubuntu: apt-get install ${packages.join(" ")}; elsewhere the packages for ` +
-        `the same purpose. Or choose --engine kind (needs Docker) or --engine kubeconfig.`,
+        `the same purpose. ${otherwise}`.trimEnd(),
     );
   }
   say(`installing Debian packages: ${packages.join(" ")}`);

@@ -22,8 +22,6 @@ const TEST_TIMEOUT_MS: Readonly<Record<JestProject, number>> = {
 /** Conformance in three parts that can run beside each other. */
 const MUTATION = "/test/conformance/mutation/";
 const DATA_PLANE = "/test/conformance/(odgm|gateway)/";
-/** Runs only when it is asked for by name. Why: the README beside it. */
-const GRID = "/test/e2e/grid\\.test";
 
 /** The steps of `npm test` that are tests, in its order: a project, and which files, for Jest. */
 export const JEST_STEPS = {
@@ -36,7 +34,7 @@ export const JEST_STEPS = {
   },
   mutation: { project: "conformance", files: [`--testPathPatterns=${MUTATION}`] },
   integration: { project: "integration", files: [] },
-  e2e: { project: "e2e", files: [`--testPathIgnorePatterns=${GRID}`] },
+  e2e: { project: "e2e", files: [] },
 } as const satisfies Readonly<
   Record<string, { readonly project: JestProject; readonly files: readonly string[] }>
 >;
@@ -75,5 +73,19 @@ export async function runJest(
   args: readonly string[],
 ): Promise<number> {
   const env = args.includes("--golden") ? { OAAS_GOLDEN: "1" } : {};
-  return runNode(jestArguments(projects, args), { env });
+  return runNode(jestArguments(projects, belowRoot(args)), { env });
+}
+
+/**
+ * The names of files that come before any option, as patterns for paths below the repository: the
+ * folder that it lies in may have the same name.
+ */
+export function belowRoot(args: readonly string[], root: string = ROOT): readonly string[] {
+  const first = args.findIndex((arg) => arg.startsWith("-"));
+  const names = first === -1 ? args : args.slice(0, first);
+  const folder = `${root.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")}/`;
+  const patterns = names.map((name) =>
+    name.startsWith("/") ? name : `${folder}.*${name.replace(/^\.\//, "")}`,
+  );
+  return [...patterns, ...args.slice(names.length)];
 }

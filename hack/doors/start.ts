@@ -11,8 +11,14 @@ import { openCluster } from "#hack/cluster/index.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { withClusterOptions } from "#hack/cluster/options.ts";
 import type { ClusterOptions } from "#hack/cluster/options.ts";
+import { hostRunner } from "#hack/cluster/run-host.ts";
 import { waitFor } from "#hack/cluster/wait.ts";
-import { applyManifest, deploySystem, shipImages } from "./deploy.ts";
+import { archivesOf, buildImages } from "#hack/images/index.ts";
+import type { BuiltImage } from "#hack/images/index.ts";
+import { applyManifest, deploySystem } from "./deploy.ts";
+import { ensureHostPrograms, STORAGE_PROGRAMS } from "./host-packages.ts";
+import { deployMonitoring } from "./monitoring.ts";
+import { deployStorage } from "./storage.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
 const SAMPLE = join(ROOT, "config", "samples", "quickstart.yaml");
@@ -21,6 +27,8 @@ const NODE_PORT = 30080;
 const CLASS_PATH = "/api/class/quickstart.Counter";
 
 interface StartOptions extends ClusterOptions {
+  readonly storage?: boolean;
+  readonly monitoring?: boolean;
   readonly nodes?: number;
 }
 
@@ -57,9 +65,12 @@ function say(line: string): void {
 }
 
 async function start(options: StartOptions): Promise<void> {
+  // Packed while the cluster comes up.
+  const images = buildImages(undefined, { say });
+  images.catch(() => undefined); // `run` awaits it
   const cluster = await openCluster({ ...options, say });
   try {
-    await run(cluster);
+    await run(cluster, images, options);
   } catch (cause) {
     await cluster.logs(LOGS);
     say(`failed; objects, events and logs are in ${LOGS}`);
@@ -67,9 +78,15 @@ async function start(options: StartOptions): Promise<void> {
   }
 }
 
-async function run(cluster: Cluster): Promise<void> {
-  say("images");
-  const images = await shipImages(cluster, say);
+async function run(
+  cluster: Cluster,
+  building: Promise<readonly BuiltImage[]>,
+  { storage = false, monitoring = false }: StartOptions,
+): Promise<void> {
+  if (storage) await storagePrograms();
+  const images = await building;
+  say("images onto the nodes");
+  await cluster.loadImages(archivesOf(images));
   say("kinds, operators, gateway");
   await deploySystem(cluster, images, say);
   say("sample quickstart");
@@ -81,7 +98,18 @@ async function run(cluster: Cluster): Promise<void> {
   } finally {
     door.close();
   }
-  await farewell(cluster, door.forwarded ? undefined : door.url);
+  if (storage) await deployStorage(cluster, images, say);
+  const prometheus = monitoring ? await deployMonitoring(cluster, say) : undefined;
+  await farewell(cluster, door.forwarded ? undefined : door.url, prometheus);
+}
+
+/** Volumes with ext4 need none of them. */
+async function storagePrograms(): Promise<void> {
+  try {
+    await ensureHostPrograms(hostRunner, say, STORAGE_PROGRAMS);
+  } catch (cause) {
+    say(`volumes without XFS: ${errorMessage(cause)}`);
+  }
 }
 
 async function packageReady(cluster: Cluster): Promise<void> {
@@ -187,7 +215,11 @@ async function show(url: string, call: Call): Promise<void> {
   );
 }
 
-async function farewell(cluster: Cluster, url: string | undefined): Promise<void> {
+async function farewell(
+  cluster: Cluster,
+  url: string | undefined,
+  prometheus: string | undefined,
+): Promise<void> {
   const columns = "NAME:.metadata.name,NODE:.spec.nodeName,STATE:.status.phase";
   const get = ["get", "pods", "--namespace=default", "-o", `custom-columns=${columns}`];
   const pods = await cluster.kubectl(get);
@@ -202,6 +234,12 @@ async function farewell(cluster: Cluster, url: string | undefined): Promise<void
     ...(url === undefined
       ? [`  npm run cluster -- kubectl${named} port-forward -n oaas-system service/gateway 8080`]
       : [`  curl -d '{"amount":5}' ${url}${CLASS_PATH}/objects/visits/invokes/counter`]),
+    ...(prometheus === undefined
+      ? []
+      : [
+          `  ${prometheus}/alerts      # Prometheus`,
+          `  npm run cluster -- kubectl${named} top pods -A`,
+        ]),
     `  npm run cluster -- node stop node-1${named}      # and see that nothing is lost`,
     `  export KUBECONFIG=${cluster.kubeconfigPath}`,
     `  npm run down${cluster.name === "dev" ? "" : ` -- --name ${cluster.name}`}`,
@@ -213,6 +251,8 @@ async function farewell(cluster: Cluster, url: string | undefined): Promise<void
 const command = withClusterOptions(new Command("npm start --"))
   .description("a cluster with the system and a sample that answers")
   .option("--nodes <n>", "worker nodes (default 2)", Number)
+  .option("--storage", "also Rawstor volumes for claims; the first build takes some minutes")
+  .option("--monitoring", "also Prometheus and metrics-server, as processes of this machine")
   .action(start);
 
 try {

@@ -2,7 +2,7 @@ import { glob } from "node:fs/promises";
 
 import { describe, expect, it } from "@jest/globals";
 
-import { JEST_STEPS, jestArguments } from "./jest.ts";
+import { belowRoot, JEST_STEPS, jestArguments } from "./jest.ts";
 import { ALL_STEPS, CHECK_STEPS, inLanes, selectSteps } from "./steps.ts";
 
 describe("selectSteps", () => {
@@ -52,5 +52,17 @@ describe("steps", () => {
     ]);
     expect(inLanes(["mutants", "e2e"])).toEqual([[["e2e"], ["mutants"]]]);
     expect(inLanes(ALL_STEPS).flat(2).toSorted()).toEqual([...ALL_STEPS].toSorted());
+  });
+});
+
+describe("names of test files", () => {
+  it("are looked for below the repository only", () => {
+    const root = "/srv/code (new)";
+    const [pattern = "", ...others] = belowRoot(["code", "-t", "a b", "later"], root);
+    expect(others).toEqual(["-t", "a b", "later"]);
+    expect(new RegExp(pattern).test(`${root}/test/e2e/code.test.ts`)).toBe(true);
+    expect(new RegExp(pattern).test(`${root}/test/e2e/calls.test.ts`)).toBe(false);
+    const [typed = ""] = belowRoot(["./test/e2e"], root);
+    expect(new RegExp(typed).test(`${root}/test/e2e/calls.test.ts`)).toBe(true);
   });
 });

@@ -7,6 +7,7 @@ import { removeClustersOf } from "#hack/cluster/index.ts";
 
 import { FAILURE_LOGS, keepE2eLogs, removeE2eCluster } from "./e2e-cluster.ts";
 import { JEST_STEPS, jestArguments, type JestStep } from "./jest.ts";
+import { leaveOutLongTests } from "./long-e2e.ts";
 import { runNode } from "./run-node.ts";
 import { exitCodeOf, inSequence, Signals } from "./signals.ts";
 import { budgetTable, closingLine, tallyCheck, tallyJest, type StepResult } from "./tally.ts";
@@ -32,12 +33,14 @@ const CHECKS: Readonly<Record<string, readonly string[]>> = {
 const SEEDS: Readonly<Record<string, readonly string[]>> = {
   "sim-operators": ["test/simulation/run/main.ts", "operators", "--seeds", "2000"],
   "sim-odgm": ["test/simulation/run/main.ts", "odgm", "--seeds", "2000"],
+  "sim-volume": ["test/simulation/run/main.ts", "volume", "--seeds", "2000"],
 };
 
 /** Proofs that the tests bite: name and the command line of Node. */
 const PROOFS: Readonly<Record<string, readonly string[]>> = {
   mutants: ["hack/mutants/main.ts", "operators"],
   "mutants-odgm": ["hack/mutants/main.ts", "odgm"],
+  "mutants-volume": ["hack/mutants/main.ts", "volume"],
 };
 
 /** The steps that need no cluster, no network and no disk of their own. */
@@ -58,7 +61,7 @@ type Lanes = readonly (readonly string[])[];
 const BESIDE: readonly Lanes[] = [
   [["lint"], ["format", "types", "tidy", "gen"]],
   [["data-plane"], ["conformance", "mutation", "integration"]],
-  [["e2e"], ["mutants", "mutants-odgm"]],
+  [["e2e"], ["mutants", "mutants-odgm", "mutants-volume"]],
 ];
 
 /** Shares of the warm budget, in seconds; together 43 minutes by the clock. */
@@ -71,6 +74,7 @@ const STEP_BUDGETS_SECONDS: Readonly<Record<string, number>> = {
   unit: 170,
   "sim-operators": 90,
   "sim-odgm": 90,
+  "sim-volume": 90,
   simulation: 60,
   "data-plane": 900,
   conformance: 300,
@@ -78,6 +82,7 @@ const STEP_BUDGETS_SECONDS: Readonly<Record<string, number>> = {
   integration: 330,
   mutants: 160,
   "mutants-odgm": 170,
+  "mutants-volume": 170,
   e2e: 760,
 };
 const WARM_BUDGET_MINUTES = 43;
@@ -218,7 +223,8 @@ async function runTests(
   await rm(reportPath, { force: true });
   const { project, files } = JEST_STEPS[step];
   const output = ["--json", `--outputFile=${reportPath}`, "--passWithNoTests"];
-  const args = jestArguments([project], [...output, ...files]);
+  const left = step === "e2e" ? await leaveOutLongTests((line) => console.log(line)) : [];
+  const args = jestArguments([project], [...output, ...files, ...left]);
   const exitCode = await runNode(args, {
     ...running,
     env: { OAAS_CLUSTER_OWNER: RUN },

@@ -4,7 +4,7 @@ import { compareWithRelease, judge } from "./baseline.ts";
 import { findingText } from "./crd-main.ts";
 import type { CrdFinding } from "./crd-main.ts";
 
-it("crds/ breaks nobody who uses the last release, unless accepted.yaml says why", async () => {
+it("crds/ breaks no user of the last release, unless accepted.yaml says why", async () => {
   const { released, unaccepted, stale } = await compareWithRelease();
   expect(released).toContain("opackages.oaas.io");
   expect(unaccepted.map(findingText)).toEqual([]);

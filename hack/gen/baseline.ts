@@ -1,5 +1,5 @@
 // The CRDs of the last release, and what has been accepted to break since. A test compares `crds/`
-// with them, so that a breaking change is a decision that somebody wrote down.
+// with them, so that a breaking change is a decision on record.
 
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -75,7 +75,7 @@ export async function recordRelease(): Promise<void> {
 }
 
 const ACCEPTED_HEAD =
-  "# Changes of crds/ since the last release that break somebody and are meant: a list of\n" +
+  "# Changes of crds/ since the last release that break users and are intended: a list of\n" +
   "# {crd, path, change, reason}. `npm run unit -- hack/gen/baseline` prints what is missing.\n";
 
 async function presentCrds(): Promise<string> {

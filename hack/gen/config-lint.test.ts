@@ -22,10 +22,17 @@ const files = readdirSync(folder, { recursive: true, encoding: "utf8" })
   .filter((file) => file.endsWith(".yaml"))
   .map((file) => join(folder, file));
 
+/** These mount volumes for other pods, which only root of the node can; they have their namespace. */
+const ROOT_OF_NODE = new RegExp(
+  "^DaemonSet csi-(node|keeper): (shares a namespace of the host|volume \\w+ is a path of the host|" +
+    "container \\w+: (may run as root|may gain privileges|is privileged|keeps capabilities|" +
+    "has no seccomp profile))$",
+);
+
 it("config/ breaks no rule", () => {
   const manifests = files.flatMap(manifestsOf);
   expect(manifests.filter(({ kind }) => kind === "Deployment").length).toBeGreaterThan(2);
-  expect(configProblems(manifests)).toEqual([]);
+  expect(configProblems(manifests).filter((problem) => !ROOT_OF_NODE.test(problem))).toEqual([]);
 });
 
 const secure = {
@@ -71,7 +78,18 @@ function binding(name: string, subject: object): Manifest {
   return object("ClusterRoleBinding", "rbac.authorization.k8s.io/v1", rest);
 }
 
-const spread = { ...pod, topologySpreadConstraints: [{}] };
+const rule = {
+  whenUnsatisfiable: "DoNotSchedule",
+  nodeTaintsPolicy: "Honor",
+  matchLabelKeys: ["pod-template-hash"],
+};
+const spread = { ...pod, topologySpreadConstraints: [rule] };
+const selector = { matchLabels: labels };
+const budget = { selector, unhealthyPodEvictionPolicy: "AlwaysAllow" };
+
+function spreadBy(parts: object): readonly Manifest[] {
+  return [deployment({ ...pod, topologySpreadConstraints: [{ ...rule, ...parts }] }, 2)];
+}
 const account = { kind: "ServiceAccount", name: "a" };
 const secrets = { apiGroups: [""], resources: ["secrets"] };
 
@@ -103,7 +121,15 @@ describe("is told", () => {
     ["a namespace of the host", [deployment({ ...pod, hostNetwork: true })]],
     ["a path of the host", [deployment({ ...pod, volumes: [{ name: "v", hostPath: {} }] })]],
     ["no rule that spreads them", [deployment(pod, 2)]],
+    ["only if the scheduler likes it", spreadBy({ whenUnsatisfiable: "ScheduleAnyway" })],
+    ["among those they replace", spreadBy({ matchLabelKeys: undefined })],
+    ["over nodes that take none of them", spreadBy({ nodeTaintsPolicy: undefined })],
     ["no disruption budget", [deployment(spread, 2)]],
+    [
+      "hold up a drain",
+      [deployment(spread, 2), object("PodDisruptionBudget", "policy/v1", { spec: { selector } })],
+    ],
+    ["no network policy", [withContainer({ ports: [{ containerPort: 1 }] })]],
     [
       "selects no pods of ours",
       [deployment(pod), object("Service", "v1", { spec: { selector: { app: "b" } } })],
@@ -125,10 +151,10 @@ describe("is told", () => {
 });
 
 it("nothing is said about good ones", () => {
-  const budget = { spec: { selector: { matchLabels: labels } } };
   const manifests = [
     deployment(spread, 2),
-    object("PodDisruptionBudget", "policy/v1", budget),
+    object("PodDisruptionBudget", "policy/v1", { spec: budget }),
+    object("NetworkPolicy", "networking.k8s.io/v1", { spec: { podSelector: selector } }),
     object("Service", "v1", { spec: { selector: labels } }),
     role({ ...secrets, verbs: ["list", "watch"] }),
     binding("a", account),

@@ -1,6 +1,6 @@
 // What a manifest of ours must have that kubectl does not ask for: those rules of kube-linter and
 // polaris that matter here, over plain objects.
-// Source: kubernetes Pod Security Standards (restricted); design 1, "Security from the first day".
+// Source: kubernetes Pod Security Standards (restricted).
 
 /** A manifest. */
 export interface Manifest {
@@ -52,8 +52,14 @@ interface PodSpec {
   readonly hostPID?: boolean;
   readonly hostIPC?: boolean;
   readonly affinity?: object;
-  readonly topologySpreadConstraints?: readonly object[];
+  readonly topologySpreadConstraints?: readonly Spread[];
   readonly volumes?: readonly { readonly name: string; readonly hostPath?: object }[];
+}
+
+interface Spread {
+  readonly whenUnsatisfiable?: string;
+  readonly nodeTaintsPolicy?: string;
+  readonly matchLabelKeys?: readonly string[];
 }
 
 interface Container {
@@ -64,6 +70,7 @@ interface Container {
     readonly requests?: Readonly<Record<string, string>>;
     readonly limits?: Readonly<Record<string, string>>;
   };
+  readonly ports?: readonly object[];
   readonly livenessProbe?: object;
   readonly readinessProbe?: object;
 }
@@ -95,7 +102,6 @@ function workloadProblems(manifest: Manifest): readonly string[] {
   if (workload === undefined) return [];
   if (pod === undefined) return ["has no pod"];
   const several = (workload.replicas ?? 1) > 1;
-  const spread = pod.affinity !== undefined || pod.topologySpreadConstraints !== undefined;
   const account = pod.serviceAccountName ?? "default";
   return [
     ...(pod.hostNetwork === true || pod.hostPID === true || pod.hostIPC === true
@@ -105,7 +111,7 @@ function workloadProblems(manifest: Manifest): readonly string[] {
       .filter((volume) => volume.hostPath !== undefined)
       .map((volume) => `volume ${volume.name} is a path of the host`),
     ...(account === "default" ? ["runs as the default service account"] : []),
-    ...(several && !spread ? ["several replicas and no rule that spreads them"] : []),
+    ...(several ? spreadProblems(pod.topologySpreadConstraints) : []),
     ...[...(pod.initContainers ?? []), ...(pod.containers ?? [])].flatMap((container) =>
       containerProblems(container, pod.securityContext ?? {}).map(
         (problem) => `container ${container.name}: ${problem}`,
@@ -117,6 +123,17 @@ function workloadProblems(manifest: Manifest): readonly string[] {
         : [],
     ),
   ];
+}
+
+/** A wish is not kept in a rollout, whose old pods count, and a tainted node takes no pod. */
+function spreadProblems([first]: readonly Spread[] = []): readonly string[] {
+  if (first === undefined) return ["several replicas and no rule that spreads them"];
+  const must: readonly (readonly [boolean, string])[] = [
+    [first.whenUnsatisfiable === "DoNotSchedule", "are spread only if the scheduler likes it"],
+    [first.matchLabelKeys?.[0] === "pod-template-hash", "are spread among those they replace"],
+    [first.nodeTaintsPolicy === "Honor", "are spread over nodes that take none of them"],
+  ];
+  return must.filter(([holds]) => !holds).map(([, problem]) => `several replicas that ${problem}`);
 }
 
 function containerProblems(container: Container, pod: Security): readonly string[] {
@@ -153,6 +170,7 @@ function roleProblems(manifest: Manifest): readonly string[] {
   if (manifest.kind !== "Role" && manifest.kind !== "ClusterRole") return [];
   return ((manifest["rules"] ?? []) as readonly Rule[]).flatMap((rule) => {
     const { apiGroups = [], resources = [], verbs = [] } = rule;
+    const isOfAll = (rule.resourceNames ?? []).length === 0;
     const has = (verb: string): boolean => verbs.includes(verb);
     const on = (resource: string): boolean => resources.includes(resource);
     const of = resources.join(", ");
@@ -160,8 +178,8 @@ function roleProblems(manifest: Manifest): readonly string[] {
       ...([...apiGroups, ...resources, ...verbs].some((word) => word.includes("*"))
         ? [`a wildcard on ${of}`]
         : []),
-      ...(on("secrets") && (has("get") || has("update") || has("delete"))
-        ? ["reads or changes Secrets by name"]
+      ...(on("secrets") && isOfAll && (has("get") || has("update") || has("delete"))
+        ? ["reads or changes Secrets that it does not name"]
         : []),
       ...(["bind", "escalate", "impersonate"].some(has)
         ? [`could raise its own rights by ${of}`]
@@ -190,7 +208,10 @@ function bindingProblems(manifest: Manifest): readonly string[] {
   ];
 }
 
-/** Services and disruption budgets must meet a workload; several replicas must have a budget. */
+/**
+ * Services must meet a workload, one with ports needs a policy that lets callers in where all
+ * others are refused, and several replicas a budget.
+ */
 function selectorProblems(manifest: Manifest, manifests: readonly Manifest[]): readonly string[] {
   const podsOf = (workload: Manifest): Readonly<Record<string, string>> =>
     workloadOf(workload)?.template?.metadata?.labels ?? {};
@@ -204,13 +225,34 @@ function selectorProblems(manifest: Manifest, manifests: readonly Manifest[]): r
     const { selector } = spec;
     return manifests.some((one) => covers(selector, one)) ? [] : ["selects no pods of ours"];
   }
-  if ((workloadOf(manifest)?.replicas ?? 1) <= 1) return [];
-  const budgets = manifests.filter((one) => one.kind === "PodDisruptionBudget");
-  const isHeld = budgets.some((budget) => {
-    const { selector } = budget["spec"] as {
-      readonly selector: { readonly matchLabels?: Readonly<Record<string, string>> };
-    };
-    return covers(selector.matchLabels ?? {}, manifest);
-  });
-  return isHeld ? [] : ["several replicas and no disruption budget"];
+  if (workloadOf(manifest) === undefined) return [];
+  const about = (kind: string): Guard | undefined =>
+    manifests
+      .filter((one) => one.kind === kind)
+      .map((one) => one["spec"] as Guard)
+      .find(({ selector, podSelector }) =>
+        covers((selector ?? podSelector)?.matchLabels ?? {}, manifest),
+      );
+  const containers = workloadOf(manifest)?.template?.spec?.containers ?? [];
+  const serves = containers.some(({ ports = [] }) => ports.length > 0);
+  const isOpen = !serves || about("NetworkPolicy") !== undefined;
+  return [
+    ...(isOpen ? [] : ["no network policy that lets callers in"]),
+    ...((workloadOf(manifest)?.replicas ?? 1) <= 1 ? [] : budgetProblems(about(BUDGET))),
+  ];
+}
+
+const BUDGET = "PodDisruptionBudget";
+
+/** What a PodDisruptionBudget and a NetworkPolicy say here. */
+interface Guard {
+  readonly selector?: { readonly matchLabels?: Readonly<Record<string, string>> };
+  readonly podSelector?: { readonly matchLabels?: Readonly<Record<string, string>> };
+  readonly unhealthyPodEvictionPolicy?: string;
+}
+
+function budgetProblems(budget: Guard | undefined): readonly string[] {
+  if (budget === undefined) return ["several replicas and no disruption budget"];
+  const isFree = budget.unhealthyPodEvictionPolicy === "AlwaysAllow";
+  return isFree ? [] : ["pods that are not ready hold up a drain"];
 }

@@ -1,5 +1,5 @@
-// `npm run crd`: the CRD compiler and the check of changes for anybody's types, without any
-// knowledge of ours.
+// `npm run crd`: the CRD compiler and the check of changes for any types, without knowledge of
+// ours.
 
 import { execFile } from "node:child_process";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
@@ -199,7 +199,7 @@ export interface CrdFinding extends Finding {
   readonly crd: string;
 }
 
-/** Findings of all CRDs of `old`; one that is new breaks nobody. */
+/** Findings of all CRDs of `old`; a new CRD breaks no user. */
 export function compareAll(old: Crds, now: Crds): readonly CrdFinding[] {
   return [...old].flatMap(([crd, document]) => {
     const after = now.get(crd);

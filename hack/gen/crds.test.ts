@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 
 import { expect, it } from "@jest/globals";
@@ -14,4 +15,10 @@ it("crds/ is what the types say, and fits into kubectl's annotation", async () =
     expect(readFileSync(join(repositoryRoot, path), "utf8")).toBe(content);
     expect(content.length).toBeLessThan(LAST_APPLIED_BYTES_MAX);
   }
+});
+
+it("every .yaml file of crds/ is an object, for `kubectl apply -f crds/`", async () => {
+  const files = (await crdFiles()).filter(({ path }) => path.endsWith(".yaml"));
+  for (const { content } of files) expect(content).toContain("\nkind: CustomResourceDefinition\n");
+  expect(await readdir(join(repositoryRoot, "crds"))).toContain("Kustomization");
 });

@@ -19,13 +19,16 @@ const METADATA = {
 
 const HEADER = "# Generated from the types in api/ by `npm run gen`. Do not edit.\n";
 
+/** Without an ending: `kubectl apply -f crds/` takes every .yaml file for an object. */
+const KUSTOMIZATION = "Kustomization";
+
 /** The generator of `crds/`. */
 export const crds: Generator = {
   name: "crds",
   describe: "api/{oaas,rawstor} -> crds/",
   async run({ check }) {
     const present = (await readdir(join(repositoryRoot, "crds")).catch(() => []))
-      .filter((name) => name.endsWith(".yaml"))
+      .filter((name) => name.endsWith(".yaml") || name === KUSTOMIZATION)
       .map((name) => `crds/${name}`);
     return settle(await crdFiles(), present, check);
   },
@@ -49,7 +52,8 @@ export async function crdFiles(): Promise<readonly GeneratedFile[]> {
     kind: "Kustomization",
     resources: files.map((file) => file.path.slice("crds/".length)),
   };
-  return [...files, { path: "crds/kustomization.yaml", content: HEADER + yamlText(kustomization) }];
+  const content = HEADER + yamlText(kustomization);
+  return [...files, { path: `crds/${KUSTOMIZATION}`, content }];
 }
 
 async function sourceFiles(): Promise<readonly string[]> {

@@ -3,6 +3,7 @@
 
 import { recordRelease } from "./baseline.ts";
 import { crds } from "./crds.ts";
+import { dashboards } from "./dashboards/index.ts";
 import { repositoryRoot } from "./generator.ts";
 import type { Generator } from "./generator.ts";
 import { generateProtos } from "./proto.ts";
@@ -18,7 +19,7 @@ const protos: Generator = {
 };
 
 /** All generators, in the order in which they run. */
-const GENERATORS: readonly Generator[] = [crds, protos, rbac];
+const GENERATORS: readonly Generator[] = [crds, protos, rbac, dashboards];
 
 const HELP = `npm run gen [-- --check] [NAME...]
 npm run gen -- --release
@@ -26,7 +27,7 @@ npm run gen -- --release
 Writes the generated files; with --check writes nothing and fails if one differs. With --release
 records crds/ as those of a release, with which later ones are compared.
 
-${GENERATORS.map(({ name, describe }) => `  ${name.padEnd(8)} ${describe}`).join("\n")}
+${GENERATORS.map(({ name, describe }) => `  ${name.padEnd(10)} ${describe}`).join("\n")}
 `;
 
 async function main(args: readonly string[]): Promise<number> {

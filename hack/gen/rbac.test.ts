@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import type { PermissionRule } from "#controllers/runtime/index.ts";
-import { rawstorVolumeController } from "#controllers/rawstor-volume/reconcile.ts";
+import { environmentController } from "#controllers/environment/reconcile.ts";
 
 import { mergeRules, operatorRights, rbacFiles, rightsOf } from "./rbac.ts";
 
@@ -47,7 +47,9 @@ describe("rightsOf", () => {
   });
 
   it("gives an operator with one plain controller what it needs and nothing more", () => {
-    const { own, served, cluster } = rightsOf(OPERATOR, [rawstorVolumeController()]);
+    const { own, served, cluster } = rightsOf(OPERATOR, [
+      environmentController({ operatorVersion: "1" }),
+    ]);
     const texts = [...own, ...served, ...cluster].map(
       ({ resources, verbs, resourceNames }) =>
         `${resources.join()}${resourceNames ? `/${resourceNames.join()}` : ""} ${verbs.join()}`,
@@ -55,10 +57,13 @@ describe("rightsOf", () => {
     expect(texts).toEqual([
       "leases/op-operator get,list,update,watch",
       "leases create",
+      "deployments list,watch",
       "events create,patch",
-      "rawstorvolumes list,watch",
-      "rawstorvolumes/status patch",
+      "classruntimes list,watch",
       "namespaces/kube-system get",
+      "nodes list,watch",
+      "environments list,watch",
+      "environments/status patch",
     ]);
   });
 });
@@ -92,11 +97,13 @@ it("the rawstor operator writes workloads in its own namespace only", () => {
   expect(wide.flatMap(({ resources }) => resources).sort()).toEqual([
     "events",
     "namespaces",
+    "namespaces",
     "nodes",
     "osttargets",
     "osttargets/finalizers",
     "osttargets/status",
     "persistentvolumes",
+    "rawstormaps",
     "rawstorvolumes",
     "rawstorvolumes/status",
   ]);

@@ -10,8 +10,9 @@ import {
 } from "#controllers/runtime/index.ts";
 import type { AnyController, PermissionRule } from "#controllers/runtime/index.ts";
 import { controllersOf as oaasControllers } from "#operators/oaas/controllers.ts";
-import { ownPermissions } from "#operators/oaas/permissions.ts";
+import { ownPermissions as ownOfOaas } from "#operators/oaas/permissions.ts";
 import { controllersOf as rawstorControllers } from "#operators/rawstor/controllers.ts";
+import { ownPermissions as ownOfRawstor } from "#operators/rawstor/permissions.ts";
 
 import type { GeneratedFile, Generator } from "./generator.ts";
 import { settle } from "./generator.ts";
@@ -118,16 +119,32 @@ export function operatorRights(): readonly OperatorRights[] {
   const oaas = { name: "oaas-operator", namespace: "oaas-system" };
   const rawstor = { name: "rawstor-operator", namespace: "rawstor-system" };
   const { namespace } = oaas;
-  const own = ownPermissions.map((rule) => ({ ...rule, namespaces: [namespace] }));
+  const within = (rules: typeof ownOfOaas, only: string): readonly PermissionRule[] =>
+    rules.map((rule) => ({ ...rule, namespaces: [only] }));
   return [
-    rightsOf(oaas, oaasControllers({ namespace, odgmImage: "" }, undeclared()), own),
+    rightsOf(
+      oaas,
+      oaasControllers(
+        {
+          ...{ namespace, odgmImage: "", runnerImage: undefined, version: "" },
+          ...{ imagePullSecrets: [], storageClass: undefined, clusterUid: "" },
+        },
+        undeclared(),
+        undeclared,
+      ),
+      within(ownOfOaas, namespace),
+    ),
     rightsOf(
       rawstor,
       rawstorControllers(
-        { namespace: rawstor.namespace, ostImage: "", allowedPathPrefixes: [] },
+        {
+          ...{ namespace: rawstor.namespace, ostImage: "", allowedPathPrefixes: [] },
+          ...{ replaceAfterSeconds: 0, imagePullSecrets: [] },
+        },
         "",
-        undeclared(),
+        { target: undeclared(), volume: undeclared() },
       ),
+      within(ownOfRawstor, rawstor.namespace),
     ),
   ];
 }

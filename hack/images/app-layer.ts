@@ -9,17 +9,22 @@ import { build, type Metafile } from "esbuild";
 import { errorMessage } from "#api/base/index.ts";
 
 import { ImageError, type ImageSource } from "./model.ts";
-import { packLayer, type LayerEntry } from "./layer.ts";
-import { NATIVE_PACKAGE_NAMES, nativeEntries } from "./native-packages.ts";
+import type { LayerEntry } from "./layer.ts";
+import { NATIVE_PACKAGE_NAMES } from "./native-packages.ts";
 import { PROGRAM_OPTIONS } from "./program.ts";
 
-/**
- * The bytes of the layer of `source`: `/app/main.mjs`, the chunks that it loads and, if it imports
- * any, native packages under `/app/node_modules`. Throws IMAGE_BUNDLE with the bundler's messages.
- */
-export async function buildAppLayer(root: string, source: ImageSource): Promise<Buffer> {
+/** A program and what it needs beside it; the same for every platform. */
+export interface Program {
+  /** `/app/main.mjs` and the chunks that it loads. */
+  readonly files: readonly LayerEntry[];
+  /** Packages with native code that it imports. */
+  readonly nativePackages: readonly string[];
+}
+
+/** Bundles the program of `source`. Throws IMAGE_BUNDLE with the bundler's messages. */
+export async function bundleProgram(root: string, source: ImageSource): Promise<Program> {
   const { files, metafile } = await bundle(root, source);
-  return packLayer([...files, ...(await nativeEntries(nativeImports(metafile, source)))]);
+  return { files, nativePackages: nativeImports(metafile, source) };
 }
 
 async function bundle(

@@ -1,15 +1,14 @@
 // The layer that all images share: Node and the shared libraries that it is linked against, taken
-// from this machine with the paths that its dynamic linker looks at, and the few files that a
+// from one Linux system with the paths that its dynamic linker looks at, and the few files that a
 // process without a distribution expects. No shell, no package manager. No CA bundle either: Node
-// brings its own roots, and the ones of the building machine are nobody's business.
-import { execFile } from "node:child_process";
+// brings its own roots, and a building machine may trust more than others should.
 import { createHash } from "node:crypto";
 import { mkdir, readFile, rename, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { promisify } from "node:util";
 
 import { ImageError } from "./model.ts";
 import { digestOf, packLayer, type LayerEntry } from "./layer.ts";
+import { pathIn, readFileOf, type System } from "./system.ts";
 
 /** A packed layer on disk. */
 export interface StoredLayer {
@@ -25,23 +24,25 @@ const NSSWITCH = "passwd: files\ngroup: files\nhosts: files dns\n";
 const NAME_SERVICE = ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2"];
 
 /**
- * The base layer for the Node binary at `nodePath`, packed into `folder` unless it lies there
- * already for the same binary and libraries. Throws IMAGE_BASE if the libraries cannot be found.
+ * The base layer with the Node and the libraries of `system`, packed into `folder` unless it lies
+ * there already for the same files. Throws IMAGE_BASE if the libraries cannot be found.
  */
 export async function ensureBaseLayer(options: {
-  readonly nodePath: string;
+  readonly system: System;
   readonly folder: string;
 }): Promise<StoredLayer> {
   if (process.platform !== "linux") {
     throw new ImageError("IMAGE_BASE", "images are built on Linux, from its Node and libraries");
   }
-  const libraries = await librariesOf(options.nodePath);
-  const key = await keyOf([options.nodePath, ...libraries]);
+  const { system } = options;
+  const libraries = await librariesOf(system.nodePath, system);
+  const files = await Promise.all(libraries.map((library) => pathIn(system, library)));
+  const key = await keyOf([system.nodePath, ...files]);
   const path = join(options.folder, `base-${key}.tar`);
   const known = await readStored(path);
   if (known !== undefined) return known;
 
-  const data = await packLayer(await baseEntries(options.nodePath, libraries));
+  const data = await packLayer(await baseEntries(system, libraries));
   const stored = { digest: digestOf(data), path, sizeBytes: data.byteLength };
   await mkdir(options.folder, { recursive: true });
   await writeAtomic(path, data);
@@ -57,17 +58,17 @@ export async function writeAtomic(path: string, data: Uint8Array): Promise<void>
 }
 
 async function baseEntries(
-  nodePath: string,
+  system: System,
   libraries: readonly string[],
 ): Promise<readonly LayerEntry[]> {
   const text = (path: string, content: string): LayerEntry => {
     return { kind: "file", path, mode: 0o644, data: Buffer.from(content) };
   };
   return [
-    { kind: "file", path: "node", mode: 0o755, data: await readFile(nodePath) },
+    { kind: "file", path: "node", mode: 0o755, data: await readFile(system.nodePath) },
     ...(await Promise.all(
       libraries.map(async (library): Promise<LayerEntry> => {
-        const data = await readFile(library);
+        const data = await readFileOf(system, library);
         return { kind: "file", path: library.slice(1), mode: 0o755, data };
       }),
     )),
@@ -75,22 +76,20 @@ async function baseEntries(
     text("etc/group", GROUP),
     text("etc/nsswitch.conf", NSSWITCH),
     { kind: "folder", path: "tmp", mode: 0o1777 },
+    ...(await system.packagesOf(libraries)),
   ];
 }
 
-/** Absolute paths of the dynamic linker and of every library that `binary` is linked against. */
-async function librariesOf(binary: string): Promise<readonly string[]> {
-  let output: string;
-  try {
-    output = (await promisify(execFile)("ldd", [binary])).stdout;
-  } catch (cause) {
-    throw new ImageError("IMAGE_BASE", "ldd, part of the C library, did not run", cause);
-  }
-  const libraries = parseLdd(output);
+/**
+ * Paths in `system` of the dynamic linker and of every library that a program is linked against.
+ * `program` is a path on this machine.
+ */
+export async function librariesOf(program: string, system: System): Promise<readonly string[]> {
+  const libraries = parseLdd(await system.ldd(program));
   const folder = dirname(libraries.find((path) => path.includes("/libc.so")) ?? "/lib/libc.so.6");
   for (const name of NAME_SERVICE) {
     const path = join(folder, name);
-    if (!libraries.includes(path) && (await exists(path))) libraries.push(path);
+    if (!libraries.includes(path) && (await exists(join(system.root, path)))) libraries.push(path);
   }
   return libraries.sort();
 }

@@ -1,19 +1,22 @@
 // Public face of the image builder: every folder with a Dockerfile becomes an archive under
 // .build/images. No container engine is needed; where one runs it can load the archive.
-import { mkdir, readdir, readFile, rm, stat, utimes } from "node:fs/promises";
+import { mkdir, readdir, rm, stat, utimes } from "node:fs/promises";
 import { join, resolve } from "node:path";
 
-import { buildAppLayer } from "./app-layer.ts";
-import { encodeConfig, writeArchive, type ArchivedImage } from "./archive.ts";
+import { writeArchive, type ArchivedImage } from "./archive.ts";
 import { ensureBaseLayer, type StoredLayer } from "./base-layer.ts";
 import { discoverImages, selectImages } from "./discover.ts";
-import { parseDockerfile } from "./dockerfile.ts";
+import { packImage, readProgram } from "./image.ts";
 import { digestOf } from "./layer.ts";
-import { repositoryOf, type BuiltImage, type ImageSource } from "./model.ts";
+import { repositoryOf, type BuiltImage } from "./model.ts";
+import { thisMachine } from "./system.ts";
 
 export { discoverImages } from "./discover.ts";
 export { ImageError, repositoryOf } from "./model.ts";
 export type { BuiltImage, ImageErrorCode, ImageSource } from "./model.ts";
+export { referenceOf } from "./push/destination.ts";
+export { pushImages, type PushOptions } from "./push/push.ts";
+export { readPushedImages, type PushedImage, type PushedImages } from "./push/pushed-images.ts";
 
 /** Where to build, and who hears of it. */
 export interface BuildOptions {
@@ -46,13 +49,11 @@ export async function buildImages(
   const sources = selectImages(await discoverImages(root), names);
   if (sources.length === 0) return [];
   await mkdir(output, { recursive: true });
-  const base = await ensureBaseLayer({
-    nodePath: options.nodePath ?? process.execPath,
-    folder: output,
-  });
+  const system = thisMachine(options.nodePath ?? process.execPath);
+  const base = await ensureBaseLayer({ system, folder: output });
   const images: ArchivedImage[] = [];
   for (const source of sources) {
-    const image = await buildImage(root, source, base);
+    const image = await packImage(await readProgram(root, source), { system, base });
     options.say?.(`${repositoryOf(image.name)}:${image.config.tag}`);
     images.push(image);
   }
@@ -65,24 +66,6 @@ export async function buildImages(
 /** The archives to load for these images, each once. */
 export function archivesOf(images: readonly BuiltImage[]): readonly string[] {
   return [...new Set(images.map((image) => image.archive))];
-}
-
-async function buildImage(
-  root: string,
-  source: ImageSource,
-  base: StoredLayer,
-): Promise<ArchivedImage> {
-  const dockerfile = join(source.folder, "Dockerfile");
-  const declaration = parseDockerfile(await readFile(join(root, dockerfile), "utf8"), dockerfile);
-  const app = await buildAppLayer(root, source);
-  const appDigest = digestOf(app);
-  const config = encodeConfig({
-    name: source.name,
-    nodeArch: process.arch,
-    declaration,
-    layerDigests: [base.digest, appDigest],
-  });
-  return { name: source.name, config, app, appDigest };
 }
 
 /** Path of the archive with exactly these images; its name is a digest over theirs. */

@@ -1,4 +1,5 @@
 // `npm run images -- [build] [NAMES...]`: builds images, lists them, hands them to an engine.
+// `npm run images -- push REGISTRY/PREFIX --tag V`: builds them for a registry and uploads them.
 import { spawnSync } from "node:child_process";
 
 import { Command } from "commander";
@@ -6,6 +7,7 @@ import { Command } from "commander";
 import { errorMessage } from "#api/base/index.ts";
 
 import { archivesOf, buildImages, discoverImages, ImageError, type BuiltImage } from "./index.ts";
+import { pushCommand } from "./push/command.ts";
 
 interface Flags {
   readonly list?: boolean;
@@ -49,7 +51,8 @@ const command = new Command("npm run images --")
   .option("--list", "print the images and their folders, build nothing")
   .option("--load <engine>", "also load the archive into docker or podman")
   .option("--json", "print what was built as JSON")
-  .action(run);
+  .action(run)
+  .addCommand(pushCommand());
 
 command.parseAsync().catch((cause: unknown) => {
   console.error(`images: ${errorMessage(cause)}`);

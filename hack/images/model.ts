@@ -33,7 +33,10 @@ export type ImageErrorCode =
   | "IMAGE_BUNDLE"
   | "IMAGE_BASE"
   | "IMAGE_LAYER"
-  | "IMAGE_ENGINE";
+  | "IMAGE_ENGINE"
+  | "IMAGE_DESTINATION"
+  | "IMAGE_START"
+  | "IMAGE_PUSH";
 
 /** A build that cannot go on; the message names the image or file and what to do. */
 export class ImageError extends PlatformError {

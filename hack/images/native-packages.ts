@@ -1,8 +1,9 @@
 // Packages with native code stay outside the bundle: their loaders look for binaries beside
 // themselves. Copied is what they need on this platform and nothing else: the JavaScript that the
 // bundler reaches from their entry, their manifests, and the binaries listed here.
+import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 
 import { build, type Metafile } from "esbuild";
 
@@ -14,6 +15,8 @@ interface NativePackage {
   readonly files: readonly string[];
   /** Native packages that it loads by a computed name, which tracing cannot see. */
   readonly loads: readonly string[];
+  /** It only makes others faster, and is published without a binary for some platforms. */
+  readonly isOptional?: true;
 }
 
 const NATIVE_PACKAGES: Readonly<Record<string, NativePackage>> = {
@@ -33,6 +36,8 @@ const NATIVE_PACKAGES: Readonly<Record<string, NativePackage>> = {
       "@msgpackr-extract/msgpackr-extract-linux-ARCH/node.napi.glibc.node",
     ],
     loads: [],
+    // 3.0.4 for arm64 has none for glibc; msgpackr then reads strings in JavaScript.
+    isOptional: true,
   },
   koffi: {
     files: [
@@ -40,6 +45,10 @@ const NATIVE_PACKAGES: Readonly<Record<string, NativePackage>> = {
       "@koromix/koffi-linux-ARCH/index.js",
       "@koromix/koffi-linux-ARCH/linux_ARCH/koffi.node",
     ],
+    loads: [],
+  },
+  esbuild: {
+    files: ["@esbuild/linux-ARCH/package.json", "@esbuild/linux-ARCH/bin/esbuild"],
     loads: [],
   },
   "xxhash-addon": {
@@ -53,15 +62,42 @@ const REPOSITORY_ROOT = join(import.meta.dirname, "..", "..");
 /** Names that the bundler must leave alone. */
 export const NATIVE_PACKAGE_NAMES: readonly string[] = Object.keys(NATIVE_PACKAGES);
 
-/** The files under `app/node_modules` that these native packages need, sorted by path. */
-export async function nativeEntries(names: readonly string[]): Promise<readonly LayerEntry[]> {
+/** Those that load on every platform. */
+export const REQUIRED_NATIVE_PACKAGES = NATIVE_PACKAGE_NAMES.filter(
+  (name) => NATIVE_PACKAGES[name]?.isOptional !== true,
+);
+
+/** The `node_modules` of this repository, which has the packages of this machine's platform. */
+export const INSTALLED_MODULES = join(REPOSITORY_ROOT, "node_modules");
+
+/**
+ * Gives the folder of an npm package that npm did not install, because it is for another platform.
+ * The name is one of package-lock.json.
+ */
+export type PackageSource = (name: string) => Promise<string>;
+
+/**
+ * The files under `app/node_modules` that these native packages need on `nodeArch`, sorted by path.
+ */
+export async function nativeEntries(
+  names: readonly string[],
+  nodeArch: string,
+  otherPackage?: PackageSource,
+): Promise<readonly LayerEntry[]> {
   const wanted = withLoaded(names);
   if (wanted.length === 0) return [];
-  const files = new Set(await tracedFiles(wanted));
+  const files = new Map<string, string>();
+  for (const file of await tracedFiles(wanted)) files.set(file, await locate(file, otherPackage));
   for (const name of wanted) {
-    for (const file of packageOf(name).files) files.add(file.replaceAll("ARCH", process.arch));
+    const { files: binaries, isOptional } = packageOf(name);
+    for (const file of binaries.map((one) => one.replaceAll("ARCH", nodeArch))) {
+      const source = await locate(file, otherPackage);
+      const isPublished = existsSync(source) || !existsSync(dirname(source));
+      if (isPublished || isOptional !== true) files.set(file, source);
+    }
   }
-  return Promise.all([...files].sort().map((file) => nativeEntry(file)));
+  const sorted = [...files].sort(([a], [b]) => (a < b ? -1 : 1));
+  return Promise.all(sorted.map(([file, source]) => nativeEntry(file, source)));
 }
 
 function withLoaded(names: readonly string[]): readonly string[] {
@@ -81,15 +117,29 @@ function packageOf(name: string): NativePackage {
   return found;
 }
 
-async function nativeEntry(file: string): Promise<LayerEntry> {
-  const source = join(REPOSITORY_ROOT, "node_modules", file);
-  const mode = file.endsWith(".node") ? 0o755 : 0o644;
+/** Where a file of node_modules lies on this machine. */
+async function locate(file: string, otherPackage?: PackageSource): Promise<string> {
+  const [name, rest] = splitPackage(file);
+  const installed = join(INSTALLED_MODULES, name);
+  if (otherPackage === undefined || existsSync(installed)) return join(installed, rest);
+  return join(await otherPackage(name), rest);
+}
+
+async function nativeEntry(file: string, source: string): Promise<LayerEntry> {
+  const mode = file.endsWith(".node") || file.includes("/bin/") ? 0o755 : 0o644;
   try {
     const data = await readFile(source);
     return { kind: "file", path: `app/node_modules/${file}`, mode, data };
   } catch (cause) {
     throw new ImageError("IMAGE_BUNDLE", `${source} is missing; run npm ci`, cause);
   }
+}
+
+/** `@scope/name/a/b` is package `@scope/name` and its file `a/b`. */
+function splitPackage(file: string): readonly [string, string] {
+  const words = file.split("/");
+  const length = file.startsWith("@") ? 2 : 1;
+  return [words.slice(0, length).join("/"), words.slice(length).join("/")];
 }
 
 /** Every file that loading these packages can reach, and the manifests of their packages. */
@@ -107,7 +157,7 @@ async function tracedFiles(names: readonly string[]): Promise<readonly string[]>
     format: "esm",
     logLevel: "silent",
     loader: { ".node": "empty" },
-    external: ["@lmdb/*", "@msgpackr-extract/*", "@koromix/*"],
+    external: ["@lmdb/*", "@msgpackr-extract/*", "@koromix/*", "@esbuild/*"],
     ignoreAnnotations: true,
   });
   return filesOf(metafile);

@@ -8,6 +8,7 @@ import { Command } from "commander";
 
 import { ODGM_MUTANTS } from "#test/mutants/odgm/index.ts";
 import { OPERATOR_MUTANTS } from "#test/mutants/operators/index.ts";
+import { VOLUME_MUTANTS } from "#test/mutants/volume/index.ts";
 
 import type { Mutant, MutantResult } from "./model.ts";
 import { judge, ROOT, runNode, runTests } from "./run.ts";
@@ -18,6 +19,7 @@ import { notGreen } from "./verdict.ts";
 const LISTS: Readonly<Record<string, readonly Mutant[]>> = {
   odgm: ODGM_MUTANTS,
   operators: OPERATOR_MUTANTS,
+  volume: VOLUME_MUTANTS,
 };
 /** Processes at a time. */
 const JOBS = 2;

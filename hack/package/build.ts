@@ -1,9 +1,11 @@
-// The framework as an npm package for those who have no clone: JavaScript, declarations and a
+// This project as an npm package for those who have no clone: JavaScript, declarations and a
 // manifest with exactly the dependencies that these files import. What belongs to it follows from
-// the entries of package.json: whatever they import, and no more.
+// package.json: `exports` with whatever they import, file by file, and the programs of `bin`, each
+// as a bundle.
 
 import { join, relative } from "node:path";
 
+import { build } from "esbuild";
 import ts from "typescript";
 
 /** What of the repository's package.json the package is made from. */
@@ -13,6 +15,8 @@ export interface RootManifest {
   readonly license: string;
   /** Entry to TypeScript file, both beginning with `./`. */
   readonly exports: Readonly<Record<string, string>>;
+  /** Command to the file that starts it. */
+  readonly bin: Readonly<Record<string, string>>;
   readonly dependencies: Readonly<Record<string, string>>;
   readonly devDependencies: Readonly<Record<string, string>>;
 }
@@ -28,43 +32,89 @@ export class PackageError extends Error {
   override readonly name = "PackageError";
 }
 
-/** Programs of the package: name to the function that a file exports, called with the arguments. */
-const PROGRAMS = {
-  "oaas-operator-crd": { file: "hack/gen/crd-main.ts", run: "runCrdProgram" },
-} as const;
+/** Programs that commands and other programs start, without `.ts`. */
+const PROGRAMS = ["cli/main", "cli/dev/class/main", "hack/gen/crd-main"];
+/** Where they are in the package; bin/start.mjs looks there. */
+const BUNDLES = "dist";
+
+/** Documents that merge: 46 MB for something that classes with code have no use for. */
+const LEFT_OUT: ReadonlySet<string> = new Set(["@automerge/automerge"]);
 
 /** Imports between units (`#api/...ts`) are not rewritten, as the manifest's `imports` do that. */
 const NOT_REWRITTEN = 2877;
+
+/** How to build. */
+export interface BuildOptions {
+  /** Types are known to be right: quicker, and nothing is refused for them. */
+  readonly isChecked?: boolean;
+}
 
 /**
  * Builds the package of the repository in `root`. Throws PackageError with every finding, and
  * nothing is written.
  */
-export function buildPackage(root: string, manifest: RootManifest): BuiltPackage {
-  const entries = Object.values(manifest.exports);
-  const programs = Object.values(PROGRAMS).map(({ file }) => file);
-  const emitted = emit(
-    root,
-    [...entries, ...programs].map((file) => join(root, file)),
-  );
-  const files = new Map(emitted);
-  for (const [name, { file, run }] of Object.entries(PROGRAMS)) {
-    files.set(`bin/${name}.js`, programText(javaScriptOf(file), run));
-  }
-  const specifiers = [...emitted.values()].flatMap(importsOf);
+export async function buildPackage(
+  root: string,
+  manifest: RootManifest,
+  { isChecked = false }: BuildOptions = {},
+): Promise<BuiltPackage> {
+  const bundling = bundlePrograms(root);
+  const entries = Object.values(manifest.exports).map((file) => join(root, file));
+  const emitted = emit(root, entries, isChecked);
+  const bundles = await bundling;
+  const files = new Map([...emitted, ...bundles.files]);
+  const specifiers = [...[...emitted.values()].flatMap(importsOf), ...bundles.imports];
   const packed = packedManifest(manifest, specifiers);
   files.set("package.json", `${JSON.stringify(packed, undefined, 2)}\n`);
   return { files };
 }
 
-function emit(root: string, rootNames: readonly string[]): ReadonlyMap<string, string> {
-  const program = ts.createProgram([...rootNames], compilerOptions(root));
+/** The programs with what they share in common files, so that each loads little. */
+async function bundlePrograms(root: string): Promise<{
+  readonly files: ReadonlyMap<string, string>;
+  readonly imports: readonly string[];
+}> {
+  const outdir = join(root, BUNDLES);
+  const { outputFiles, metafile } = await build({
+    absWorkingDir: root,
+    entryPoints: PROGRAMS.map((program) => `${program}.ts`),
+    outbase: root,
+    outdir,
+    bundle: true,
+    splitting: true,
+    write: false,
+    metafile: true,
+    format: "esm",
+    platform: "node",
+    target: "node24",
+    packages: "external",
+    minifySyntax: true,
+    minifyWhitespace: true,
+    logLevel: "silent",
+  });
+  const outputs = Object.values(metafile.outputs);
+  return {
+    files: new Map(
+      outputFiles.map(({ path, text }) => [relative(root, path).replaceAll("\\", "/"), text]),
+    ),
+    imports: outputs.flatMap(({ imports }) =>
+      imports.filter(({ external }) => external === true).map(({ path }) => path),
+    ),
+  };
+}
+
+function emit(
+  root: string,
+  rootNames: readonly string[],
+  isChecked: boolean,
+): ReadonlyMap<string, string> {
+  const program = ts.createProgram([...rootNames], compilerOptions(root, isChecked));
   const files = new Map<string, string>();
   const keep = (path: string, text: string): void => {
     files.set(relative(root, path).replaceAll("\\", "/"), text);
   };
   const { diagnostics } = program.emit(undefined, keep);
-  const problems = [...ts.getPreEmitDiagnostics(program), ...diagnostics].filter(
+  const problems = [...(isChecked ? [] : ts.getPreEmitDiagnostics(program)), ...diagnostics].filter(
     ({ code }) => code !== NOT_REWRITTEN,
   );
   if (problems.length > 0) throw new PackageError(problems.map(problemText).join("\n"));
@@ -77,7 +127,7 @@ function emit(root: string, rootNames: readonly string[]): ReadonlyMap<string, s
   return files;
 }
 
-function compilerOptions(root: string): ts.CompilerOptions {
+function compilerOptions(root: string, isChecked: boolean): ts.CompilerOptions {
   // JSON without a type; the conversion below checks it.
   const read = ts.readConfigFile(join(root, "tsconfig.base.json"), (path) =>
     ts.sys.readFile(path),
@@ -88,6 +138,7 @@ function compilerOptions(root: string): ts.CompilerOptions {
       ...read.config?.compilerOptions,
       composite: false,
       emitDeclarationOnly: false,
+      noCheck: isChecked,
       rewriteRelativeImportExtensions: true,
       lib: ["ES2024", "ESNext.Array"],
       types: ["node"],
@@ -113,14 +164,6 @@ function javaScriptOf(path: string): string {
   return path.replace(/\.ts$/, ".js");
 }
 
-function programText(path: string, run: string): string {
-  return `#!/usr/bin/env node
-import { ${run} } from "../${path}";
-
-await ${run}(process.argv.slice(2));
-`;
-}
-
 /**
  * The manifest of the package: entries and imports between units lead to JavaScript, dependencies
  * are those of `specifiers` in the very versions that we test with. Throws PackageError for one
@@ -128,8 +171,8 @@ await ${run}(process.argv.slice(2));
  */
 export function packedManifest(manifest: RootManifest, specifiers: readonly string[]): object {
   const known = { ...manifest.devDependencies, ...manifest.dependencies };
-  const names = [...new Set(specifiers.flatMap(packageOf))].sort();
-  const dependencies = names.map((name) => {
+  const names = [...new Set(specifiers.flatMap(packageOf))].filter((name) => !LEFT_OUT.has(name));
+  const dependencies = names.sort().map((name) => {
     const version = known[name];
     if (version === undefined) throw new PackageError(`${name} is imported, but no dependency`);
     return [name, version];
@@ -141,15 +184,15 @@ export function packedManifest(manifest: RootManifest, specifiers: readonly stri
   return {
     name: manifest.name,
     version: manifest.version,
-    description: "A framework for Kubernetes operators: runtime, simulator and CRD compiler",
+    description: "Classes in TypeScript whose fields are durable state, and the command oaas",
     license: manifest.license,
     type: "module",
     engines: { node: ">=24" },
     exports: Object.fromEntries(exported),
     imports: Object.fromEntries(
-      ["api", "controllers", "hack"].map((unit) => [`#${unit}/*.ts`, `./${unit}/*.js`]),
+      ["api", "controllers", "workloads"].map((unit) => [`#${unit}/*.ts`, `./${unit}/*.js`]),
     ),
-    bin: Object.fromEntries(Object.keys(PROGRAMS).map((name) => [name, `./bin/${name}.js`])),
+    bin: manifest.bin,
     dependencies: Object.fromEntries(dependencies),
   };
 }

@@ -1,8 +1,9 @@
-// The controllers of both operators for a dry-run: with ports behind which nobody is, since members
-// and programs are not reachable from where a dry-run is made, and are never asked to act.
+// The controllers of both operators for a dry-run: with ports that lead nowhere, since members and
+// programs are not reachable from where a dry-run is made, and are never asked to act.
 
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
+import { odgmBackupController, odgmRestoreController } from "#controllers/odgm-backup/reconcile.ts";
 import type { CollectionPort, MemberView } from "#controllers/odgm-collection/port.ts";
 import { odgmCollectionController } from "#controllers/odgm-collection/reconcile.ts";
 import { opackageController } from "#controllers/opackage/reconcile.ts";
@@ -15,8 +16,11 @@ import { OAAS_SYSTEM_NAMESPACE, RAWSTOR_SYSTEM_NAMESPACE } from "#api/meta/index
 /** What the operators are told by flags. */
 export interface PlanSettings {
   readonly odgmImage: string;
+  readonly runnerImage: string;
   readonly ostImage: string;
   readonly clusterUid: string;
+  readonly imagePullSecrets: readonly string[];
+  readonly storageClass: string | undefined;
   readonly allowedPathPrefixes: readonly string[];
 }
 
@@ -24,20 +28,34 @@ const NOBODY = "a dry-run asks no member";
 
 /** All controllers of the project, with these settings. */
 export function allControllers(settings: PlanSettings): readonly AnyController[] {
-  const { clusterUid, odgmImage, ostImage, allowedPathPrefixes } = settings;
+  const { clusterUid, runnerImage, allowedPathPrefixes, imagePullSecrets, storageClass } = settings;
+  const systemNamespace = OAAS_SYSTEM_NAMESPACE;
+  const backups = { image: settings.odgmImage, clusterUid, imagePullSecrets };
+  const runs = {
+    start: () => Promise.reject(new Error(NOBODY)),
+    remove: () => Promise.reject(new Error(NOBODY)),
+  };
   return [
     environmentController({ operatorVersion: "0.1.0" }),
     opackageController(),
-    classRuntimeController({ systemNamespace: OAAS_SYSTEM_NAMESPACE }),
+    classRuntimeController({ systemNamespace, runnerImage, imagePullSecrets }),
     odgmCollectionController(
-      { image: odgmImage, systemNamespace: OAAS_SYSTEM_NAMESPACE },
+      { image: settings.odgmImage, systemNamespace, imagePullSecrets, storageClass },
       collectionPort(clusterUid),
     ),
+    odgmBackupController(backups, runs),
+    odgmRestoreController(backups, runs),
     ostTargetController(
-      { image: ostImage, namespace: RAWSTOR_SYSTEM_NAMESPACE, clusterUid, allowedPathPrefixes },
+      {
+        ...{ image: settings.ostImage, namespace: RAWSTOR_SYSTEM_NAMESPACE, clusterUid },
+        ...{ allowedPathPrefixes, imagePullSecrets },
+      },
       targetPort(),
     ),
-    rawstorVolumeController(),
+    rawstorVolumeController(
+      { replaceAfterMs: 300_000 },
+      { change: () => Promise.reject(new Error(NOBODY)) },
+    ),
   ];
 }
 
@@ -50,6 +68,7 @@ function collectionPort(clusterUid: string): CollectionPort {
     },
     forget: () => undefined,
     trust: () => ({ clusterUid, bundle: "", issuer: "" }),
+    podRefusal: () => Promise.resolve(undefined),
     start: () => () => undefined,
     format: refuse,
     propose: refuse,

@@ -13,6 +13,7 @@ import { openCredentials } from "#controllers/runtime/client/credentials.ts";
 import { RestClient } from "#controllers/runtime/client/rest-client.ts";
 import { UndiciTransport } from "#controllers/runtime/client/undici-transport.ts";
 import { createMetrics } from "#controllers/runtime/base/metrics.ts";
+import { concernOf } from "#controllers/runtime/plan/concern.ts";
 import type { LiveState } from "#controllers/runtime/plan/live-state.ts";
 import {
   clusterState,
@@ -41,15 +42,18 @@ const REFUSED = 3;
 function command(): Command {
   return new Command("npm run plan --")
     .description(
-      "Prints what the controllers would do with these objects. Nothing is written: only GET\n" +
-        "and LIST are sent. Ends with 0, or with 3 if an object would be refused.",
+      "Prints the changes that the controllers would make for these objects. Nothing is\n" +
+        "written: only GET and LIST are sent. Exit code 0, or 3 if an object would be refused.",
     )
     .requiredOption("-f, --filename <file...>", "YAML or JSON; - is standard input")
-    .option("-n, --namespace <name>", "for objects that name none", "default")
-    .option("--kubeconfig <file>", "where the cluster is", process.env["KUBECONFIG"])
+    .option("-n, --namespace <name>", "namespace of objects without one", "default")
+    .option("--kubeconfig <file>", "kubeconfig of the cluster", process.env["KUBECONFIG"])
     .option("--context <name>", "context in the kubeconfig")
-    .option("--offline [file]", "ask no cluster; take what is there from a file, or nothing")
-    .option("-o, --output <text|json>", "form of the answer", "text")
+    .option(
+      "--offline [file]",
+      "contact no cluster; read existing objects from a file, or assume none",
+    )
+    .option("-o, --output <text|json>", "output format", "text")
     .option("--odgm-image <image>", "image of data pods; that of the running operator by default")
     .option("--ost-image <image>", "image of targets; that of the running operator by default");
 }
@@ -139,7 +143,7 @@ async function main(args: readonly string[]): Promise<number> {
     process.stdout.write(
       flags.output === "json" ? `${JSON.stringify(plan, null, 2)}\n` : printPlan(plan),
     );
-    return plan.refusals.length > 0 ? REFUSED : 0;
+    return concernOf(plan).plan.refusals.length > 0 ? REFUSED : 0;
   } finally {
     await close();
   }

@@ -9,6 +9,7 @@ import type { KubeObject } from "#controllers/runtime/index.ts";
 import { createJsonLogger } from "#controllers/runtime/index.ts";
 import { snapshotState } from "#controllers/runtime/plan/live-state.ts";
 import { planChanges } from "#controllers/runtime/plan/plan.ts";
+import { printPlan } from "#controllers/runtime/plan/print.ts";
 import type { PlanResult } from "#controllers/runtime/plan/types.ts";
 
 import { allControllers } from "./controllers.ts";
@@ -67,13 +68,49 @@ describe("a dry-run of the project's controllers", () => {
     },
   );
 
+  it("shows what concerns the file, and counts the rest", async () => {
+    const theirs = sample("quickstart.yaml").map((object) => {
+      const metadata = { ...object.metadata, namespace: "other", name: `other-${object.kind}` };
+      return { ...object, metadata: { ...metadata, name: metadata.name.toLowerCase() } };
+    });
+    const environment = sample("environment-minimal.yaml").map((object) => ({
+      ...object,
+      metadata: { ...object.metadata, name: "default" },
+    }));
+    const text = printPlan(await plan([...environment, ...sample("quickstart.yaml")], theirs));
+    expect(text).toContain("OPackage shop/");
+    expect(text).not.toContain("other/");
+    expect(text).toMatch(/not of these files: \d+ unchanged/);
+  });
+
+  it("names a misspelt field and the one that is meant", async () => {
+    const misspelt = sample("opackage-minimal.yaml").map((object) => {
+      const { spec } = object as KubeObject & { readonly spec: object };
+      return { ...object, spec: { ...spec, functons: [{}] } };
+    });
+    const { refusals } = await plan(misspelt);
+    expect(refusals).toMatchObject([
+      { path: "spec.functons", message: "unknown field; did you mean functions?" },
+    ]);
+  });
+
   it("takes images from the operators that run, by flag or by Deployment", async () => {
     const deployment = {
       apiVersion: "apps/v1",
       kind: "Deployment",
       metadata: { namespace: "oaas-system", name: "oaas-operator" },
-      spec: { template: { spec: { containers: [{ args: ["--odgm-image=registry/odgm:7"] }] } } },
+      spec: {
+        template: {
+          spec: { containers: [{ args: ["--odgm-image=registry/odgm:7"] }] as readonly object[] },
+        },
+      },
     };
+    const beside = structuredClone(deployment);
+    beside.spec.template.spec.containers = [{ image: "registry/operator-oaas:8" }];
+    expect(await readSettings(snapshotState([beside]), {})).toMatchObject({
+      odgmImage: "registry/odgm:8",
+      runnerImage: "registry/runner:8",
+    });
     const state = snapshotState([deployment]);
     expect((await readSettings(state, {})).odgmImage).toBe("registry/odgm:7");
     expect((await readSettings(state, { odgmImage: "mine" })).odgmImage).toBe("mine");

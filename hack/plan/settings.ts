@@ -4,13 +4,16 @@
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 
 import { OAAS_SYSTEM_NAMESPACE, RAWSTOR_SYSTEM_NAMESPACE } from "#api/meta/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { imageBeside, KINDS } from "#controllers/runtime/index.ts";
 import type { LiveState } from "#controllers/runtime/plan/live-state.ts";
 
 import type { PlanSettings } from "./controllers.ts";
 
 const DEFAULT_ODGM_IMAGE = "oaas-operator.local/odgm:dev";
+const DEFAULT_RUNNER_IMAGE = "oaas-operator.local/runner:dev";
 const DEFAULT_OST_IMAGE = "oaas-operator.local/ost:dev";
+const OAAS = "operator-oaas";
+const RAWSTOR = "operator-rawstor";
 const DEFAULT_PREFIX = "/var/lib/rawstor/disks";
 
 /** Settings by flag, else by the flags of the operators' Deployments, else those of development. */
@@ -20,16 +23,23 @@ export async function readSettings(
 ): Promise<PlanSettings> {
   const cluster = await live.get(KINDS.Namespace, { namespace: "", name: "kube-system" });
   const system = new Set([OAAS_SYSTEM_NAMESPACE, RAWSTOR_SYSTEM_NAMESPACE]);
-  const args = (await live.list(KINDS.Deployment, ""))
+  const containers = (await live.list(KINDS.Deployment, ""))
     .filter(({ metadata }) => system.has(metadata.namespace ?? ""))
-    .flatMap((one) => (one as Deployment).spec?.template.spec?.containers ?? [])
-    .flatMap((container) => container.args ?? []);
+    .flatMap((one) => (one as Deployment).spec?.template.spec?.containers ?? []);
+  const args = containers.flatMap((container) => container.args ?? []);
+  const beside = (operator: string, name: string): string | undefined => {
+    const own = containers.find(({ image = "" }) => image.includes(`${operator}:`))?.image;
+    return own === undefined ? undefined : imageBeside(own, name);
+  };
   const told = (flag: string): string | undefined =>
     args.find((arg) => arg.startsWith(`--${flag}=`))?.slice(flag.length + 3);
   return {
     clusterUid: cluster?.metadata.uid ?? "",
-    odgmImage: flags.odgmImage ?? told("odgm-image") ?? DEFAULT_ODGM_IMAGE,
-    ostImage: flags.ostImage ?? told("ost-image") ?? DEFAULT_OST_IMAGE,
+    odgmImage: flags.odgmImage ?? told("odgm-image") ?? beside(OAAS, "odgm") ?? DEFAULT_ODGM_IMAGE,
+    runnerImage: told("runner-image") ?? beside(OAAS, "runner") ?? DEFAULT_RUNNER_IMAGE,
+    ostImage: flags.ostImage ?? told("ost-image") ?? beside(RAWSTOR, "ost") ?? DEFAULT_OST_IMAGE,
+    imagePullSecrets: told("image-pull-secrets")?.split(",") ?? [],
+    storageClass: told("storage-class"),
     allowedPathPrefixes: (told("allowed-path-prefixes") ?? DEFAULT_PREFIX).split(","),
   };
 }

@@ -14,6 +14,11 @@ export const EXCEPTIONS: readonly TidyException[] = [
     reason: "each kind declares what it watches, and may not import another kind",
   },
   {
+    rule: "twice",
+    path: "controllers/rawstor-volume/observe.ts",
+    reason: "each kind declares what it watches, and may not import another kind",
+  },
+  {
     rule: "process-env",
     path: "controllers/runtime/client/exec-plugin.ts",
     reason:

@@ -22,6 +22,7 @@ interface Collected {
   readonly imports: ImportFact[];
   readonly startedFiles: string[];
   readonly functions: FunctionFact[];
+  readonly texts: Located[];
   readonly accesses: Located[];
   readonly clockReads: number[];
   readonly asyncLines: number[];
@@ -33,6 +34,7 @@ function readSyntax(path: string, text: string): SyntaxFacts {
     imports: [],
     startedFiles: [],
     functions: [],
+    texts: [],
     accesses: [],
     clockReads: [],
     asyncLines: [],
@@ -60,6 +62,7 @@ function visit(node: ts.Node, file: ts.SourceFile, collected: Collected): void {
     const name = /([\w.-]+\.ts)$/.exec(node.text)?.[1];
     if (name !== undefined) collected.startedFiles.push(name);
   }
+  collectText(node, file, collected.texts);
   if (isClockRead(node)) collected.clockReads.push(lineOf(file, node));
   if (ts.isAwaitExpression(node)) collected.asyncLines.push(lineOf(file, node));
   ts.forEachChild(node, (child) => {
@@ -81,6 +84,29 @@ function collectImport(node: ts.Node, file: ts.SourceFile, imports: ImportFact[]
   } else if (ts.isImportTypeNode(node) && ts.isLiteralTypeNode(node.argument)) {
     add(node.argument.literal, true);
   }
+}
+
+/** Texts that are put together with `+` are one; values in them are left out as "...". */
+function collectText(node: ts.Node, file: ts.SourceFile, texts: Located[]): void {
+  if (ts.isSourceFile(node) || isSum(node.parent) || ts.isLiteralTypeNode(node.parent)) return;
+  if (isSpecifier(node)) return;
+  const text = textOf(node);
+  if (text !== undefined) texts.push({ text, line: lineOf(file, node) });
+}
+
+function textOf(node: ts.Node): string | undefined {
+  if (ts.isStringLiteralLike(node)) return node.text;
+  if (ts.isTemplateExpression(node)) {
+    return node.head.text + node.templateSpans.map(({ literal }) => `...${literal.text}`).join("");
+  }
+  if (!isSum(node)) return undefined;
+  const [left, right] = [textOf(node.left), textOf(node.right)];
+  return left === undefined && right === undefined ? undefined : (left ?? "...") + (right ?? "...");
+}
+
+function isSum(node: ts.Node | undefined): node is ts.BinaryExpression {
+  if (node === undefined || !ts.isBinaryExpression(node)) return false;
+  return node.operatorToken.kind === ts.SyntaxKind.PlusToken;
 }
 
 function isSpecifier(node: ts.Node): boolean {

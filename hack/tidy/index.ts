@@ -10,10 +10,12 @@ import { checkComments } from "./rules/comments.ts";
 import { checkCycles } from "./rules/cycles.ts";
 import { checkDead } from "./rules/dead.ts";
 import { checkLayers } from "./rules/layers.ts";
+import { checkLinks } from "./rules/links.ts";
 import { checkPackages, type PackageManifest } from "./rules/packages.ts";
 import { checkPlaces } from "./rules/places.ts";
 import { checkSizes } from "./rules/sizes.ts";
 import { checkTwice } from "./rules/twice.ts";
+import { checkWords } from "./rules/words.ts";
 
 export type { Finding } from "./model.ts";
 
@@ -53,6 +55,8 @@ export function checkFiles(
     ...checkCalls(sources),
     ...checkComments(sources),
     ...checkPlaces(files),
+    ...checkWords(sources),
+    ...checkLinks(files),
   ].sort((a, b) => (a.path === b.path ? a.line - b.line : a.path < b.path ? -1 : 1));
 }
 

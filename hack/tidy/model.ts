@@ -27,7 +27,9 @@ export type RuleName =
   | "markers"
   | "opening"
   | "names"
-  | "places";
+  | "places"
+  | "words"
+  | "links";
 
 /** A known and accepted breach. `path` is exact; one that matches no finding is itself an error. */
 export interface TidyException {
@@ -49,6 +51,8 @@ export interface SyntaxFacts {
   /** File names in string literals, such as `supervisor.ts`: programs started by their path. */
   readonly startedFiles: readonly string[];
   readonly functions: readonly FunctionFact[];
+  /** Text literals, whole where they are put together; values in them are "...". */
+  readonly texts: readonly Located[];
   /** Dotted accesses that a rule asks about: `Date.now`, `process.env`, `it.skip`; by line. */
   readonly accesses: readonly Located[];
   /** `new Date()` without arguments. */

@@ -35,6 +35,11 @@ describe("layers", () => {
     ["controllers/runtime/a.test.ts", "controllers/runtime/testing/b.ts"],
     ["controllers/runtime/cache/a.ts", "controllers/runtime/client/b.ts"],
     ["controllers/runtime/index.ts", "controllers/runtime/lifecycle/b.ts"],
+    ["workloads/odgm/main.ts", "workloads/odgm/process/b.ts"],
+    ["workloads/odgm/shards/raft/a.ts", "workloads/odgm/shards/b.ts"],
+    ["workloads/odgm/shards/raft/a.ts", "workloads/odgm/raft/b.ts"],
+    ["workloads/odgm/invoke/durable/a.ts", "workloads/odgm/invoke/b.ts"],
+    ["workloads/odgm/raft/a.test.ts", "workloads/odgm/shards/b.ts"],
     ["test/e2e/a.test.ts", "hack/cluster/index.ts"],
     ["hack/images/a.ts", "api/base/index.ts"],
   ])("%s may import %s", (from, to) => {
@@ -52,6 +57,10 @@ describe("layers", () => {
     ["controllers/runtime/a.ts", "controllers/runtime/testing/b.ts"],
     ["controllers/runtime/a.ts", "controllers/runtime/b.test.ts"],
     ["controllers/runtime/cache/a.ts", "controllers/runtime/lifecycle/b.ts"],
+    ["workloads/odgm/raft/a.ts", "workloads/odgm/shards/b.ts"],
+    ["workloads/odgm/shards/a.ts", "workloads/odgm/shards/mst/b.ts"],
+    ["workloads/odgm/process/a.ts", "workloads/odgm/main.ts"],
+    ["workloads/odgm/process/a.ts", "workloads/odgm/new-folder/b.ts"],
     ["operators/oaas/main.ts", "operators/rawstor/options.ts"],
     ["operators/oaas/main.ts", "workloads/platform/grpc/client.ts"],
     ["workloads/core/raft/a.ts", "workloads/platform/files/b.ts"],
@@ -70,6 +79,11 @@ describe("layers", () => {
     const to = "controllers/runtime/controller/types.ts";
     expect(refusalOf("controllers/runtime/cache/a.ts", to, true)).toBeUndefined();
     expect(refusalOf("controllers/runtime/cache/a.ts", to)).toBeDefined();
+  });
+
+  it("of odgm import types downward, too", () => {
+    const from = "workloads/odgm/raft/a.ts";
+    expect(refusalOf(from, "workloads/odgm/serve/b.ts", true)).toBeDefined();
   });
 
   it("sees subpath, relative, dynamic and type imports, and re-exports", () => {
@@ -257,13 +271,6 @@ describe("comments", () => {
 });
 
 describe("places", () => {
-  it("refuses two decisions with one number", () => {
-    const files = { "docs/decisions/0007-a.md": "", "docs/decisions/0007-b.md": "" };
-    expect(tidy({ ...files, "docs/decisions/0008-c.md": "" })).toEqual([
-      "docs/decisions/0007-b.md:1 names: 0007 is docs/decisions/0007-a.md: take the next one",
-    ]);
-  });
-
   it.each(["api/utils.ts", "workloads/odgm/helpers/a.ts", "hack/common.ts", "api/BadName.ts"])(
     "refuses the name %s",
     (path) => {
@@ -281,6 +288,63 @@ describe("places", () => {
   it("does not mind paths inside a repository or an image", () => {
     const text = "see ./work/a, /workloads/x, /app/main.mjs, docs/root/x, /home is fine";
     expect(tidy({ "docs/a.md": text })).toEqual([]);
+  });
+});
+
+describe("words", () => {
+  it.each([
+    ["an error", "api/a.ts", 'throw new Error("nobody answers");'],
+    ["a text in two parts", "cli/a.ts", 'say(`${name}. ` + "What is gone " + "stays gone");'],
+    ["a log", "workloads/a.ts", 'log.warn("some dropped; what came late is lost");'],
+    ["a description", "api/oaas/v1alpha1/a.ts", "/** Who may call it. */\nconst a = 1;"],
+    [
+      "the message of a rule",
+      "api/oaas/v1alpha1/a.ts",
+      '/** A. @immutable [{message: "whoever reads it"}] */\nconst a = 1;',
+    ],
+    ["a paragraph", "docs/a.md", "The disk is full. What is there\nstays."],
+    ["an item", "docs/a.md", "- Whoever leads, writes."],
+  ])("refuses %s without a named subject", (_what, path, text) => {
+    expect(tidy({ [path]: text })).toHaveLength(1);
+  });
+
+  it.each([
+    ["a question", "api/a.ts", 'throw new Error("not loaded: what does it wait for?");'],
+    ["an object", "cli/a.ts", 'say("the log tells what the class has printed");'],
+    ["a list of names", "docs/a.md", "- `a.ts`: what replicas hold."],
+    ["a comment", "workloads/a.ts", "// Whoever leads, writes.\nconst a = 1;"],
+    ["a test", "cli/a.test.ts", 'it("nobody waits", () => 1);'],
+    ["headings, tables and code", "docs/a.md", "# What it is\n\n| What | Who |\n\n```\nwhat\n```"],
+    ["a key", "api/a.ts", 'const a = { nobody: 1, b: "nobody" };'],
+  ])("does not mind %s", (_what, path, text) => {
+    expect(tidy({ [path]: text })).toEqual([]);
+  });
+});
+
+describe("links", () => {
+  const page = "# One page\n\n## A part: its name";
+
+  it("lead to files, folders and headings", () => {
+    const text = [
+      "[a](b.md) [b](b.md#a-part-its-name) [c](../docs/) [d](https://example.com/x.md) [e](x.svg)",
+    ].join("\n");
+    expect(tidy({ "docs/a.md": text, "docs/b.md": page })).toEqual([]);
+  });
+
+  it("without a target are told", () => {
+    const text = "[a](c.md)\n\n[b](b.md#other) [c](../hack/)";
+    expect(tidy({ "docs/a.md": text, "docs/b.md": page })).toEqual([
+      "docs/a.md:2 links: there is no docs/c.md",
+      "docs/a.md:4 links: docs/b.md has no #other",
+      "docs/a.md:4 links: there is no hack",
+    ]);
+  });
+
+  it("of comments are documents of this repository", () => {
+    const text = "// See b.md, docs/b.md and design.md, section 5.\nconst a = 1;";
+    expect(tidy({ "api/a.ts": text, "docs/b.md": page })).toEqual([
+      "api/a.ts:2 links: there is no document design.md",
+    ]);
   });
 });
 

@@ -9,8 +9,10 @@ import type {
   CollectionPort,
   MemberTarget,
   MemberView,
+  PodRefusal,
   Trust,
 } from "#controllers/odgm-collection/port.ts";
+import { lastRefusal } from "./pod-refusal.ts";
 import { ORIGINAL_RECLAIM_POLICY } from "#controllers/odgm-collection/port.ts";
 import type { Client, ExactObject } from "#controllers/runtime/index.ts";
 import { deleteExactly, KINDS } from "#controllers/runtime/index.ts";
@@ -79,6 +81,18 @@ export class OperatorCollectionPort implements CollectionPort {
     return this.#keeper.trust;
   }
 
+  async podRefusal({
+    namespace,
+    uid,
+  }: {
+    readonly namespace: string;
+    readonly uid: string;
+  }): Promise<PodRefusal | undefined> {
+    const fieldSelector = `regarding.uid=${uid}`;
+    const events = await this.#client.list(KINDS.Event, { namespace, fieldSelector });
+    return lastRefusal(events);
+  }
+
   start(wake: (key: CollectionKey) => void): () => void {
     this.#wakes.add(wake);
     const unsubscribe = this.#pool.subscribe(wake);
@@ -112,7 +126,7 @@ export class OperatorCollectionPort implements CollectionPort {
   async adoptGeneration(from: MemberTarget, to: MemberTarget): Promise<void> {
     const spec = await this.#pool.call(from, (member) => member.served());
     if (spec === undefined) {
-      throw new NotReadyError(`member ${from.ordinal} serves no generation any more`);
+      throw new NotReadyError(`member ${from.ordinal} serves no generation`);
     }
     await this.#pool.call(to, (member) => member.adopt({ spec }));
   }

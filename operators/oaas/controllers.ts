@@ -1,20 +1,37 @@
 // What the oaas operator runs: the list of its controllers and what stands beside them.
 import type { Secret } from "kubernetes-types/core/v1.js";
 
-import { LABELS } from "#api/meta/index.ts";
+import { assert } from "#api/base/index.ts";
+import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
+import { exposeExpiry } from "#controllers/certificates/expiry.ts";
+import { defaultAuthorityPolicy } from "#controllers/certificates/authority.ts";
+import { SYSTEM_CERTIFICATE } from "#controllers/certificates/keeper.ts";
+import { KubeSecretStore } from "#controllers/certificates/secret-store.ts";
+import { ENVIRONMENTS, RUNTIMES } from "#controllers/class-runtime/observe.ts";
+import type { GoalsPort } from "#controllers/class-runtime/port.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
+import type { RunPort } from "#controllers/odgm-backup/port.ts";
+import { KubeRunPort } from "#controllers/odgm-backup/port.ts";
+import { odgmBackupController, odgmRestoreController } from "#controllers/odgm-backup/reconcile.ts";
 import { odgmCollectionController } from "#controllers/odgm-collection/reconcile.ts";
 import { COLLECTION } from "#controllers/odgm-collection/observe.ts";
 import type { CollectionKey, CollectionPort } from "#controllers/odgm-collection/port.ts";
 import { opackageController } from "#controllers/opackage/reconcile.ts";
 import type { AnyController, Live, Manager, OperatorParts } from "#controllers/runtime/index.ts";
-import { KINDS, systemClock } from "#controllers/runtime/index.ts";
+import {
+  imageBeside,
+  KINDS,
+  readOwnImage,
+  requireImageBeside,
+  systemClock,
+  versionOfImage,
+} from "#controllers/runtime/index.ts";
 
-import { defaultAuthorityPolicy } from "./certificates/authority.ts";
-import { CertificateKeeper, SYSTEM_CERTIFICATE } from "./certificates/keeper.ts";
-import { KubeSecretStore } from "./certificates/secret-store.ts";
+import { AddressBook } from "./addresses.ts";
+import { CertificateKeeper } from "./certificates/keeper.ts";
 import { OperatorCollectionPort } from "./collection-port.ts";
+import { Measurements } from "./goals/measurements.ts";
 import { OwnCertificate } from "./grpc/identity.ts";
 import { MemberClient } from "./grpc/member-client.ts";
 import { MemberPool } from "./grpc/member-pool.ts";
@@ -24,8 +41,18 @@ import { Routing } from "./routing.ts";
 
 type Parts = OperatorParts<OperatorOptions>;
 
-/** Version that Environment shows; the door of releases sets it. */
-export const OPERATOR_VERSION = "0.1.0";
+/** Version that Environment shows where the tag of the operator's image is none. */
+const OPERATOR_VERSION = "0.1.0";
+
+/** What the controllers need of the options, with images found. */
+export interface ControllerSettings extends Pick<
+  OperatorOptions,
+  "namespace" | "runnerImage" | "imagePullSecrets" | "storageClass"
+> {
+  readonly odgmImage: string;
+  readonly version: string;
+  readonly clusterUid: string;
+}
 
 interface Certificates {
   readonly own: OwnCertificate;
@@ -60,6 +87,7 @@ function certificates({ manager, options, clusterUid, log }: Parts): Certificate
     log,
     onTrustChanged: () => parts.onTrustChanged(),
   });
+  exposeExpiry(manager.registry, keeper);
   const parts: Certificates = { own, keeper, onTrustChanged: () => undefined };
   manager.addRunnable({
     name: "certificates",
@@ -82,7 +110,9 @@ function memberPool(own: OwnCertificate): MemberPool<MemberClient> {
 function routes(parts: Parts, { own, keeper }: Certificates): void {
   const { manager, options, clusterUid, log } = parts;
   const { namespace } = options;
-  const routing = new Routing({ manager, namespace, clusterUid, pool: memberPool(own), log });
+  const addresses = new AddressBook(manager, namespace, log);
+  const pool = memberPool(own);
+  const routing = new Routing({ manager, namespace, clusterUid, pool, addresses, log });
   const server = new RoutingServer(routing.table, () => keeper.routingPeers, log);
   manager.addRunnable({
     name: "routing",
@@ -98,6 +128,11 @@ function routes(parts: Parts, { own, keeper }: Certificates): void {
     name: "routes-config-map",
     leaderOnly: true,
     run: (signal) => routing.write(signal, manager.client),
+  });
+  manager.addRunnable({
+    name: "class-addresses",
+    leaderOnly: true,
+    run: (signal) => addresses.write(signal, manager.client),
   });
 }
 
@@ -122,28 +157,69 @@ function keyOf({ metadata }: Live<object>): CollectionKey {
   return { namespace: metadata.namespace ?? "", name: metadata.name };
 }
 
+/** Figures for the goals of classes; begins with the term of the leader. */
+function measurements({ manager, options, log }: Parts): Measurements {
+  const { client } = manager;
+  return new Measurements({
+    reader: manager.view([{ kind: RUNTIMES }, { kind: ENVIRONMENTS }]).reader,
+    prometheusUrl: options.prometheusUrl,
+    findMetricsApi: (signal) => client.hasGroup("metrics.k8s.io", { signal }),
+    nowMs: () => systemClock.nowMs(),
+    log,
+  });
+}
+
 /** The controllers of this operator; RBAC is generated from what they declare. */
 export function controllersOf(
-  options: Pick<OperatorOptions, "namespace" | "odgmImage">,
+  settings: ControllerSettings,
   port: CollectionPort,
+  runs: (fieldManager: string) => RunPort,
+  goals?: GoalsPort,
 ): readonly AnyController[] {
-  const systemNamespace = options.namespace;
+  const { namespace: systemNamespace, imagePullSecrets, runnerImage, storageClass } = settings;
+  const backups = { image: settings.odgmImage, clusterUid: settings.clusterUid, imagePullSecrets };
   return [
-    environmentController({ operatorVersion: OPERATOR_VERSION }),
+    environmentController({ operatorVersion: settings.version }),
     opackageController(),
-    classRuntimeController({ systemNamespace }),
-    odgmCollectionController({ image: options.odgmImage, systemNamespace }, port),
+    classRuntimeController({ systemNamespace, runnerImage, imagePullSecrets }, goals),
+    odgmCollectionController(
+      { image: settings.odgmImage, systemNamespace, imagePullSecrets, storageClass },
+      port,
+    ),
+    odgmBackupController(backups, runs(FIELD_MANAGERS.odgmBackup)),
+    odgmRestoreController(backups, runs(FIELD_MANAGERS.odgmRestore)),
   ];
+}
+
+/** Images that no flag names are those beside the operator's own. */
+async function settingsOf({ manager, options, clusterUid }: Parts): Promise<ControllerSettings> {
+  const { odgmImage, runnerImage, pod } = options;
+  if (odgmImage !== undefined && (runnerImage !== undefined || pod === undefined)) {
+    return { ...options, odgmImage, clusterUid, version: OPERATOR_VERSION };
+  }
+  assert(pod !== undefined, "options name an image or a pod");
+  const own = await readOwnImage(manager.client, pod);
+  return {
+    ...options,
+    clusterUid,
+    odgmImage: odgmImage ?? requireImageBeside(own, "odgm", "--odgm-image"),
+    runnerImage: runnerImage ?? imageBeside(own, "runner"),
+    version: versionOfImage(own) ?? OPERATOR_VERSION,
+  };
 }
 
 /** Adds everything to the manager and runs it until the signal aborts. */
 export async function start(parts: Parts): Promise<void> {
-  const { manager, options, log, signal } = parts;
+  const { manager, log, signal } = parts;
+  const settings = await settingsOf(parts);
+  log.info("images", { odgm: settings.odgmImage, runner: settings.runnerImage ?? "none" });
   const held = certificates(parts);
   const pool = memberPool(held.own);
   const port = new OperatorCollectionPort(pool, held.keeper, manager.client);
   held.onTrustChanged = () => port.trustChanged();
-  for (const controller of controllersOf(options, port)) manager.add(controller);
+  const goals = measurements(parts);
+  const runs = (fieldManager: string): RunPort => new KubeRunPort(manager.client, fieldManager);
+  for (const controller of controllersOf(settings, port, runs, goals)) manager.add(controller);
   keepToLiving(manager, port);
   routes(parts, held);
   await manager.run(signal);

@@ -17,7 +17,16 @@ describe("parseOptions", () => {
       namespace: "somewhere",
       identity: "oaas-operator-0",
       leaderElect: true,
-      routingListen: "0.0.0.0:8083",
+      routingListen: "[::]:8083",
+    });
+  });
+
+  it("needs no image in a pod, whose own image tells it", () => {
+    const options = parseOptions(["--image-pull-secrets", "a, b"], pod);
+    expect(options).toMatchObject({
+      odgmImage: undefined,
+      pod: { namespace: "somewhere", name: "oaas-operator-0" },
+      imagePullSecrets: ["a", "b"],
     });
   });
 
@@ -36,7 +45,9 @@ describe("wrong options end the process with a message that names them", () => {
   });
 
   it.each([
-    ["no image", [], pod, "--odgm-image"],
+    ["no image and no pod", ["--kubeconfig", "k"], {}, "--odgm-image"],
+    ["a bad pull secret", ["--image-pull-secrets", "a,B_"], pod, '"B_" is no name'],
+    ["two storage classes", ["--storage-class", "a,b"], pod, "one StorageClass"],
     ["an unknown flag", [...image, "--odgm-imge", "y"], pod, "--odgm-imge"],
     ["neither pod nor kubeconfig", image, {}, "--kubeconfig FILE"],
     ["a port too high", [...image, "--health-listen", ":70000"], pod, "HOST:PORT"],

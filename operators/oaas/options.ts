@@ -1,18 +1,37 @@
 // Flags and environment of the oaas operator: the only place of this program that reads them.
 import { Command, InvalidArgumentError } from "commander";
 
+import { formatHostPort } from "#api/workload/gateway.ts";
 import type {
   CommonOptions,
   Environment,
   ListenAddress,
   LogLevel,
+  ObjectKey,
   OperatorFlags,
 } from "#controllers/runtime/index.ts";
-import { addOperatorFlags, clusterConfigOf, parseListen } from "#controllers/runtime/index.ts";
+import {
+  addOperatorFlags,
+  clusterConfigOf,
+  parseListen,
+  parseNames,
+  podOf,
+} from "#controllers/runtime/index.ts";
 
 /** Everything that the operator can be told from outside; `namespace` also holds its CA. */
 export interface OperatorOptions extends CommonOptions {
-  readonly odgmImage: string;
+  /** By default the one beside the operator's own image. */
+  readonly odgmImage: string | undefined;
+  /** As above; where none follows from the own image, classes that bring their code are refused. */
+  readonly runnerImage: string | undefined;
+  /** Where the operator's own image is read; undefined outside of pods. */
+  readonly pod: ObjectKey | undefined;
+  /** Names of Secrets for images of ours, in each namespace that is served. */
+  readonly imagePullSecrets: readonly string[];
+  /** StorageClass of data whose collection names none; the cluster's default if not given. */
+  readonly storageClass: string | undefined;
+  /** Prometheus of environments that name none; undefined: nothing is measured there. */
+  readonly prometheusUrl: string | undefined;
   /** host:port of oprc.RoutingService. */
   readonly routingListen: string;
   readonly leafLifetimeMs: number;
@@ -21,7 +40,11 @@ export interface OperatorOptions extends CommonOptions {
 }
 
 interface Flags extends OperatorFlags {
-  readonly odgmImage: string;
+  readonly odgmImage?: string;
+  readonly runnerImage?: string;
+  readonly imagePullSecrets: readonly string[];
+  readonly storageClass?: string;
+  readonly prometheusUrl?: string;
   readonly routingListen: ListenAddress;
   readonly certificateLifetimeHours: number;
   readonly authorityLifetimeHours: number;
@@ -44,10 +67,47 @@ function command(env: Environment): Command {
   );
   const defaults = { name: "oaas-operator", namespace: "oaas-system" };
   return addOperatorFlags(bare, defaults, env)
-    .requiredOption("--odgm-image <image>", "image of the data grid's members")
+    .option(
+      "--odgm-image <image>",
+      "image of the data grid's members; default: registry and tag of the operator's image",
+    )
+    .option(
+      "--runner-image <image>",
+      "image that runs classes from source; default: registry and tag of the operator's image",
+    )
+    .option(
+      "--image-pull-secrets <a,b>",
+      "Secrets with which the served namespaces pull these images",
+      parseNames,
+      [],
+    )
+    .option(
+      "--storage-class <name>",
+      "StorageClass of objects whose class names none; default: the cluster's",
+      parseStorageClass,
+    )
+    .option(
+      "--prometheus-url <url>",
+      "Prometheus of Environments without prometheusUrl; default: none",
+      parseUrl,
+    )
     .option("--routing-listen <host:port>", "routes, mTLS", parseListen, parseListen(":8083"))
     .option("--certificate-lifetime-hours <n>", "life of a leaf", parseHours, 30 * 24)
     .option("--authority-lifetime-hours <n>", "life of the CA", parseHours, 365 * 24);
+}
+
+function parseStorageClass(text: string): string {
+  const [name = "", ...more] = parseNames(text);
+  if (more.length > 0) throw new InvalidArgumentError("expected the name of one StorageClass");
+  return name;
+}
+
+/** As the pattern of Environment.spec.prometheusUrl wants it. */
+function parseUrl(text: string): string {
+  if (!/^https?:\/\/[^\s?#@]+$/.test(text) || !URL.canParse(text)) {
+    throw new InvalidArgumentError("expected a URL such as http://prometheus.monitoring:9090");
+  }
+  return text;
 }
 
 const HOUR_MS = 60 * 60 * 1000;
@@ -60,13 +120,20 @@ export function parseOptions(
   const program = command(env);
   program.parse([...args], { from: "user" });
   const flags = program.opts<Flags>();
-  const { namespace, identity, watchNamespaces, leaderElect, odgmImage, logLevel } = flags;
+  const { namespace, identity, watchNamespaces, leaderElect, imagePullSecrets, logLevel } = flags;
+  const pod = podOf(env);
   try {
+    if (flags.odgmImage === undefined && pod === undefined) {
+      throw new InvalidArgumentError("not in a pod: name the data grid with --odgm-image IMAGE");
+    }
     return {
-      ...{ namespace, identity, watchNamespaces, leaderElect, odgmImage, logLevel },
+      ...{ namespace, identity, watchNamespaces, leaderElect, imagePullSecrets, logLevel },
+      ...{ pod, odgmImage: flags.odgmImage, runnerImage: flags.runnerImage },
+      storageClass: flags.storageClass,
+      prometheusUrl: flags.prometheusUrl,
       cluster: clusterConfigOf(flags, env),
       health: flags.healthListen,
-      routingListen: `${flags.routingListen.host}:${flags.routingListen.port}`,
+      routingListen: formatHostPort(flags.routingListen),
       leafLifetimeMs: flags.certificateLifetimeHours * HOUR_MS,
       authorityLifetimeMs: flags.authorityLifetimeHours * HOUR_MS,
     };

@@ -21,6 +21,14 @@ export const ownPermissions: readonly OperatorRule[] = [
     apiGroups: [""],
     resources: ["configmaps"],
     verbs: ["create", "list", "patch", "watch"],
-    reason: "ConfigMap oaas-routes, which gateways read where the operator cannot be reached",
+    reason:
+      "ConfigMap oaas-routes, which gateways read where the operator cannot be reached, and the " +
+      "records of the owners of short addresses",
+  },
+  {
+    apiGroups: [""],
+    resources: ["pods"],
+    verbs: ["get"],
+    reason: "the image of the operator's own pod, from which those of its programs follow",
   },
 ];

@@ -24,6 +24,8 @@ export type RoutedClass = RoutedCollection | RoutedFunctions;
 
 /** A class that exists but has not told enough yet: an entry that it had stays. */
 export interface UnknownClass {
+  readonly cls: string;
+  readonly namespace: string;
   /** It is switched off or rests: that is known, and takes effect at once. */
   readonly disabled: boolean;
 }
@@ -31,7 +33,7 @@ export interface UnknownClass {
 /** What {@link routedClasses} answers. */
 export interface RoutedClasses {
   readonly routed: readonly RoutedClass[];
-  readonly unknown: ReadonlyMap<string, UnknownClass>;
+  readonly unknown: readonly UnknownClass[];
 }
 
 /** Sorts out what is there. `committedOf` tells the generation that a collection's voter told. */
@@ -41,7 +43,7 @@ export function routedClasses(
   committedOf: (collection: OdgmCollection) => CollectionSpec | undefined,
 ): RoutedClasses {
   const routed: RoutedClass[] = [];
-  const unknown = new Map<string, UnknownClass>();
+  const unknown: UnknownClass[] = [];
   const off = new Set(
     runtimes
       .filter((runtime) => runtime.spec.state === "Disabled")
@@ -52,13 +54,17 @@ export function routedClasses(
     const rests = effectiveOdgmCollection(spec).nodes === 0;
     const disabled = rests || off.has(classKey(collection, spec.collection));
     const committed = committedOf(collection);
-    if (committed === undefined) unknown.set(spec.collection, { disabled });
+    if (committed === undefined)
+      unknown.push({ ...placeOf(collection, spec.collection), disabled });
     else routed.push({ kind: "collection", collection, committed, disabled });
   }
   for (const runtime of runtimes) {
     if (effectiveClassRuntime(runtime.spec).collection !== undefined) continue;
     if (isReconciled(runtime)) routed.push({ kind: "functions", runtime });
-    else unknown.set(runtime.spec.class, { disabled: runtime.spec.state === "Disabled" });
+    else {
+      const disabled = runtime.spec.state === "Disabled";
+      unknown.push({ ...placeOf(runtime, runtime.spec.class), disabled });
+    }
   }
   return { routed, unknown };
 }
@@ -69,9 +75,14 @@ function isReconciled({ spec, status }: ClassRuntime): boolean {
   return (spec.functions ?? []).every((fn) => told.has(fn.name));
 }
 
-function classKey(
-  object: { readonly metadata: { readonly namespace?: string } },
-  name: string,
-): string {
+interface Placed {
+  readonly metadata: { readonly namespace?: string };
+}
+
+function placeOf(object: Placed, cls: string): Pick<UnknownClass, "cls" | "namespace"> {
+  return { cls, namespace: object.metadata.namespace ?? "" };
+}
+
+function classKey(object: Placed, name: string): string {
   return `${object.metadata.namespace ?? ""}/${name}`;
 }

@@ -6,8 +6,10 @@ import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { ClsRoutingTable } from "#api/gen/oprc-route_pb.ts";
 import { AccessModifier, Partitioning } from "#api/gen/oprc-route_pb.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import type { ClassAddress } from "#api/workload/class-address.ts";
 import { initialSlots } from "#controllers/odgm-collection/plan/slots.ts";
 
+import { wantedAddresses } from "./addresses.ts";
 import { routingChanges } from "./grpc/routing-server.ts";
 import { routedClasses } from "./routed.ts";
 import { parseRoutesJson, routesJson, RouteTable, routingTable } from "./routes.ts";
@@ -66,6 +68,7 @@ interface World {
   readonly runtimes?: readonly ClassRuntime[];
   readonly collections?: readonly OdgmCollection[];
   readonly generations?: Readonly<Record<string, bigint>>;
+  readonly records?: readonly ClassAddress[];
 }
 
 function table(world: World, before?: ClsRoutingTable): ClsRoutingTable {
@@ -73,7 +76,10 @@ function table(world: World, before?: ClsRoutingTable): ClsRoutingTable {
     const generation = world.generations?.[metadata.name ?? ""];
     return generation === undefined ? undefined : committed(generation);
   });
-  return routingTable(classes, UID, before);
+  const { runtimes = [], collections = [], records = [] } = world;
+  const known = new Map(records.map((record) => [record.cls, record]));
+  const addresses = wantedAddresses(known, runtimes, collections);
+  return routingTable(classes, { clusterUid: UID, addresses }, before);
 }
 
 const routeOf = (found: ClsRoutingTable, name: string) =>
@@ -82,7 +88,7 @@ const routeOf = (found: ClsRoutingTable, name: string) =>
 describe("a class with data", () => {
   const spec: Partial<OdgmCollection["spec"]> = {
     routes: [
-      { name: "add", url: "http://add:80", timeoutMs: 5000 },
+      { name: "add", url: "http://add:80", timeoutMs: 5000, latencyGoalMs: 80 },
       { name: "off", disabled: true },
     ],
     resolvedClass: { functions: [{ name: "add", access: "Internal" }] },
@@ -99,7 +105,10 @@ describe("a class with data", () => {
       package: "shop",
       routing: [{ data: { linkAddress: "m0:8081" } }, { data: { linkAddress: "m1:8081" } }],
       functions: [
-        { name: "add", url: "http://add:80", timeoutMs: 5000, access: AccessModifier.INTERNAL },
+        {
+          ...{ name: "add", url: "http://add:80", timeoutMs: 5000, latencyGoalMs: 80 },
+          access: AccessModifier.INTERNAL,
+        },
         { name: "off", disabled: true, access: AccessModifier.PUBLIC },
       ],
     });
@@ -155,13 +164,61 @@ describe("a class with data", () => {
   });
 });
 
+describe("one class in two namespaces", () => {
+  const inNamespace = (namespace: string, age = "2030"): OdgmCollection => {
+    const found = collection(namespace, { collection: "shop.Cart" }, age);
+    return { ...found, metadata: { ...found.metadata, namespace } };
+  };
+  const [prod, staging] = [inNamespace("prod"), inNamespace("staging", "2029")];
+  const generations = { prod: 3n, staging: 5n };
+  const namesOf = (found: ClsRoutingTable) =>
+    found.clss.map(({ name, namespace, otherNamespaces }) =>
+      [name, namespace, ...otherNamespaces].join(" "),
+    );
+  const both = { collections: [prod, staging], generations };
+  const owner = { cls: "shop.Cart", owner: "staging", others: ["prod"] };
+
+  it("is routed twice: the first has the short name, whose entry names the other namespace", () => {
+    expect(namesOf(table(both))).toEqual(["prod/shop.Cart prod", "shop.Cart staging prod"]);
+  });
+
+  it("leaves the short name to its owner on record, also while that has no class", () => {
+    const records = [owner];
+    const alone = table({ collections: [prod], generations, records });
+    expect(namesOf(alone)).toEqual(["prod/shop.Cart prod"]);
+    const again = { collections: [prod, inNamespace("staging", "2031")], generations, records };
+    expect(namesOf(table(again, alone))).toEqual(["prod/shop.Cart prod", "shop.Cart staging prod"]);
+  });
+
+  it("keeps entries of classes that have not told enough, each its own", () => {
+    const known = table(both);
+    expect(table({ collections: [prod, staging] }, known)).toBe(known);
+    expect(namesOf(table({ collections: [prod], records: [owner] }, known))).toEqual([
+      "prod/shop.Cart prod",
+    ]);
+  });
+
+  it("takes the table of an operator that knew no namespaces for the owner's", () => {
+    const old = table({ collections: [staging], generations });
+    for (const route of old.clss) route.namespace = "";
+    const found = table({ collections: [prod, staging] }, old);
+    expect(namesOf(found)).toEqual(["shop.Cart staging prod"]);
+    expect(found.clss[0]).toMatchObject({ generation: 5n });
+  });
+});
+
 describe("a class without data", () => {
   const spec: Partial<ClassRuntime["spec"]> = {
     addons: [],
     functions: [
       { name: "resize", provision: { deployment: { image: "r:1" } }, timeoutMs: 9000 },
-      { name: "gone", provision: { deployment: { image: "g:1" } } },
+      {
+        name: "gone",
+        provision: { deployment: { image: "g:1" } },
+        requirements: { latencyMs: 30 },
+      },
     ],
+    requirements: { latencyMs: 50 },
     resolvedClass: {
       functions: [{ name: "thumbnail", function: "resize", access: "Internal" }, { name: "gone" }],
     },
@@ -189,9 +246,10 @@ describe("a class without data", () => {
           stateless: true,
           access: AccessModifier.INTERNAL,
           timeoutMs: 800,
+          latencyGoalMs: 50,
           disabled: false,
         },
-        { name: "gone", url: "", disabled: true },
+        { name: "gone", url: "", disabled: true, latencyGoalMs: 30 },
       ],
     });
   });
@@ -246,7 +304,7 @@ describe("what watchers hear", () => {
     const update = (generation: bigint) =>
       held.update(
         routedClasses([], two, () => committed(generation)),
-        UID,
+        { clusterUid: UID, addresses: new Map() },
       );
     expect(held.current()).toBeUndefined();
     update(1n);
@@ -266,7 +324,7 @@ describe("what watchers hear", () => {
     expect(held.current()).toBeUndefined();
     held.update(
       routedClasses([], two, ({ metadata }) => (metadata.name === "A" ? committed(5n) : undefined)),
-      UID,
+      { clusterUid: UID, addresses: new Map() },
     );
     expect(held.current()?.clss.map(({ generation }) => generation)).toEqual([5n, 4n]);
   });

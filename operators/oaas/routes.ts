@@ -13,13 +13,19 @@ import {
   SlotRangeSchema,
 } from "#api/gen/oprc-route_pb.ts";
 import type { Access, ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveBinding, effectiveFunction } from "#api/oaas/v1alpha1/index.ts";
+import {
+  effectiveBinding,
+  effectiveFunction,
+  provisionProtocol,
+} from "#api/oaas/v1alpha1/index.ts";
+import { routeName } from "#api/workload/class-address.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
 import { ODGM_PORTS, ODGM_SLOTS } from "#api/workload/odgm.ts";
-import { bindingsOf, concurrencyOf } from "#controllers/class-runtime/plan.ts";
-import { routedFunctions } from "#controllers/odgm-collection/plan/functions.ts";
+import { bindingsOf, concurrencyOf, latencyGoalOf } from "#controllers/class-runtime/plan.ts";
+import { routedFunctions, routedProtocol } from "#controllers/odgm-collection/plan/functions.ts";
 import { collectionIdentity } from "#controllers/odgm-collection/plan/san.ts";
 
+import type { ClassAddresses } from "./addresses.ts";
 import type { RouteSource } from "./grpc/routing-server.ts";
 import type { RoutedClass, RoutedClasses, RoutedCollection } from "./routed.ts";
 
@@ -41,10 +47,12 @@ function collectionRoute(routed: RoutedCollection, clusterUid: string): ClsRouti
   const namespace = collection.metadata.namespace ?? "";
   const name = collection.metadata.name ?? "";
   const members = new Map(committed.members.map((member) => [member.id, member]));
+  const goals = new Map(collection.spec.routes?.map((route) => [route.name, route.latencyGoalMs]));
   const functions = routedFunctions(collection.spec).map((fn) =>
     create(FunctionRouteSchema, {
       name: fn.name,
       url: fn.url,
+      protocol: fn.protocol,
       stateless: fn.stateless,
       access: ACCESS[fn.access],
       disabled: fn.disabled,
@@ -54,6 +62,7 @@ function collectionRoute(routed: RoutedCollection, clusterUid: string): ClsRouti
       condition: fn.condition,
       defaultArgs: fn.defaultArgs,
       maxConcurrency: fn.maxConcurrency,
+      latencyGoalMs: goals.get(fn.name) ?? 0,
     }),
   );
   return create(ClsRoutingSchema, {
@@ -100,6 +109,7 @@ function functionsRoute(runtime: ClassRuntime): ClsRouting {
     return create(FunctionRouteSchema, {
       name: binding.name,
       url,
+      protocol: routedProtocol(provisionProtocol(target?.provision)),
       stateless: true,
       access: ACCESS[binding.access],
       disabled: url === "",
@@ -109,6 +119,7 @@ function functionsRoute(runtime: ClassRuntime): ClsRouting {
       condition: binding.condition,
       defaultArgs: binding.defaultArgs,
       maxConcurrency: concurrencyOf(target, spec.constraints),
+      latencyGoalMs: latencyGoalOf(target, spec.requirements) ?? 0,
     });
   });
   return create(ClsRoutingSchema, {
@@ -128,37 +139,65 @@ function packageOf(className: string): string {
 }
 
 /**
- * The table, sorted by class. Where two objects claim one class, the older one is served (the
- * younger is `Stalled` ClassNameConflict). Entries that did not change are the objects of `before`.
- * Unknown classes keep the entry that they had; one that is known to be off is off at once.
+ * The table, sorted by name. The owner of the short address of a class has it there; the others are
+ * named with their namespace, which gateways that know none do not find. Where two objects of one
+ * namespace claim one class, the older one is served. Entries that did not change are the objects
+ * of `before`. Unknown classes keep the entry that they had; one that is known to be off is off at
+ * once.
  */
 export function routingTable(
   { routed, unknown }: RoutedClasses,
-  clusterUid: string,
+  { clusterUid, addresses }: TableContext,
   before: ClsRoutingTable | undefined,
 ): ClsRoutingTable {
-  const known = new Map(before?.clss.map((route) => [route.name, route]));
+  const placed = (route: ClsRouting, namespace: string): ClsRouting => {
+    const cls = bareName(route.name);
+    const address = addresses.get(cls);
+    const name = routeName(cls, namespace, address?.owner);
+    const otherNamespaces = name === cls ? [...(address?.others ?? [])] : [];
+    return create(ClsRoutingSchema, { ...route, name, namespace, otherNamespaces });
+  };
+  // Tables of operators that knew one class of a name do not say where it is.
+  const known = new Map(
+    before?.clss.map((route) => {
+      const cls = bareName(route.name);
+      return [`${route.namespace || (addresses.get(cls)?.owner ?? "")}/${cls}`, route];
+    }),
+  );
   const oldestFirst = [...routed].sort((a, b) => compare(ageKey(a), ageKey(b)));
   const routes = new Map<string, ClsRouting>();
   for (const entry of oldestFirst) {
     const route = classRoute(entry, clusterUid);
-    if (!routes.has(route.name)) routes.set(route.name, route);
+    const key = `${namespaceOf(entry)}/${route.name}`;
+    if (!routes.has(key)) routes.set(key, placed(route, namespaceOf(entry)));
   }
-  for (const [name, { disabled }] of unknown) {
-    if (routes.has(name)) continue;
-    const old = known.get(name);
-    if (old !== undefined) routes.set(name, create(ClsRoutingSchema, { ...old, disabled }));
-    else if (disabled) routes.set(name, disabledRoute(name));
+  for (const { cls, namespace, disabled } of unknown) {
+    const key = `${namespace}/${cls}`;
+    if (routes.has(key)) continue;
+    const old = known.get(key);
+    if (old !== undefined) routes.set(key, placed({ ...old, disabled }, namespace));
+    else if (disabled) routes.set(key, placed(disabledRoute(cls), namespace));
   }
-  const clss = [...routes.values()]
-    .map((route) => {
-      const same = known.get(route.name);
+  const clss = [...routes]
+    .map(([key, route]) => {
+      const same = known.get(key);
       return same !== undefined && equals(ClsRoutingSchema, same, route) ? same : route;
     })
     .sort((a, b) => compare(a.name, b.name));
   const unchanged =
     before?.clss.length === clss.length && clss.every((route, i) => route === before.clss[i]);
   return unchanged ? before : create(ClsRoutingTableSchema, { clss });
+}
+
+/** What a table depends on besides the classes. */
+export interface TableContext {
+  readonly clusterUid: string;
+  readonly addresses: ClassAddresses;
+}
+
+/** The class without the namespace that may stand before it. */
+function bareName(name: string): string {
+  return name.slice(name.indexOf("/") + 1);
 }
 
 /** A class that is off and of which nothing else is known: callers hear so, and not "no class". */
@@ -169,6 +208,11 @@ function disabledRoute(name: string): ClsRouting {
     disabled: true,
     package: packageOf(name),
   });
+}
+
+function namespaceOf(routed: RoutedClass): string {
+  const { metadata } = routed.kind === "collection" ? routed.collection : routed.runtime;
+  return metadata.namespace ?? "";
 }
 
 function ageKey(routed: RoutedClass): string {
@@ -216,8 +260,8 @@ export class RouteTable implements RouteSource {
   }
 
   /** Computes the table anew; listeners hear of it only if something changed. */
-  update(classes: RoutedClasses, clusterUid: string): void {
-    const next = routingTable(classes, clusterUid, this.#before);
+  update(classes: RoutedClasses, context: TableContext): void {
+    const next = routingTable(classes, context, this.#before);
     this.#before = next;
     if (next === this.#table) return;
     this.#table = next;

@@ -4,7 +4,7 @@
 import type { ConfigMap, Pod } from "kubernetes-types/core/v1.js";
 
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorReasons } from "#api/base/index.ts";
 import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_RUNTIME, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
@@ -15,6 +15,7 @@ import { COMPONENT, podSelector } from "#controllers/odgm-collection/render.ts";
 import type { CacheView, Client, Live, Manager } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS, sleep, systemTimers } from "#controllers/runtime/index.ts";
 
+import type { AddressBook } from "./addresses.ts";
 import type { MemberClient } from "./grpc/member-client.ts";
 import type { MemberPool } from "./grpc/member-pool.ts";
 import { routedClasses } from "./routed.ts";
@@ -37,6 +38,7 @@ export interface RoutingOptions {
   readonly clusterUid: string;
   /** A pool of its own: it watches the voters only. */
   readonly pool: MemberPool<MemberClient>;
+  readonly addresses: AddressBook;
   readonly log: Logger;
 }
 
@@ -67,7 +69,7 @@ export class Routing {
 
   /** Keeps the table until `signal` aborts. Runs on every replica. */
   async keep(signal: AbortSignal): Promise<void> {
-    const { pool } = this.#options;
+    const { pool, addresses } = this.#options;
     await Promise.race([this.#synced(), aborted(signal)]);
     if (signal.aborted) return;
     const text = this.#writtenMap()?.data?.[ROUTES_CONFIG_MAP.key];
@@ -75,6 +77,7 @@ export class Routing {
     if (seed !== undefined) this.table.seed(seed);
     const stops = [
       this.#view.onChange(() => this.#schedule()),
+      addresses.onChange(() => this.#schedule()),
       pool.subscribe(() => this.#schedule()),
     ];
     this.#update();
@@ -100,7 +103,12 @@ export class Routing {
   }
 
   async #synced(): Promise<void> {
-    await Promise.all([this.#view.whenSynced(), this.#written.whenSynced()]);
+    const { addresses } = this.#options;
+    await Promise.all([
+      this.#view.whenSynced(),
+      this.#written.whenSynced(),
+      addresses.whenSynced(),
+    ]);
   }
 
   #writtenMap(): Live<ConfigMap> | undefined {
@@ -129,7 +137,7 @@ export class Routing {
       await client.apply(KINDS.ConfigMap, object, { fieldManager: FIELD_MANAGERS.routes });
       return true;
     } catch (cause) {
-      log.warn("routes could not be written, trying again", { error: errorMessage(cause) });
+      log.warn("routes could not be written, trying again", { error: errorReasons(cause) });
       return false;
     }
   }
@@ -145,7 +153,7 @@ export class Routing {
   }
 
   #update(): void {
-    const { clusterUid, pool } = this.#options;
+    const { clusterUid, pool, addresses } = this.#options;
     const { reader } = this.#view;
     const collections = reader.list(COLLECTION);
     pool.retain(collections.map(keyOf));
@@ -154,7 +162,7 @@ export class Routing {
       pool.views(key, this.#voters(key));
       return pool.committed(key);
     });
-    this.table.update(classes, clusterUid);
+    this.table.update(classes, { clusterUid, addresses: addresses.current() });
   }
 
   #voters(key: { readonly namespace: string; readonly name: string }): readonly MemberTarget[] {

@@ -1,30 +1,64 @@
-// What the rawstor operator runs: the list of its controllers and their port.
+// What the rawstor operator runs: the list of its controllers and their ports.
+import { assert } from "#api/base/index.ts";
 import type { TargetPort } from "#controllers/ost-target/port.ts";
 import { ostTargetController } from "#controllers/ost-target/reconcile.ts";
+import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
 import { rawstorVolumeController } from "#controllers/rawstor-volume/reconcile.ts";
 import type { AnyController, OperatorParts } from "#controllers/runtime/index.ts";
+import { readOwnImage, requireImageBeside } from "#controllers/runtime/index.ts";
 
+import { addCertificates } from "./certificates.ts";
 import type { OperatorOptions } from "./options.ts";
+import { ensureKey } from "./key.ts";
+import { OperatorVolumePort } from "./map-port.ts";
 import { OperatorTargetPort } from "./target-port.ts";
+
+/** What the controllers need of the options, with the image found. */
+export interface ControllerSettings extends Pick<
+  OperatorOptions,
+  "namespace" | "allowedPathPrefixes" | "replaceAfterSeconds" | "imagePullSecrets"
+> {
+  readonly ostImage: string;
+}
 
 /** The controllers of this operator; RBAC is generated from what they declare. */
 export function controllersOf(
-  options: Pick<OperatorOptions, "namespace" | "ostImage" | "allowedPathPrefixes">,
+  settings: ControllerSettings,
   clusterUid: string,
-  port: TargetPort,
+  ports: { readonly target: TargetPort; readonly volume: VolumePort },
 ): readonly AnyController[] {
-  const { ostImage: image, namespace, allowedPathPrefixes } = options;
+  const { ostImage: image, namespace, allowedPathPrefixes, replaceAfterSeconds } = settings;
+  const { imagePullSecrets } = settings;
   return [
-    ostTargetController({ image, namespace, clusterUid, allowedPathPrefixes }, port),
-    rawstorVolumeController(),
+    ostTargetController(
+      { image, namespace, clusterUid, allowedPathPrefixes, imagePullSecrets },
+      ports.target,
+    ),
+    rawstorVolumeController({ replaceAfterMs: replaceAfterSeconds * 1_000 }, ports.volume),
   ];
+}
+
+/** The image that the flag names, or the one beside the operator's own. */
+async function ostImageOf({ manager, options }: OperatorParts<OperatorOptions>): Promise<string> {
+  const { ostImage, pod } = options;
+  if (ostImage !== undefined) return ostImage;
+  assert(pod !== undefined, "options name an image or a pod");
+  return requireImageBeside(await readOwnImage(manager.client, pod), "ost", "--ost-image");
 }
 
 /** Adds everything to the manager and runs it until the signal aborts. */
 export async function start(parts: OperatorParts<OperatorOptions>): Promise<void> {
-  const { manager, options, clusterUid, log, signal } = parts;
-  const port = new OperatorTargetPort(manager.client, log);
-  for (const controller of controllersOf(options, clusterUid, port)) manager.add(controller);
+  const { manager, options, log, signal } = parts;
+  const clusterUid = options.disksOfCluster ?? parts.clusterUid;
+  const ports = {
+    target: new OperatorTargetPort(manager.client, log),
+    volume: new OperatorVolumePort(manager.client),
+  };
+  const settings = { ...options, ostImage: await ostImageOf(parts) };
+  log.info("images", { ost: settings.ostImage });
+  await ensureKey(manager.client, options.namespace);
+  addCertificates(parts);
+  for (const controller of controllersOf(settings, clusterUid, ports)) manager.add(controller);
   await manager.run(signal);
   log.info("stopped");
 }

@@ -5,21 +5,50 @@ import type {
   CommonOptions,
   Environment,
   LogLevel,
+  ObjectKey,
   OperatorFlags,
 } from "#controllers/runtime/index.ts";
-import { addOperatorFlags, clusterConfigOf } from "#controllers/runtime/index.ts";
+import {
+  addOperatorFlags,
+  clusterConfigOf,
+  parseNames,
+  podOf,
+} from "#controllers/runtime/index.ts";
 
 /** Everything that the operator can be told from outside. */
 export interface OperatorOptions extends CommonOptions {
-  readonly ostImage: string;
+  /** By default the one beside the operator's own image. */
+  readonly ostImage?: string;
+  /** Where the operator's own image is read; undefined outside of pods. */
+  readonly pod: ObjectKey | undefined;
+  /** Names of Secrets in the operator's namespace. */
+  readonly imagePullSecrets: readonly string[];
   /** Folders of nodes under which `spec.path` may lie. */
   readonly allowedPathPrefixes: readonly string[];
+  /** A target that does not serve for so long is replaced. */
+  readonly replaceAfterSeconds: number;
+  /** The cluster that the disks name; absent: this one. */
+  readonly disksOfCluster?: string;
   readonly logLevel: LogLevel;
 }
 
 interface Flags extends OperatorFlags {
-  readonly ostImage: string;
+  readonly ostImage?: string;
+  readonly imagePullSecrets: readonly string[];
   readonly allowedPathPrefixes: readonly string[];
+  readonly replaceAfterSeconds: number;
+  readonly disksOfCluster?: string;
+}
+
+function parseSeconds(text: string): number {
+  const value = Number(text);
+  if (Number.isInteger(value) && value >= 0 && value <= 604_800) return value;
+  throw new InvalidArgumentError("a whole number from 0 to 604800 is wanted");
+}
+
+function parseUid(text: string): string {
+  if (/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(text)) return text;
+  throw new InvalidArgumentError("a UUID in lower case is wanted, as the superblock has it");
 }
 
 function parsePrefixes(text: string): readonly string[] {
@@ -35,12 +64,32 @@ function command(env: Environment): Command {
   );
   const defaults = { name: "rawstor-operator", namespace: "rawstor-system" };
   return addOperatorFlags(bare, defaults, env)
-    .requiredOption("--ost-image <image>", "image of the object storage targets")
+    .option(
+      "--ost-image <image>",
+      "image of the object storage targets; default: registry and tag of the operator's image",
+    )
+    .option(
+      "--image-pull-secrets <a,b>",
+      "Secrets of the operator's namespace with which targets pull their image",
+      parseNames,
+      [],
+    )
     .option(
       "--allowed-path-prefixes <a,b>",
       "folders of nodes under which spec.path may lie",
       parsePrefixes,
       ["/var/lib/rawstor/disks"],
+    )
+    .option(
+      "--replace-after-seconds <n>",
+      "copies on a target that is unavailable for so long are replaced",
+      parseSeconds,
+      300,
+    )
+    .option(
+      "--disks-of-cluster <uid>",
+      "the disks are those of a lost cluster; their superblocks name it",
+      parseUid,
     );
 }
 
@@ -52,9 +101,15 @@ export function parseOptions(
   const program = command(env);
   program.parse([...args], { from: "user" });
   const { healthListen, kubeconfig: _, context: __, ...flags } = program.opts<Flags>();
+  const pod = podOf(env);
   try {
+    if (flags.ostImage === undefined && pod === undefined) {
+      throw new InvalidArgumentError(
+        "not in a pod: name the targets' image with --ost-image IMAGE",
+      );
+    }
     const cluster = clusterConfigOf(program.opts<Flags>(), env);
-    return { ...flags, cluster, health: healthListen };
+    return { ...flags, pod, cluster, health: healthListen };
   } catch (error) {
     if (!(error instanceof InvalidArgumentError)) throw error;
     return program.error(`error: ${error.message}`);

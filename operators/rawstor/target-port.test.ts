@@ -111,6 +111,14 @@ describe("a program that is told to take no new objects", () => {
   });
 });
 
+it("a target is not away because its first answer takes long", async () => {
+  const { clock, port, stop } = setUp({ answerMs: 2_500 });
+  const first = port.seen("a", URL_OF_A);
+  await clock.advance(3_000);
+  expect(await first).toEqual(known({}));
+  stop();
+});
+
 describe("a pod that is restarted", () => {
   it("counts as going before the caches show it, for a while", async () => {
     const { clock, port, stop } = setUp();

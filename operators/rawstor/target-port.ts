@@ -18,8 +18,11 @@ import {
 
 const POLL_MS = 2_000;
 const REQUEST_TIMEOUT_MS = 3_000;
-/** How long the first answer of a program is waited for. */
-const FIRST_ANSWER_MS = 1_000;
+/**
+ * How long the first answer of a program is waited for: until it has come or failed. A new leader
+ * would otherwise report targets as away that it has not heard yet.
+ */
+const FIRST_ANSWER_MS = REQUEST_TIMEOUT_MS + 500;
 /** Counts alone wake a target at most this often. */
 const COUNTS_MS = 30_000;
 /** By then a watch that tells nothing has been found dead, and the pods were listed again. */
@@ -204,7 +207,7 @@ async function tell(url: string, { kind, holder }: CloseDisk | OpenDisk): Promis
   if (response.ok || (kind === "open-disk" && response.status === 409)) return;
   const said = (await response.text()).trim();
   // Programs from before this request answer so.
-  const why = response.status === 405 ? "its image is too old to be told" : said;
+  const why = response.status === 405 ? "its image is too old for this request" : said;
   throw new OstOrderError(`${method} ${response.url}: HTTP ${response.status}: ${why}`);
 }
 

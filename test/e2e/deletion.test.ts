@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import type { AnyObject } from "./support/kube.ts";
 import { eventually, waitCondition } from "./support/kube.ts";
 import { classOf, packageYaml } from "./support/package.ts";
+import { openRunbook } from "./support/runbook.ts";
 import type { World } from "./support/world.ts";
 import { openWorld } from "./support/world.ts";
 
@@ -52,6 +53,20 @@ async function volumesOf(list: readonly AnyObject[]): Promise<readonly string[]>
   return list.map((claim) => String(claim.spec?.["volumeName"]));
 }
 
+/** A claim that asks for one volume by name. */
+function claimFor(name: string, volumeName: string) {
+  return {
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    metadata: { name },
+    spec: {
+      accessModes: ["ReadWriteOnce"],
+      resources: { requests: { storage: "1Mi" } },
+      volumeName,
+    },
+  };
+}
+
 async function phases(volumes: readonly string[]): Promise<readonly string[]> {
   const all = await world.kube.list("persistentvolumes");
   return volumes.map((name) => {
@@ -68,7 +83,7 @@ describe("deletionPolicy Delete", () => {
       await deploy(name, "Delete");
       const volumes = await volumesOf(await claims());
       expect(volumes.length).toBeGreaterThan(0);
-      await world.gateway.put(classOf(name), "a", { x: "1" });
+      await store(classOf(name), "a", { x: "1" });
       await world.kube.run("delete", "opackage", name, `--cascade=${cascade}`, "--wait=true");
       await gone(name);
       await eventually("claims gone", 60_000, async () =>
@@ -89,13 +104,22 @@ describe("deletionPolicy Delete", () => {
   );
 });
 
+/** Resolves once the object is acknowledged: a gateway may hear of a new class a moment later. */
+async function store(cls: string, id: string, entries: Record<string, string>): Promise<void> {
+  await eventually(`${cls} to take ${id}`, 60_000, async () => {
+    const { status, text } = await world.gateway.put(cls, id, entries);
+    if (status !== 200) throw new Error(`${status} ${text}`);
+    return true;
+  });
+}
+
 describe("deletionPolicy Retain", () => {
   it.each(["background", "foreground"])(
     "keeps the claims, and applying again finds the objects (%s)",
     async (cascade) => {
       const name = `retain-${cascade}`;
       await deploy(name, "Retain");
-      await world.gateway.put(classOf(name), "kept", { x: cascade });
+      await store(classOf(name), "kept", { x: cascade });
       await world.kube.run("delete", "opackage", name, `--cascade=${cascade}`, "--wait=true");
       await gone(name);
       expect((await claims()).length).toBeGreaterThan(0);
@@ -119,7 +143,7 @@ describe("deletionPolicy Retain", () => {
     const kube = world.kube.in(namespace);
     await world.kube.run("create", "namespace", namespace);
     await deploy("lost", "Retain", kube);
-    await world.gateway.put(classOf("lost"), "treasure", { x: "gold" });
+    await store(classOf("lost"), "treasure", { x: "gold" });
     const kept = await claims(kube);
     const volumes = await volumesOf(kept);
     await eventually("volumes to be retained", 60_000, async () => {
@@ -131,30 +155,39 @@ describe("deletionPolicy Retain", () => {
     await world.kube.run("delete", "namespace", namespace, "--wait=true", "--timeout=180s");
     expect(new Set(await phases(volumes))).toEqual(new Set(["Released"]));
 
-    // docs/runbooks/restore-after-namespace-deletion.md
-    await world.kube.run("create", "namespace", namespace);
+    const page = await openRunbook("restore-after-namespace-deletion", world.cluster);
+    const claimOf = (index: number): string => String(kept[index]?.metadata.name);
+    const found = await page.run("kubectl get pv", { NS: namespace });
     for (const [index, volume] of volumes.entries()) {
-      const claim = kept[index];
-      await world.kube.patch("pv", volume, { spec: { claimRef: null } });
-      await kube.apply(
-        JSON.stringify({
-          apiVersion: "v1",
-          kind: "PersistentVolumeClaim",
-          metadata: { name: claim?.metadata.name, labels: claim?.metadata.labels },
-          spec: { ...claim?.spec, volumeName: volume },
-        }),
-      );
+      expect(found).toMatch(new RegExp(`^${volume} .* ${namespace}/${claimOf(index)} `, "m"));
     }
+    await page.run("kubectl create namespace", { NS: namespace });
+    for (const VOLUME of volumes) await page.run("kubectl patch pv", { VOLUME });
+    // Another tenant asks for these very volumes before their owner does.
+    const greedy = volumes.map((volumeName, index) => claimFor(`greedy-${index}`, volumeName));
+    for (const claim of greedy) await world.kube.apply(JSON.stringify(claim));
+    for (const [index, VOLUME] of volumes.entries()) {
+      const COLLECTION = String(kept[index]?.metadata.labels?.["app.kubernetes.io/instance"]);
+      const CLASS = String(kept[index]?.spec?.["storageClassName"]);
+      const values = { NS: namespace, VOLUME, CLAIM: claimOf(index), COLLECTION, CLASS };
+      await page.run("kubectl apply", { ...values, SIZE: "128Mi" });
+    }
+    await eventually("the volumes to be bound to their owner's claims", 60_000, async () => {
+      const bound = (await claims(kube)).filter(({ status }) => status?.["phase"] === "Bound");
+      return bound.length === volumes.length ? true : undefined;
+    });
+    expect((await claims()).map(({ status }) => status?.["phase"])).not.toContain("Bound");
+    for (const { metadata } of greedy) await world.kube.run("delete", "pvc", metadata.name);
     await kube.apply(packageYaml({ name: "lost", deletionPolicy: "Retain" }));
     const [collection] = await eventually("the collection", 60_000, async () => {
-      const found = await kube.list("odgmcollections");
-      return found.length > 0 ? found : undefined;
+      const list = await kube.list("odgmcollections");
+      return list.length > 0 ? list : undefined;
     });
     const name = String(collection?.metadata.name);
     const stalled = { type: "Stalled", status: "True", reason: "IdentityLost" };
     await waitCondition(kube, { kind: "odgmcollection", name }, stalled, 60_000);
-    await kube.run("annotate", "odgmcollection", name, "oaas.io/adopt-identity=true");
-    await waitCondition(kube, { kind: "opackage", name: "lost" }, ready, 180_000);
+    const ours = { NS: namespace, COLLECTION: name, PACKAGE: "lost" };
+    await page.run("kubectl annotate odgmcollection", ours);
     const entries = await eventually("the object", 60_000, () =>
       world.gateway.entries(classOf("lost"), "treasure"),
     );
@@ -162,5 +195,38 @@ describe("deletionPolicy Retain", () => {
     await deploy("lost", "Delete", kube);
     await kube.run("delete", "opackage", "lost", "--wait=true");
     await world.kube.run("delete", "namespace", namespace, "--wait=true", "--timeout=180s");
+  }, 600_000);
+
+  it("brings the old volume of a member back by the runbook", async () => {
+    const { kube } = world;
+    await deploy("swapped", "Retain");
+    await store(classOf("swapped"), "kept", { x: "silver" });
+    const [claim] = await claims();
+    const CLAIM = String(claim?.metadata.name);
+    const COLLECTION = String(claim?.metadata.labels?.["app.kubernetes.io/instance"]);
+    const VOLUME = String(claim?.spec?.["volumeName"]);
+    const POD = CLAIM.slice("data-".length);
+    await eventually("the volume to be retained", 60_000, async () => {
+      const volume = await kube.get("persistentvolume", VOLUME);
+      return volume?.spec?.["persistentVolumeReclaimPolicy"] === "Retain" ? true : undefined;
+    });
+    await kube.run("delete", "pvc", CLAIM, "--wait=false");
+    await kube.run("delete", "pod", POD);
+    const target = { kind: "odgmcollection", name: COLLECTION };
+    const empty = { type: "Stalled", status: "True", reason: "EmptyDisk" };
+    await waitCondition(kube, target, empty, 120_000);
+    const wrong = String((await kube.get("pvc", CLAIM))?.spec?.["volumeName"]);
+    expect(wrong).not.toBe(VOLUME);
+
+    const page = await openRunbook("member-lost-its-data", world.cluster);
+    await page.run("kubectl patch pv", { VOLUME, NS: kube.namespace, CLAIM, POD });
+    await waitCondition(kube, { kind: "opackage", name: "swapped" }, ready, 180_000);
+    const entries = await eventually("the object", 60_000, () =>
+      world.gateway.entries(classOf("swapped"), "kept"),
+    );
+    expect(entries).toEqual({ x: "silver" });
+    await kube.patch("pv", wrong, { spec: { persistentVolumeReclaimPolicy: "Delete" } });
+    await deploy("swapped", "Delete");
+    await kube.run("delete", "opackage", "swapped", "--wait=true");
   }, 600_000);
 });

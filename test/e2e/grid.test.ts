@@ -30,7 +30,7 @@ const CLASS = "grid.Account";
 const ODGM = "app.kubernetes.io/component=odgm";
 /** One for each member to lead. */
 const PARTITIONS = 3;
-/** The group behind a lost leader is told to have one again within this time (design, section 8). */
+/** The group behind a lost leader is told to have one again within this time. */
 const TARGET_MS = 2_000;
 
 let agreed: Agreed;

@@ -1,13 +1,14 @@
 // A disk of a node as an OstTarget: served, kept through restarts, refused by name when it is another
 // one, and let go only when nothing is on it. A disk is swapped as a person would: another file
 // system is mounted in its place, and the pod that had it open goes.
-import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { parseObjectId } from "#workloads/core/ost/index.ts";
 import { OstClient } from "#workloads/rawstor/index.ts";
+
+import { readWholeLines } from "#test/support/whole-lines.ts";
 
 import type { AnyObject, Kube } from "./support/kube.ts";
 import { condition, eventually, waitCondition } from "./support/kube.ts";
@@ -145,6 +146,19 @@ describe("a blank disk", () => {
     expect(await readBack("one")).toEqual(Buffer.from(PATTERN));
   }, 180_000);
 
+  it("keeps it when its claim is deleted: the next one takes the same volume", async () => {
+    const [claim] = await rawstor.list("persistentvolumeclaims", "rawstor.io/target=one");
+    const name = must(claim).metadata.name;
+    await rawstor.run("delete", "persistentvolumeclaim", name, "--wait=false");
+    await replacePod("one");
+    await eventually("another claim to be bound", SECONDS_90, async () => {
+      const next = await rawstor.get("persistentvolumeclaim", name);
+      const isBound = next?.status?.["phase"] === "Bound";
+      return isBound && next.metadata.uid !== claim?.metadata.uid ? true : undefined;
+    });
+    expect(await readBack("one")).toEqual(Buffer.from(PATTERN));
+  }, 240_000);
+
   it("is one line of `kubectl get rawstor` that says how it is", async () => {
     await until("one", "Ready", "True");
     const lines = (await world.kube.run("get", "rawstor")).split("\n");
@@ -227,10 +241,10 @@ describe("what is not served is refused by field, and nothing is made:", () => {
     120_000,
   );
 
-  it("a RawstorVolume", async () => {
+  it("a RawstorVolume of a mode that is not served", async () => {
     const metadata = { name: "later" };
     const head = { apiVersion: "rawstor.io/v1alpha1", kind: "RawstorVolume", metadata };
-    await world.kube.apply(JSON.stringify({ ...head, spec: { size: "1Gi" } }));
+    await world.kube.apply(JSON.stringify({ ...head, spec: { size: "1Gi", mode: "Immutable" } }));
     const want = { type: "Stalled", status: "True", reason: "Unsupported" };
     await waitCondition(world.kube, { kind: "rawstorvolume", name: "later" }, want, SECONDS_90);
     await world.kube.run("delete", "rawstorvolume", "later", "--timeout=60s");
@@ -256,13 +270,9 @@ describe("at rest, with targets and a package,", () => {
     for (const name of ["one", "two", "foreign"]) await until(name, "Ready", "True");
     const log = must(world.cluster.auditLogPath);
     await delay(SETTLED_MS);
-    const from = (await readFile(log)).length;
+    const { end: from } = await readWholeLines(log);
     await delay(QUIET_MS);
-    const events = (await readFile(log))
-      .subarray(from)
-      .toString()
-      .split("\n")
-      .filter((line) => line !== "")
+    const events = (await readWholeLines(log, from)).lines
       .map((line) => JSON.parse(line) as AuditEvent)
       .filter((event) => /-system:(oaas|rawstor)-operator$/.test(event.user.username))
       .filter((event) => event.stage === "ResponseComplete" || event.stage === "ResponseStarted");

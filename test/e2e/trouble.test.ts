@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import type { AnyObject } from "./support/kube.ts";
-import { eventually } from "./support/kube.ts";
+import { eventually, waitCondition } from "./support/kube.ts";
 import { packageYaml } from "./support/package.ts";
 import type { World } from "./support/world.ts";
 import { openWorld } from "./support/world.ts";
@@ -47,6 +47,9 @@ describe("the reason shows up in the package's and the runtime's status when", (
     const echoImage = "oaas-operator.local/does-not-exist:1";
     await world.kube.apply(packageYaml({ ...base, name: "pull", echoImage }));
     await told("pull", /ImagePull/);
+    // Tools that wait for Ready by kstatus end here, too.
+    const stalled = { type: "Stalled", status: "True", reason: "ImagePullFailed" };
+    await waitCondition(world.kube, { kind: "opackage", name: "pull" }, stalled, 60_000);
   }, 180_000);
 
   it("a pod crashes", async () => {
@@ -54,10 +57,10 @@ describe("the reason shows up in the package's and the runtime's status when", (
       spec: { functions: { provision: { deployment: { command: string[] } } }[] };
     };
     for (const fn of document.spec.functions) {
-      fn.provision.deployment.command = ["/node", "-e", "process.exit(3)"];
+      fn.provision.deployment.command = ["/node", "-e", "throw 'no such port'"];
     }
     await world.kube.apply(JSON.stringify(document));
-    await told("crash", /CrashLoop/);
+    await told("crash", /CrashLoop.*no such port/);
   }, 240_000);
 
   it("a quota rejects the pods", async () => {

@@ -25,6 +25,8 @@ const STEPS = stepsOf(BLOCKS);
 const DEPENDENCIES = ["oaas-operator", "@types/node", "esbuild", "typescript"];
 /** Programs of dependencies that the guide calls. */
 const PROGRAMS = { tsc: "typescript/bin/tsc", esbuild: "esbuild/bin/esbuild" };
+/** With a socket as standard input and no SHLVL, bash takes itself for a remote shell and reads rc files. */
+const BASH = ["--norc"];
 
 let folder: string;
 let cluster: Promise<Cluster>;
@@ -79,7 +81,7 @@ interface Ran {
 async function shell(text: string, cwd = folder): Promise<Ran> {
   const env = await environment();
   return new Promise((resolve) => {
-    const args = ["-euo", "pipefail", "-c", text];
+    const args = [...BASH, "-euo", "pipefail", "-c", text];
     execFile("bash", args, { cwd, env, timeout: 120_000 }, (error, stdout, stderr) => {
       resolve({ code: error === null ? 0 : Number(error.code ?? -1), stdout, stderr });
     });
@@ -90,7 +92,7 @@ async function shell(text: string, cwd = folder): Promise<Ran> {
 async function startInBackground(text: string): Promise<void> {
   await stopInBackground();
   // `exec`: the signal is for the program and not for a shell around it.
-  const args = ["-c", `exec ${text}`];
+  const args = [...BASH, "-c", `exec ${text}`];
   const child = spawn("bash", args, { cwd: folder, env: await environment() });
   for (const stream of [child.stdout, child.stderr]) {
     stream.on("data", (chunk: Buffer) => (log += chunk.toString("utf8")));

@@ -1,9 +1,8 @@
 // The package of the framework, as somebody without a clone uses it: the file that npm packs, in a
-// project whose compiler also checks our declarations. Instead of `npm install` the file is
-// unpacked, and exactly the dependencies that its manifest names are linked beside it.
+// project whose compiler also checks our declarations.
 
 import { execFile } from "node:child_process";
-import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
@@ -11,6 +10,7 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { filesOf, readBlocks } from "#hack/operator/guide.ts";
+import { installPackage } from "#test/support/installed-package.ts";
 
 const run = promisify(execFile);
 const ROOT = join(import.meta.dirname, "..", "..");
@@ -21,19 +21,7 @@ let folder: string;
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "oaas-package-"));
-  const main = join(ROOT, "hack/package/main.ts");
-  const { stdout } = await run(process.execPath, [main, "--out", folder], { env: ENV });
-  const unpacked = join(folder, "node_modules", "oaas-operator");
-  await mkdir(unpacked, { recursive: true });
-  await run("tar", ["-xzf", stdout.trim(), "-C", unpacked, "--strip-components=1"]);
-  const manifest = JSON.parse(await readFile(join(unpacked, "package.json"), "utf8")) as {
-    readonly dependencies: Readonly<Record<string, string>>;
-  };
-  for (const name of [...Object.keys(manifest.dependencies), "@types/node"]) {
-    const link = join(folder, "node_modules", name);
-    await mkdir(dirname(link), { recursive: true });
-    await symlink(join(ROOT, "node_modules", name), link);
-  }
+  await installPackage(folder, "oaas-operator");
   const guide = await readFile(join(ROOT, "docs/guides/first-operator.md"), "utf8");
   for (const [name, text] of filesOf(readBlocks(guide))) {
     await writeFile(
@@ -78,7 +66,7 @@ describe("the package", () => {
   });
 
   it("compiles a kind of somebody else", async () => {
-    const bin = join(folder, "node_modules/oaas-operator/bin/oaas-operator-crd.js");
+    const bin = join(folder, "node_modules/oaas-operator/bin/oaas-operator-crd.mjs");
     expect(await node(bin, "--types", "page.ts", "--out", "crds")).toContain("wrote crds");
     const crd = await readFile(join(folder, "crds/pages.example.com.yaml"), "utf8");
     // A tag of the types, one of the page's own alias of an integer, one of the kind.

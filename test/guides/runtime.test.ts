@@ -1,5 +1,5 @@
-// docs/runtime.md says which file keeps which promise and which test shows it: all of them are
-// there, every feature has a verdict, and the list of metrics is the real one.
+// controllers/runtime/features.md names a file and a test for each feature: all of them exist, and
+// every feature has a verdict. docs/runtime.md lists the metrics that the framework has.
 
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,7 +9,8 @@ import { describe, expect, it } from "@jest/globals";
 import { createMetrics } from "#controllers/runtime/base/metrics.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
-const LINES = readFileSync(join(ROOT, "docs", "runtime.md"), "utf8").split("\n");
+const FEATURES_PAGE = "controllers/runtime/features.md";
+const MANUAL_PAGE = "docs/runtime.md";
 
 interface Row {
   readonly line: number;
@@ -17,13 +18,14 @@ interface Row {
   readonly cells: readonly string[];
 }
 
-/** Rows of all tables, without their heads. */
-const ROWS: readonly Row[] = (() => {
+/** Rows of all tables of a page, without their heads. */
+function rowsOf(page: string): readonly Row[] {
+  const lines = readFileSync(join(ROOT, page), "utf8").split("\n");
   const rows: Row[] = [];
   let section = "";
-  for (const [index, text] of LINES.entries()) {
+  for (const [index, text] of lines.entries()) {
     if (text.startsWith("#")) section = text.replace(/^#+ /, "");
-    const isHead = /^\|[-|]+\|$/.test(LINES[index + 1] ?? "");
+    const isHead = /^\|[-|]+\|$/.test(lines[index + 1] ?? "");
     if (!text.startsWith("|") || /^\|[-|]+\|$/.test(text) || isHead) continue;
     const cells = text
       .split(/(?<!\\)\|/)
@@ -32,7 +34,9 @@ const ROWS: readonly Row[] = (() => {
     rows.push({ line: index + 1, section, cells });
   }
   return rows;
-})();
+}
+
+const ROWS = rowsOf(FEATURES_PAGE);
 
 /** Files of the repository that a cell names, each with the titles of tests quoted after it. */
 function namedIn(cell: string): readonly { readonly path: string; readonly titles: string[] }[] {
@@ -48,18 +52,8 @@ function namedIn(cell: string): readonly { readonly path: string; readonly title
 
 const FEATURES = ["Seeing", "Deciding when", "Writing", "Kinds and rights", "Running", "Testing"];
 
-it.each(["docs/runtime.md", "docs/guides/first-operator.md", "controllers/compat/README.md"])(
-  "links of %s lead somewhere",
-  (path) => {
-    const text = readFileSync(join(ROOT, path), "utf8");
-    const targets = [...text.matchAll(/\]\(([^)#:]+)\)/g)].map(([, target = ""]) => target);
-    const dead = targets.filter((target) => !existsSync(join(ROOT, path, "..", target)));
-    expect(dead).toEqual([]);
-  },
-);
-
-describe("docs/runtime.md", () => {
-  it("names files and tests that are there", () => {
+describe("the pages of the framework", () => {
+  it("name files and tests that are there", () => {
     const missing = ROWS.flatMap(({ line, cells }) =>
       cells.flatMap(namedIn).flatMap(({ path, titles }) => {
         const file = join(ROOT, path);
@@ -74,26 +68,26 @@ describe("docs/runtime.md", () => {
     expect(missing).toEqual([]);
   });
 
-  it("names them in many rows", () => {
+  it("name them in many rows", () => {
     const named = ROWS.flatMap(({ cells }) => cells.flatMap(namedIn));
     expect(named.length).toBeGreaterThan(100);
     expect(named.flatMap(({ titles }) => titles).length).toBeGreaterThan(60);
   });
 
-  it("gives each feature a verdict, and says by what it is shown unless it is not there", () => {
+  it("give each feature a verdict, and say by what it is shown unless it is not there", () => {
     const rows = ROWS.filter(({ section }) => FEATURES.includes(section));
     expect(rows.length).toBeGreaterThan(50);
     const unclear = rows.filter(({ cells }) => {
-      const [, , verdict = "", how = "", shown = ""] = cells;
+      const [, verdict = "", how = "", shown = ""] = cells;
       const isVerdict = ["yes", "part", "no"].includes(verdict);
-      return cells.length !== 5 || !isVerdict || how === "" || (verdict === "yes" && shown === "");
+      return cells.length !== 4 || !isVerdict || how === "" || (verdict === "yes" && shown === "");
     });
     expect(unclear.map(({ line }) => line)).toEqual([]);
   });
 
-  it("lists the metrics that there are, with their labels", async () => {
+  it("list the metrics that there are, with their labels", async () => {
     const said = new Map<string, readonly string[]>();
-    for (const { section, cells } of ROWS) {
+    for (const { section, cells } of rowsOf(MANUAL_PAGE)) {
       if (section !== "Metrics") continue;
       const [names = "", labels = ""] = cells;
       const plain = labels.replaceAll(/ ?\([^)]*\)/g, "");

@@ -2,16 +2,19 @@
 // of api/workload/gateway.ts and win over the environment; everything else is in program.ts.
 import { Command } from "commander";
 
-import { errorMessage } from "#api/base/index.ts";
+import { errorReasons } from "#api/base/index.ts";
 import { GATEWAY_ENV, GATEWAY_ENV_PREFIX, parseGatewayEnv } from "#api/workload/gateway.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
 import { startGateway } from "./program.ts";
 
-/** Requests may take so long to end after SIGTERM; less than the pod's grace period of 30 s. */
-const GRACE_MS = 20_000;
-const SHUTDOWN_MS = 25_000;
+/**
+ * Calls that are under way at SIGTERM may take so long; less than the pod's grace period
+ * (config/gateway/deployment.yaml). The end comes with the last of them.
+ */
+const GRACE_MS = 300_000;
+const SHUTDOWN_MS = 305_000;
 
 const command = new Command("gateway")
   .description("REST and gRPC entry to OaaS objects and functions, on one port")
@@ -29,6 +32,8 @@ const command = new Command("gateway")
   .option("--max-connections <n>", "client connections at a time (10000)")
   .option("--retry-attempts <n>", "further attempts of calls that may be tried again (2)")
   .option("--retry-backoff-ms <ms>", "pause before the first of them (25)")
+  .option("--cors-origins <list>", "web origins that may call: https://HOST, ..., or * (none)")
+  .option("--cors-credentials", "accept cookies from these origins; not with *")
   .option("--log-level <level>", "debug, info, warn or error")
   .option("--log-format <format>", "json or plain")
   .addHelpText(
@@ -69,6 +74,6 @@ try {
   const gateway = await starting;
   log.info("gateway serves", { port: gateway.port, healthPort: gateway.healthPort });
 } catch (cause: unknown) {
-  log.error("the gateway did not start", { error: errorMessage(cause) });
+  log.error("the gateway did not start", { error: errorReasons(cause) });
   process.exit(1);
 }

@@ -9,6 +9,9 @@ import { GrpcCode } from "#workloads/core/rest/index.ts";
 import type { Ending } from "#workloads/platform/metrics/index.ts";
 import { Endings, Kept } from "#workloads/platform/metrics/index.ts";
 
+import type { CallWatch } from "./calls/options.ts";
+import { FunctionMetrics } from "./function-metrics.ts";
+import type { ClassRoute } from "./routing/class-route.ts";
 import type { CallSubject } from "./routing/resolve.ts";
 
 const SECONDS = [
@@ -19,6 +22,8 @@ const SECONDS = [
 export interface GaugeSources {
   readonly connections: () => number;
   readonly classes: () => number;
+  /** The classes of the routing table. */
+  readonly routes: () => Iterable<ClassRoute>;
   readonly links: () => number;
 }
 
@@ -33,8 +38,9 @@ export class GatewayMetrics {
   /** By path template and method. */
   readonly #requests: Kept<string, Kept<string, Ending>>;
   readonly #grpc: Kept<string, Ending>;
-  /** By class, function and method. */
-  readonly #calls: Kept<string, Kept<string, Kept<Method, Ending>>>;
+  readonly #functions: FunctionMetrics;
+  /** By namespace, class, function and method. */
+  readonly #calls: Kept<string, Kept<string, Kept<string, Kept<Method, Ending>>>>;
 
   constructor() {
     const registers = [this.registry];
@@ -65,10 +71,15 @@ export class GatewayMetrics {
     this.#requests = new Kept((route) => new Kept((method) => requests.of({ method, route })));
     const grpc = grpcCalls(this.registry);
     this.#grpc = new Kept((path) => grpc.of({ path }));
+    this.#functions = new FunctionMetrics(this.registry, SECONDS);
     const calls = innerCalls(this.registry);
-    const ofMethod = (cls: string, fn: string) => (method: Method) =>
-      calls.of({ class: cls, function: fn, method: METHOD_NAMES.get(method) ?? "unknown" });
-    this.#calls = new Kept((cls) => new Kept((fn) => new Kept(ofMethod(cls, fn))));
+    const ofMethod = (namespace: string, cls: string, fn: string) => (method: Method) => {
+      const name = METHOD_NAMES.get(method) ?? "unknown";
+      return calls.of({ class: cls, function: fn, method: name, namespace });
+    };
+    this.#calls = new Kept(
+      (namespace) => new Kept((cls) => new Kept((fn) => new Kept(ofMethod(namespace, cls, fn)))),
+    );
   }
 
   /** Adds the gauges that are read at a scrape. */
@@ -87,6 +98,7 @@ export class GatewayMetrics {
     gauge("http_active_connections", "Open client connections", sources.connections);
     gauge("oaas_gateway_classes", "Classes in the routing table", sources.classes);
     gauge("oaas_gateway_links", "Links to members", sources.links);
+    this.#functions.watch(sources.routes);
   }
 
   /** One REST response. */
@@ -108,11 +120,27 @@ export class GatewayMetrics {
     this.#grpc.get(path).add(seen.code, seen.seconds);
   }
 
-  /** One call that ended; without a fault it went well. */
-  call({ cls, fn, method }: CallSubject, fault: CallFault | undefined, seconds: number): void {
+  /** One call begins, of this class if the table has it. */
+  begin(call: CallSubject, route: ClassRoute | undefined): CallWatch {
+    const running = route && this.#functions.begin(route, call);
+    return {
+      answered: (fault, response, seconds) => {
+        this.#ended(call, route?.namespace ?? "", fault, seconds);
+        running?.answered(fault, response, seconds);
+      },
+      left: (seconds) => running?.left(seconds),
+    };
+  }
+
+  #ended(
+    { cls, fn, method }: CallSubject,
+    namespace: string,
+    fault: CallFault | undefined,
+    seconds: number,
+  ): void {
     const reason = fault?.reason ?? "";
     const known = reason !== "NO_CLASS" && reason !== "NO_ROUTES";
-    const ofClass = this.#calls.get(known ? cls : "unknown");
+    const ofClass = this.#calls.get(known ? namespace : "").get(known ? cls : "unknown");
     const ofFunction = ofClass.get(known && reason !== "NO_FUNCTION" ? fn : "unknown");
     ofFunction.get(method).add(fault?.code ?? GrpcCode.ok, seconds);
   }
@@ -153,7 +181,7 @@ function innerCalls(registry: Registry): Endings {
       name: "oaas_gateway_call_duration_seconds",
       help: "Time of a call from routing to its last reply",
     },
-    labels: ["class", "function", "method"],
+    labels: ["class", "function", "method", "namespace"],
     how: "code",
     buckets: SECONDS,
     registry,

@@ -1,27 +1,28 @@
 // The gateway put together from its configuration. Everything that is started here can be ended
 // again, so that tests run it in their own process.
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorReasons } from "#api/base/index.ts";
 import type { GatewayConfig } from "#api/workload/gateway.ts";
 import { formatHostPort } from "#api/workload/gateway.ts";
-import { systemClock } from "#workloads/platform/clock/index.ts";
+import { ByteBudget } from "#workloads/platform/bytes/index.ts";
 import { FunctionPool } from "#workloads/platform/functions/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { CallOptions } from "#workloads/platform/grpc/index.ts";
 import { GrpcServices, isGrpc, ServerCall } from "#workloads/platform/grpc/index.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 import type { TlsFolder } from "#workloads/platform/tls/index.ts";
-import { CallerCredentials, openTlsFolder } from "#workloads/platform/tls/index.ts";
+import { exposeExpiry, openTlsFolder } from "#workloads/platform/tls/index.ts";
 
 import { Dispatcher } from "./calls/dispatcher.ts";
 import type { LinkSecurity } from "./calls/member-pool.ts";
 import { MemberPool } from "./calls/member-pool.ts";
-import type { DispatcherOptions, Targets } from "./calls/options.ts";
+import type { Targets } from "./calls/options.ts";
+import { callersOf } from "./callers.ts";
 import { GatewayMetrics } from "./metrics.ts";
 import { FileSource } from "./routing/file-source.ts";
+import { findClass } from "./routing/find.ts";
 import { identityFromFile, OperatorSource } from "./routing/operator-source.ts";
 import { RouteTable } from "./routing/table.ts";
-import { Http1Exchange } from "./serve/exchange.ts";
 import type { FrontHandlers } from "./serve/front.ts";
 import { startFront } from "./serve/front.ts";
 import { addServices } from "./serve/grpc-services.ts";
@@ -61,7 +62,11 @@ function openSources(
   const { log } = about;
   if (targets.kind === "standalone") {
     return {
-      targets: { kind: "standalone", address: formatHostPort(targets.odgm) },
+      targets: {
+        kind: "standalone",
+        address: formatHostPort(targets.odgm),
+        findsPartitions: targets.findsPartitions ?? false,
+      },
       table: undefined,
       start: () => Promise.resolve(),
       stop: () => Promise.resolve(),
@@ -101,6 +106,8 @@ function openSources(
 
 /** A quarter of the memory that `config/gateway` allows. */
 const UNREAD_BYTES_MAX = 128 * 1024 * 1024;
+/** Calls that wait for a member that is not there now. */
+const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 
 /** What the port does with each kind of request. */
 function edges(
@@ -118,7 +125,8 @@ function edges(
     caller: dispatcher,
     maxPayloadBytes,
     ready,
-    onFault: (cause) => log.error("a request has failed", { error: errorMessage(cause) }),
+    cors: { origins: config.corsOrigins, credentials: config.corsCredentials },
+    onFault: (cause) => log.error("a request has failed", { error: errorReasons(cause) }),
     onResponse: (seen) => metrics.rest(seen),
   };
   const services = new GrpcServices();
@@ -129,34 +137,12 @@ function edges(
     onEnd: (seen) => metrics.grpc(seen),
   };
   return {
-    http1: (request) => serveRest(new Http1Exchange(request), rest, serveApi),
+    http1: (exchange) => serveRest(exchange, rest, serveApi),
     http2: (stream, fields) => {
       if (isGrpc(fields)) return new ServerCall(stream, fields, grpc);
       const exchange = new Http2Exchange(stream, fields);
       serveRest(exchange, rest, serveApi);
       return exchange;
-    },
-  };
-}
-
-/**
- * Who calls from inside. A class is vouched for by its own members, or by a gateway that called its
- * function; without certificates nobody is believed.
- */
-function callersOf(
-  folder: TlsFolder | undefined,
-  table: RouteTable | undefined,
-): Pick<DispatcherOptions, "callerOf" | "credentialOf"> {
-  if (folder === undefined || table === undefined) return {};
-  const credentials = new CallerCredentials(folder, systemClock);
-  return {
-    credentialOf: (cls) => credentials.issue(cls),
-    callerOf: (text) => {
-      const said = credentials.read(text);
-      if (said === undefined) return undefined;
-      const own = table.find(said.cls)?.linkIdentity ?? "";
-      const isVouchedFor = [own, ...credentials.names].some((name) => said.signers.includes(name));
-      return isVouchedFor ? said.cls : undefined;
     },
   };
 }
@@ -169,6 +155,7 @@ export async function startGateway(config: GatewayConfig, log: Logger): Promise<
     routed && !config.insecure && config.tlsDir !== undefined
       ? await openTlsFolder(config.tlsDir, { log })
       : undefined;
+  if (folder !== undefined) exposeExpiry(metrics.registry, folder);
   const sources = openSources(config, folder, { metrics, log });
   const members = new MemberPool(securityOf(config, folder), log);
   const functions = new FunctionPool();
@@ -180,8 +167,9 @@ export async function startGateway(config: GatewayConfig, log: Logger): Promise<
     requestTimeoutMs: config.requestTimeoutMs,
     retryAttempts: config.retryAttempts,
     retryBackoffMs: config.retryBackoffMs,
+    waiting: new ByteBudget(WAITING_BYTES_MAX),
     onRetry: () => metrics.retries.inc(),
-    onEnd: (subject, fault, seconds) => metrics.call(subject, fault, seconds),
+    onCall: (call) => metrics.begin(call, sources.table && findClass(sources.table, call)),
     ...callersOf(folder, sources.table),
   });
   let ending = false;
@@ -202,6 +190,7 @@ export async function startGateway(config: GatewayConfig, log: Logger): Promise<
   metrics.watch({
     connections: () => front.connectionCount,
     classes: () => sources.table?.size ?? 0,
+    routes: () => sources.table?.all() ?? [],
     links: () => members.size,
   });
   const health =

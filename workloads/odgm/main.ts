@@ -3,13 +3,15 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, errorReasons } from "#api/base/index.ts";
+import { renderReport } from "#api/workload/backup.ts";
 import { createLogger, exitOnSignal, silentLogger } from "#workloads/platform/index.ts";
 
-import { compact, compactText } from "./compact.ts";
-import { DataDirError } from "./data-dir.ts";
-import { startOdgm } from "./odgm.ts";
-import { parseCommandLine } from "./options.ts";
+import { leaveReport, runJob } from "./archive/job.ts";
+import { compact, compactText } from "./process/compact.ts";
+import { startOdgm } from "./process/odgm.ts";
+import { parseCommandLine } from "./process/options.ts";
+import { DataDirError } from "./storage/data-dir.ts";
 
 /** Time from the first signal to the end of the process. */
 const SHUTDOWN_BOUND_MS = 15_000;
@@ -28,6 +30,22 @@ if (commandLine.kind === "exit") {
     process.stderr.write(`error: ${errorMessage(cause)}\n`);
     process.exitCode = cause instanceof DataDirError ? 3 : 1;
   }
+} else if (commandLine.kind === "job") {
+  const { LOG_FORMAT: format } = process.env;
+  const log = createLogger({
+    service: "odgm-job",
+    level: "info",
+    format: format === "json" ? "json" : "plain",
+  });
+  const report = await runJob({
+    job: commandLine.job,
+    version: programVersion(),
+    log,
+    env: process.env,
+  });
+  process.stdout.write(`${renderReport(report)}\n`);
+  leaveReport(report, log);
+  process.exit(report.kind === "done" ? 0 : 1);
 } else {
   const { config } = commandLine;
   const log = createLogger({
@@ -41,7 +59,7 @@ if (commandLine.kind === "exit") {
       log,
       version: programVersion(),
       onStoreFailure: (cause) => {
-        log.error("the store failed; this process ends", { error: errorMessage(cause) });
+        log.error("the store failed; this process ends", { error: errorReasons(cause) });
         process.exit(4);
       },
     });
@@ -49,7 +67,7 @@ if (commandLine.kind === "exit") {
     exitOnSignal({ steps, boundMs: SHUTDOWN_BOUND_MS, log });
     await starting;
   } catch (cause: unknown) {
-    log.error("cannot start", { error: errorMessage(cause) });
+    log.error("cannot start", { error: errorReasons(cause) });
     process.exit(cause instanceof DataDirError ? 3 : 1);
   }
 }

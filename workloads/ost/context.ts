@@ -3,6 +3,7 @@ import type { LRUCache } from "lru-cache";
 
 import type { PlatformError } from "#api/base/index.ts";
 
+import type { BufferPool } from "./buffers.ts";
 import type { GroupKey, Intents } from "./intents.ts";
 
 /** Something with an open file that can do without it for a while. */
@@ -16,11 +17,15 @@ export interface DiskContext {
   readonly intents: Intents;
   /** Checksum pages by group: what is in memory is also in the page cache, and is the truth. */
   readonly sums: LRUCache<GroupKey, BigUint64Array>;
+  /** For what is read; the session gives it back. */
+  readonly buffers: BufferPool;
   /** Monotonic. */
   nowMs(): number;
   /** Throws OST_FAILED once a sync has failed: what is on the disk is unknown since. */
   assertWritable(): void;
-  /** A sync failed; the disk takes no more writes in this run. */
+  /** Whether a failed sync may have left other bytes on the disk than were answered. */
+  inDoubt(group: GroupKey): boolean;
+  /** A sync failed; the disk takes no more writes. */
   fail(what: string, cause: unknown): void;
   /** A block is not what was written. */
   damaged(error: PlatformError): void;

@@ -19,9 +19,25 @@ export class DiskRefusedError extends PlatformError {
 /**
  * OST_CHECKSUM: bytes on the disk are not those that were written. OST_FAILED: an earlier sync
  * failed, so that what is on the disk is unknown. OST_RELEASED: the object is gone. OST_DAMAGED:
- * the object's header cannot be read.
+ * the object's header cannot be read. OST_NO_ROOM: the disk's capacity is promised to other
+ * objects. OST_FENCED: another epoch of the volume is installed. OST_EXISTS: it is there and is
+ * another's. OST_INVALID: the request makes no sense. OST_FILL_ENDED: what was written since is not
+ * known. OST_DENIED: the key or the session is not the right one. OST_TOO_LARGE: no object is that
+ * large. OST_CLOSED: the target takes no new objects.
  */
-export type OstErrorCode = "OST_CHECKSUM" | "OST_FAILED" | "OST_RELEASED" | "OST_DAMAGED";
+export type OstErrorCode =
+  | "OST_CHECKSUM"
+  | "OST_FAILED"
+  | "OST_RELEASED"
+  | "OST_DAMAGED"
+  | "OST_NO_ROOM"
+  | "OST_FENCED"
+  | "OST_EXISTS"
+  | "OST_INVALID"
+  | "OST_FILL_ENDED"
+  | "OST_DENIED"
+  | "OST_TOO_LARGE"
+  | "OST_CLOSED";
 
 /** An operation of the store failed. */
 export class OstError extends PlatformError {
@@ -39,6 +55,14 @@ const errnoOf = {
   OST_FAILED: errno.EIO,
   OST_RELEASED: errno.ENOENT,
   OST_DAMAGED: errno.EIO,
+  OST_NO_ROOM: errno.ENOSPC,
+  OST_FENCED: errno.ESTALE,
+  OST_EXISTS: errno.EEXIST,
+  OST_INVALID: errno.EINVAL,
+  OST_FILL_ENDED: errno.ENODATA,
+  OST_DENIED: errno.EACCES,
+  OST_TOO_LARGE: errno.EFBIG,
+  OST_CLOSED: errno.EROFS,
   FILES_IO: errno.EIO,
   FILES_NO_SPACE: errno.ENOSPC,
   FILES_UNSUPPORTED: errno.ENOSYS,

@@ -1,14 +1,13 @@
 // HTTP for the kubelet, the operator and Prometheus: /healthz, /readyz, /status, /metrics, /closed.
-import type { IncomingMessage, ServerResponse } from "node:http";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { IncomingMessage } from "node:http";
 
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
 import type { OstEndpoint, OstStatus } from "#api/workload/ost.ts";
 import { ostHealthPaths } from "#api/workload/ost.ts";
+import type { HealthServer, Page } from "#workloads/platform/http/index.ts";
+import { metricsPage, servePages, textPage } from "#workloads/platform/http/index.ts";
 
-import type { Intake } from "./intake.ts";
+import type { AllocationGate } from "./allocation-gate.ts";
 import type { OstMetrics } from "./metrics.ts";
 
 /** Where to listen, and whom to ask. */
@@ -18,68 +17,23 @@ export interface HealthOptions {
   readonly logger: Logger;
   /** Undefined when connections and writes are taken, else why not. */
   readonly notReady: () => string | undefined;
+  /** What to add to the answer of a target that is ready. */
+  readonly notice: () => string | undefined;
   /** Undefined before the disk is open. */
   readonly status: () => Promise<OstStatus | undefined>;
   /** Undefined unless the disk is open. */
-  readonly intake: () => Intake | undefined;
-}
-
-/** Something that listens until it is closed. */
-export interface HealthServer {
-  /** Also if port 0 was asked for. */
-  readonly port: number;
-  close(): Promise<void>;
+  readonly allocationGate: () => AllocationGate | undefined;
 }
 
 /** Listens; throws what the system says if it cannot. */
-export async function startHealth(options: HealthOptions): Promise<HealthServer> {
-  const server = createServer((request, response) => {
-    answer(options, request, response).catch((cause: unknown) => {
-      options.logger.error("health request failed", { error: errorMessage(cause) });
-      response.destroy();
-    });
-  });
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(options.listen.port, options.listen.host, () => {
-      server.off("error", reject);
-      resolve();
-    });
-  });
-  return {
-    port: (server.address() as AddressInfo).port,
-    close: () =>
-      new Promise((resolve) => {
-        server.close(() => {
-          resolve();
-        });
-        server.closeAllConnections();
-      }),
-  };
+export function startHealth(options: HealthOptions): Promise<HealthServer> {
+  const { listen, logger: log } = options;
+  return servePages({ listen, log }, (request) => pageOf(options, request));
 }
 
-interface Answer {
-  readonly code: number;
-  readonly type: string;
-  readonly body: string;
-}
+const text = (status: number, line: string): Page => textPage(status, `${line}\n`);
 
-const text = (code: number, body: string): Answer => ({
-  code,
-  type: "text/plain",
-  body: `${body}\n`,
-});
-
-async function answer(
-  options: HealthOptions,
-  request: IncomingMessage,
-  response: ServerResponse,
-): Promise<void> {
-  const { code, type, body } = await answerTo(options, request);
-  response.writeHead(code, { "content-type": type }).end(body);
-}
-
-async function answerTo(options: HealthOptions, request: IncomingMessage): Promise<Answer> {
+async function pageOf(options: HealthOptions, request: IncomingMessage): Promise<Page> {
   const { method = "", url = "" } = request;
   const [path = "", query = ""] = url.split("?", 2);
   if (path === ostHealthPaths.closed) return closed(options, method, new URLSearchParams(query));
@@ -92,43 +46,44 @@ const HOLDER = /^[\w:.@-]{1,100}$/;
 
 /** See {@link ostHealthPaths}. */
 async function closed(
-  { intake: find, logger }: HealthOptions,
+  { allocationGate: find, logger }: HealthOptions,
   method: string,
   query: URLSearchParams,
-): Promise<Answer> {
+): Promise<Page> {
   if (method !== "PUT" && method !== "DELETE") return text(405, "PUT or DELETE");
   const holder = query.get("for") ?? "";
-  if (!HOLDER.test(holder)) return text(400, "?for= does not say for whose end");
-  const intake = find();
-  if (intake === undefined) return text(503, "the disk is not open");
+  if (!HOLDER.test(holder)) return text(400, "?for=HOLDER is missing or malformed");
+  const allocationGate = find();
+  if (allocationGate === undefined) return text(503, "the disk is not open");
   if (method === "PUT") {
-    await intake.close(holder);
-    logger.warn("takes no new objects from now on", { closedFor: holder });
+    await allocationGate.close(holder);
+    logger.warn("closed for new objects", { closedFor: holder });
   } else {
-    const { closedFor } = intake;
-    if (!(await intake.open(holder))) return text(409, `closed for ${intake.closedFor ?? ""}`);
-    if (closedFor !== undefined) logger.info("takes new objects again", { closedFor });
+    const { closedFor } = allocationGate;
+    if (!(await allocationGate.open(holder)))
+      return text(409, `closed for ${allocationGate.closedFor ?? ""}`);
+    if (closedFor !== undefined) logger.info("open for new objects", { closedFor });
   }
-  return { code: 204, type: "text/plain", body: "" };
+  return textPage(204, "");
 }
 
-async function page(options: HealthOptions, path: string): Promise<Answer> {
+async function page(options: HealthOptions, path: string): Promise<Page> {
   switch (path) {
     case ostHealthPaths.live:
       return text(200, "ok");
     case ostHealthPaths.ready: {
       const problem = options.notReady();
-      return problem === undefined ? text(200, "ready") : text(503, problem);
+      if (problem !== undefined) return text(503, problem);
+      const notice = options.notice();
+      return text(200, notice === undefined ? "ready" : `ready; ${notice}`);
     }
     case ostHealthPaths.status: {
       const status = await options.status();
       if (status === undefined) return text(503, "the disk is not open yet");
-      return { code: 200, type: "application/json", body: `${JSON.stringify(status)}\n` };
+      return { status: 200, type: "application/json", body: `${JSON.stringify(status)}\n` };
     }
-    case ostHealthPaths.metrics: {
-      const { registry } = options.metrics;
-      return { code: 200, type: registry.contentType, body: await registry.metrics() };
-    }
+    case ostHealthPaths.metrics:
+      return metricsPage(options.metrics.registry);
     default:
       return text(404, "not found");
   }

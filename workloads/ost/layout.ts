@@ -3,7 +3,11 @@
 //   superblock            JSON, see superblock.ts
 //   lock                  empty; holds the flock
 //   closed                for whose end no new objects are taken; absent while they are
+//   SUSPECT               why a sync failed; absent while the disk can be relied on
+//   failed-syncs          how many did so far; absent = 0
 //   intents               slots of groups that may be torn after a crash, see intents.ts
+//   volumes/<uuid>        epoch and map of a volume, see volumes/records.ts; from version 2 on
+//   marks/<uuid>          whose object it is and its dirty regions, see volumes/owner.ts
 //   objects/<uuid>        one sparse file per Rawstor object
 //
 // Object file, all numbers little-endian:
@@ -19,8 +23,13 @@ import type { Hasher } from "#api/base/index.ts";
 import type { ObjectId } from "#workloads/core/ost/index.ts";
 import { parseObjectId } from "#workloads/core/ost/index.ts";
 
-/** Version of everything in this file; a newer one on the disk is refused. */
+/** Version of a disk without volumes, and of object files. */
 export const FORMAT_VERSION = 1;
+/**
+ * Version of a disk that has held volumes: programs that know only 1 would serve their objects to
+ * every client. A newer one is refused.
+ */
+export const FORMAT_VERSION_VOLUMES = 2;
 
 /** What one checksum covers. */
 export const BLOCK_BYTES = 4096;
@@ -44,6 +53,8 @@ export const ZERO_BLOCK_HASH = 0x93d76fe148c689ban;
 
 const MAGIC = Buffer.from("RAWSTOBJ");
 const HEADER_HASHED_BYTES = 40;
+/** The part of the header that is not zeros. */
+export const HEADER_USED_BYTES = HEADER_HASHED_BYTES + 8;
 
 /** Where the checksum page of a group starts. */
 export function sumsPosition(group: number): number {

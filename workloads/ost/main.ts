@@ -2,7 +2,7 @@
 // disk is not served. `--help` tells the rest.
 import { writeFileSync } from "node:fs";
 
-import { errorMessage } from "#api/base/index.ts";
+import { errorReasons } from "#api/base/index.ts";
 import type { OstConfig } from "#api/workload/ost.ts";
 import { ostExitCodes, ostTerminationGraceSeconds } from "#api/workload/ost.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
@@ -35,7 +35,7 @@ async function run(config: OstConfig): Promise<void> {
     exitOnSignal({ steps, boundMs, log });
     await starting;
   } catch (cause: unknown) {
-    const message = errorMessage(cause);
+    const message = errorReasons(cause);
     log.error("cannot serve", { error: message });
     process.exitCode =
       cause instanceof DiskRefusedError ? ostExitCodes[cause.reason] : ostExitCodes.Crash;

@@ -2,7 +2,8 @@
 // Prometheus asks.
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 
-import type { CommandName } from "#workloads/core/ost/index.ts";
+import type { CommandName, VolumeCommand } from "#workloads/core/ost/index.ts";
+import { commandNumbers, volumeCommands } from "#workloads/core/ost/index.ts";
 
 /** What the store can tell at any time. */
 export interface StoreGauges {
@@ -18,11 +19,18 @@ type Result = "ok" | "error" | "busy";
 
 const EBUSY = -16;
 
+/** Command and result. */
+const REQUESTS: readonly string[] = [
+  ...Object.keys(commandNumbers).flatMap((name) => [`${name} ok`, `${name} error`, `${name} busy`]),
+  ...Object.keys(volumeCommands).flatMap((name) => [`volume-${name} ok`, `volume-${name} error`]),
+];
+
 /** Counts cheaply on the path of a request; names begin with `rawstor_ost_`. */
 export class OstMetrics {
   readonly registry = new Registry();
   connections = 0;
-  readonly #requests = new Map<string, number>();
+  /** Each begins at 0, so that the first failure shows in a rate. */
+  readonly #requests = new Map(REQUESTS.map((key) => [key, 0]));
   #readBytes = 0;
   #writeBytes = 0;
   readonly #syncSeconds: Histogram;
@@ -102,10 +110,16 @@ export class OstMetrics {
       });
     gauge("objects", "Objects on the target", ({ objects }) => objects);
     gauge("used_bytes", "Sum of the sizes of all objects", ({ usedBytes }) => usedBytes);
-    gauge("capacity_bytes", "What LOCATION_INFO calls total", ({ capacityBytes }) => capacityBytes);
+    gauge(
+      "capacity_bytes",
+      "Total space that LOCATION_INFO reports",
+      ({ capacityBytes }) => capacityBytes,
+    );
     gauge("available_bytes", "Free space of the file system", (g) => g.availableBytes);
     gauge("announced_groups", "2 MiB groups to check after a crash", (g) => g.announcedGroups);
-    gauge("failed", "1 after a failed sync: no writes until restart", (g) => (g.failed ? 1 : 0));
+    gauge("failed", "1 after a failed sync: no writes until it is checked", (g) =>
+      g.failed ? 1 : 0,
+    );
   }
 
   answered(command: CommandName, result: number): void {
@@ -114,6 +128,19 @@ export class OstMetrics {
     this.#requests.set(key, (this.#requests.get(key) ?? 0) + 1);
     if (result > 0 && command === "read") this.#readBytes += result;
     if (result > 0 && command === "write") this.#writeBytes += result;
+  }
+
+  /** An answer of the volume protocol, with the data bytes that were moved. */
+  answeredVolume(
+    command: VolumeCommand,
+    result: number,
+    moved: { readonly readBytes: number; readonly writeBytes: number },
+  ): void {
+    const key = `volume-${command} ${result >= 0 ? "ok" : "error"}`;
+    this.#requests.set(key, (this.#requests.get(key) ?? 0) + 1);
+    if (result < 0) return;
+    this.#readBytes += moved.readBytes;
+    this.#writeBytes += moved.writeBytes;
   }
 
   syncTook(ms: number): void {

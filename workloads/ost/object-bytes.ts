@@ -6,6 +6,7 @@ import { closeSync, constants, openSync } from "node:fs";
 import { assert } from "#api/base/index.ts";
 import type { ObjectId } from "#workloads/core/ost/index.ts";
 import {
+  FilesError,
   punchHole,
   readCached,
   readFully,
@@ -36,8 +37,9 @@ export interface ObjectIdentity {
   readonly id: ObjectId;
   /** Unique among all objects of this run of the process. */
   readonly handle: number;
-  readonly sizeBytes: number;
   readonly path: string;
+  /** Grows with the object; object.ts alone changes it. */
+  sizeBytes: number;
 }
 
 /** How a read of one segment without waiting went. */
@@ -88,8 +90,15 @@ export class ObjectBytes {
     return this.#disk.sums.has(this.#key(group));
   }
 
-  /** Puts the group's checksums into memory; nobody else loads or changes them meanwhile. */
+  /**
+   * Puts the group's checksums into memory; no other call loads or changes them meanwhile. Throws
+   * OST_FAILED if the disk may hold an older state of data and checksums alike.
+   */
   async load(group: number): Promise<void> {
+    if (this.#disk.inDoubt(this.#key(group))) {
+      const where = `object ${this.#object.id}: group ${String(group)}`;
+      throw new OstError("OST_FAILED", `${where} was being written when a sync failed`);
+    }
     const page = new BigUint64Array(GROUP_BLOCKS);
     await readFully(this.#open(), new Uint8Array(page.buffer), sumsPosition(group));
     this.#disk.sums.set(this.#key(group), page);
@@ -148,6 +157,15 @@ export class ObjectBytes {
     if (segments.length > 1) return undefined;
     const sum = this.#disk.sums.get(this.#key(segment.group))?.[cover(segment).first];
     return sum === undefined ? undefined : sum ^ zeroSum;
+  }
+
+  /** Copies the XXH3 of each block of a segment to `into`; false if they are not in memory. */
+  hashes(segment: Segment, into: BigUint64Array): boolean {
+    const sums = this.#disk.sums.get(this.#key(segment.group));
+    if (sums === undefined) return false;
+    const { first, count } = cover(segment);
+    for (let i = 0; i < count; i++) into[i] = (sums[first + i] ?? 0n) ^ zeroSum;
+    return true;
   }
 
   /** Undefined if the partly covered blocks can be read without waiting, else what to wait for. */
@@ -269,9 +287,21 @@ export class ObjectBytes {
       }
     } catch (cause: unknown) {
       this.#sealAsFound({ group, offset, lengthBytes: count * BLOCK_BYTES }, sums);
-      throw cause;
+      if (!(cause instanceof FilesError) || cause.code !== "FILES_UNSUPPORTED") throw cause;
+      this.#writeZeros(group, first, count);
     }
     sums.fill(0n, first, first + count);
+  }
+
+  /** What a file system without holes gets instead; blocks that are zero already stay untouched. */
+  #writeZeros(group: number, first: number, count: number): void {
+    const sums = this.#sums(group);
+    for (let index = first; index < first + count; index++) {
+      if (sums[index] === 0n) continue;
+      const offset = group * GROUP_BYTES + index * BLOCK_BYTES;
+      const segment = { group, offset, lengthBytes: BLOCK_BYTES };
+      this.#writeSegment(segment, zeroBlock, new BigUint64Array(1));
+    }
   }
 
   /** Within one block. */

@@ -4,13 +4,19 @@ import { open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorReasons } from "#api/base/index.ts";
 import type { ObjectId } from "#workloads/core/ost/index.ts";
 import { parseObjectId } from "#workloads/core/ost/index.ts";
 import { toFilesError } from "#workloads/platform/files/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
-import { decodeHeader, encodeHeader, fileBytes, HEADER_BYTES } from "./layout.ts";
+import {
+  decodeHeader,
+  encodeHeader,
+  fileBytes,
+  HEADER_BYTES,
+  HEADER_USED_BYTES,
+} from "./layout.ts";
 
 const TEMPORARY = ".tmp";
 
@@ -48,7 +54,7 @@ async function readObjectFile(folder: string, id: ObjectId, logger: Logger): Pro
     }
   } catch (cause: unknown) {
     // One bad sector costs one object, not the target.
-    logger.error("object header cannot be read", { id, error: errorMessage(cause) });
+    logger.error("object header cannot be read", { id, error: errorReasons(cause) });
     return { id };
   }
   const sizeBytes = decodeHeader(header, id, xxh3);
@@ -73,6 +79,29 @@ export async function createObjectFile(
     await rename(`${path}${TEMPORARY}`, path);
   } catch (cause: unknown) {
     throw toFilesError(`allocate object ${object.id}`, cause);
+  }
+}
+
+/**
+ * Makes an object larger, durably; what is new is zeros. A crash leaves the old size or the new
+ * one: the header's fields lie within one sector.
+ */
+export async function growObjectFile(
+  folder: string,
+  object: { readonly id: ObjectId; readonly sizeBytes: number },
+): Promise<void> {
+  try {
+    const file = await open(join(folder, object.id), "r+");
+    try {
+      await file.truncate(fileBytes(object.sizeBytes));
+      await file.sync();
+      await file.write(encodeHeader(object, xxh3), 0, HEADER_USED_BYTES, 0);
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+  } catch (cause: unknown) {
+    throw toFilesError(`grow object ${object.id}`, cause);
   }
 }
 

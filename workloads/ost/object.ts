@@ -5,7 +5,7 @@
 //
 // Order of a write: group announced durably -> checksums and data to the page cache -> for a sync
 // write, one fdatasync of the file, shared with all others that wait.
-import type { ObjectId } from "#workloads/core/ost/index.ts";
+import type { FillToken, ObjectId } from "#workloads/core/ost/index.ts";
 import { GroupSync } from "#workloads/platform/files/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
@@ -13,9 +13,18 @@ import type { DiskContext } from "./context.ts";
 import { OstError } from "./errors.ts";
 import { groupKey } from "./intents.ts";
 import type { Segment } from "./layout.ts";
-import { groupCount, segmentsOf } from "./layout.ts";
+import { BLOCK_BYTES, groupCount, segmentsOf } from "./layout.ts";
 import type { ObjectIdentity } from "./object-bytes.ts";
 import { ObjectBytes } from "./object-bytes.ts";
+import type { DirtyRegions } from "./volumes/dirty.ts";
+import type { Owner } from "./volumes/owner.ts";
+import { WrittenBytes } from "./volumes/written.ts";
+
+/** What an object of a volume has beside its bytes. */
+export interface Owned {
+  readonly owner: Owner;
+  readonly marks: DirtyRegions;
+}
 
 /** Bytes read, and their XXH3. */
 export interface ReadBytes {
@@ -34,7 +43,9 @@ const DISCARD_GROUPS = 16;
 export class StoredObject {
   readonly id: ObjectId;
   readonly handle: number;
-  readonly sizeBytes: number;
+  /** Present if it belongs to a volume: it is served to that volume's client alone. */
+  readonly owned: Owned | undefined;
+  readonly #identity: ObjectIdentity;
   readonly #bytes: ObjectBytes;
   readonly #disk: DiskContext;
   readonly #sync: GroupSync;
@@ -43,16 +54,22 @@ export class StoredObject {
   #released = false;
   /** Changes up to this count are durable. */
   #syncedCount = 0;
+  #written: WrittenBytes | undefined;
 
-  constructor(object: ObjectIdentity, disk: DiskContext) {
+  constructor(object: ObjectIdentity, disk: DiskContext, owned?: Owned) {
     this.id = object.id;
     this.handle = object.handle;
-    this.sizeBytes = object.sizeBytes;
+    this.owned = owned;
+    this.#identity = object;
     this.#disk = disk;
     this.#bytes = new ObjectBytes(object, disk, () => {
       disk.opened(this);
     });
     this.#sync = new GroupSync(() => this.#syncNow());
+  }
+
+  get sizeBytes(): number {
+    return this.#identity.sizeBytes;
   }
 
   /** Whether changes exist that are not durable. */
@@ -68,7 +85,7 @@ export class StoredObject {
     this.#assertThere();
     const length = Math.max(0, Math.min(lengthBytes, this.sizeBytes - offset));
     const segments = segmentsOf(offset, length);
-    const payload = Buffer.allocUnsafe(length);
+    const payload = this.#disk.buffers.take(length);
     const readAll = (segment: Segment) => this.#bytes.readNow(segment, payload, offset) === "read";
     if (segments.every(readAll)) {
       return { payload, hash: this.#bytes.blockHash(segments) ?? xxh3(payload) };
@@ -89,7 +106,7 @@ export class StoredObject {
     if (wait !== undefined) {
       return this.#hold(this.#writeLater(wait, segments, { payload, ...options }));
     }
-    this.#bytes.write(segments, payload, options.hash);
+    this.#put(segments, payload, options.hash);
     return options.sync ? this.#hold(this.#sync.wait()) : undefined;
   }
 
@@ -105,6 +122,38 @@ export class StoredObject {
     return this.unsynced ? this.#hold(this.#sync.wait()) : undefined;
   }
 
+  /** XXH3 of each block of a range of whole blocks within the object. */
+  checksums(offset: number, lengthBytes: number): Promise<BigUint64Array> {
+    this.#assertThere();
+    return this.#hold(this.#checksums(offset, lengthBytes));
+  }
+
+  /** From now on `fill` keeps what is written. Ends a fill that was going on. */
+  startFill(token: FillToken): void {
+    this.#assertThere();
+    this.#written = new WrittenBytes(token, this.sizeBytes);
+  }
+
+  /**
+   * Writes those bytes of a range of whole blocks that were not written since `startFill`. Regions
+   * need no mark: a copy that is being filled is not equal anyway. Throws OST_FILL_ENDED.
+   */
+  fill(token: FillToken, offset: number, payload: Uint8Array): Promise<void> {
+    this.#assertThere();
+    return this.#hold(this.#fill(token, offset, payload));
+  }
+
+  /** Writes are counted no more. Harmless if the fill has ended. */
+  endFill(token: FillToken): void {
+    if (this.#written?.token === token) this.#written = undefined;
+  }
+
+  /** The file and its header say so already. */
+  grow(sizeBytes: number): void {
+    this.owned?.marks.grow(groupCount(sizeBytes));
+    this.#identity.sizeBytes = sizeBytes;
+  }
+
   /**
    * After a crash: makes the checksums of a group those of the data as found, durably with the next
    * `flush`. Returns how many blocks did not match.
@@ -116,6 +165,7 @@ export class StoredObject {
   /** From now on every operation fails with OST_RELEASED. */
   release(): void {
     this.#released = true;
+    this.owned?.marks.close();
     this.close();
   }
 
@@ -124,6 +174,39 @@ export class StoredObject {
     const idle = this.#users === 0 && (!this.unsynced || this.#released);
     if (idle) this.#bytes.close();
     return idle;
+  }
+
+  /** Counted before it is written: what a failed write leaves is not a copier's to mend. */
+  #put(segments: readonly Segment[], payload: Uint8Array, hash: bigint | undefined): void {
+    this.#written?.add(segments[0]?.offset ?? 0, payload.byteLength);
+    this.#bytes.write(segments, payload, hash);
+  }
+
+  async #fill(token: FillToken, offset: number, payload: Uint8Array): Promise<void> {
+    const segments = segmentsOf(offset, payload.byteLength);
+    await this.#ready(segments, false);
+    if (this.#written?.token !== token) {
+      throw new OstError(
+        "OST_FILL_ENDED",
+        `object ${this.id}: no such fill; start one and compare`,
+      );
+    }
+    for (const { start, end } of this.#written.gaps(offset, payload.byteLength)) {
+      const part = payload.subarray(start - offset, end - offset);
+      this.#bytes.write(segmentsOf(start, end - start), part);
+    }
+  }
+
+  async #checksums(offset: number, lengthBytes: number): Promise<BigUint64Array> {
+    const hashes = new BigUint64Array(lengthBytes / BLOCK_BYTES);
+    for (const segment of segmentsOf(offset, lengthBytes)) {
+      const into = hashes.subarray((segment.offset - offset) / BLOCK_BYTES);
+      while (!this.#bytes.hashes(segment, into)) {
+        await this.#loadSums(segment.group);
+        this.#assertThere();
+      }
+    }
+    return hashes;
   }
 
   async #writeLater(
@@ -137,17 +220,17 @@ export class StoredObject {
   ): Promise<void> {
     await wait;
     await this.#ready(segments);
-    this.#bytes.write(segments, write.payload, write.hash);
+    this.#put(segments, write.payload, write.hash);
     if (write.sync) await this.#sync.wait();
   }
 
-  /** Returns in the turn in which all these groups can be written. */
-  async #ready(segments: readonly Segment[]): Promise<void> {
+  /** Returns in the turn in which all these groups can be written, marked as dirty or not. */
+  async #ready(segments: readonly Segment[], marked = true): Promise<void> {
     await this.#bytes.warm(segments);
     for (;;) {
       this.#assertThere();
       this.#disk.assertWritable();
-      const wait = this.#prepare(segments);
+      const wait = this.#prepare(segments, marked);
       if (wait === undefined) return;
       await wait;
     }
@@ -199,8 +282,10 @@ export class StoredObject {
   }
 
   /** Undefined if all these groups can be written in this very turn, else what to wait for. */
-  #prepare(segments: readonly Segment[]): Promise<void> | undefined {
+  #prepare(segments: readonly Segment[], marked = true): Promise<void> | undefined {
     const nowMs = this.#disk.nowMs();
+    const marks = marked ? this.owned?.marks : undefined;
+    const unmarked = marks !== undefined && segments.some(({ group }) => !marks.isMarked(group));
     let announced = true;
     let loaded = true;
     for (const { group } of segments) {
@@ -208,26 +293,44 @@ export class StoredObject {
       announced = this.#disk.intents.mayWrite(key, nowMs) && announced;
       loaded = this.#bytes.isLoaded(group) && loaded;
     }
+    if (unmarked) {
+      const both = [this.#mark(marks, segments)];
+      if (!announced) both.push(this.#announce(segments, nowMs));
+      return Promise.all(both).then(() => undefined);
+    }
     if (!announced) return this.#announce(segments, nowMs);
     return loaded ? undefined : this.#loadAll(segments);
   }
 
-  #announce(segments: readonly Segment[], nowMs: number): Promise<void> {
-    const groups = segments.map(({ group }) => group);
-    const first = groups[0] ?? 0;
-    const last = groups.at(-1) ?? 0;
-    const sequential = first > 0 && this.#disk.intents.has(groupKey(this.handle, first - 1));
-    if (sequential) {
-      const end = Math.min(groupCount(this.sizeBytes), last + ANNOUNCE_AHEAD);
-      for (let group = last + 1; group < end; group++) groups.push(group);
+  async #mark(marks: DirtyRegions, segments: readonly Segment[]): Promise<void> {
+    try {
+      await marks.mark(this.#ahead(segments));
+    } catch (cause: unknown) {
+      this.#disk.fail("sync of marks", cause);
+      throw cause;
     }
-    const wait = this.#disk.intents.announce(this, groups, nowMs);
+  }
+
+  #announce(segments: readonly Segment[], nowMs: number): Promise<void> {
+    const wait = this.#disk.intents.announce(this, this.#ahead(segments), nowMs);
     return wait === false
       ? this.#disk.makeRoom()
       : wait.catch((cause: unknown) => {
           this.#disk.fail("sync of intents", cause);
           throw cause;
         });
+  }
+
+  /** Groups of the segments, and the next ones if the writer is sequential. */
+  #ahead(segments: readonly Segment[]): readonly number[] {
+    const groups = segments.map(({ group }) => group);
+    const first = groups[0] ?? 0;
+    const last = groups.at(-1) ?? 0;
+    const sequential = first > 0 && this.#disk.intents.has(groupKey(this.handle, first - 1));
+    if (!sequential) return groups;
+    const end = Math.min(groupCount(this.sizeBytes), last + ANNOUNCE_AHEAD);
+    for (let group = last + 1; group < end; group++) groups.push(group);
+    return groups;
   }
 
   async #loadAll(segments: readonly Segment[]): Promise<void> {
@@ -252,7 +355,10 @@ export class StoredObject {
     for (let i = 0; i < all.length; i += DISCARD_GROUPS) {
       const segments = all.slice(i, i + DISCARD_GROUPS);
       await this.#ready(segments);
-      for (const segment of segments) this.#bytes.discard(segment);
+      for (const segment of segments) {
+        this.#written?.add(segment.offset, segment.lengthBytes);
+        this.#bytes.discard(segment);
+      }
     }
     if (sync) await this.#sync.wait();
   }

@@ -35,6 +35,11 @@ describe("command line", () => {
     { args: ["--nonsense"], want: "--nonsense" },
     { args: ["--capacity", "lots"], want: "--capacity (OST_CAPACITY)" },
     { args: ["surplus"], want: "argument" },
+    { args: ["--list-limit", "0"], want: '--list-limit (OST_LIST_LIMIT): "0" is not at least 1' },
+    { args: ["--connections-max", "0"], want: '"0" is not at least 1' },
+    { args: ["--write-backlog", "0"], want: '"0" is not at least 4096' },
+    { args: ["--capacity", "0"], want: '"0" is not at least 4096' },
+    { args: ["--spin-microseconds", "999999999"], want: "is not at most 1000000" },
   ])("refuses $args", ({ args, want }) => {
     const result = parseCommandLine(args, {});
     expect(result).toMatchObject({ kind: "exit", code: ostExitCodes.Usage, out: "" });

@@ -2,15 +2,17 @@
 // end.
 import type { Logger } from "#api/base/index.ts";
 import type { OstConfig, OstStatus } from "#api/workload/ost.ts";
+import type { HealthServer } from "#workloads/platform/http/index.ts";
 
-import type { HealthServer } from "./health.ts";
+import { BufferPool } from "./buffers.ts";
 import { startHealth } from "./health.ts";
-import type { Intake } from "./intake.ts";
+import type { AllocationGate } from "./allocation-gate.ts";
 import { OstMetrics } from "./metrics.ts";
 import { OstServer } from "./server.ts";
 import { OstStore } from "./store.ts";
 import type { OpenDisk } from "./superblock.ts";
 import { openDisk } from "./superblock.ts";
+import { KeyRing } from "./volumes/keys.ts";
 
 /** How long a peer may take to read its last answers at the end. */
 const END_GRACE_MS = 5000;
@@ -31,25 +33,41 @@ export interface RunningOst {
  */
 export async function startOst(config: OstConfig, logger: Logger): Promise<RunningOst> {
   const metrics = new OstMetrics();
+  const buffers = new BufferPool();
   let store: OstStore | undefined;
   let server: OstServer | undefined;
   const health = await startHealthIfAsked(config, {
     metrics,
     logger,
     notReady: () => (server === undefined ? "starting" : store?.problem()),
+    notice: () => store?.notice(),
     status: () => store?.status() ?? Promise.resolve(undefined),
     // Only while it serves: at the end the disk is no longer ours.
-    intake: () => (server === undefined ? undefined : store?.intake),
+    allocationGate: () => (server === undefined ? undefined : store?.allocationGate),
   });
   let disk: OpenDisk | undefined;
   try {
     disk = await openDisk(config);
     const { superblock, formatted } = disk;
     logger.info(formatted ? "formatted a blank disk" : "opened the disk", { ...superblock });
-    const opened = await OstStore.open({ ...storeOptions(config), disk, logger, metrics });
+    const opened = await OstStore.open({
+      ...storeOptions(config),
+      disk,
+      buffers,
+      logger,
+      metrics,
+    });
     store = opened.store;
     await store.recover(opened.left);
-    server = await OstServer.listen({ ...serverOptions(config), store, metrics, logger });
+    const keys = new KeyRing(config.keyFile, logger);
+    server = await OstServer.listen({
+      ...serverOptions(config),
+      store,
+      buffers,
+      keys,
+      metrics,
+      logger,
+    });
   } catch (cause: unknown) {
     disk?.release();
     await health?.close();
@@ -80,8 +98,9 @@ async function startHealthIfAsked(
     readonly metrics: OstMetrics;
     readonly logger: Logger;
     readonly notReady: () => string | undefined;
+    readonly notice: () => string | undefined;
     readonly status: () => Promise<OstStatus | undefined>;
-    readonly intake: () => Intake | undefined;
+    readonly allocationGate: () => AllocationGate | undefined;
   },
 ): Promise<HealthServer | undefined> {
   if (config.healthListen === undefined) return undefined;

@@ -3,32 +3,52 @@
 import type { AddressInfo, Server, Socket } from "node:net";
 import { createServer } from "node:net";
 
+import { hostToBind } from "#api/base/index.ts";
 import type { Logger } from "#api/base/index.ts";
 import type { OstEndpoint } from "#api/workload/ost.ts";
 import type { ServerLimits } from "#workloads/core/ost/index.ts";
+import { VOLUME_MAGIC } from "#workloads/core/ost/index.ts";
 
+import type { BufferPool } from "./buffers.ts";
 import type { OstMetrics } from "./metrics.ts";
 import { Session } from "./session.ts";
 import type { OstStore } from "./store.ts";
+import type { KeyRing } from "./volumes/keys.ts";
+import { Wakefulness } from "./wakefulness.ts";
+import { VolumeSession } from "./volumes/session.ts";
+import { Turns } from "./volumes/turns.ts";
 
 /** What to serve, and where. */
 export interface ServerOptions {
   readonly listen: OstEndpoint;
   readonly store: OstStore;
   readonly limits: ServerLimits;
+  readonly keys: KeyRing;
+  readonly buffers: BufferPool;
   readonly connectionsMax: number;
   readonly spinMicroseconds: number;
   readonly metrics: OstMetrics;
   readonly logger: Logger;
 }
 
+/**
+ * The rest of a request that does not come for this long is waited for no more. Published clients
+ * cut a WRITE short when their socket is full (defect D1); they try again on a new connection.
+ */
+const STALLED_SECONDS = 5;
+
 /** Listens until `close`. */
 export class OstServer {
   readonly #options: ServerOptions;
   readonly #server: Server;
-  readonly #sessions = new Map<Socket, Session>();
+  /** A connection has a session from its first byte on, which tells the protocol. */
+  readonly #sessions = new Map<Socket, Session | VolumeSession | undefined>();
+  readonly #turns = new Turns();
   #awakeUntilMs = 0;
   #spinning = false;
+  #answers = 0;
+  readonly #wakefulness = new Wakefulness();
+  readonly #watch: NodeJS.Timeout;
 
   private constructor(options: ServerOptions) {
     this.#options = options;
@@ -36,6 +56,9 @@ export class OstServer {
       this.#accept(socket);
     });
     this.#server.maxConnections = options.connectionsMax;
+    this.#watch = setInterval(() => {
+      for (const session of this.#sessions.values()) session?.cutIfStalled(STALLED_SECONDS);
+    }, 1000).unref();
   }
 
   /** Listens. Throws what the system says if it cannot. */
@@ -43,7 +66,7 @@ export class OstServer {
     const server = new OstServer(options);
     await new Promise<void>((resolve, reject) => {
       server.#server.once("error", reject);
-      server.#server.listen(options.listen.port, options.listen.host, () => {
+      server.#server.listen(options.listen.port, hostToBind(options.listen.host), () => {
         server.#server.off("error", reject);
         resolve();
       });
@@ -68,37 +91,55 @@ export class OstServer {
         resolve();
       });
     });
-    for (const session of this.#sessions.values()) session.end();
+    for (const [socket, session] of this.#sessions) {
+      if (session === undefined) socket.destroy();
+      else session.end();
+    }
     const timer = setTimeout(() => {
       for (const socket of this.#sessions.keys()) socket.destroy();
     }, graceMs);
     await closed;
     clearTimeout(timer);
+    clearInterval(this.#watch);
   }
 
   #accept(socket: Socket): void {
-    const { store, limits, metrics, logger, spinMicroseconds } = this.#options;
+    const { store, buffers, limits, keys, metrics, logger, spinMicroseconds } = this.#options;
     const answered = spinMicroseconds > 0 ? () => this.#stayAwake() : () => undefined;
-    const session = new Session({ socket, store, limits, metrics, logger, answered });
-    this.#sessions.set(socket, session);
+    this.#sessions.set(socket, undefined);
     metrics.connections = this.#sessions.size;
+    socket.once("data", (chunk: Buffer) => {
+      const shared = { socket, buffers, metrics, logger, answered };
+      const session =
+        chunk[0] === (VOLUME_MAGIC & 0xff)
+          ? new VolumeSession({ ...shared, store, keys, turns: this.#turns })
+          : new Session({ ...shared, store, limits });
+      this.#sessions.set(socket, session);
+      socket.on("data", (next: Buffer) => {
+        session.receive(next);
+      });
+      session.receive(chunk);
+    });
+    socket.on("error", (error) => {
+      logger.debug("connection failed", { error: error.message });
+    });
     socket.once("close", () => {
       this.#sessions.delete(socket);
       metrics.connections = this.#sessions.size;
     });
   }
 
-  /**
-   * A loop that polls finds the next request of a QD1 client in 26 us, one that sleeps in 80 us
-   * (measured); it stops by itself when nothing comes.
-   */
+  /** See wakefulness.ts. */
   #stayAwake(): void {
+    this.#answers += 1;
     this.#awakeUntilMs = performance.now() + this.#options.spinMicroseconds / 1000;
-    if (this.#spinning) return;
+    if (this.#spinning || !this.#wakefulness.isWorthIt()) return;
     this.#spinning = true;
+    const before = this.#answers;
     const spin = () => {
       this.#spinning = performance.now() < this.#awakeUntilMs;
       if (this.#spinning) setImmediate(spin);
+      else this.#wakefulness.ended(this.#answers > before);
     };
     setImmediate(spin);
   }

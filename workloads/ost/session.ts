@@ -8,12 +8,14 @@ import { assertNever } from "#api/base/index.ts";
 import type { Logger } from "#api/base/index.ts";
 import type {
   OstResponse,
+  RejectReason,
   ServerEffect,
   ServerInput,
   ServerLimits,
   ServerState,
 } from "#workloads/core/ost/index.ts";
 import {
+  encodeHandshakeRefusal,
   RequestDecoder,
   RESPONSE_BYTES,
   startServerSession,
@@ -21,7 +23,10 @@ import {
   writeResponseHead,
 } from "#workloads/core/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
+import { corkTurn } from "#workloads/platform/sockets/index.ts";
 
+import type { BufferPool } from "./buffers.ts";
+import { endSoon, OUTPUT_BYTES_MAX } from "./leaving.ts";
 import type { OstMetrics } from "./metrics.ts";
 import type { OstStore } from "./store.ts";
 
@@ -29,6 +34,7 @@ import type { OstStore } from "./store.ts";
 export interface SessionOptions {
   readonly socket: Socket;
   readonly store: OstStore;
+  readonly buffers: BufferPool;
   readonly limits: ServerLimits;
   readonly metrics: OstMetrics;
   readonly logger: Logger;
@@ -36,33 +42,31 @@ export interface SessionOptions {
   readonly answered: () => void;
 }
 
-/** Response bytes that a peer may leave unread before nothing more is started for it. */
-const OUTPUT_BYTES_MAX = 16 << 20;
+/** What to do when a payload has left: it may be lent again, unless the write was cut off. */
+export function giveBack(buffers: BufferPool, payload: Uint8Array): (error?: Error | null) => void {
+  return (error) => {
+    if (error === undefined || error === null) buffers.give(payload);
+  };
+}
 
 /** Lives as long as its socket; a bug in the store ends the process, not the session. */
 export class Session {
   readonly #options: SessionOptions;
-  readonly #decoder = new RequestDecoder();
+  readonly #decoder: RequestDecoder;
   readonly #state: ServerState;
   #running = 0;
-  #corked = false;
   #congested = false;
+  #silentChecks = 0;
   #ending = false;
 
   constructor(options: SessionOptions) {
     this.#options = options;
+    this.#decoder = new RequestDecoder((lengthBytes) => options.buffers.take(lengthBytes));
     this.#state = startServerSession(options.limits, xxh3);
-    const { socket, logger } = options;
-    socket.on("data", (chunk: Buffer) => {
-      this.#receive(chunk);
-    });
-    socket.on("drain", () => {
+    options.socket.on("drain", () => {
       if (!this.#congested) return;
       this.#congested = false;
       this.#step({ kind: "drained" });
-    });
-    socket.on("error", (error) => {
-      logger.debug("connection failed", { error: error.message });
     });
   }
 
@@ -76,14 +80,39 @@ export class Session {
     this.#endIfIdle();
   }
 
-  #receive(chunk: Buffer): void {
+  /** Takes what the peer has sent. */
+  receive(chunk: Buffer): void {
     if (this.#ending) return;
     const { frames, reject } = this.#decoder.push(chunk);
     for (const request of frames) this.#step({ kind: "request", request });
-    if (reject === undefined) return;
+    this.#silentChecks = 0;
+    if (reject !== undefined) this.#refuse(reject);
+  }
+
+  #refuse(reject: RejectReason): void {
+    const { socket, logger } = this.#options;
+    if (reject === "versioned-handshake") {
+      logger.warn("a client of Rawstor's unreleased protocol is refused; use a released one");
+      this.#ending = true;
+      socket.end(encodeHandshakeRefusal(this.#decoder.refusedCid));
+      return;
+    }
     // As upstream: no answer. What was asked before in good form is not answered either.
-    this.#options.logger.warn("connection is not Rawstor's protocol", { reject });
-    this.#options.socket.destroy();
+    logger.warn("connection is not Rawstor's protocol", { reject });
+    socket.destroy();
+  }
+
+  /**
+   * Called now and then; cuts the connection if its peer sent a part of a request and then nothing
+   * for `checksMax` calls. Calls are counted and not time, so that a busy loop harms no client.
+   */
+  cutIfStalled(checksMax: number): void {
+    const { socket, logger } = this.#options;
+    if (!this.#decoder.isWithinFrame || socket.isPaused()) this.#silentChecks = 0;
+    else this.#silentChecks += 1;
+    if (this.#silentChecks <= checksMax) return;
+    logger.warn("a client sent a part of a request and stalled; its connection is closed");
+    socket.destroy();
   }
 
   #step(input: ServerInput): void {
@@ -110,8 +139,10 @@ export class Session {
   }
 
   #execute({ ticket, operation }: Extract<ServerEffect, { kind: "execute" }>): void {
-    const outcome = this.#options.store.execute(operation);
+    const { store, buffers } = this.#options;
+    const outcome = store.execute(operation);
     if (!(outcome instanceof Promise)) {
+      if (operation.kind === "write") buffers.give(operation.payload);
       this.#step({ kind: "finished", ticket, outcome });
       return;
     }
@@ -119,39 +150,30 @@ export class Session {
     // A rejection is a bug (the store turns failures into outcomes) and ends the process.
     void outcome.then((value) => {
       this.#running -= 1;
+      if (operation.kind === "write") buffers.give(operation.payload);
       this.#step({ kind: "finished", ticket, outcome: value });
       this.#endIfIdle();
     });
   }
 
   #respond(response: OstResponse): void {
-    const { socket, metrics } = this.#options;
+    const { socket, metrics, buffers } = this.#options;
     metrics.answered(response.command, response.result);
     this.#options.answered();
     if (!socket.writable) return;
-    this.#cork();
+    corkTurn(socket);
     const head = Buffer.allocUnsafe(RESPONSE_BYTES);
     writeResponseHead(head, 0, response);
     socket.write(head);
-    if (response.payload !== undefined) socket.write(response.payload);
+    const { payload } = response;
+    if (payload !== undefined) socket.write(payload, giveBack(buffers, payload));
     if (this.#congested || socket.writableLength <= OUTPUT_BYTES_MAX) return;
     this.#congested = true;
     this.#step({ kind: "congested" });
   }
 
-  /** All responses of a turn leave in one system call. */
-  #cork(): void {
-    if (this.#corked) return;
-    this.#corked = true;
-    const { socket } = this.#options;
-    socket.cork();
-    process.nextTick(() => {
-      this.#corked = false;
-      socket.uncork();
-    });
-  }
-
   #endIfIdle(): void {
-    if (this.#ending && this.#running === 0) this.#options.socket.end();
+    if (!this.#ending || this.#running > 0) return;
+    endSoon(this.#options.socket);
   }
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { decodeSuperblock, encodeSuperblock } from "./superblock.ts";
+import { decodeSuperblock, encodeSuperblock, openDisk } from "./superblock.ts";
 
 const superblock = { formatVersion: 1, cluster: "c", target: "t", incarnation: "i" };
 const text = encodeSuperblock(superblock).toString();
@@ -22,4 +22,10 @@ describe("superblock", () => {
   ])("is refused when $name", ({ given, want }) => {
     expect(() => decodeSuperblock(given, "/d")).toThrow(`${want}: `);
   });
+});
+
+it("a folder that is not there is said to be missing, with what makes it", async () => {
+  await expect(openDisk({ dataDir: "/no/such/folder", format: "Never" })).rejects.toThrow(
+    "DiskUnavailable: there is no folder /no/such/folder: mount the disk there, or give --format",
+  );
 });

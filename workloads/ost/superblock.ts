@@ -2,7 +2,7 @@
 // and the superblock is the last thing that formatting writes, so that a disk without one was never
 // in use. Design 2 (OstTarget).
 import { randomUUID } from "node:crypto";
-import { closeSync } from "node:fs";
+import { closeSync, existsSync } from "node:fs";
 import { mkdir, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -18,7 +18,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { DiskRefusedError } from "./errors.ts";
 import { writeBlankIntents } from "./intents.ts";
-import { FORMAT_VERSION } from "./layout.ts";
+import { FORMAT_VERSION, FORMAT_VERSION_VOLUMES } from "./layout.ts";
 
 /** Who this disk is. */
 export interface Superblock {
@@ -43,6 +43,8 @@ export interface OpenDisk {
   readonly superblock: Superblock;
   readonly dataDir: string;
   readonly formatted: boolean;
+  /** Makes the disk one that holds volumes, durably; programs that do not know them refuse it. */
+  admitVolumes(): Promise<void>;
   release(): void;
 }
 
@@ -50,6 +52,10 @@ const SUPERBLOCK = "superblock";
 const LOCK = "lock";
 /** Name of the write-intent table, see intents.ts. */
 export const INTENTS = "intents";
+/** Names of the folders of volumes: their epochs, and whose an object is. */
+export const VOLUMES = "volumes";
+/** Name of the folder of marks: regions in which copies of volumes may differ. */
+export const MARKS = "marks";
 /** Name of the folder of object files. */
 export const OBJECTS = "objects";
 /** What a blank file system has, and what an interrupted format leaves. */
@@ -76,22 +82,63 @@ export async function openDisk(request: DiskRequest): Promise<OpenDisk> {
     const found = await readSuperblock(dataDir);
     const superblock = found ?? (await format(request));
     checkIdentity(superblock, request);
-    return {
-      superblock,
-      dataDir,
-      formatted: found === undefined,
-      release: () => {
-        closeSync(fd);
-      },
-    };
+    return new LockedDisk({ superblock, dataDir, fd, formatted: found === undefined });
   } catch (cause: unknown) {
     if (cause instanceof DiskRefusedError) throw cause;
     return refuse("DiskUnavailable", `${dataDir}: ${errorMessage(cause)}`, cause);
   }
 }
 
+class LockedDisk implements OpenDisk {
+  readonly dataDir: string;
+  readonly formatted: boolean;
+  readonly #fd: number;
+  #superblock: Superblock;
+  #admitting: Promise<void> | undefined;
+
+  constructor(disk: {
+    readonly superblock: Superblock;
+    readonly dataDir: string;
+    readonly fd: number;
+    readonly formatted: boolean;
+  }) {
+    this.dataDir = disk.dataDir;
+    this.formatted = disk.formatted;
+    this.#fd = disk.fd;
+    this.#superblock = disk.superblock;
+  }
+
+  get superblock(): Superblock {
+    return this.#superblock;
+  }
+
+  async admitVolumes(): Promise<void> {
+    if (this.#superblock.formatVersion >= FORMAT_VERSION_VOLUMES) return;
+    this.#admitting ??= this.#admitVolumes().finally(() => (this.#admitting = undefined));
+    await this.#admitting;
+  }
+
+  release(): void {
+    closeSync(this.#fd);
+  }
+
+  async #admitVolumes(): Promise<void> {
+    for (const name of [VOLUMES, MARKS]) {
+      await mkdir(join(this.dataDir, name), { recursive: true, mode: 0o700 });
+    }
+    await syncDirectory(this.dataDir);
+    const next = { ...this.#superblock, formatVersion: FORMAT_VERSION_VOLUMES };
+    await replaceFile(join(this.dataDir, SUPERBLOCK), encodeSuperblock(next));
+    this.#superblock = next;
+  }
+}
+
 async function refuseUnlessUsable(request: DiskRequest): Promise<void> {
   const { dataDir } = request;
+  if (!existsSync(dataDir)) {
+    const text = `there is no folder ${dataDir}: mount the disk there, or give --format to make it`;
+    refuse("DiskUnavailable", text);
+  }
   const names = await readdir(dataDir);
   if (names.includes(SUPERBLOCK)) {
     const found = await readSuperblock(dataDir);
@@ -164,8 +211,8 @@ export function decodeSuperblock(text: string, dataDir: string): Superblock {
     return refuse("DamagedSuperblock", `${dataDir}/${SUPERBLOCK} is not readable`);
   }
   const { formatVersion, cluster, target, incarnation } = fields;
-  if (typeof formatVersion === "number" && formatVersion > FORMAT_VERSION) {
-    const ours = String(FORMAT_VERSION);
+  if (typeof formatVersion === "number" && formatVersion > FORMAT_VERSION_VOLUMES) {
+    const ours = String(FORMAT_VERSION_VOLUMES);
     refuse(
       "NewerFormat",
       `${dataDir} has format ${String(formatVersion)}, this program knows ${ours}`,

@@ -1,6 +1,5 @@
 // One TCP connection to a target around the client session machine. It lives once: after it broke,
 // every call on it fails and the owner opens another.
-import { connect } from "node:net";
 import type { Socket } from "node:net";
 
 import { assert, assertNever } from "#api/base/index.ts";
@@ -21,6 +20,7 @@ import {
   stepClient,
 } from "#workloads/core/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
+import { corkTurn, openSocket } from "#workloads/platform/sockets/index.ts";
 
 /** Where a target listens. Host names and IPv6 are fine, unlike upstream. */
 export interface TargetAddress {
@@ -53,7 +53,6 @@ export class Connection {
   readonly #waiting = new Map<CallToken, (outcome: CallOutcome) => void>();
   readonly #ticker: NodeJS.Timeout;
   #nextToken: CallToken = 0;
-  #corked = false;
   #broken = false;
 
   private constructor(socket: Socket, clock: Clock, timeouts: ConnectionTimeouts) {
@@ -80,24 +79,8 @@ export class Connection {
     clock: Clock,
     timeouts: ConnectionTimeouts,
   ): Promise<Connection | undefined> {
-    const socket = connect({ ...address, noDelay: true });
-    const connected = await new Promise<boolean>((resolve) => {
-      const timer = setTimeout(() => {
-        resolve(false);
-      }, timeouts.connectMs);
-      socket.once("connect", () => {
-        clearTimeout(timer);
-        resolve(true);
-      });
-      socket.once("error", () => {
-        clearTimeout(timer);
-        resolve(false);
-      });
-    });
-    if (connected) return new Connection(socket, clock, timeouts);
-    socket.on("error", () => undefined);
-    socket.destroy();
-    return undefined;
+    const socket = await openSocket(address, timeouts.connectMs);
+    return "problem" in socket ? undefined : new Connection(socket, clock, timeouts);
   }
 
   /** Whether every further call fails. */
@@ -129,7 +112,7 @@ export class Connection {
     switch (effect.kind) {
       case "send": {
         const { head, payload } = encodeRequest(effect.request);
-        this.#cork();
+        corkTurn(this.#socket);
         this.#socket.write(head);
         if (payload !== undefined) this.#socket.write(payload);
         return;
@@ -143,7 +126,8 @@ export class Connection {
       case "end":
         this.#broken = true;
         clearInterval(this.#ticker);
-        this.#socket.destroy();
+        // Not by FIN: the kernel would go on to send writes that are repeated elsewhere.
+        this.#socket.resetAndDestroy();
         return;
       default:
         assertNever(effect);
@@ -155,16 +139,5 @@ export class Connection {
     assert(resolve !== undefined, "a call is settled once");
     this.#waiting.delete(token);
     resolve(outcome);
-  }
-
-  /** All requests of a turn leave in one system call. */
-  #cork(): void {
-    if (this.#corked) return;
-    this.#corked = true;
-    this.#socket.cork();
-    process.nextTick(() => {
-      this.#corked = false;
-      this.#socket.uncork();
-    });
   }
 }

@@ -14,6 +14,9 @@ import { errno } from "#workloads/core/ost/index.ts";
  * - RAWSTOR_REFUSED: any other errno; see the message.
  * - RAWSTOR_IN_DOUBT: a connection broke after unsynced writes, which the target may have lost; the
  *   next flush fails once with this, as fsync does. Write them again.
+ * - RAWSTOR_FENCED: another client has opened the volume since; `epoch` is the target's.
+ * - RAWSTOR_DAMAGED: no block that matches its checksum is to be had.
+ * - RAWSTOR_FILL_ENDED: the target has forgotten what was written since the filling began.
  * - RAWSTOR_CLOSED: the caller closed the client or object.
  */
 export type RawstorErrorCode =
@@ -26,20 +29,26 @@ export type RawstorErrorCode =
   | "RAWSTOR_NOT_FOUND"
   | "RAWSTOR_REFUSED"
   | "RAWSTOR_IN_DOUBT"
+  | "RAWSTOR_FENCED"
+  | "RAWSTOR_DAMAGED"
+  | "RAWSTOR_FILL_ENDED"
   | "RAWSTOR_CLOSED";
 
 /** An operation on a target failed for good: what can be retried has been. */
 export class RawstorError extends PlatformError {
   override readonly name = "RawstorError";
   override readonly code: RawstorErrorCode;
+  /** Of RAWSTOR_FENCED: the epoch that is installed. */
+  readonly epoch: number | undefined;
 
   constructor(
     code: RawstorErrorCode,
     message: string,
-    options?: { readonly retry?: Retry; readonly cause?: unknown },
+    options?: { readonly retry?: Retry; readonly cause?: unknown; readonly epoch?: number },
   ) {
     super(message, options);
     this.code = code;
+    this.epoch = options?.epoch;
   }
 }
 
@@ -48,6 +57,9 @@ const codes: Readonly<Record<number, RawstorErrorCode>> = {
   [errno.ENOSPC]: "RAWSTOR_NO_SPACE",
   [errno.ENOENT]: "RAWSTOR_NOT_FOUND",
   [errno.EBUSY]: "RAWSTOR_BUSY",
+  [errno.ESTALE]: "RAWSTOR_FENCED",
+  [errno.EILSEQ]: "RAWSTOR_DAMAGED",
+  [errno.ENODATA]: "RAWSTOR_FILL_ENDED",
 };
 
 /** The failure that a negative `result` of `what` stands for. */

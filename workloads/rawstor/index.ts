@@ -1,8 +1,14 @@
-// Public face: a client of one Rawstor target. Redundancy over several targets will stand on it.
+// Public face: a client of one Rawstor target, and volumes as block devices.
+export type { BlockDevice } from "./block-device.ts";
 export { OstClient } from "./client.ts";
 export type { OstClientOptions } from "./client.ts";
 export type { ConnectionTimeouts, TargetAddress } from "./connection.ts";
 export { RawstorError } from "./errors.ts";
 export type { RawstorErrorCode } from "./errors.ts";
 export type { RemoteObject } from "./object.ts";
+export { connectVolumeTarget, listVolumes } from "./volume-target.ts";
+export type { VolumeTargetOptions } from "./volume-target.ts";
 export type { RetryPolicy } from "./retry.ts";
+export { openTargetDevice } from "./target-device.ts";
+export { openVolume } from "./volume/open-volume.ts";
+export type { OpenVolumeOptions } from "./volume/open-volume.ts";

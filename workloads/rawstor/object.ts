@@ -102,7 +102,7 @@ export class RemoteObject {
   #throwIfInDoubt(): void {
     if (!this.#inDoubt) return;
     this.#inDoubt = false;
-    const message = `unsynced writes to ${this.id} were lost with the connection, maybe`;
+    const message = `unsynced writes to ${this.id} may have been lost with the connection`;
     throw new RawstorError("RAWSTOR_IN_DOUBT", message);
   }
 

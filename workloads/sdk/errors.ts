@@ -1,5 +1,8 @@
 // What can go wrong in a function, and how it reaches the caller.
 import { PlatformError } from "#api/base/index.ts";
+import type { Reason } from "#api/workload/reasons.ts";
+import { GrpcCode } from "#workloads/core/rest/index.ts";
+import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 /** Codes of {@link FunctionError}; each is a ResponseStatus of the wire. */
 export type FunctionErrorCode = "INVALID_REQUEST" | "APP_ERROR" | "SYSTEM_ERROR";
@@ -44,4 +47,29 @@ export class ObjectError extends PlatformError {
     super(message, options);
     this.code = code;
   }
+}
+
+/**
+ * Whether a function cannot tell how its call ends, so that it ends with this error instead of an
+ * answer: an older call holds an object that it needs, or a function or its state cannot be
+ * reached. With a key the call is run again.
+ */
+export function isUndecided(cause: unknown): cause is GrpcFailure {
+  return isLockConflict(cause) || (cause instanceof GrpcFailure && cause.code === AWAY);
+}
+
+/** The failure of a method whose object cannot be reached now. */
+export function stateAway(cause: ObjectError): GrpcFailure {
+  const message = `the state of its object cannot be reached: ${cause.message}`;
+  return new GrpcFailure(GrpcCode.unavailable, AWAY, message, { cause });
+}
+
+const AWAY: Reason = "FUNCTION_UNAVAILABLE";
+
+/**
+ * Whether a call was refused because an older one holds its object. A function that holds an object
+ * itself ends with this error, so that it can be run again.
+ */
+export function isLockConflict(cause: unknown): cause is GrpcFailure {
+  return cause instanceof GrpcFailure && cause.code === "LOCK_CONFLICT";
 }

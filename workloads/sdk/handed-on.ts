@@ -2,20 +2,54 @@
 // trace, the token of an exclusive call, and the credential that says whose function calls. It goes
 // with whatever the handler starts, so that authors need not know of it.
 import { AsyncLocalStorage } from "node:async_hooks";
+import { createHash, randomUUID } from "node:crypto";
 
-import { CALLER_HEADER, EXCLUSIVE_HEADER } from "#workloads/core/demand/index.ts";
+import { CALLER_HEADER, chainOf, EXCLUSIVE_HEADER } from "#workloads/core/demand/index.ts";
+import { INVOCATION_HEADER } from "#workloads/core/rest/index.ts";
 
 const HANDED_ON = ["traceparent", "tracestate", EXCLUSIVE_HEADER, CALLER_HEADER] as const;
 
-const current = new AsyncLocalStorage<Readonly<Record<string, string>>>();
+/** What a running handler was given, and what it has made of it. */
+interface Given {
+  readonly headers: Readonly<Record<string, string>>;
+  /** Names the call that runs, also when it runs again. */
+  readonly id: string | undefined;
+  /** As of Date.now(); infinite without one. */
+  readonly deadlineAtMs: number;
+  calls: number;
+}
 
-/** Runs a handler that was called with these headers. */
-export function runFor<T>(header: (name: string) => string | undefined, run: () => T): T {
+/** What is known of a call beside its request. */
+export interface CallContext {
+  readonly deadlineAtMs: number;
+  header(name: string): string | undefined;
+}
+
+const current = new AsyncLocalStorage<Given>();
+const ID_LENGTH_MAX = 100;
+
+/** Runs the handler of a call. */
+export function runFor<T>(call: CallContext, run: () => T): T {
   const given = HANDED_ON.flatMap((name) => {
-    const value = header(name);
+    const value = call.header(name);
     return value === undefined ? [] : [[name, value] as const];
   });
-  return current.run(Object.fromEntries(given), run);
+  const headers = Object.fromEntries(given);
+  const id = call.header(INVOCATION_HEADER) ?? heldId(headers);
+  return current.run({ headers, id, deadlineAtMs: call.deadlineAtMs, calls: 0 }, run);
+}
+
+/** Milliseconds until the caller of the running function has its answer; undefined: no end. */
+export function timeLeftMs(): number | undefined {
+  const { deadlineAtMs = Number.POSITIVE_INFINITY } = current.getStore() ?? {};
+  return Number.isFinite(deadlineAtMs) ? deadlineAtMs - Date.now() : undefined;
+}
+
+/** Of a call that has its object to itself: its chain and the object stay when it runs again. */
+function heldId(headers: Readonly<Record<string, string>>): string | undefined {
+  const [, object] = headers[EXCLUSIVE_HEADER]?.split("@") ?? [];
+  const chain = chainOf(headers);
+  return object === undefined || chain === undefined ? undefined : `${chain}.${digest(object)}`;
 }
 
 /**
@@ -23,5 +57,21 @@ export function runFor<T>(header: (name: string) => string | undefined, run: () 
  * outside of one.
  */
 export function handedOn(): Readonly<Record<string, string>> {
-  return current.getStore() ?? {};
+  return current.getStore()?.headers ?? {};
+}
+
+/**
+ * An idempotency key for the next call that the running function makes: the same one if the
+ * function runs again for the same call and then makes the same call.
+ */
+export function nextKey(call: string): string {
+  const given = current.getStore();
+  if (given?.id === undefined) return randomUUID();
+  given.calls += 1;
+  const id = given.id.length > ID_LENGTH_MAX ? digest(given.id) : given.id;
+  return `${id}.${given.calls}.${digest(call)}`;
+}
+
+function digest(text: string): string {
+  return createHash("sha256").update(text).digest("base64url").slice(0, 22);
 }

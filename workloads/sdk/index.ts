@@ -7,10 +7,12 @@ export type {
   Batch,
   CallOptions,
   EntryState,
+  LaterCall,
   ObjectClientOptions,
   ObjectListing,
   ObjectRef,
   ObjectState,
+  TargetCall,
 } from "./object-client.ts";
 export { runFunctions } from "./run.ts";
 export type { ProgramContext } from "./run.ts";

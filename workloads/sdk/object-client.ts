@@ -1,6 +1,7 @@
 // Objects from inside of a function: the data service of its class (ODGM_SERVICE) with typed
 // failures and compare-and-set. State is not passed into functions; they read and write it here.
-import { create } from "@bufbuild/protobuf";
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { create, toBinary } from "@bufbuild/protobuf";
 
 import {
   BatchSetValuesRequestSchema,
@@ -12,6 +13,8 @@ import {
   SingleKeyRequestSchema,
   SingleObjectRequestSchema,
 } from "#api/gen/oprc-data_pb.ts";
+import type { LaterCallSchema } from "#api/gen/oprc-data_pb.ts";
+import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { GrpcCode } from "#workloads/core/rest/index.ts";
 import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
@@ -48,6 +51,26 @@ export interface Batch {
   readonly delete?: readonly string[];
   /** Only if the object is at this version (0 = does not exist), else VERSION_MISMATCH. */
   readonly expectedVersion?: bigint;
+  /** Calls that are queued with the change, or not at all. */
+  readonly later?: readonly LaterCall[];
+}
+
+/** A call that is made at least once when its time has come, under one idempotency key. */
+export interface LaterCall {
+  /** One of the object's calls of this name that waits is replaced. */
+  readonly name: string;
+  /** Milliseconds from now; 0: at once. */
+  readonly afterMs: number;
+  /** Undefined: the call of this name is taken back. */
+  readonly call: TargetCall | undefined;
+}
+
+/** What is called. */
+export interface TargetCall {
+  readonly ref: ObjectRef;
+  readonly fn: string;
+  readonly payload: Uint8Array;
+  readonly key: string;
 }
 
 /** One object of a listing. */
@@ -63,6 +86,8 @@ export interface ObjectClientOptions {
   readonly address: string;
   /** Time of a call that says nothing itself; 10,000 by default. */
   readonly timeoutMs?: number;
+  /** Sent with every call; names in lower case. */
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 /** How long one call may take, and who may end it earlier. */
@@ -108,10 +133,12 @@ function codeOf(failure: GrpcFailure): ObjectErrorCode {
 export class ObjectClient {
   readonly #client: GrpcClient<typeof DataService>;
   readonly #timeoutMs: number;
+  readonly #headers: Readonly<Record<string, string>>;
 
   constructor(options: ObjectClientOptions) {
     this.#client = createGrpcClient(DataService, { address: options.address });
     this.#timeoutMs = options.timeoutMs ?? TIMEOUT_MS;
+    this.#headers = options.headers ?? {};
   }
 
   /** The object, or undefined if it does not exist. */
@@ -177,6 +204,7 @@ export class ObjectClient {
       ...scope(ref),
       values: mapValues(batch.set ?? {}),
       deleteKeys: [...(batch.delete ?? [])],
+      later: (batch.later ?? []).map(queued),
       ...(batch.expectedVersion === undefined
         ? {}
         : { expectedObjectVersion: batch.expectedVersion }),
@@ -257,7 +285,7 @@ export class ObjectClient {
 
   #call(options: CallOptions | undefined): ClientCallOptions {
     return {
-      headers: handedOn(),
+      headers: { ...handedOn(), ...this.#headers },
       timeoutMs: options?.timeoutMs ?? this.#timeoutMs,
       ...(options?.signal === undefined ? {} : { signal: options.signal }),
     };
@@ -274,4 +302,13 @@ function mapValues(
   return Object.fromEntries(
     Object.entries(entries).map(([key, value]) => [key, { data: bytesOf(value) }]),
   );
+}
+
+function queued({ name, afterMs, call }: LaterCall): MessageInitShape<typeof LaterCallSchema> {
+  const at = { name, afterMs: BigInt(Math.ceil(afterMs)) };
+  if (call === undefined) return at;
+  const { ref, fn: fnId, payload, key } = call;
+  const options = { "content-type": "application/json", "oaas-key": key };
+  const request = create(ObjectInvocationRequestSchema, { ...scope(ref), fnId, payload, options });
+  return { ...at, request: toBinary(ObjectInvocationRequestSchema, request) };
 }

@@ -1,5 +1,5 @@
 // The life of a function container: environment, log, serve, end on SIGTERM.
-import { errorMessage } from "#api/base/index.ts";
+import { errorReasons } from "#api/base/index.ts";
 import type { FunctionConfig } from "#api/workload/function.ts";
 import { FUNCTION_ENV, parseFunctionEnv } from "#api/workload/function.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
@@ -9,8 +9,12 @@ import { ObjectClient } from "./object-client.ts";
 import type { FunctionHandlers } from "./serve.ts";
 import { serveFunctions } from "./serve.ts";
 
-const GRACE_MS = 10_000;
-const SHUTDOWN_MS = 15_000;
+/**
+ * Time of calls that are under way when the program ends, where no setting says how long they take.
+ */
+const GRACE_MS = 30_000;
+/** For closing the rest. */
+const CLOSING_MS = 5_000;
 
 /** What the handlers of a program are made with. */
 export interface ProgramContext {
@@ -33,7 +37,8 @@ export async function runFunctions(
     process.stdout.write(
       `${service}: functions over gRPC (oprc.OprcFunction)\n` +
         `  ${FUNCTION_ENV.port}=8080        port\n` +
-        `  ${FUNCTION_ENV.odgmService}=HOST:PORT  data service of the class\n`,
+        `  ${FUNCTION_ENV.odgmService}=HOST:PORT  data service of the class\n` +
+        `  ${FUNCTION_ENV.callTimeoutMs}=${GRACE_MS}  longest call; waited for at the end\n`,
     );
     return;
   }
@@ -50,20 +55,21 @@ export async function runFunctions(
     return client;
   };
   try {
-    const { port } = config;
-    const starting = serveFunctions(handlersOf({ config, objects }), { port, log });
+    const { port, host, callTimeoutMs: graceMs = GRACE_MS } = config;
+    const listen = { port, ...(host === undefined ? {} : { host }) };
+    const starting = serveFunctions(handlersOf({ config, objects }), { ...listen, log });
     exitOnSignal({
       steps: starting.then((server) => [
-        { name: "server", run: () => server.close(GRACE_MS) },
+        { name: "server", run: () => server.close(graceMs) },
         { name: "objects", run: () => client?.close() },
       ]),
-      boundMs: SHUTDOWN_MS,
+      boundMs: graceMs + CLOSING_MS,
       log,
     });
     const server = await starting;
     log.info("functions are served", { port: server.port });
   } catch (cause: unknown) {
-    log.error("the functions did not start", { error: errorMessage(cause) });
+    log.error("the functions did not start", { error: errorReasons(cause) });
     process.exit(1);
   }
 }

@@ -3,7 +3,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { create } from "@bufbuild/protobuf";
 
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { ANY_HOST, errorMessage } from "#api/base/index.ts";
 import { FUNCTION_PORTS } from "#api/workload/function.ts";
 import type {
   InvocationRequest,
@@ -14,7 +14,7 @@ import { InvocationResponseSchema, OprcFunction, ResponseStatus } from "#api/gen
 import type { ServerContext } from "#workloads/platform/grpc/index.ts";
 import { addService, startGrpcServer } from "#workloads/platform/grpc/index.ts";
 
-import { FunctionError } from "./errors.ts";
+import { FunctionError, isUndecided } from "./errors.ts";
 import { runFor } from "./handed-on.ts";
 
 /** One call of a function. */
@@ -128,6 +128,7 @@ async function invoke(
     };
     return create(InvocationResponseSchema, response);
   } catch (cause: unknown) {
+    if (isUndecided(cause)) throw cause;
     return failed(call, cause, log);
   }
 }
@@ -157,7 +158,7 @@ export function serveFunctions(
 ): Promise<FunctionServer> {
   const { log } = options;
   const listen = {
-    host: options.host ?? "0.0.0.0",
+    host: options.host ?? ANY_HOST,
     port: options.port ?? FUNCTION_PORTS.container,
   };
   return startGrpcServer(
@@ -170,11 +171,9 @@ export function serveFunctions(
     (server) =>
       addService(server, OprcFunction, {
         invokeFn: (request, context) =>
-          runFor(context.header, () =>
-            invoke(handlers, invocationOf(request, undefined, context), log),
-          ),
+          runFor(context, () => invoke(handlers, invocationOf(request, undefined, context), log)),
         invokeObj: (request, context) =>
-          runFor(context.header, () =>
+          runFor(context, () =>
             invoke(handlers, invocationOf(request, request.objectId, context), log),
           ),
       }),

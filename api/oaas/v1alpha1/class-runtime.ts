@@ -4,6 +4,7 @@
 import type {
   DecimalString,
   DnsLabel,
+  DnsName,
   Int32,
   Int64,
   KubeResource,
@@ -44,8 +45,10 @@ import type {
  *   {name: "Reason", condition: "Ready", field: "reason"},
  *   {name: "Functions", condition: "FunctionsReady"},
  *   {name: "Data", condition: "DataReady"},
+ *   {name: "Goals", type: "string", jsonPath: ".status.nfr.summary"},
  *   {name: "NFR", condition: "NfrMet", priority: 1},
  *   {name: "Template", type: "string", jsonPath: ".status.template", priority: 1},
+ *   {name: "Address", type: "string", jsonPath: ".status.address", priority: 1},
  *   {name: "Message", condition: "Ready", field: "message", priority: 1},
  *   {name: "Age", type: "date", jsonPath: ".metadata.creationTimestamp"}
  * ]
@@ -117,7 +120,7 @@ export interface ClassRuntimeSpec {
   /** Template to use. Default: by the NFRs, then by the environment. */
   readonly templateHint?: Template;
   /**
-   * What comes with it. Default: Odgm, a data grid; an empty list means functions without data.
+   * Addons of the class. Default: Odgm, a data grid; an empty list means functions without data.
    *
    * @maxItems 8
    * @x-kubernetes-list-type set
@@ -150,24 +153,24 @@ export interface ClassRuntimeSpec {
   readonly standbyFunctions?: readonly FunctionName[];
   /** Shape of the data. */
   readonly collection?: CollectionShape;
-  /** What it shall reach. */
+  /** Targets. */
   readonly requirements?: Requirements;
-  /** What it may never exceed. */
+  /** Limits. */
   readonly constraints?: Constraints;
   /** Whether measured gaps are acted upon. */
   readonly enforcement?: Enforcement;
   /** OpenTelemetry. */
   readonly telemetry?: Telemetry;
-  /** What becomes of the data when this object goes. Default Retain. */
+  /** Fate of the data when this object is deleted. Default Retain. */
   readonly deletionPolicy?: DeletionPolicy;
-  /** Nothing is reconciled; what runs goes on. */
+  /** Nothing is reconciled; running pods stay. */
   readonly suspend?: boolean;
 }
 
-/** What can come with a class. */
+/** Addons of a class. */
 export type Addon = "Odgm";
 
-/** What was seen. Conditions: Ready, FunctionsReady, DataReady, NfrObserved, NfrMet. */
+/** Observed state. Conditions: Ready, FunctionsReady, DataReady, NfrObserved, NfrMet. */
 export interface ClassRuntimeStatus extends StatusBase {
   /** The template in use. */
   readonly template?: Template;
@@ -178,6 +181,12 @@ export interface ClassRuntimeStatus extends StatusBase {
    */
   readonly templateReason?: string;
   /**
+   * Path at the gateway, with the namespace unless it owns the short address.
+   *
+   * @maxLength 512
+   */
+  readonly address?: string;
+  /**
    * The functions.
    *
    * @maxItems 64
@@ -185,10 +194,28 @@ export interface ClassRuntimeStatus extends StatusBase {
    * @x-kubernetes-list-map-keys ["name"]
    */
   readonly functions?: readonly FunctionStatus[];
+  /**
+   * Methods of the class's code that every pod offers.
+   *
+   * @maxItems 64
+   * @x-kubernetes-list-type map
+   * @x-kubernetes-list-map-keys ["name"]
+   */
+  readonly methods?: readonly MethodStatus[];
   /** The data. */
   readonly collection?: CollectionSummary;
   /** Measurements and what follows from them. */
   readonly nfr?: NfrStatus;
+}
+
+/** A method of the class's code. */
+export interface MethodStatus {
+  /** Its name. */
+  readonly name: BindingName;
+  /** It needs no object. */
+  readonly stateless?: boolean;
+  /** It changes nothing. */
+  readonly readonly?: boolean;
 }
 
 /** A function as seen. */
@@ -216,11 +243,33 @@ export interface FunctionStatus {
    */
   readonly url?: string;
   /**
-   * What a person should know.
+   * Explanation for people.
    *
    * @maxLength 1024
    */
   readonly message?: string;
+  /** It went back to its last good version; gone with the next edit. */
+  readonly rollback?: FunctionRollback;
+}
+
+/** Why a function runs its last good version instead of the present one. */
+export interface FunctionRollback {
+  /**
+   * Digest of the version that failed.
+   *
+   * @maxLength 64
+   */
+  readonly refused: string;
+  /** ReplicaSet of the version that runs. */
+  readonly replicaSet: DnsName;
+  /**
+   * How it failed.
+   *
+   * @maxLength 512
+   */
+  readonly message: string;
+  /** When. */
+  readonly time: Time;
 }
 
 /** The data as seen. */
@@ -242,7 +291,7 @@ export interface CollectionSummary {
 /** Measurements and what follows from them. */
 export interface NfrStatus {
   /**
-   * What was measured.
+   * Measured values.
    *
    * @maxItems 128
    * @x-kubernetes-list-type map
@@ -250,24 +299,64 @@ export interface NfrStatus {
    */
   readonly observed?: readonly NfrObservation[];
   /**
-   * What would meet the requirements.
+   * Values that would meet the requirements.
    *
    * @maxItems 128
    * @x-kubernetes-list-type atomic
    */
   readonly recommended?: readonly NfrDecision[];
   /**
-   * What is in force.
+   * Values in force.
    *
    * @maxItems 128
    * @x-kubernetes-list-type atomic
    */
   readonly applied?: readonly NfrDecision[];
+  /**
+   * Measured value beside its goal, for the function that is furthest from its goals.
+   *
+   * @maxLength 256
+   */
+  readonly summary?: string;
+  /**
+   * Records that enforcement keeps for each function.
+   *
+   * @maxItems 64
+   * @x-kubernetes-list-type map
+   * @x-kubernetes-list-map-keys ["name"]
+   */
+  readonly memory?: readonly NfrMemory[];
 }
 
-/** Measurements of one function or of the data; what is unknown is absent, never zero. */
+/** Records that enforcement keeps for the pods of one function. */
+export interface NfrMemory {
+  /** Its name. */
+  readonly name: FunctionName;
+  /** The change that is wanted, and since when. */
+  readonly wish?: NfrMark;
+  /** Pods and figures before the last step up, until it has proven useful. */
+  readonly trial?: NfrMark;
+  /** Calls per second of all pods when they last missed a goal, and how many pods there were. */
+  readonly limit?: NfrMark;
+  /** More pods than these did not help at this load. */
+  readonly futile?: NfrMark;
+}
+
+/** Pods at a load. */
+export interface NfrMark {
+  /** Number of pods. */
+  readonly pods: Int32;
+  /** Since when. */
+  readonly time: Time;
+  /** Calls per second. */
+  readonly throughputRps?: DecimalString;
+  /** 95th percentile. */
+  readonly latencyMs?: DecimalString;
+}
+
+/** Measurements of one function or of the data; unknown ones are absent, never zero. */
 export interface NfrObservation {
-  /** Binding, or "collection" for the data. */
+  /** Function, or "collection" for the data. */
   readonly name: BindingName;
   /** Calls per second. */
   readonly throughputRps?: DecimalString;
@@ -285,9 +374,9 @@ export interface NfrObservation {
 
 /** One number that follows from measurements. */
 export interface NfrDecision {
-  /** Binding, or "collection" for the data. */
+  /** Function, or "collection" for the data. */
   readonly name: BindingName;
-  /** What it is about. */
+  /** Subject of the value. */
   readonly dimension: EnforcementDimension;
   /** Pods, partitions or replicas; millicores; bytes. */
   readonly target: Int64;

@@ -6,7 +6,7 @@ import type { DnsLabel, Int32, NamedValue, Quantity } from "../../meta/index.ts"
 
 import type { ClassRef } from "./function-spec.ts";
 
-/** What a class of a package and a resolved class have in common. */
+/** Fields of a class of a package and of a resolved class. */
 export interface ClassBody {
   /**
    * For people.
@@ -19,7 +19,7 @@ export interface ClassBody {
    * id "singleton". Default Normal.
    */
   readonly stateType?: StateType;
-  /** What a reader may rely on. Default None. */
+  /** Guarantee for readers. Default None. */
   readonly consistency?: Consistency;
   /**
    * Most by which a read may lag behind; with BoundedStaleness only.
@@ -70,7 +70,7 @@ export interface ClassBody {
    */
   readonly functions?: readonly FunctionBinding[];
   /**
-   * What a change of an object or the end of a function starts.
+   * Functions that are called when an object changes or a function ends.
    *
    * @maxItems 64
    * @x-kubernetes-list-type map
@@ -78,7 +78,7 @@ export interface ClassBody {
    */
   readonly triggers?: readonly Trigger[];
   /**
-   * What time starts.
+   * Functions that are called at certain times.
    *
    * @maxItems 32
    * @x-kubernetes-list-type map
@@ -89,10 +89,10 @@ export interface ClassBody {
   readonly events?: EventPolicy;
 }
 
-/** What the objects of a class are. */
+/** Type of the objects of a class. */
 export type StateType = "Normal" | "Collection" | "Singleton";
 
-/** What a reader may rely on. */
+/** Guarantee for readers. */
 export type Consistency = "None" | "ReadYourWrites" | "BoundedStaleness" | "Strong";
 
 /** How objects find their partition. */
@@ -143,13 +143,13 @@ export interface KeySpec {
   /** Whether an object cannot be created without it, nor lose it by a deletion. Default false. */
   readonly required?: boolean;
   /**
-   * What every read of an object answers for the entry while it has none, in the JSON of its type:
-   * a String in quotes, Bytes as base64 in quotes. It is not stored: a change counts at once.
+   * Value that reads return while an object lacks the entry, in the JSON of its type: a String in
+   * quotes, Bytes as base64 in quotes. It is not stored: a change counts at once.
    *
    * @maxLength 4096
    */
   readonly default?: string;
-  /** Who may read and write it from where. Default Public. */
+  /** Functions that may read and write it. Default Public: all callers. */
   readonly access?: Access;
   /**
    * How long the entry lives after its own last write. Default: as long as the object.
@@ -183,7 +183,7 @@ export interface ReferenceSpec {
   readonly name: KeyName;
   /** Class of what is referred to. */
   readonly class: ClassRef;
-  /** Who may follow it from where. Default Public. */
+  /** Functions that may follow it. Default Public: all callers. */
   readonly access?: Access;
 }
 
@@ -206,7 +206,7 @@ export interface FunctionBinding {
    * @maxLength 192
    */
   readonly function?: string;
-  /** Who may call it. Default Public. */
+  /** Callers that are allowed. Default Public: all. */
   readonly access?: Access;
   /** It needs no object: the gateway calls it directly. Default false. */
   readonly stateless?: boolean;
@@ -239,21 +239,21 @@ export interface FunctionBinding {
   readonly condition?: string;
 }
 
-/** What calls on one object may overlap. */
+/** Concurrency of calls on one object. */
 export type Concurrency = "Exclusive" | "Shared" | "Reentrant";
 
-/** What a change or the end of a function starts. */
+/** A call that a change or the end of a function starts. */
 export interface Trigger {
   /** Name, unique in the class. */
   readonly name: DnsLabel;
-  /** What starts it. */
+  /** Events that start it. */
   readonly source: TriggerSource;
-  /** What it calls. */
+  /** Function that it calls. */
   readonly target: TriggerTarget;
 }
 
 /**
- * What starts a trigger: events of a key, or of a function.
+ * Events that start a trigger: those of a key, or of a function.
  *
  * @x-kubernetes-validations [
  *   {rule: "has(self.key) != has(self.function)", message: "set exactly one of key, function"},
@@ -290,10 +290,10 @@ export interface TriggerSource {
   readonly events: readonly TriggerEvent[];
 }
 
-/** What may happen to an entry or a function. */
+/** Events of an entry or a function. */
 export type TriggerEvent = "Created" | "Updated" | "Deleted" | "Completed" | "Failed";
 
-/** What a trigger or timer calls. */
+/** Function that a trigger or timer calls. */
 export interface TriggerTarget {
   /** Class that is called. Default: the trigger's own. */
   readonly class?: ClassRef;
@@ -324,7 +324,7 @@ export interface TriggerTarget {
 }
 
 /**
- * What time starts: at a schedule or at an interval.
+ * A call at scheduled times or at an interval.
  *
  * @x-kubernetes-validations [
  *   {
@@ -349,9 +349,9 @@ export interface Timer {
    * @minimum 1
    */
   readonly intervalSeconds?: Int32;
-  /** What it calls. */
+  /** Function that it calls. */
   readonly target: TriggerTarget;
-  /** Whether it rests. Default false. */
+  /** Whether it is paused. Default false. */
   readonly suspend?: boolean;
 }
 

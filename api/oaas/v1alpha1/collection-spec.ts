@@ -49,7 +49,7 @@ export interface CollectionShape {
   /** On which nodes the data pods run. */
   readonly placement?: Placement;
   /**
-   * Who holds which partition: one entry per partition, in their order. Default: the operator
+   * Members of each partition: one entry per partition, in their order. Default: the operator
    * decides.
    *
    * @maxItems 4096
@@ -92,7 +92,7 @@ export interface Placement {
   readonly spread?: "Hard" | "Soft";
 }
 
-/** Who holds one partition. */
+/** Members of one partition. */
 export interface ShardAssignment {
   /** Member that leads; one of owners. */
   readonly primary?: Int64;

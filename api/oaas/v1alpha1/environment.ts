@@ -31,6 +31,7 @@ import type { PlaceName, Template } from "./requirements.ts";
  *   {name: "Ready", condition: "Ready"},
  *   {name: "Reason", condition: "Ready", field: "reason"},
  *   {name: "Nodes", type: "integer", jsonPath: ".status.readyNodes"},
+ *   {name: "Operators", type: "string", jsonPath: ".status.operator.ready"},
  *   {name: "Cordoned", type: "boolean", jsonPath: ".spec.cordoned"},
  *   {name: "Operator", type: "string", jsonPath: ".status.operator.version", priority: 1},
  *   {name: "Availability", type: "string", jsonPath: ".status.availability", priority: 1},
@@ -44,7 +45,7 @@ export interface Environment extends KubeResource<EnvironmentSpec, EnvironmentSt
 }
 
 /**
- * What an environment is and how it is reached.
+ * Kind and address of an environment.
  *
  * @x-kubernetes-validations [
  *   {
@@ -67,7 +68,7 @@ export interface Environment extends KubeResource<EnvironmentSpec, EnvironmentSt
  * ]
  */
 export interface EnvironmentSpec {
-  /** What kind of place it is; suggests a template. Default Cloud. */
+  /** Kind of place; suggests a template. Default Cloud. */
   readonly tier?: EnvironmentTier;
   /** Region, for locality and jurisdiction. */
   readonly region?: PlaceName;
@@ -104,13 +105,13 @@ export interface EnvironmentSpec {
   readonly zenohRouters?: readonly HostPort[];
   /** Template for what names none. Default: by tier. */
   readonly defaultTemplate?: Template;
-  /** Share of time in which it is there. Default: what was observed. */
+  /** Share of time in which it is available. Default: the observed share. */
   readonly availability?: Ratio;
-  /** Nothing new is placed here; what is here stays. */
+  /** Nothing new is placed here; existing deployments stay. */
   readonly cordoned?: boolean;
 }
 
-/** What kind of place an environment is. */
+/** Kind of place. */
 export type EnvironmentTier = "Dev" | "Edge" | "Cloud";
 
 /**
@@ -137,14 +138,14 @@ export interface KubeconfigSecretRef {
   readonly key?: string;
 }
 
-/** What was seen of an environment. Conditions: Ready, Reachable, OperatorReady. */
+/** Observed state of an environment. Conditions: Ready, Reachable, OperatorReady. */
 export interface EnvironmentStatus extends StatusBase {
   /** Nodes that belong to it. */
   readonly nodes?: Int32;
   /** Of those, the ready and schedulable ones. */
   readonly readyNodes?: Int32;
   /**
-   * What pods may request in all, by resource name.
+   * Resources that all pods together may request, by name.
    *
    * @maxProperties 16
    */
@@ -169,4 +170,10 @@ export interface OperatorInfo {
    * @maxLength 64
    */
   readonly version: string;
+  /**
+   * Ready and desired pods of the operators, such as `3/4`.
+   *
+   * @maxLength 32
+   */
+  readonly ready?: string;
 }

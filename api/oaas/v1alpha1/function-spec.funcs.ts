@@ -1,7 +1,13 @@
 // What unset fields of a function mean, and how references to classes and functions are read.
 
 import type { ContainerParts, FunctionProtocol } from "./pod-parts.ts";
-import type { FunctionSpec, FunctionState, FunctionType } from "./function-spec.ts";
+import type {
+  BuiltinFunction,
+  FunctionSpec,
+  FunctionState,
+  FunctionType,
+  Provision,
+} from "./function-spec.ts";
 
 /** Port of a function that names none. */
 export const DEFAULT_FUNCTION_PORT = 8080;
@@ -28,6 +34,15 @@ export function effectiveFunction(spec: FunctionSpec): EffectiveFunction {
   };
 }
 
+/** What a Builtin function of this name does; undefined: nothing that is served. */
+export function builtinOf(name: string): BuiltinFunction | undefined {
+  return BUILTINS[name.slice(name.lastIndexOf(".") + 1)];
+}
+
+const BUILTINS: Readonly<Partial<Record<string, BuiltinFunction>>> = {
+  ...{ new: "New", get: "Get", update: "Update", delete: "Delete" },
+};
+
 /** Port of a function's container. */
 export function effectivePort(parts: ContainerParts): number {
   return parts.port ?? DEFAULT_FUNCTION_PORT;
@@ -36,6 +51,12 @@ export function effectivePort(parts: ContainerParts): number {
 /** What a function's container speaks. */
 export function effectiveProtocol(parts: ContainerParts): FunctionProtocol {
   return parts.protocol ?? "Grpc";
+}
+
+/** What a function speaks, wherever it runs. */
+export function provisionProtocol(provision: Provision | undefined): FunctionProtocol {
+  const { deployment, knative, staticProtocol } = provision ?? {};
+  return (deployment ?? knative)?.protocol ?? staticProtocol ?? "Grpc";
 }
 
 /** A reference to something of a package. */

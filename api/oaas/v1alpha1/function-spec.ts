@@ -3,7 +3,7 @@
 
 import type { DnsLabel, Int32, Ratio } from "../../meta/index.ts";
 
-import type { ContainerParts } from "./pod-parts.ts";
+import type { ClassCode, ContainerParts, FunctionProtocol } from "./pod-parts.ts";
 import type { FunctionConstraints, FunctionRequirements } from "./requirements.ts";
 
 /**
@@ -52,8 +52,9 @@ export interface FunctionSpec {
   /** Name, unique in the package. */
   readonly name: FunctionName;
   /**
-   * What the function is. Task: a workload of the user. Builtin: part of the data grid. Macro: a
-   * flow of other functions. Logical: a contract that a subclass must bind. Default Task.
+   * Type of the function. Task: a workload of the user. Builtin: part of the data grid; its name or
+   * the part behind the last dot, is new, get, update or delete. Macro: a flow of other functions.
+   * Logical: a contract that a subclass must bind. Default Task.
    */
   readonly type?: FunctionType;
   /**
@@ -63,7 +64,7 @@ export interface FunctionSpec {
    */
   readonly description?: string;
   /**
-   * What it expects in its payload, for people and tools.
+   * Expected fields of the payload, for people and tools.
    *
    * @maxItems 64
    * @x-kubernetes-list-type map
@@ -93,16 +94,19 @@ export interface FunctionSpec {
   readonly asyncResultTtlSeconds?: Int32;
   /** The flow of a Macro. */
   readonly macro?: Macro;
-  /** What it shall reach; narrows the deployment's. */
+  /** Targets; narrow those of the deployment. */
   readonly requirements?: FunctionRequirements;
-  /** What it may never exceed; narrows the deployment's. */
+  /** Limits; narrow those of the deployment. */
   readonly constraints?: FunctionConstraints;
   /** Disabled: not served. Frozen: served, but not rolled or scaled any more. Default Enabled. */
   readonly state?: FunctionState;
 }
 
-/** What a function is. */
+/** Type of a function. */
 export type FunctionType = "Task" | "Builtin" | "Macro" | "Logical";
+
+/** Operation of the data pods on an object. */
+export type BuiltinFunction = "New" | "Get" | "Update" | "Delete";
 
 /** Whether a function is served and changed. */
 export type FunctionState = "Enabled" | "Disabled" | "Frozen";
@@ -131,14 +135,25 @@ export interface Variable {
  *
  * @x-kubernetes-validations [
  *   {
- *     rule: "[has(self.deployment), has(self.knative), has(self.staticUrl)].exists_one(x, x)",
- *     message: "set exactly one of deployment, knative, staticUrl",
+ *     rule: "[has(self.deployment), has(self.knative), has(self.staticUrl), \
+ *       has(self.code)].exists_one(x, x)",
+ *     message: "set exactly one of deployment, knative, staticUrl, code",
+ *   },
+ *   {
+ *     rule: "!has(self.staticProtocol) || has(self.staticUrl)",
+ *     message: "staticProtocol is for staticUrl; a deployment has a protocol of its own",
+ *     fieldPath: ".staticProtocol",
  *   },
  * ]
  */
 export interface Provision {
   /** A Deployment of its own. */
   readonly deployment?: ContainerParts;
+  /**
+   * A class from its source: a Deployment that serves all its methods. A package writes it at
+   * `classes[].code`.
+   */
+  readonly code?: ClassCode;
   /** A Knative Service. */
   readonly knative?: KnativeProvision;
   /**
@@ -148,6 +163,8 @@ export interface Provision {
    * @maxLength 1024
    */
   readonly staticUrl?: string;
+  /** Protocol of `staticUrl`, whatever its scheme. Default Grpc. */
+  readonly staticProtocol?: FunctionProtocol;
 }
 
 /**
@@ -226,7 +243,8 @@ export interface Macro {
    */
   readonly steps: readonly MacroStep[];
   /**
-   * The result: a JSONPath template over input, object and steps. Default: the last step's result.
+   * The result: a JSONPath template over input, self, object and steps. Default: the last step's
+   * result.
    *
    * @maxLength 4096
    */
@@ -240,8 +258,9 @@ export interface MacroStep {
   /** Binding of the target's class. */
   readonly function: FunctionName;
   /**
-   * The object it is called on: a JSONPath template that gives an object id, "$.self" for the
-   * macro's own, nothing for a stateless call.
+   * The object it is called on: a JSONPath template that gives an id, or "Class/partition/id" for
+   * one of another class, "$.self" for the macro's own. Default: a call of the macro's class
+   * without an object; "Class/partition" is one of another class.
    *
    * @maxLength 1024
    */
@@ -261,7 +280,7 @@ export interface MacroStep {
    * @x-kubernetes-list-type set
    */
   readonly dependsOn?: readonly DnsLabel[];
-  /** What happens when it fails. Default: the macro fails. */
+  /** Retries after a failure. Default: the macro fails. */
   readonly retry?: Retry;
   /**
    * Time for the step. Default: the called function's.
@@ -282,7 +301,7 @@ export interface MacroArgument {
    */
   readonly name: string;
   /**
-   * A JSONPath template.
+   * A JSONPath template: "$.input.name", "Hello {$.input.name}", or a value in JSON.
    *
    * @maxLength 4096
    */

@@ -12,6 +12,7 @@ import type {
 import type { BindingName, ResolvedClass } from "./class-spec.ts";
 import type { CollectionShape } from "./collection-spec.ts";
 import type { HostPort } from "./environment.ts";
+import type { BuiltinFunction, Macro } from "./function-spec.ts";
 import type { FunctionProtocol } from "./pod-parts.ts";
 import type { DeletionPolicy, Telemetry } from "./requirements.ts";
 
@@ -162,9 +163,9 @@ export interface OdgmCollectionSpec extends CollectionShape {
   readonly image?: string;
   /** OpenTelemetry of the data pods. */
   readonly telemetry?: Telemetry;
-  /** What becomes of the data when this object goes. Default Retain. */
+  /** Fate of the data when this object is deleted. Default Retain. */
   readonly deletionPolicy?: DeletionPolicy;
-  /** Nothing is reconciled; what runs goes on. */
+  /** Nothing is reconciled; running pods stay. */
   readonly suspend?: boolean;
 }
 
@@ -173,8 +174,9 @@ export interface OdgmCollectionSpec extends CollectionShape {
  *
  * @x-kubernetes-validations [
  *   {
- *     rule: "has(self.url) || (has(self.disabled) && self.disabled)",
- *     message: "url is needed unless disabled",
+ *     rule: "has(self.url) || has(self.macro) || has(self.builtin) || (has(self.disabled) && \
+ *       self.disabled)",
+ *     message: "url is needed unless disabled, or a macro or builtin",
  *     fieldPath: ".url",
  *   },
  * ]
@@ -189,7 +191,11 @@ export interface FunctionRoute {
    * @maxLength 1024
    */
   readonly url?: string;
-  /** What it speaks there. Default Grpc. */
+  /** A flow that the data pods carry out, in place of an address. */
+  readonly macro?: Macro;
+  /** Operation that the data pods carry out; replaces an address. */
+  readonly builtin?: BuiltinFunction;
+  /** Protocol at that address. Default Grpc. */
   readonly protocol?: FunctionProtocol;
   /** It needs no object. Default false. */
   readonly stateless?: boolean;
@@ -221,6 +227,13 @@ export interface FunctionRoute {
    */
   readonly maxConcurrency?: Int32;
   /**
+   * Time within which 95 of 100 calls shall end. Gateways count the calls that take longer; none is
+   * ended for it. Default: no goal.
+   *
+   * @minimum 1
+   */
+  readonly latencyGoalMs?: Int32;
+  /**
    * How long the result of an asynchronous call is kept. Default 3600.
    *
    * @maximum 2592000
@@ -228,7 +241,7 @@ export interface FunctionRoute {
   readonly asyncResultTtlSeconds?: Int32;
 }
 
-/** What was seen. Conditions: Ready, DataReady, FullyReplicated, Rebalancing. */
+/** Observed state. Conditions: Ready, DataReady, FullyReplicated, Rebalancing. */
 export interface OdgmCollectionStatus extends StatusBase {
   /** Data pods that exist. */
   readonly nodeCount?: Int32;

@@ -13,6 +13,7 @@ import type {
 import type { ClassBody, KeyName } from "./class-spec.ts";
 import type { ShardAssignment, ShardType } from "./collection-spec.ts";
 import type { ClassRef, FunctionName, FunctionSpec } from "./function-spec.ts";
+import type { ClassCode } from "./pod-parts.ts";
 import type {
   Constraints,
   DeletionPolicy,
@@ -95,7 +96,7 @@ export interface OPackageSpec {
   readonly dependencies?: readonly PackageDependency[];
   /** Disabled: nothing is served, data stays. Default Enabled. */
   readonly state?: EnabledState;
-  /** Nothing is reconciled; what runs goes on. */
+  /** Nothing is reconciled; running pods stay. */
   readonly suspend?: boolean;
   /**
    * The classes.
@@ -179,12 +180,19 @@ export interface OPackageClass extends ClassBody {
    */
   readonly name: string;
   /**
-   * Classes that it inherits from, the nearest first; what it says itself wins.
+   * Classes that it inherits from, the nearest first; its own settings win.
    *
    * @maxItems 16
    * @x-kubernetes-list-type atomic
    */
   readonly parents?: readonly ClassRef[];
+  /**
+   * The class in TypeScript. Its decorated methods can be called without a binding; a binding of a
+   * method's name sets access and the like. Consistency defaults to ReadYourWrites, calls on one
+   * object run in turn, and a class that no deployment names is deployed under its name in lower
+   * case.
+   */
+  readonly code?: ClassCode;
   /** Disabled: not served, data stays. Default Enabled. */
   readonly state?: EnabledState;
 }
@@ -265,7 +273,7 @@ export interface OPackageDeployment {
   /** How replicas agree. Default: by the class's consistency. */
   readonly shardType?: ShardType;
   /**
-   * Who holds which partition: one entry per partition, in their order; members by id.
+   * Members of each partition by id: one entry per partition, in their order.
    *
    * @maxItems 4096
    * @x-kubernetes-list-type atomic
@@ -279,15 +287,15 @@ export interface OPackageDeployment {
    * @x-kubernetes-list-map-keys ["name"]
    */
   readonly options?: readonly NamedValue[];
-  /** What it shall reach. */
+  /** Targets. */
   readonly requirements?: Requirements;
-  /** What it may never exceed. */
+  /** Limits. */
   readonly constraints?: Constraints;
   /** Whether measured gaps are acted upon. */
   readonly enforcement?: Enforcement;
   /** OpenTelemetry. */
   readonly telemetry?: Telemetry;
-  /** What becomes of the data when the deployment goes. Default Retain. */
+  /** Fate of the data when the deployment is removed. Default Retain. */
   readonly deletionPolicy?: DeletionPolicy;
 }
 
@@ -331,7 +339,7 @@ export interface DeploymentMember {
   readonly template?: Template;
 }
 
-/** What was seen of a package. Conditions: Ready, Valid, Planned, Deployed. */
+/** Observed state of a package. Conditions: Ready, Valid, Planned, Deployed. */
 export interface OPackageStatus extends StatusBase {
   /**
    * The classes as resolved.
@@ -383,7 +391,7 @@ export interface ClassStatus {
 
 /** A member that a class inherits. */
 export interface InheritedMember {
-  /** What it is. */
+  /** Kind of the member. */
   readonly member: "Function" | "Key" | "Reference" | "Trigger" | "Timer" | "Setting";
   /** Its name. */
   readonly name: KeyName;
@@ -398,7 +406,7 @@ export interface DeploymentStatus {
   /** The worst of its environments. */
   readonly condition?: DeploymentCondition;
   /**
-   * What a person should know.
+   * Explanation for people.
    *
    * @maxLength 1024
    */
@@ -410,6 +418,12 @@ export interface DeploymentStatus {
    * @x-kubernetes-list-type atomic
    */
   readonly environments?: readonly DnsLabel[];
+  /**
+   * Path of its class at the gateway.
+   *
+   * @maxLength 512
+   */
+  readonly address?: string;
   /** Replicas of each partition. */
   readonly replicas?: Int32;
   /** Partitions. */

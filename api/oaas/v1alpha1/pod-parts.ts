@@ -10,6 +10,69 @@ import type {
   ResourceRequirements,
 } from "../../meta/index.ts";
 
+/**
+ * The source of a class in TypeScript, and what its program needs.
+ *
+ * @x-kubernetes-validations [
+ *   {
+ *     rule: "has(self.source) != has(self.configMapKeyRef)",
+ *     message: "set exactly one of source, configMapKeyRef",
+ *   },
+ * ]
+ */
+export interface ClassCode {
+  /**
+   * One module whose default export is the class. It imports "oaas" and Node's own modules.
+   *
+   * @minLength 1
+   * @maxLength 131072
+   */
+  readonly source?: string;
+  /**
+   * Where the module is instead: a ConfigMap in the same namespace, with the label
+   * oaas.io/class-source. A change of it rolls out like one of `source`.
+   */
+  readonly configMapKeyRef?: SourceSelector;
+  /**
+   * Environment variables.
+   *
+   * @maxItems 128
+   * @x-kubernetes-list-type map
+   * @x-kubernetes-list-map-keys ["name"]
+   */
+  readonly env?: readonly EnvVar[];
+  /**
+   * Whole ConfigMaps and Secrets as environment variables; `env` wins over them.
+   *
+   * @maxItems 16
+   * @x-kubernetes-list-type atomic
+   */
+  readonly envFrom?: readonly EnvFromSource[];
+  /** CPU, memory and other resources of the container. */
+  readonly resources?: ResourceRequirements;
+  /**
+   * Volumes and where they are mounted.
+   *
+   * @maxItems 14
+   * @x-kubernetes-list-type map
+   * @x-kubernetes-list-map-keys ["name"]
+   */
+  readonly volumes?: readonly FunctionVolume[];
+}
+
+/** A key of a ConfigMap that has the source of a class. */
+export interface SourceSelector {
+  /** Name of the ConfigMap. */
+  readonly name: DnsName;
+  /**
+   * Key in it.
+   *
+   * @pattern ^[-._a-zA-Z0-9]+$
+   * @maxLength 253
+   */
+  readonly key: string;
+}
+
 /** The container of a function and what its pod needs. */
 export interface ContainerParts {
   /**
@@ -41,7 +104,7 @@ export interface ContainerParts {
    */
   readonly port?: Int32;
   /**
-   * What it speaks there: Grpc is oprc.OprcFunction over h2c, Http one POST per call. Default Grpc.
+   * Protocol at that port: Grpc is oprc.OprcFunction over h2c, Http a POST per call. Default Grpc.
    */
   readonly protocol?: FunctionProtocol;
   /**
@@ -92,7 +155,7 @@ export interface ContainerParts {
   readonly imagePullSecrets?: readonly LocalObjectReference[];
 }
 
-/** What a function speaks. */
+/** Protocol of a function. */
 export type FunctionProtocol = "Grpc" | "Http";
 
 /** When to pull an image, as in core/v1. */

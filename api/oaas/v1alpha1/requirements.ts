@@ -2,7 +2,7 @@
 
 import type { Int32, NamedValue, Quantity, Ratio } from "../../meta/index.ts";
 
-/** What a function shall reach. */
+/** Targets of a function. */
 export interface FunctionRequirements {
   /** Calls per second. */
   readonly throughputRps?: Int32;
@@ -12,7 +12,7 @@ export interface FunctionRequirements {
   readonly availability?: Ratio;
 }
 
-/** What may never be exceeded. */
+/** Limits of a function. */
 export interface FunctionConstraints {
   /** Calls that take longer are ended. */
   readonly hardLatencyMs?: Int32;
@@ -23,7 +23,7 @@ export interface FunctionConstraints {
   readonly maxConcurrency?: Int32;
 }
 
-/** What a deployment of a class shall reach. */
+/** Targets of a deployment of a class. */
 export interface Requirements extends FunctionRequirements {
   /** Where it is best placed; a preference, not a limit. */
   readonly locality?: Locality;
@@ -55,7 +55,7 @@ export interface Locality {
  */
 export type PlaceName = string;
 
-/** What a deployment of a class may never exceed. */
+/** Limits of a deployment of a class. */
 export interface Constraints extends FunctionConstraints {
   /**
    * Most pods of one function in one environment, and most replicas of data.
@@ -90,26 +90,29 @@ export interface Enforcement {
   /** Disabled, Observe (recommend in status), Enforce (act). Default Observe. */
   readonly mode?: EnforcementMode;
   /**
-   * What Enforce may change. Default FunctionReplicas.
+   * Settings that Enforce may change. Default FunctionReplicas.
    *
    * @maxItems 5
    * @x-kubernetes-list-type set
    */
   readonly dimensions?: readonly EnforcementDimension[];
   /**
-   * How long a recommendation must stand before it is applied. Default 180.
+   * How long a recommendation must stand before it is applied. Default 180 to scale down, 30 to
+   * scale up.
    *
    * @maximum 86400
    */
   readonly stabilitySeconds?: Int32;
   /**
-   * How long after a change nothing changes. Default 120.
+   * How long after a change nothing changes. Default 120 to scale down; scaling up waits until the
+   * effect of the change can be measured.
    *
    * @maximum 86400
    */
   readonly cooldownSeconds?: Int32;
   /**
-   * Most that one step changes, in percent of the present value. Default 30.
+   * Most that one step changes, in percent of the present value, but at least one pod. Default 30
+   * to scale down, 100 to scale up.
    *
    * @minimum 1
    * @maximum 1000
@@ -120,7 +123,7 @@ export interface Enforcement {
 /** Whether measured gaps are acted upon. */
 export type EnforcementMode = "Disabled" | "Observe" | "Enforce";
 
-/** What enforcement may change. */
+/** Settings that enforcement may change. */
 export type EnforcementDimension =
   "FunctionReplicas" | "FunctionCpu" | "FunctionMemory" | "DataReplicas" | "Partitions";
 
@@ -151,14 +154,14 @@ export interface Telemetry {
    * @x-kubernetes-list-map-keys ["name"]
    */
   readonly resourceAttributes?: readonly NamedValue[];
-  /** What the data pods log. Default Info. */
+  /** Lowest log level of the data pods. Default Info. */
   readonly logLevel?: LogLevel;
 }
 
 /** The finest level that is logged. */
 export type LogLevel = "Debug" | "Info" | "Warn" | "Error";
 
-/** What becomes of data when its owner is deleted. Default Retain. */
+/** Fate of data when its owner is deleted. Default Retain. */
 export type DeletionPolicy = "Retain" | "Delete";
 
 /** A set of objects for one environment. Default: by the NFRs, then by the environment. */

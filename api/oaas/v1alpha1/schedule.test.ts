@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { latestDue, parseSchedule, timerDue } from "./schedule.ts";
+import { latestDue, nextDue, parseSchedule, timerDue } from "./schedule.ts";
 
 const target = { function: "f" };
 
@@ -25,6 +25,16 @@ describe("a schedule", () => {
     if (schedule === undefined) throw new Error("a schedule");
     expect(latestDue(schedule, 0, at(now))).toBe(at(want));
     expect(latestDue(schedule, at(want), at(now))).toBeUndefined();
+  });
+
+  it.each([
+    ["*/15 * * * *", "2026-03-01T10:15:00", "2026-03-01T10:30:00"],
+    ["30 2 * * *", "2026-03-01T02:30:00", "2026-03-02T02:30:00"],
+    ["0 0 29 2 *", "2026-03-01T00:00:00", "2028-02-29T00:00:00"],
+  ])("%s is due next after %s at %s", (text, after, want) => {
+    const schedule = parseSchedule(text);
+    if (schedule === undefined) throw new Error("a schedule");
+    expect(nextDue(schedule, at(after))).toBe(at(want));
   });
 
   it.each([

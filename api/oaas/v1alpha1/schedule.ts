@@ -1,5 +1,7 @@
 // When a timer is due: five fields of cron, read in UTC. Lists, ranges, steps and English names; a
 // day counts if it fits the day of the month or that of the week, where both are restricted.
+import { AssertionError } from "../../base/index.ts";
+
 import type { Timer } from "./class-spec.ts";
 
 interface Field {
@@ -69,6 +71,20 @@ export function latestDue(schedule: Schedule, afterMs: number, nowMs: number): n
     }
   }
   return undefined;
+}
+
+/** The first minute of the schedule after this time. */
+export function nextDue(schedule: Schedule, afterMs: number): number {
+  const today = Math.floor(afterMs / DAY_MS) * DAY_MS;
+  for (let ahead = 0; ahead <= DAYS_MAX; ahead += 1) {
+    const dayMs = today + ahead * DAY_MS;
+    if (!isDay(schedule, dayMs)) continue;
+    for (const minute of [...minutesBack(schedule)].toReversed()) {
+      const dueMs = dayMs + minute * MINUTE_MS;
+      if (dueMs > afterMs) return dueMs;
+    }
+  }
+  throw new AssertionError("a schedule that was read is due at some time");
 }
 
 function isDay({ day, month, weekday }: Schedule, dayMs: number): boolean {

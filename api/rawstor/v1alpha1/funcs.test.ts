@@ -53,12 +53,12 @@ describe("volumes", () => {
     });
   });
 
-  it("two copies on different hosts over all targets where nothing is said, and data is kept", () => {
+  it("two whole copies on different hosts where nothing is said, and data is kept", () => {
     expect(effectiveRawstorVolume({ size: "1Gi" })).toEqual({
       mode: "Mutable",
       deletionPolicy: "Retain",
       policy: {
-        chunkSize: "64Mi",
+        chunkSize: "Whole",
         redundancy: { kind: "copies", copies: 2, minCopies: 1 },
         targets: 0,
         failureDomain: "Host",

@@ -118,7 +118,7 @@ export interface OstTargetSpec {
   readonly image?: string;
 }
 
-/** What shall happen to the data on a target. */
+/** Handling of the data on a target. */
 export type Maintenance = "None" | "Cordon" | "Drain";
 
 /** A claim for a target's disk. */
@@ -142,7 +142,7 @@ export interface TargetTopology {
   readonly zone?: LabelValue;
 }
 
-/** What was seen. Conditions: Ready, DiskHealthy, Registered, Drained. */
+/** Observed state. Conditions: Ready, DiskHealthy, Registered, Drained. */
 export interface OstTargetStatus extends StatusBase {
   /**
    * Numeric IPv4 and port of its Service, the location that clients use.
@@ -167,11 +167,11 @@ export interface OstTargetStatus extends StatusBase {
 
 /** Size and use of a disk. */
 export interface TargetCapacity {
-  /** What may be used. */
+  /** Bytes in total. */
   readonly totalBytes: Int64;
-  /** What is used. */
+  /** Bytes in use. */
   readonly usedBytes: Int64;
-  /** What is left. */
+  /** Bytes left. */
   readonly availableBytes: Int64;
 }
 
@@ -186,7 +186,7 @@ export interface DiskError {
    */
   readonly code: string;
   /**
-   * What happened.
+   * Message of the error.
    *
    * @maxLength 512
    */

@@ -7,15 +7,15 @@ import type { DnsName, Int32, LabelSelector } from "../../meta/index.ts";
  */
 export interface StoragePolicy {
   /**
-   * Size of a chunk: Whole for one chunk per object (local storage), else a power of two from 1Mi
-   * to 1Ti. Immutable. Default 64Mi.
+   * Size of a chunk: Whole for one chunk per object, else a power of two from 1Mi to 1Ti.
+   * Immutable. Default Whole.
    */
   readonly chunkSize?: ChunkSize;
   /** Copies, or data and parity. Default: two copies, one of which suffices to read and write. */
   readonly redundancy?: Redundancy;
   /** Over how many targets. */
   readonly distribution?: Distribution;
-  /** What no two copies of a chunk may share. Default Host. */
+  /** Domain that no two copies of a chunk share. Default Host. */
   readonly failureDomain?: FailureDomain;
   /** Targets that may be used, by their labels. Default: all. */
   readonly selector?: LabelSelector;
@@ -52,7 +52,7 @@ export type ChunkSize =
   | "512Gi"
   | "1Ti";
 
-/** What no two copies may share. */
+/** Domain that no two copies share. */
 export type FailureDomain = "Target" | "Host" | "Rack" | "Zone";
 
 /** Checksum of each block. */

@@ -54,7 +54,7 @@ export function effectiveRawstorVolume(spec: RawstorVolumeSpec): EffectiveRawsto
 /** `policy` with its defaults. */
 export function effectivePolicy(policy: StoragePolicy | undefined): EffectivePolicy {
   return {
-    chunkSize: policy?.chunkSize ?? "64Mi",
+    chunkSize: policy?.chunkSize ?? "Whole",
     redundancy: effectiveRedundancy(policy),
     targets: policy?.distribution?.targets ?? 0,
     failureDomain: policy?.failureDomain ?? "Host",

@@ -11,6 +11,7 @@ import type {
 } from "../../meta/index.ts";
 
 import type { StoragePolicy } from "./policy.ts";
+import type { CopyState } from "./rawstor-map.ts";
 
 /**
  * A volume: chunks on targets, copied as its policy says.
@@ -29,7 +30,8 @@ import type { StoragePolicy } from "./policy.ts";
  *   {name: "Ready", condition: "Ready"},
  *   {name: "Reason", condition: "Ready", field: "reason"},
  *   {name: "Redundant", condition: "Redundant"},
- *   {name: "Endpoint", type: "string", jsonPath: ".status.endpoint"},
+ *   {name: "Node", type: "string", jsonPath: ".status.node"},
+ *   {name: "Endpoint", type: "string", jsonPath: ".status.endpoint", priority: 1},
  *   {name: "Mode", type: "string", jsonPath: ".spec.mode", priority: 1},
  *   {name: "Volume", type: "string", jsonPath: ".status.volumeId", priority: 1},
  *   {name: "Degraded", type: "integer", jsonPath: ".status.redundancy.degraded", priority: 1},
@@ -49,7 +51,7 @@ export interface RawstorVolume extends KubeResource<RawstorVolumeSpec, RawstorVo
  * @immutable [
  *   {field: "mode", default: "Mutable", mend: "copy the data into a new volume"},
  *   {field: "volumeId", default: "", mend: "make another RawstorVolume for the other volume"},
- *   {field: "policy.chunkSize", default: "64Mi", mend: "copy the data into a new volume"},
+ *   {field: "policy.chunkSize", default: "Whole", mend: "copy the data into a new volume"},
  *   {field: "policy.checksum", default: "Xxh3", mend: "copy the data into a new volume"},
  *   {field: "policy.compression", default: "None", mend: "copy the data into a new volume"},
  *   {
@@ -102,20 +104,20 @@ export interface RawstorVolumeSpec {
   readonly volumeId?: string;
   /** How its data is cut up, copied and prepared. */
   readonly policy?: StoragePolicy;
-  /** What its clients together may use. */
+  /** Limits of all its clients together. */
   readonly qos?: VolumeQos;
-  /** What it is filled with when it is made. Immutable. Default: zeros. */
+  /** Initial content. Immutable. Default: zeros. */
   readonly source?: VolumeSource;
   /** How it is offered to clients that do not speak Rawstor. Default: not at all. */
   readonly export?: VolumeExport;
-  /** What becomes of the data when this object goes. Default Retain. */
+  /** Fate of the data when this object is deleted. Default Retain. */
   readonly deletionPolicy?: VolumeDeletionPolicy;
 }
 
 /** Whether a volume is written more than once. */
 export type VolumeMode = "Mutable" | "Immutable";
 
-/** What becomes of the data when its owner is deleted. */
+/** Fate of the data when its owner is deleted. */
 export type VolumeDeletionPolicy = "Retain" | "Delete";
 
 /** Limits. */
@@ -131,7 +133,7 @@ export interface VolumeQos {
 }
 
 /**
- * What a volume is filled with.
+ * Initial content of a volume.
  *
  * @x-kubernetes-validations [
  *   {
@@ -171,7 +173,7 @@ export interface NbdExport {
   readonly port?: Int32;
 }
 
-/** What was seen. Conditions: Ready, Allocated, Redundant, Exported. */
+/** Observed state. Conditions: Ready, Allocated, Redundant, Exported. */
 export interface RawstorVolumeStatus extends StatusBase {
   /**
    * Id of the volume in mds.
@@ -183,6 +185,18 @@ export interface RawstorVolumeStatus extends StatusBase {
   readonly chunks?: Int64;
   /** Targets that hold some of them. */
   readonly targets?: Int32;
+  /** Size that clients see, in bytes. */
+  readonly sizeBytes?: Int64;
+  /** Node that uses it. */
+  readonly node?: DnsName;
+  /**
+   * Its copies, if each is on one target as a whole.
+   *
+   * @maxItems 16
+   * @x-kubernetes-list-type map
+   * @x-kubernetes-list-map-keys ["target"]
+   */
+  readonly copies?: readonly VolumeCopy[];
   /** Chunks by how many copies they have. */
   readonly redundancy?: RedundancyCounts;
   /** Progress of making copies. */
@@ -193,6 +207,14 @@ export interface RawstorVolumeStatus extends StatusBase {
    * @maxLength 260
    */
   readonly endpoint?: string;
+}
+
+/** A copy of the volume. */
+export interface VolumeCopy {
+  /** The OstTarget. */
+  readonly target: DnsName;
+  /** Current: it has every write. Syncing: it is being filled. Out: it lacks writes. */
+  readonly state: CopyState;
 }
 
 /** Chunks by how many copies they have. */
@@ -207,7 +229,7 @@ export interface RedundancyCounts {
 
 /** Progress of making copies. */
 export interface RebuildProgress {
-  /** Bytes to be copied in all. */
+  /** Total bytes to copy. */
   readonly totalBytes: Int64;
   /** Bytes copied. */
   readonly doneBytes: Int64;

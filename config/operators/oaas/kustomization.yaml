@@ -10,5 +10,5 @@ resources:
   - rbac.yaml
   - deployment.yaml
   - service.yaml
+  - network-policy.yaml
   - pod-disruption-budget.yaml
-  - environment.yaml

@@ -140,6 +140,13 @@ rules:
   - apiGroups:
       - apps
     resources:
+      - replicasets
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - apps
+    resources:
       - statefulsets
     verbs:
       - create
@@ -160,11 +167,21 @@ rules:
       - patch
       - watch
   - apiGroups:
+      - batch
+    resources:
+      - jobs
+    verbs:
+      - create
+      - delete
+      - list
+      - watch
+  - apiGroups:
       - events.k8s.io
     resources:
       - events
     verbs:
       - create
+      - list
       - patch
   - apiGroups:
       - networking.k8s.io
@@ -203,6 +220,19 @@ rules:
   - apiGroups:
       - oaas.io
     resources:
+      - odgmbackups
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - oaas.io
+    resources:
+      - odgmbackups/status
+    verbs:
+      - patch
+  - apiGroups:
+      - oaas.io
+    resources:
       - odgmcollections
     verbs:
       - create
@@ -221,6 +251,19 @@ rules:
       - oaas.io
     resources:
       - odgmcollections/status
+    verbs:
+      - patch
+  - apiGroups:
+      - oaas.io
+    resources:
+      - odgmrestores
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - oaas.io
+    resources:
+      - odgmrestores/status
     verbs:
       - patch
   - apiGroups:
@@ -283,6 +326,12 @@ rules:
       - list
       - patch
       - watch
+  - apiGroups:
+      - ""
+    resources:
+      - pods
+    verbs:
+      - get
   - apiGroups:
       - ""
     resources:

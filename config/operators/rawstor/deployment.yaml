@@ -28,19 +28,30 @@ spec:
         runAsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
+      # Two nodes wherever two may be used, also for the pods of one rollout among themselves.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          matchLabelKeys: [pod-template-hash]
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: rawstor-operator
+      # Status is only as new as its operator: one on a lost node is replaced after a minute, not five.
+      # Less would chase operators around a cluster that is merely slow.
+      tolerations:
+        - key: node.kubernetes.io/unreachable
+          operator: Exists
+          effect: NoExecute
+          tolerationSeconds: 60
       containers:
         - name: operator
           image: oaas-operator.local/operator-rawstor:dev
           imagePullPolicy: IfNotPresent
+          # The image of targets is the one beside its own: the same registry and tag.
           args:
-            - --ost-image=oaas-operator.local/ost:dev
+            - --log-level=info
           env:
             - name: POD_NAME
               valueFrom:
@@ -53,11 +64,18 @@ spec:
           ports:
             - name: health
               containerPort: 9090
+          # A slow machine may take minutes to start a program; killing it makes that worse.
+          startupProbe:
+            httpGet:
+              path: /healthz
+              port: health
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet:
               path: /healthz
               port: health
-            initialDelaySeconds: 10
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6

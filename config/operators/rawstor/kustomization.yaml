@@ -10,5 +10,7 @@ resources:
   - rbac.yaml
   - deployment.yaml
   - service.yaml
+  - network-policy.yaml
   - pod-disruption-budget.yaml
+  - ost-network-policy.yaml
   - ost-pod-disruption-budget.yaml

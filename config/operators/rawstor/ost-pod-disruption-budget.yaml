@@ -5,6 +5,8 @@ metadata:
   name: ost
 spec:
   maxUnavailable: 1
+  # While one is away, no other goes, ready or not.
+  unhealthyPodEvictionPolicy: IfHealthyBudget
   selector:
     matchLabels:
       app.kubernetes.io/component: ost

@@ -4,6 +4,8 @@ metadata:
   name: rawstor-operator
 spec:
   maxUnavailable: 1
+  # A pod that does not work anyway holds up no drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       app.kubernetes.io/name: rawstor-operator

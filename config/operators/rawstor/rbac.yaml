@@ -16,6 +16,14 @@ rules:
   - apiGroups:
       - ""
     resources:
+      - namespaces
+    resourceNames:
+      - rawstor-csi
+    verbs:
+      - get
+  - apiGroups:
+      - ""
+    resources:
       - nodes
     verbs:
       - list
@@ -52,6 +60,17 @@ rules:
       - osttargets/status
     verbs:
       - patch
+  - apiGroups:
+      - rawstor.io
+    resources:
+      - rawstormaps
+    verbs:
+      - create
+      - delete
+      - get
+      - list
+      - update
+      - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -83,7 +102,9 @@ rules:
     resources:
       - rawstorvolumes
     verbs:
+      - get
       - list
+      - patch
       - watch
   - apiGroups:
       - rawstor.io
@@ -138,8 +159,26 @@ rules:
       - pods
     verbs:
       - delete
+      - get
       - list
       - watch
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    resourceNames:
+      - rawstor-ca
+      - rawstor-mds-client-tls
+      - rawstor-mds-tls
+    verbs:
+      - get
+      - patch
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    verbs:
+      - create
   - apiGroups:
       - ""
     resources:

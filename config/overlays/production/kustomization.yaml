@@ -1,4 +1,4 @@
-# Everything but the CRDs. Set `images` and the image flags of the operators to a registry of yours.
+# Everything but the CRDs. Set `images` to a registry of yours, with one tag for all.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -6,4 +6,5 @@ resources:
   - ../../aggregated-roles
   - ../../operators/oaas
   - ../../operators/rawstor
+  - ../../mds
   - ../../gateway

@@ -78,6 +78,13 @@ rules:
   - apiGroups:
       - apps
     resources:
+      - replicasets
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - apps
+    resources:
       - statefulsets
     verbs:
       - create
@@ -98,11 +105,21 @@ rules:
       - patch
       - watch
   - apiGroups:
+      - batch
+    resources:
+      - jobs
+    verbs:
+      - create
+      - delete
+      - list
+      - watch
+  - apiGroups:
       - events.k8s.io
     resources:
       - events
     verbs:
       - create
+      - list
       - patch
   - apiGroups:
       - networking.k8s.io
@@ -141,6 +158,19 @@ rules:
   - apiGroups:
       - oaas.io
     resources:
+      - odgmbackups
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - oaas.io
+    resources:
+      - odgmbackups/status
+    verbs:
+      - patch
+  - apiGroups:
+      - oaas.io
+    resources:
       - odgmcollections
     verbs:
       - create
@@ -159,6 +189,19 @@ rules:
       - oaas.io
     resources:
       - odgmcollections/status
+    verbs:
+      - patch
+  - apiGroups:
+      - oaas.io
+    resources:
+      - odgmrestores
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - oaas.io
+    resources:
+      - odgmrestores/status
     verbs:
       - patch
   - apiGroups:

@@ -17,7 +17,9 @@ rules:
     resources:
       - rawstorvolumes
     verbs:
+      - get
       - list
+      - patch
       - watch
   - apiGroups:
       - rawstor.io

@@ -50,6 +50,40 @@ export function planScale(
   };
 }
 
+/** Between which bounds goals may move the pods of a function. */
+export interface ScaleBounds {
+  readonly min: number;
+  readonly max: number;
+}
+
+/** The user's numbers; where there is no upper one, the limit of autoscaled functions. */
+export function boundsOfScale(
+  scale: ScalePlan,
+  fn: FunctionSpec,
+  constraints: Constraints | undefined,
+): ScaleBounds {
+  if (scale.kind === "autoscaled") return { min: scale.min, max: scale.max };
+  const min = scale.replicas;
+  const limit = constraints?.maxReplicas ?? Number.POSITIVE_INFINITY;
+  const max = Math.min(fn.scale?.max ?? DEFAULT_PODS_MAX, limit);
+  return { min, max: Math.max(min, max) };
+}
+
+/**
+ * The plan with the pods that goals ask for: the autoscaler's lower bound, so that cpu may still
+ * ask for more; or the count itself, without an autoscaler or where nothing measures cpu for it.
+ */
+export function enforceScale(
+  scale: ScalePlan,
+  { min, max }: ScaleBounds,
+  target: number,
+  hasMetricsApi: boolean,
+): ScalePlan {
+  const pods = Math.min(Math.max(target, min), max);
+  if (scale.kind === "autoscaled" && hasMetricsApi) return { ...scale, min: pods };
+  return { kind: "fixed", replicas: pods };
+}
+
 /** A user's minimum above the user's limit contradicts itself; neither is overwritten. */
 export function scaleProblems(
   fn: FunctionSpec,

@@ -21,7 +21,7 @@ import type {
   Probe as UserProbe,
   Toleration as UserToleration,
 } from "#api/oaas/v1alpha1/pod-parts.ts";
-import { FUNCTION_PORTS } from "#api/workload/function.ts";
+import { FUNCTION_PORTS, FUNCTION_PRE_STOP_SECONDS } from "#api/workload/function.ts";
 import {
   canonicalQuantity,
   container,
@@ -62,6 +62,8 @@ export function functionContainer(
     ports: [{ containerPort: port, name: portName(parts), protocol: "TCP" }],
     resources: resources(parts),
     volumeMounts: mounts(parts),
+    // Until every caller has heard that this pod is going, it takes calls as before.
+    preStopSeconds: FUNCTION_PRE_STOP_SECONDS,
     startupProbe:
       userProbe(parts.probes?.startup, port) ??
       probe(accepts, { periodSeconds: 1, failureThreshold: 120 }),

@@ -3,7 +3,7 @@
 // is Edge that grows with its load.
 
 import type { ContainerParts } from "#api/oaas/v1alpha1/index.ts";
-import { FUNCTION_PORTS } from "#api/workload/function.ts";
+import { FUNCTION_PORTS, functionGraceSeconds } from "#api/workload/function.ts";
 import { LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import type { MetadataInput, Rendered } from "#controllers/objects/index.ts";
 import {
@@ -27,6 +27,7 @@ import {
   portName,
   writesToClaims,
 } from "./container.ts";
+import { withSource } from "./code.ts";
 import type { FunctionChildKind } from "./names.ts";
 
 /** Everything that a template may use to render one function. */
@@ -37,7 +38,11 @@ export interface FunctionWorkload {
   readonly annotations: Readonly<Record<string, string>>;
   readonly selector: Readonly<Record<string, string>>;
   readonly parts: ContainerParts;
+  /** Source of a class that the pods compile before they serve it. */
+  readonly source?: string | undefined;
   readonly env: Readonly<Record<string, string>>;
+  /** Longest time of one call. */
+  readonly timeoutMs: number;
   readonly scale: ScalePlan;
   /** Pods that the Deployment asks for now; undefined before it exists. */
   readonly liveReplicas: number | undefined;
@@ -85,7 +90,7 @@ function basics(workload: FunctionWorkload): readonly Rendered[] {
           name: portName(parts),
           port: FUNCTION_PORTS.service,
           targetPort: functionPort(parts),
-          appProtocol: "kubernetes.io/h2c",
+          appProtocol: portName(parts) === "grpc" ? "kubernetes.io/h2c" : "http",
         },
       ],
     }),
@@ -132,8 +137,11 @@ function pods(workload: FunctionWorkload, options: { readonly spread: boolean })
     selector: workload.selector,
     template: podTemplate({
       labels: workload.labels,
-      containers: [functionContainer(parts, workload.env)],
-      volumes: functionVolumes(parts),
+      ...withSource(
+        workload.source,
+        functionContainer(parts, workload.env),
+        functionVolumes(parts),
+      ),
       serviceAccountName: parts.serviceAccountName ?? workload.nameOf("ServiceAccount"),
       automountServiceAccountToken: ownAccount ? false : "ServiceAccount",
       imagePullSecrets: parts.imagePullSecrets?.map(({ name }) => ({ name })),
@@ -143,6 +151,7 @@ function pods(workload: FunctionWorkload, options: { readonly spread: boolean })
         ? [spreadOverNodes({ selector: workload.selector, mode: "Hard", perRevision: true })]
         : undefined,
       ownsVolumes: writesToClaims(parts),
+      terminationGracePeriodSeconds: functionGraceSeconds(workload.timeoutMs),
     }),
   });
 }

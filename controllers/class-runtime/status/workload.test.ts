@@ -67,12 +67,16 @@ describe("judgeWorkload", () => {
     {
       name: "an image that cannot be pulled",
       pods: [pullBackOff],
-      want: { reason: "ImagePullFailed", message: 'image i:1: Back-off pulling image "i:1"' },
+      want: {
+        reason: "ImagePullFailed",
+        message: 'image i:1: Back-off pulling image "i:1"',
+        stalled: true,
+      },
     },
     {
       name: "an image name that is none",
       pods: [pod({ state: { waiting: { reason: "InvalidImageName" } } })],
-      want: { reason: "ImagePullFailed", message: "image i:1: InvalidImageName" },
+      want: { reason: "ImagePullFailed", message: "image i:1: InvalidImageName", stalled: true },
     },
     {
       name: "a crash loop, with how it ended",
@@ -170,6 +174,24 @@ describe("judgeWorkload", () => {
     ]);
     expect(judgeWorkload(late, []).trouble?.reason).toBe("ProgressDeadlineExceeded");
     expect(judgeWorkload(late, [pullBackOff]).trouble?.reason).toBe("ImagePullFailed");
+    const crashing = pod({ state: { waiting: { reason: "CrashLoopBackOff" } } });
+    expect(judgeWorkload(late, [crashing]).trouble).toMatchObject({
+      reason: "CrashLooping",
+      stalled: true,
+    });
+    expect(judgeWorkload(deployment(), [crashing]).trouble).not.toHaveProperty("stalled");
+  });
+
+  it("does not call stalled what an edit may have mended", () => {
+    const timedOut = { type: "Progressing", status: "False", reason: "ProgressDeadlineExceeded" };
+    const edited = judgeWorkload(deployment({ generation: 2 }, [timedOut]), [pullBackOff]);
+    expect(edited.trouble).toMatchObject({ reason: "ImagePullFailed" });
+    expect(edited.trouble).not.toHaveProperty("stalled");
+    const containers = [{ name: "function", image: "i:1" }];
+    const template = { spec: { containers: [{ name: "function", image: "i:2" }] } };
+    const other = { ...deployment(), spec: { replicas: 2, selector: {}, template } };
+    const old = judgeWorkload(other, [{ ...pullBackOff, spec: { containers } }]);
+    expect(old.trouble).not.toHaveProperty("stalled");
   });
 
   it("asks the newest pod first, and never one that is going", () => {

@@ -3,19 +3,19 @@
 // from its ReplicaSet (quota, Pod Security, admission), and the Deployment's own progress deadline.
 // This file turns them into one reason and one sentence; the most concrete one wins.
 
-import type { Deployment } from "kubernetes-types/apps/v1.js";
-import type { ContainerStatus, Pod } from "kubernetes-types/core/v1.js";
+import type { Deployment, DeploymentCondition } from "kubernetes-types/apps/v1.js";
+import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { REASONS } from "#api/meta/index.ts";
-import type { Reason } from "#api/meta/index.ts";
-import { compareText } from "#controllers/objects/index.ts";
+import type { PodTrouble } from "#controllers/objects/index.ts";
+import { compareText, oneLine, podTrouble, refusedPods } from "#controllers/objects/index.ts";
 
-/** One reason and one sentence for people. */
-export interface Trouble {
-  readonly reason: Reason;
-  readonly message: string;
+/** Why a workload is not as wanted. */
+export interface Trouble extends PodTrouble {
   /** False: it may still pass by itself without anything being wrong (pods are just starting). */
   readonly failing: boolean;
+  /** Waiting does not help: the image cannot be had, or the time for the rollout is over. */
+  readonly stalled?: true;
 }
 
 /** What was seen of one workload. */
@@ -51,8 +51,22 @@ export function judgeWorkload(
     (status.replicas ?? 0) === replicas &&
     (status.availableReplicas ?? 0) === replicas;
   if (settled) return { ready, replicas, settled };
-  const trouble = podTrouble(pods) ?? rolloutTrouble(deployment) ?? waiting(ready, replicas);
+  const present = newestFirst(pods);
+  const why = troubleOf(present) ?? rolloutTrouble(deployment);
+  if (why === undefined) return { ready, replicas, settled, trouble: waiting(ready, replicas) };
+  // After an edit the old pods and the old deadline say nothing about what is wanted now.
+  const late = lateness(deployment) !== undefined;
+  const stalled = seen && (late || isWithoutImage(deployment, present[0]));
+  const trouble = { ...why, failing: true, ...(stalled ? { stalled } : {}) };
   return { ready, replicas, settled, trouble };
+}
+
+/** Whether the newest pod waits for the present image, which cannot be pulled. */
+function isWithoutImage({ spec, status }: Deployment, newest: Pod | undefined): boolean {
+  if (newest === undefined || (status?.updatedReplicas ?? 0) === 0) return false;
+  const wanted = spec?.template.spec?.containers.map(({ image }) => image).join(" ");
+  const has = newest.spec?.containers.map(({ image }) => image).join(" ");
+  return wanted === has && podTrouble(newest)?.reason === REASONS.ImagePullFailed;
 }
 
 function waiting(ready: number, replicas: number): Trouble {
@@ -63,135 +77,42 @@ function waiting(ready: number, replicas: number): Trouble {
   };
 }
 
-const imageReasons = new Set([
-  "ErrImagePull",
-  "ImagePullBackOff",
-  "InvalidImageName",
-  "ErrImageNeverPull",
-  "ImageInspectError",
-  "RegistryUnavailable",
-  "SignatureValidationFailed",
-]);
-const configReasons = new Set([
-  "CreateContainerConfigError",
-  "CreateContainerError",
-  "CreatePodSandboxError",
-  "RunContainerError",
-  "PostStartHookError",
-  "PreCreateHookError",
-]);
-
-/** The trouble of the newest pod that has any; undefined if all are merely starting. */
-function podTrouble(pods: readonly Pod[]): Trouble | undefined {
-  const newestFirst = pods
+/** The pods that stay. */
+function newestFirst(pods: readonly Pod[]): readonly Pod[] {
+  return pods
     .filter((pod) => pod.metadata?.deletionTimestamp === undefined)
     .toSorted(
       (a, b) =>
         compareText(b.metadata?.creationTimestamp ?? "", a.metadata?.creationTimestamp ?? "") ||
         compareText(a.metadata?.name ?? "", b.metadata?.name ?? ""),
     );
-  for (const pod of newestFirst) {
-    const trouble = troubleOfPod(pod);
+}
+
+/** The trouble of the first pod that has any; undefined if all are merely starting. */
+function troubleOf(pods: readonly Pod[]): PodTrouble | undefined {
+  for (const pod of pods) {
+    const trouble = podTrouble(pod);
     if (trouble !== undefined) return trouble;
   }
   return undefined;
-}
-
-function troubleOfPod(pod: Pod): Trouble | undefined {
-  const statuses = [
-    ...(pod.status?.initContainerStatuses ?? []),
-    ...(pod.status?.containerStatuses ?? []),
-  ];
-  for (const container of statuses) {
-    const trouble = troubleOfContainer(container);
-    if (trouble !== undefined) return trouble;
-  }
-  const scheduled = pod.status?.conditions?.find((c) => c.type === "PodScheduled");
-  if (scheduled?.status === "False" && scheduled.reason === "Unschedulable") {
-    return {
-      reason: REASONS.Unschedulable,
-      message: oneLine(scheduled.message ?? "no node fits"),
-      failing: true,
-    };
-  }
-  if (pod.status?.phase === "Failed") {
-    const why = [pod.status.reason, pod.status.message].filter((x) => x !== undefined).join(": ");
-    return {
-      reason: REASONS.PodsRejected,
-      message: oneLine(why === "" ? "the pod failed" : why),
-      failing: true,
-    };
-  }
-  return undefined;
-}
-
-function troubleOfContainer(container: ContainerStatus): Trouble | undefined {
-  const waitingFor = container.state?.waiting;
-  const reason = waitingFor?.reason ?? "";
-  if (imageReasons.has(reason)) {
-    const detail = waitingFor?.message ?? reason;
-    return {
-      reason: REASONS.ImagePullFailed,
-      message: oneLine(`image ${container.image}: ${detail}`),
-      failing: true,
-    };
-  }
-  if (configReasons.has(reason)) {
-    return {
-      reason: REASONS.ConfigError,
-      message: oneLine(`${reason}: ${waitingFor?.message ?? "no detail"}`),
-      failing: true,
-    };
-  }
-  const ended = container.state?.terminated ?? container.lastState?.terminated;
-  const crashes =
-    reason === "CrashLoopBackOff" ||
-    container.state?.terminated !== undefined ||
-    (ended !== undefined && ended.exitCode !== 0 && !container.ready);
-  if (!crashes) return undefined;
-  const why = ended?.reason === undefined ? "" : ` (${ended.reason})`;
-  const how = ended === undefined ? "ended" : `ended with code ${ended.exitCode}${why}`;
-  const last = ended?.message === undefined ? "" : `: ${ended.message}`;
-  return {
-    reason: REASONS.CrashLooping,
-    message: oneLine(
-      `container ${container.name} ${how}, ${container.restartCount} restarts${last}`,
-    ),
-    failing: true,
-  };
 }
 
 /** What the Deployment itself says: pods refused at creation, or no progress in time. */
-function rolloutTrouble(deployment: Deployment): Trouble | undefined {
+function rolloutTrouble(deployment: Deployment): PodTrouble | undefined {
   const conditions = deployment.status?.conditions ?? [];
   const refused = conditions.find((c) => c.type === "ReplicaFailure" && c.status === "True");
   if (refused !== undefined) {
-    const message = oneLine(refused.message ?? refused.reason ?? "pods are refused");
-    return { reason: refusalReason(message), message, failing: true };
+    return refusedPods(refused.message ?? refused.reason ?? "pods are refused");
   }
-  const progress = conditions.find((c) => c.type === "Progressing");
-  if (progress?.status === "False" && progress.reason === "ProgressDeadlineExceeded") {
-    return {
-      reason: REASONS.ProgressDeadlineExceeded,
-      message: oneLine(progress.message ?? "the rollout makes no progress"),
-      failing: true,
-    };
-  }
-  return undefined;
+  const late = lateness(deployment);
+  if (late === undefined) return undefined;
+  const message = oneLine(late.message ?? "the rollout makes no progress");
+  return { reason: REASONS.ProgressDeadlineExceeded, message };
 }
 
-function refusalReason(message: string): Reason {
-  if (message.includes("exceeded quota") || message.includes("failed quota")) {
-    return REASONS.QuotaExceeded;
-  }
-  if (message.includes("violates PodSecurity")) return REASONS.PodSecurityViolation;
-  return REASONS.PodsRejected;
-}
-
-const MESSAGE_MAX = 512;
-
-/** One line of bounded length: status stays small whatever a registry answers. */
-function oneLine(text: string): string {
-  const line = text.replace(/\s+/g, " ").trim();
-  return line.length <= MESSAGE_MAX ? line : `${line.slice(0, MESSAGE_MAX - 3)}...`;
+/** The condition of a rollout whose progress deadline has passed. */
+function lateness({ status }: Deployment): DeploymentCondition | undefined {
+  const progress = status?.conditions?.find((c) => c.type === "Progressing");
+  const isLate = progress?.status === "False" && progress.reason === "ProgressDeadlineExceeded";
+  return isLate ? progress : undefined;
 }

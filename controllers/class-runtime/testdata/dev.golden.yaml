@@ -136,6 +136,8 @@ spec:
           env:
             - name: HTTP_PORT
               value: "8080"
+            - name: OAAS_CALL_TIMEOUT_MS
+              value: "30000"
             - name: OAAS_CLASS
               value: hello.World
             - name: ODGM_ENABLED
@@ -155,6 +157,10 @@ spec:
           volumeMounts:
             - name: oaas-tmp
               mountPath: /tmp
+          lifecycle:
+            preStop:
+              sleep:
+                seconds: 3
           startupProbe:
             tcpSocket:
               port: 8080
@@ -176,6 +182,7 @@ spec:
             periodSeconds: 5
             successThreshold: 1
             timeoutSeconds: 1
+          terminationMessagePolicy: FallbackToLogsOnError
       enableServiceLinks: false
       securityContext:
         runAsGroup: 65532
@@ -184,7 +191,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       serviceAccountName: hello-greet-40c51337
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 40
       volumes:
         - name: oaas-tmp
           emptyDir:

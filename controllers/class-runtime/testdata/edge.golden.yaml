@@ -272,6 +272,8 @@ spec:
           env:
             - name: HTTP_PORT
               value: "8080"
+            - name: OAAS_CALL_TIMEOUT_MS
+              value: "30000"
             - name: OAAS_CLASS
               value: quickstart.Counter
             - name: ODGM_ENABLED
@@ -291,6 +293,10 @@ spec:
           volumeMounts:
             - name: oaas-tmp
               mountPath: /tmp
+          lifecycle:
+            preStop:
+              sleep:
+                seconds: 3
           startupProbe:
             tcpSocket:
               port: 8080
@@ -312,6 +318,7 @@ spec:
             periodSeconds: 5
             successThreshold: 1
             timeoutSeconds: 1
+          terminationMessagePolicy: FallbackToLogsOnError
       enableServiceLinks: false
       securityContext:
         runAsGroup: 65532
@@ -320,7 +327,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       serviceAccountName: quickstart-counter-default-27d2b5a3-counter-066a4d3e
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 40
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -330,6 +337,7 @@ spec:
           matchLabelKeys:
             - pod-template-hash
           maxSkew: 1
+          nodeTaintsPolicy: Honor
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
       volumes:
@@ -389,6 +397,8 @@ spec:
           env:
             - name: HTTP_PORT
               value: "8080"
+            - name: OAAS_CALL_TIMEOUT_MS
+              value: "30000"
             - name: OAAS_CLASS
               value: quickstart.Counter
             - name: ODGM_ENABLED
@@ -408,6 +418,10 @@ spec:
           volumeMounts:
             - name: oaas-tmp
               mountPath: /tmp
+          lifecycle:
+            preStop:
+              sleep:
+                seconds: 3
           startupProbe:
             tcpSocket:
               port: 8080
@@ -429,6 +443,7 @@ spec:
             periodSeconds: 5
             successThreshold: 1
             timeoutSeconds: 1
+          terminationMessagePolicy: FallbackToLogsOnError
       enableServiceLinks: false
       securityContext:
         runAsGroup: 65532
@@ -437,7 +452,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       serviceAccountName: quickstart-counter-default-27d2b5a3-echo-3d2434fc
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 40
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -447,6 +462,7 @@ spec:
           matchLabelKeys:
             - pod-template-hash
           maxSkew: 1
+          nodeTaintsPolicy: Honor
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
       volumes:

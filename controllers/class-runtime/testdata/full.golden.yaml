@@ -2,6 +2,26 @@ apiVersion: v1
 automountServiceAccountToken: false
 kind: ServiceAccount
 metadata:
+  name: shop-cart-default-0a1b2c3d-basket-code-c1bc0ce8
+  namespace: team-a
+  labels:
+    app.kubernetes.io/component: function
+    app.kubernetes.io/instance: shop-cart-default-0a1b2c3d
+    app.kubernetes.io/managed-by: oaas-operator
+    app.kubernetes.io/name: Basket.code
+    app.kubernetes.io/part-of: shop
+    oaas.io/class: shop.Cart
+    oaas.io/environment: edge-1
+    oaas.io/function: Basket.code
+    oaas.io/package: shop
+    oaas.io/runtime: shop-cart-default-0a1b2c3d
+  annotations:
+    oaas.io/correlation-id: order-17
+---
+apiVersion: v1
+automountServiceAccountToken: false
+kind: ServiceAccount
+metadata:
   name: shop-cart-default-0a1b2c3d-plain-be29b257
   namespace: team-a
   labels:
@@ -17,6 +37,67 @@ metadata:
     oaas.io/runtime: shop-cart-default-0a1b2c3d
   annotations:
     oaas.io/correlation-id: order-17
+---
+apiVersion: v1
+automountServiceAccountToken: false
+kind: ServiceAccount
+metadata:
+  name: shop-cart-default-0a1b2c3d-shelf-code-84ed4481
+  namespace: team-a
+  labels:
+    app.kubernetes.io/component: function
+    app.kubernetes.io/instance: shop-cart-default-0a1b2c3d
+    app.kubernetes.io/managed-by: oaas-operator
+    app.kubernetes.io/name: Shelf.code
+    app.kubernetes.io/part-of: shop
+    oaas.io/class: shop.Cart
+    oaas.io/environment: edge-1
+    oaas.io/function: Shelf.code
+    oaas.io/package: shop
+    oaas.io/runtime: shop-cart-default-0a1b2c3d
+  annotations:
+    oaas.io/correlation-id: order-17
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: shop-cart-default-0a1b2c3d-basket-code-1035edc0
+  namespace: team-a
+  labels:
+    app.kubernetes.io/component: function
+    app.kubernetes.io/instance: shop-cart-default-0a1b2c3d
+    app.kubernetes.io/managed-by: oaas-operator
+    app.kubernetes.io/name: Basket.code
+    app.kubernetes.io/part-of: shop
+    oaas.io/class: shop.Cart
+    oaas.io/environment: edge-1
+    oaas.io/function: Basket.code
+    oaas.io/package: shop
+    oaas.io/runtime: shop-cart-default-0a1b2c3d
+  annotations:
+    oaas.io/correlation-id: order-17
+spec:
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/managed-by: oaas-operator
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: oaas-system
+          podSelector:
+            matchLabels:
+              app.kubernetes.io/name: gateway
+      ports:
+        - port: 8080
+          protocol: TCP
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/component: function
+      oaas.io/function: Basket.code
+      oaas.io/runtime: shop-cart-default-0a1b2c3d
+  policyTypes:
+    - Ingress
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -100,6 +181,74 @@ spec:
   policyTypes:
     - Ingress
 ---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: shop-cart-default-0a1b2c3d-shelf-code-27c48ff0
+  namespace: team-a
+  labels:
+    app.kubernetes.io/component: function
+    app.kubernetes.io/instance: shop-cart-default-0a1b2c3d
+    app.kubernetes.io/managed-by: oaas-operator
+    app.kubernetes.io/name: Shelf.code
+    app.kubernetes.io/part-of: shop
+    oaas.io/class: shop.Cart
+    oaas.io/environment: edge-1
+    oaas.io/function: Shelf.code
+    oaas.io/package: shop
+    oaas.io/runtime: shop-cart-default-0a1b2c3d
+  annotations:
+    oaas.io/correlation-id: order-17
+spec:
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/managed-by: oaas-operator
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: oaas-system
+          podSelector:
+            matchLabels:
+              app.kubernetes.io/name: gateway
+      ports:
+        - port: 8080
+          protocol: TCP
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/component: function
+      oaas.io/function: Shelf.code
+      oaas.io/runtime: shop-cart-default-0a1b2c3d
+  policyTypes:
+    - Ingress
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: shop-cart-default-0a1b2c3d-basket-code-64bf79eb
+  namespace: team-a
+  labels:
+    app.kubernetes.io/component: function
+    app.kubernetes.io/instance: shop-cart-default-0a1b2c3d
+    app.kubernetes.io/managed-by: oaas-operator
+    app.kubernetes.io/name: Basket.code
+    app.kubernetes.io/part-of: shop
+    oaas.io/class: shop.Cart
+    oaas.io/environment: edge-1
+    oaas.io/function: Basket.code
+    oaas.io/package: shop
+    oaas.io/runtime: shop-cart-default-0a1b2c3d
+  annotations:
+    oaas.io/correlation-id: order-17
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/component: function
+      oaas.io/function: Basket.code
+      oaas.io/runtime: shop-cart-default-0a1b2c3d
+  unhealthyPodEvictionPolicy: AlwaysAllow
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -154,6 +303,64 @@ spec:
       oaas.io/runtime: shop-cart-default-0a1b2c3d
   unhealthyPodEvictionPolicy: AlwaysAllow
 ---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: shop-cart-default-0a1b2c3d-shelf-code-52f6a61d
+  namespace: team-a
+  labels:
+    app.kubernetes.io/component: function
+    app.kubernetes.io/instance: shop-cart-default-0a1b2c3d
+    app.kubernetes.io/managed-by: oaas-operator
+    app.kubernetes.io/name: Shelf.code
+    app.kubernetes.io/part-of: shop
+    oaas.io/class: shop.Cart
+    oaas.io/environment: edge-1
+    oaas.io/function: Shelf.code
+    oaas.io/package: shop
+    oaas.io/runtime: shop-cart-default-0a1b2c3d
+  annotations:
+    oaas.io/correlation-id: order-17
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/component: function
+      oaas.io/function: Shelf.code
+      oaas.io/runtime: shop-cart-default-0a1b2c3d
+  unhealthyPodEvictionPolicy: AlwaysAllow
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: shop-cart-default-0a1b2c3d-basket-code-f8e00f1f
+  namespace: team-a
+  labels:
+    app.kubernetes.io/component: function
+    app.kubernetes.io/instance: shop-cart-default-0a1b2c3d
+    app.kubernetes.io/managed-by: oaas-operator
+    app.kubernetes.io/name: Basket.code
+    app.kubernetes.io/part-of: shop
+    oaas.io/class: shop.Cart
+    oaas.io/environment: edge-1
+    oaas.io/function: Basket.code
+    oaas.io/package: shop
+    oaas.io/runtime: shop-cart-default-0a1b2c3d
+  annotations:
+    oaas.io/correlation-id: order-17
+spec:
+  ports:
+    - appProtocol: kubernetes.io/h2c
+      name: grpc
+      port: 80
+      protocol: TCP
+      targetPort: 8080
+  selector:
+    app.kubernetes.io/component: function
+    oaas.io/function: Basket.code
+    oaas.io/runtime: shop-cart-default-0a1b2c3d
+  type: ClusterIP
+---
 apiVersion: v1
 kind: Service
 metadata:
@@ -174,8 +381,8 @@ metadata:
     oaas.io/correlation-id: order-17
 spec:
   ports:
-    - appProtocol: kubernetes.io/h2c
-      name: grpc
+    - appProtocol: http
+      name: http
       port: 80
       protocol: TCP
       targetPort: 9000
@@ -215,6 +422,330 @@ spec:
     oaas.io/function: plain
     oaas.io/runtime: shop-cart-default-0a1b2c3d
   type: ClusterIP
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: shop-cart-default-0a1b2c3d-shelf-code-d662bb14
+  namespace: team-a
+  labels:
+    app.kubernetes.io/component: function
+    app.kubernetes.io/instance: shop-cart-default-0a1b2c3d
+    app.kubernetes.io/managed-by: oaas-operator
+    app.kubernetes.io/name: Shelf.code
+    app.kubernetes.io/part-of: shop
+    oaas.io/class: shop.Cart
+    oaas.io/environment: edge-1
+    oaas.io/function: Shelf.code
+    oaas.io/package: shop
+    oaas.io/runtime: shop-cart-default-0a1b2c3d
+  annotations:
+    oaas.io/correlation-id: order-17
+spec:
+  ports:
+    - appProtocol: kubernetes.io/h2c
+      name: grpc
+      port: 80
+      protocol: TCP
+      targetPort: 8080
+  selector:
+    app.kubernetes.io/component: function
+    oaas.io/function: Shelf.code
+    oaas.io/runtime: shop-cart-default-0a1b2c3d
+  type: ClusterIP
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: shop-cart-default-0a1b2c3d-basket-code-c5254fcd
+  namespace: team-a
+  labels:
+    app.kubernetes.io/component: function
+    app.kubernetes.io/instance: shop-cart-default-0a1b2c3d
+    app.kubernetes.io/managed-by: oaas-operator
+    app.kubernetes.io/name: Basket.code
+    app.kubernetes.io/part-of: shop
+    oaas.io/class: shop.Cart
+    oaas.io/environment: edge-1
+    oaas.io/function: Basket.code
+    oaas.io/package: shop
+    oaas.io/runtime: shop-cart-default-0a1b2c3d
+  annotations:
+    oaas.io/correlation-id: order-17
+spec:
+  progressDeadlineSeconds: 120
+  replicas: 2
+  revisionHistoryLimit: 3
+  selector:
+    matchLabels:
+      app.kubernetes.io/component: function
+      oaas.io/function: Basket.code
+      oaas.io/runtime: shop-cart-default-0a1b2c3d
+  strategy:
+    rollingUpdate:
+      maxSurge: 1
+      maxUnavailable: 0
+    type: RollingUpdate
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: function
+        app.kubernetes.io/instance: shop-cart-default-0a1b2c3d
+        app.kubernetes.io/managed-by: oaas-operator
+        app.kubernetes.io/name: Basket.code
+        app.kubernetes.io/part-of: shop
+        oaas.io/class: shop.Cart
+        oaas.io/environment: edge-1
+        oaas.io/function: Basket.code
+        oaas.io/package: shop
+        oaas.io/runtime: shop-cart-default-0a1b2c3d
+      annotations:
+        oaas.io/class-source: |
+          import { method, OaaSObject } from "oaas";
+          export default class Basket extends OaaSObject {
+            items = 0;
+            @method() put() { return (this.items += 1); }
+          }
+    spec:
+      automountServiceAccountToken: false
+      containers:
+        - name: function
+          image: runner:1
+          imagePullPolicy: IfNotPresent
+          args:
+            - serve
+            - /compiled
+          env:
+            - name: HTTP_PORT
+              value: "8080"
+            - name: OAAS_CALL_TIMEOUT_MS
+              value: "30000"
+            - name: OAAS_CLASS
+              value: shop.Cart
+            - name: OAAS_GATEWAY
+              value: gateway.oaas-system.svc:80
+            - name: OAAS_NAMESPACE
+              value: team-a
+            - name: ODGM_ENABLED
+              value: "true"
+            - name: ODGM_SERVICE
+              value: shop-cart-default-0a1b2c3d-d940184a-e90a822e.team-a.svc:8080
+            - name: MODE
+              value: strict
+            - name: TOKEN
+              valueFrom:
+                secretKeyRef:
+                  name: cart
+                  key: token
+                  optional: true
+            - name: PROFILE
+              valueFrom:
+                configMapKeyRef:
+                  name: cart
+                  key: profile
+                  optional: true
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.name
+          envFrom:
+            - prefix: P_
+              configMapRef:
+                name: all
+                optional: true
+            - secretRef:
+                name: keys
+                optional: true
+          ports:
+            - containerPort: 8080
+              name: grpc
+              protocol: TCP
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 250m
+              memory: 512Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+          volumeMounts:
+            - name: oaas-compiled
+              mountPath: /compiled
+            - name: licences
+              mountPath: /licences
+            - name: models
+              mountPath: /models
+            - name: presets
+              mountPath: /presets
+              readOnly: true
+            - name: scratch
+              mountPath: /scratch
+            - name: oaas-tmp
+              mountPath: /tmp
+          lifecycle:
+            preStop:
+              sleep:
+                seconds: 3
+          startupProbe:
+            tcpSocket:
+              port: 8080
+            failureThreshold: 120
+            periodSeconds: 1
+            successThreshold: 1
+            timeoutSeconds: 1
+          livenessProbe:
+            tcpSocket:
+              port: 8080
+            failureThreshold: 3
+            periodSeconds: 10
+            successThreshold: 1
+            timeoutSeconds: 1
+          readinessProbe:
+            tcpSocket:
+              port: 8080
+            failureThreshold: 3
+            periodSeconds: 5
+            successThreshold: 1
+            timeoutSeconds: 1
+          terminationMessagePolicy: FallbackToLogsOnError
+      enableServiceLinks: false
+      initContainers:
+        - name: check
+          image: runner:1
+          imagePullPolicy: IfNotPresent
+          args:
+            - check
+            - /source/class.ts
+            - /compiled
+          env:
+            - name: HTTP_PORT
+              value: "8080"
+            - name: OAAS_CALL_TIMEOUT_MS
+              value: "30000"
+            - name: OAAS_CLASS
+              value: shop.Cart
+            - name: OAAS_GATEWAY
+              value: gateway.oaas-system.svc:80
+            - name: OAAS_NAMESPACE
+              value: team-a
+            - name: ODGM_ENABLED
+              value: "true"
+            - name: ODGM_SERVICE
+              value: shop-cart-default-0a1b2c3d-d940184a-e90a822e.team-a.svc:8080
+            - name: MODE
+              value: strict
+            - name: TOKEN
+              valueFrom:
+                secretKeyRef:
+                  name: cart
+                  key: token
+                  optional: true
+            - name: PROFILE
+              valueFrom:
+                configMapKeyRef:
+                  name: cart
+                  key: profile
+                  optional: true
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.name
+          envFrom:
+            - prefix: P_
+              configMapRef:
+                name: all
+                optional: true
+            - secretRef:
+                name: keys
+                optional: true
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 250m
+              memory: 512Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+          volumeMounts:
+            - name: oaas-compiled
+              mountPath: /compiled
+            - name: licences
+              mountPath: /licences
+            - name: models
+              mountPath: /models
+            - name: presets
+              mountPath: /presets
+              readOnly: true
+            - name: scratch
+              mountPath: /scratch
+            - name: oaas-source
+              mountPath: /source
+              readOnly: true
+            - name: oaas-tmp
+              mountPath: /tmp
+          terminationMessagePolicy: FallbackToLogsOnError
+      nodeSelector:
+        site: edge-1
+      securityContext:
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      serviceAccountName: shop-cart-default-0a1b2c3d-basket-code-c1bc0ce8
+      terminationGracePeriodSeconds: 40
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: function
+              oaas.io/function: Basket.code
+              oaas.io/runtime: shop-cart-default-0a1b2c3d
+          matchLabelKeys:
+            - pod-template-hash
+          maxSkew: 1
+          nodeTaintsPolicy: Honor
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+      volumes:
+        - name: licences
+          secret:
+            secretName: licences
+            optional: true
+        - name: models
+          persistentVolumeClaim:
+            claimName: models
+        - name: oaas-compiled
+          emptyDir: {}
+        - name: oaas-source
+          downwardAPI:
+            items:
+              - path: class.ts
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.annotations['oaas.io/class-source']
+        - name: oaas-tmp
+          emptyDir:
+            sizeLimit: 256Mi
+        - name: presets
+          configMap:
+            name: presets
+            optional: true
+        - name: scratch
+          emptyDir:
+            medium: Memory
+            sizeLimit: 64Mi
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -273,6 +804,8 @@ spec:
           env:
             - name: HTTP_PORT
               value: "9000"
+            - name: OAAS_CALL_TIMEOUT_MS
+              value: "45000"
             - name: OAAS_CLASS
               value: shop.Cart
             - name: ODGM_ENABLED
@@ -308,7 +841,7 @@ spec:
                 optional: true
           ports:
             - containerPort: 9000
-              name: grpc
+              name: http
               protocol: TCP
           resources:
             limits:
@@ -335,6 +868,10 @@ spec:
               mountPath: /scratch
             - name: oaas-tmp
               mountPath: /tmp
+          lifecycle:
+            preStop:
+              sleep:
+                seconds: 3
           startupProbe:
             exec:
               command:
@@ -364,6 +901,7 @@ spec:
             periodSeconds: 4
             successThreshold: 2
             timeoutSeconds: 2
+          terminationMessagePolicy: FallbackToLogsOnError
       enableServiceLinks: false
       imagePullSecrets:
         - name: registry
@@ -378,7 +916,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       serviceAccountName: cart
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 55
       tolerations:
         - effect: NoExecute
           key: dedicated
@@ -394,6 +932,7 @@ spec:
           matchLabelKeys:
             - pod-template-hash
           maxSkew: 1
+          nodeTaintsPolicy: Honor
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
       volumes:
@@ -470,6 +1009,8 @@ spec:
           env:
             - name: HTTP_PORT
               value: "8080"
+            - name: OAAS_CALL_TIMEOUT_MS
+              value: "30000"
             - name: OAAS_CLASS
               value: shop.Cart
             - name: ODGM_ENABLED
@@ -492,6 +1033,10 @@ spec:
           volumeMounts:
             - name: oaas-tmp
               mountPath: /tmp
+          lifecycle:
+            preStop:
+              sleep:
+                seconds: 3
           startupProbe:
             tcpSocket:
               port: 8080
@@ -513,6 +1058,7 @@ spec:
             periodSeconds: 10
             successThreshold: 1
             timeoutSeconds: 1
+          terminationMessagePolicy: FallbackToLogsOnError
       enableServiceLinks: false
       nodeSelector:
         site: edge-1
@@ -523,7 +1069,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       serviceAccountName: shop-cart-default-0a1b2c3d-plain-be29b257
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 40
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -533,12 +1079,239 @@ spec:
           matchLabelKeys:
             - pod-template-hash
           maxSkew: 1
+          nodeTaintsPolicy: Honor
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
       volumes:
         - name: oaas-tmp
           emptyDir:
             sizeLimit: 256Mi
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: shop-cart-default-0a1b2c3d-shelf-code-e41168cf
+  namespace: team-a
+  labels:
+    app.kubernetes.io/component: function
+    app.kubernetes.io/instance: shop-cart-default-0a1b2c3d
+    app.kubernetes.io/managed-by: oaas-operator
+    app.kubernetes.io/name: Shelf.code
+    app.kubernetes.io/part-of: shop
+    oaas.io/class: shop.Cart
+    oaas.io/environment: edge-1
+    oaas.io/function: Shelf.code
+    oaas.io/package: shop
+    oaas.io/runtime: shop-cart-default-0a1b2c3d
+  annotations:
+    oaas.io/correlation-id: order-17
+spec:
+  progressDeadlineSeconds: 120
+  replicas: 2
+  revisionHistoryLimit: 3
+  selector:
+    matchLabels:
+      app.kubernetes.io/component: function
+      oaas.io/function: Shelf.code
+      oaas.io/runtime: shop-cart-default-0a1b2c3d
+  strategy:
+    rollingUpdate:
+      maxSurge: 1
+      maxUnavailable: 0
+    type: RollingUpdate
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: function
+        app.kubernetes.io/instance: shop-cart-default-0a1b2c3d
+        app.kubernetes.io/managed-by: oaas-operator
+        app.kubernetes.io/name: Shelf.code
+        app.kubernetes.io/part-of: shop
+        oaas.io/class: shop.Cart
+        oaas.io/environment: edge-1
+        oaas.io/function: Shelf.code
+        oaas.io/package: shop
+        oaas.io/runtime: shop-cart-default-0a1b2c3d
+      annotations:
+        oaas.io/class-source: export default class Shelf {}
+    spec:
+      automountServiceAccountToken: false
+      containers:
+        - name: function
+          image: runner:1
+          imagePullPolicy: IfNotPresent
+          args:
+            - serve
+            - /compiled
+          env:
+            - name: HTTP_PORT
+              value: "8080"
+            - name: OAAS_CALL_TIMEOUT_MS
+              value: "30000"
+            - name: OAAS_CLASS
+              value: shop.Cart
+            - name: OAAS_GATEWAY
+              value: gateway.oaas-system.svc:80
+            - name: OAAS_NAMESPACE
+              value: team-a
+            - name: ODGM_ENABLED
+              value: "true"
+            - name: ODGM_SERVICE
+              value: shop-cart-default-0a1b2c3d-d940184a-e90a822e.team-a.svc:8080
+          ports:
+            - containerPort: 8080
+              name: grpc
+              protocol: TCP
+          resources:
+            requests:
+              cpu: 100m
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+          volumeMounts:
+            - name: oaas-compiled
+              mountPath: /compiled
+            - name: oaas-tmp
+              mountPath: /tmp
+          lifecycle:
+            preStop:
+              sleep:
+                seconds: 3
+          startupProbe:
+            tcpSocket:
+              port: 8080
+            failureThreshold: 120
+            periodSeconds: 1
+            successThreshold: 1
+            timeoutSeconds: 1
+          livenessProbe:
+            tcpSocket:
+              port: 8080
+            failureThreshold: 3
+            periodSeconds: 10
+            successThreshold: 1
+            timeoutSeconds: 1
+          readinessProbe:
+            tcpSocket:
+              port: 8080
+            failureThreshold: 3
+            periodSeconds: 5
+            successThreshold: 1
+            timeoutSeconds: 1
+          terminationMessagePolicy: FallbackToLogsOnError
+      enableServiceLinks: false
+      initContainers:
+        - name: check
+          image: runner:1
+          imagePullPolicy: IfNotPresent
+          args:
+            - check
+            - /source/class.ts
+            - /compiled
+          env:
+            - name: HTTP_PORT
+              value: "8080"
+            - name: OAAS_CALL_TIMEOUT_MS
+              value: "30000"
+            - name: OAAS_CLASS
+              value: shop.Cart
+            - name: OAAS_GATEWAY
+              value: gateway.oaas-system.svc:80
+            - name: OAAS_NAMESPACE
+              value: team-a
+            - name: ODGM_ENABLED
+              value: "true"
+            - name: ODGM_SERVICE
+              value: shop-cart-default-0a1b2c3d-d940184a-e90a822e.team-a.svc:8080
+          resources:
+            requests:
+              cpu: 100m
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+          volumeMounts:
+            - name: oaas-compiled
+              mountPath: /compiled
+            - name: oaas-source
+              mountPath: /source
+              readOnly: true
+            - name: oaas-tmp
+              mountPath: /tmp
+          terminationMessagePolicy: FallbackToLogsOnError
+      nodeSelector:
+        site: edge-1
+      securityContext:
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      serviceAccountName: shop-cart-default-0a1b2c3d-shelf-code-84ed4481
+      terminationGracePeriodSeconds: 40
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: function
+              oaas.io/function: Shelf.code
+              oaas.io/runtime: shop-cart-default-0a1b2c3d
+          matchLabelKeys:
+            - pod-template-hash
+          maxSkew: 1
+          nodeTaintsPolicy: Honor
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+      volumes:
+        - name: oaas-compiled
+          emptyDir: {}
+        - name: oaas-source
+          downwardAPI:
+            items:
+              - path: class.ts
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.annotations['oaas.io/class-source']
+        - name: oaas-tmp
+          emptyDir:
+            sizeLimit: 256Mi
+---
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata:
+  name: shop-cart-default-0a1b2c3d-basket-code-92da6fdb
+  namespace: team-a
+  labels:
+    app.kubernetes.io/component: function
+    app.kubernetes.io/instance: shop-cart-default-0a1b2c3d
+    app.kubernetes.io/managed-by: oaas-operator
+    app.kubernetes.io/name: Basket.code
+    app.kubernetes.io/part-of: shop
+    oaas.io/class: shop.Cart
+    oaas.io/environment: edge-1
+    oaas.io/function: Basket.code
+    oaas.io/package: shop
+    oaas.io/runtime: shop-cart-default-0a1b2c3d
+  annotations:
+    oaas.io/correlation-id: order-17
+spec:
+  maxReplicas: 8
+  metrics:
+    - resource:
+        name: cpu
+        target:
+          averageUtilization: 80
+          type: Utilization
+      type: Resource
+  minReplicas: 2
+  scaleTargetRef:
+    apiVersion: apps/v1
+    kind: Deployment
+    name: shop-cart-default-0a1b2c3d-basket-code-c5254fcd
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
@@ -605,6 +1378,39 @@ spec:
     apiVersion: apps/v1
     kind: Deployment
     name: shop-cart-default-0a1b2c3d-plain-950ef674
+---
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata:
+  name: shop-cart-default-0a1b2c3d-shelf-code-2dd4bd09
+  namespace: team-a
+  labels:
+    app.kubernetes.io/component: function
+    app.kubernetes.io/instance: shop-cart-default-0a1b2c3d
+    app.kubernetes.io/managed-by: oaas-operator
+    app.kubernetes.io/name: Shelf.code
+    app.kubernetes.io/part-of: shop
+    oaas.io/class: shop.Cart
+    oaas.io/environment: edge-1
+    oaas.io/function: Shelf.code
+    oaas.io/package: shop
+    oaas.io/runtime: shop-cart-default-0a1b2c3d
+  annotations:
+    oaas.io/correlation-id: order-17
+spec:
+  maxReplicas: 8
+  metrics:
+    - resource:
+        name: cpu
+        target:
+          averageUtilization: 80
+          type: Utilization
+      type: Resource
+  minReplicas: 2
+  scaleTargetRef:
+    apiVersion: apps/v1
+    kind: Deployment
+    name: shop-cart-default-0a1b2c3d-shelf-code-e41168cf
 ---
 apiVersion: oaas.io/v1alpha1
 kind: OdgmCollection
@@ -689,6 +1495,7 @@ spec:
         stateless: true
       - name: audit
         immutable: true
+      - name: order-all
     triggers:
       - name: changed
         source:
@@ -739,16 +1546,42 @@ spec:
       stateless: false
       timeoutMs: 45000
       url: http://shop-cart-default-0a1b2c3d-cart-add-0e48c8bc.team-a.svc:80
+      protocol: Http
       standby: true
       maxConcurrency: 20
+      latencyGoalMs: 40
       asyncResultTtlSeconds: 600
     - name: price
       stateless: true
       timeoutMs: 50000
       url: http://prices.example.com:8080/v1
+      protocol: Http
       maxConcurrency: 50
+      latencyGoalMs: 40
     - name: audit
       disabled: true
+    - name: order-all
+      stateless: false
+      timeoutMs: 30000
+      macro:
+        steps:
+          - name: count
+            function: add
+            target: $.self
+            args:
+              - name: item
+                value: "{$.input.item}"
+            retry:
+              maxAttempts: 3
+              backoffMs: 50
+            timeoutMs: 900
+          - name: last
+            function: add
+            dependsOn:
+              - count
+        output: "{$.steps.count.result}"
+      maxConcurrency: 50
+      latencyGoalMs: 40
   zenohRouters:
     - zenoh.edge-1.example.com:7447
     - zenoh-2.edge-1.example.com:7447

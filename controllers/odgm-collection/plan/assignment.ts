@@ -124,7 +124,7 @@ function refusal(
 ): Extract<NextGeneration, { kind: "refused" }> | undefined {
   if (current === undefined) return undefined;
   if (wanted.shardType !== current.shardType) {
-    const message = `the data that is there is of type ${current.shardType}; set it back`;
+    const message = `the existing data is of type ${current.shardType}; set it back`;
     return { kind: "refused", path: "shardType", message };
   }
   const had = current.partitions.length;

@@ -1,5 +1,10 @@
 // The functions of a collection's objects, as its members and the gateways call them.
-import type { Access, Concurrency, OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
+import type {
+  Access,
+  Concurrency,
+  FunctionProtocol,
+  OdgmCollectionSpec,
+} from "#api/oaas/v1alpha1/index.ts";
 import { effectiveBinding, effectiveRoute } from "#api/oaas/v1alpha1/index.ts";
 
 /** One function: its route, and what its binding says. */
@@ -7,6 +12,12 @@ export interface RoutedFunction {
   readonly name: string;
   /** Empty: it has no workload. */
   readonly url: string;
+  /** JSON of a macro that the members carry out; empty: it is none. */
+  readonly macro: string;
+  /** What the members do themselves; empty: nothing. */
+  readonly builtin: string;
+  /** "Http"; empty for gRPC, as in generations without it. */
+  readonly protocol: string;
   /** The gateway calls it by itself. */
   readonly stateless: boolean;
   /** One replica of a partition calls it at a time. */
@@ -29,6 +40,11 @@ export interface RoutedFunction {
   readonly resultTtlSeconds: number;
 }
 
+/** As routes say it to the programs that call. */
+export function routedProtocol(protocol: FunctionProtocol): string {
+  return protocol === "Grpc" ? "" : protocol;
+}
+
 /** Those with a route, in its order. */
 export function routedFunctions({
   routes,
@@ -41,10 +57,16 @@ export function routedFunctions({
     const binding = effectiveBinding(found ?? { name }, undefined);
     // Of what gateways call by themselves the grid hears no end, and no replica stands by.
     const isHeard = triggers.some(({ source }) => source.function === name);
+    const macro = given.macro === undefined ? "" : JSON.stringify(given.macro);
+    const builtin = given.builtin ?? "";
+    const isInner = macro !== "" || builtin !== "";
     return {
       name,
-      url,
-      stateless: stateless && !isHeard && !standby,
+      url: isInner ? "" : url,
+      macro,
+      builtin,
+      protocol: routedProtocol(route.protocol),
+      stateless: stateless && !isHeard && !standby && !isInner,
       standby,
       activeOrdinals: standby ? (given.activeGroup ?? []).map((number) => number - 1) : [],
       disabled,

@@ -64,7 +64,7 @@ export function planGeneration(observed: Observed, input: GenerationInput): Gene
   }
   const { target } = meta;
   if (next.kind === "propose" && (target === undefined || inTrouble.has(target.ordinal))) {
-    const message = `generation ${next.spec.generation} waits: nobody leads the meta group`;
+    const message = `generation ${next.spec.generation} waits: the meta group has no leader`;
     const calls = committed === undefined ? [] : behind(observed, input, committed);
     return { calls, progress: { reason: REASONS.WaitingForData, message } };
   }

@@ -1,13 +1,15 @@
 // What the members say about every partition, seen against the committed generation: who leads,
 // whether the replicas are where they shall be, and whether each has caught up. Plan (is it safe to
 // go on?) and status (is it well?) read the same picture.
+import { create } from "@bufbuild/protobuf";
+
 import type {
   CollectionMember,
   CollectionSpec,
   RaftStatus,
   ShardStatus,
 } from "#api/gen/oaas-admin_pb.ts";
-import { RaftRole, ShardState, StoreState } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema, RaftRole, ShardState, StoreState } from "#api/gen/oaas-admin_pb.ts";
 
 import type { MemberSeen, Observed } from "./observed.ts";
 import { isEmptyPartition } from "./slots.ts";
@@ -81,6 +83,40 @@ export function groupsSeen(
     const group = committed.shardType === "Raft" ? raftGroup(context) : plainGroup(context);
     return { ...group, empty };
   });
+}
+
+/**
+ * The same from what members say alone, for people: no member that answers knows the generation, so
+ * which members hold a partition is not known either. Undefined if no member serves any.
+ */
+export function groupsTold(
+  observed: Observed,
+  shardType: string,
+  total: number,
+): readonly GroupSeen[] | undefined {
+  const reports = reportsOf(observed);
+  if (reports.size === 0) return undefined;
+  const members = [...observed.members].flatMap(([ordinal, seen]) =>
+    seen.kind === "known"
+      ? [{ id: BigInt(ordinal), ordinal, incarnation: seen.status.incarnation }]
+      : [],
+  );
+  const partitions = [...reports].map(([partition, told]) => ({
+    partition,
+    members: told.map(({ ordinal }) => BigInt(ordinal)),
+  }));
+  const spec = create(CollectionSpecSchema, { shardType, members, partitions });
+  const away = [...observed.members].find(([, seen]) => !isServing(seen));
+  const why = away === undefined ? "" : `: member ${away[0]} ${memberWord(away[1])}`;
+  return groupsSeen(observed, spec, total).map((group) =>
+    reports.has(group.partition)
+      ? group
+      : { ...group, message: `no member that answers holds it${why}` },
+  );
+}
+
+function isServing(seen: MemberSeen): boolean {
+  return seen.kind === "known" && seen.status.storeState === StoreState.READY;
 }
 
 /** What formatted members of this collection say, by partition. */
@@ -168,7 +204,7 @@ function replicaWord(
   if (state === ShardState.STORAGE_FULL) return diskFull(ordinal);
   if (unheard.length > 0) {
     const others = unheard.map((other) => other.ordinal).join(" and ");
-    return `member ${ordinal} has yet to fetch what member ${others} may have written`;
+    return `member ${ordinal} is still fetching the last writes of member ${others}`;
   }
   return message === "" ? `member ${ordinal} is starting it` : message;
 }
@@ -181,7 +217,8 @@ function handoverWord({ observed, committed, partition, told }: Context): string
   const { ordinal, incarnation } = going;
   const own = told.find((report) => report.ordinal === ordinal)?.shard;
   if (own === undefined) {
-    return `member ${ordinal} is to hand it over and ${memberWord(observed.members.get(ordinal))}`;
+    const state = memberWord(observed.members.get(ordinal));
+    return `member ${ordinal} has not handed it over and ${state}`;
   }
   const heir = committed.members.find(({ id, ordinal: at }) => {
     const shard = told.find((report) => report.ordinal === at)?.shard;
@@ -217,7 +254,7 @@ function raftGroup(context: Context): PlainSeen {
   if (leading === undefined || raft === undefined) {
     const [lame] = replicas.filter((replica) => !replica.serves);
     const why = lame === undefined ? "" : `: ${lame.message}`;
-    const message = `nobody leads it${why}`;
+    const message = `it has no leader${why}`;
     return {
       partition,
       replicas,

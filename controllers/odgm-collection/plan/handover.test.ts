@@ -62,7 +62,7 @@ describe("a replica that is to go", () => {
     [
       "is not given up for being away",
       [member(0, has), member(1, has), away],
-      "is to hand it over and does not answer: no route",
+      "has not handed it over and does not answer: no route",
     ],
   ])("%s", (name, seen, says) => {
     // Of all that was observed only the members are looked at.

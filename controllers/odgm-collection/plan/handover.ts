@@ -1,6 +1,6 @@
-// Replicas of Mst that are to go. Each may have acknowledged writes that nobody else has, so it is
-// let go of only when those that stay say that they have everything of it. Raft groups do that by
-// themselves; here the members tell, and the next generation follows from what they say.
+// Replicas of Mst that are to go. Each may have acknowledged writes that no other replica has, so
+// it is released only when the remaining ones report that they have all of them. Raft groups do
+// that by themselves; here the members tell, and the next generation follows from what they say.
 import type { CollectionMember, CollectionSpec, ShardStatus } from "#api/gen/oaas-admin_pb.ts";
 
 import type { GroupSeen } from "./groups.ts";

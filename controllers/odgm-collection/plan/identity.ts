@@ -1,6 +1,6 @@
 // The identity record of a collection: which data is its own. A store is formatted only after the
 // intent was recorded, and what it answered is recorded too; so an empty or foreign store is never
-// taken for the real one, whoever restarts in between.
+// taken for the real one, whichever program restarts in between.
 import type { IdentityRecord, MemberRecord } from "./observed.ts";
 
 const INTENT = "intent";

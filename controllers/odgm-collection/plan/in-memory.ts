@@ -1,5 +1,5 @@
 // Collections whose stores are in the memory of their pods (`storage.provider: Memory`): a store
-// goes with its pod, and nobody is asked about that. Why: docs/decisions/0036-data-in-memory.md
+// goes with its pod, without a confirmation. Why: docs/design/collections.md
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";

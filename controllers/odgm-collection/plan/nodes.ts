@@ -45,8 +45,8 @@ export function planNodes(
   const last = ordinals.at(-1);
   if (isAtRest && last !== undefined && shardType === "Basic" && !inMemory) {
     const message =
-      `member ${last} may hold partitions, which nobody can say while it rests; set it to at ` +
-      `least ${last + 1}`;
+      `member ${last} may hold partitions, which is unknown while there are no pods; set it to ` +
+      `at least ${last + 1}`;
     return { ...stay, refusal: { reason: REASONS.Unsupported, path: "spec.nodes", message } };
   }
   const isDone = (ordinal: number): boolean => holdsNothing(observed, meta, groups, ordinal);
@@ -162,13 +162,13 @@ function leavingProgress(
   if (first === undefined) return undefined;
   if (committed === undefined) {
     const present = observed.set?.replicas ?? 0;
-    const message = `${present} data pods stay until the meta group says who holds partitions`;
+    const message = `${present} data pods stay until the meta group reports partition holders`;
     return { reason: REASONS.WaitingForPods, message };
   }
   const ids = idsOf(committed, first);
   const count = committed.partitions.filter((entry) => isHeldBy(entry, ids)).length;
   const what = count === 0 ? "its last replicas are being removed" : `it holds ${count} partitions`;
-  const message = `member ${first} is going: ${what}${wayOut(observed, meta, first)}`;
+  const message = `member ${first} is being removed: ${what}${wayOut(observed, meta, first)}`;
   return { reason: REASONS.Draining, message };
 }
 
@@ -180,7 +180,7 @@ function wayOut(observed: Observed, { committed }: MetaSeen, ordinal: number): s
   if (committed?.shardType !== "Mst" || member === undefined || isThere) return "";
   const annotation = `${ACCEPT_DATA_LOSS}=${member.incarnation}`;
   return (
-    `, and does not answer: bring it back, or give up what only it may have with the ` +
+    `, and does not answer: restore it, or accept the loss of its last writes with the ` +
     `annotation ${annotation}`
   );
 }

@@ -30,6 +30,8 @@ export interface ObservedSet {
   readonly replicas: number;
   /** Size that the StatefulSet gives to new claims; cannot be changed there. */
   readonly claimSize?: string;
+  /** StorageClass of new claims; undefined for the cluster's default. */
+  readonly claimClass?: string;
   /** Revision that pods shall have; undefined until its controller has seen the newest spec. */
   readonly updateRevision?: string;
   /** It is of an earlier collection of this name, and goes with that one. */
@@ -106,6 +108,8 @@ export interface Observed {
   readonly collection: ObservedCollection;
   readonly set?: ObservedSet;
   readonly pods: readonly ObservedPod[];
+  /** Pods are missing because they are refused: why, and since when. */
+  readonly refusal?: { readonly message: string; readonly sinceMs: number };
   readonly claims: readonly ObservedClaim[];
   /** Undefined: there is no record. `malformed`: there is one that nobody understands. */
   readonly identity?: IdentityRecord | { readonly malformed: string };
@@ -118,4 +122,6 @@ export interface Observed {
   };
   readonly members: ReadonlyMap<number, MemberSeen>;
   readonly targets: ReadonlyMap<number, SeenTarget>;
+  /** Another namespace owns the short address of the class, and with it the Zenoh keys. */
+  readonly isAddressElsewhere?: boolean;
 }

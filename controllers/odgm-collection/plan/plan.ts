@@ -19,6 +19,7 @@ import {
 
 import type { CollectionCall } from "./calls.ts";
 import { planGeneration } from "./generation.ts";
+import { maySpareUnready } from "./eviction.ts";
 import type { GroupSeen } from "./groups.ts";
 import { groupsSeen, isWhole } from "./groups.ts";
 import { keptClaimsRefusal } from "./in-memory.ts";
@@ -53,6 +54,8 @@ export interface CollectionPlan {
   readonly groups: readonly GroupSeen[];
   /** Nothing is under way and no group lacks a replica: somebody may take one pod away. */
   readonly mayLoseOne: boolean;
+  /** Pods that are not ready may go all the same: no copy is lost with them. */
+  readonly maySpareUnready: boolean;
   /** When a certificate falls due. */
   readonly wakeAtMs?: number;
 }
@@ -76,6 +79,7 @@ export function plan(observed: Observed, now: Date): CollectionPlan {
     nodes: nodes?.nodes ?? effective.nodes,
     groups,
     mayLoseOne: false,
+    maySpareUnready: maySpareUnready(observed, record, committed, groups),
     ...(record === undefined ? {} : { identity: record }),
     ...(committed === undefined ? {} : { committed }),
   };
@@ -85,7 +89,8 @@ export function plan(observed: Observed, now: Date): CollectionPlan {
   if (nodes === undefined) {
     const calls = [...certificate.calls, ...planVolumes(observed, record)];
     const progress = storesProgress(observed);
-    return { ...stay, nodes: nodesToAsk(observed), calls, troubles: [], progress };
+    const wake = lacksPods(observed) ? { wakeAtMs: now.getTime() + LOOK_AGAIN_MS } : {};
+    return { ...stay, nodes: nodesToAsk(observed), calls, troubles: [], progress, ...wake };
   }
   const members = planMembers(observed, nodes.record, effective.nodes, { meta, groups });
   const inTrouble = new Set(members.troubles.map((trouble) => trouble.ordinal));
@@ -109,7 +114,8 @@ export function plan(observed: Observed, now: Date): CollectionPlan {
     ...planGrowth(observed, record),
   ];
   // The server may not have decided about a deletion (409): nobody tells that nothing came of it.
-  const wakeAfterMs = calls.some(isDeletion) ? LOOK_AGAIN_MS : restarts.wakeAfterMs;
+  const isLookedAfter = calls.some(isDeletion) || lacksPods(observed);
+  const wakeAfterMs = isLookedAfter ? LOOK_AGAIN_MS : restarts.wakeAfterMs;
   const wakeAtMs = earliest(certificate.wakeAtMs, now, wakeAfterMs);
   // Disks that grow hold up nothing else.
   const told = progress ?? growthProgress(observed, record);
@@ -126,6 +132,11 @@ export function plan(observed: Observed, now: Date): CollectionPlan {
     ...(told === undefined ? {} : { progress: told }),
     ...(wakeAtMs === undefined ? {} : { wakeAtMs }),
   };
+}
+
+/** No event that wakes a controller tells why pods are refused. */
+function lacksPods({ set, pods }: Observed): boolean {
+  return set !== undefined && pods.length < set.replicas;
 }
 
 function isDeletion({ kind }: CollectionCall): boolean {

@@ -265,7 +265,7 @@ describe("a collection of Raft groups that is not well", () => {
   it("does not serve without a leader", () => {
     const story: Story = { committed: first(), isLeaderless: true };
     expect(conditionOf(story, "DataReady").text).toBe("False WaitingForData");
-    expect(conditionOf(story, "DataReady").message).toContain("nobody leads it");
+    expect(conditionOf(story, "DataReady").message).toContain("it has no leader");
   });
 
   it("takes data as long as its leaders say so, and tells whose disk is full", () => {

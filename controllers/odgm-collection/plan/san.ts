@@ -1,13 +1,7 @@
 // SPIFFE ids of the programs that talk to members: the only names by which peers are authorised.
 import { OAAS_SYSTEM_NAMESPACE } from "#api/meta/index.ts";
 
-/** URI SAN of a collection's members. */
-export function collectionIdentity(
-  clusterUid: string,
-  key: { readonly namespace: string; readonly name: string },
-): string {
-  return `spiffe://${clusterUid}/ns/${key.namespace}/odgm/${key.name}`;
-}
+export { collectionIdentity } from "#api/workload/odgm-names.ts";
 
 /** URI SAN of every gateway. */
 export function gatewayIdentity(clusterUid: string, namespace = OAAS_SYSTEM_NAMESPACE): string {

@@ -1,6 +1,6 @@
 // Claims and volumes of the members: how big they are and what becomes of them. The claim template
 // of a StatefulSet cannot be changed, so it keeps the size that it began with and claims grow one
-// by one, new ones as well (decision 0032).
+// by one, new ones as well (`docs/design/collections.md`).
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { canonicalQuantity, parseQuantity } from "#controllers/objects/index.ts";

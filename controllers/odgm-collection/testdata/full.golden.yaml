@@ -128,6 +128,72 @@ object:
     unhealthyPodEvictionPolicy: AlwaysAllow
 ---
 object:
+  apiVersion: networking.k8s.io/v1
+  kind: NetworkPolicy
+  metadata:
+    name: orders-2cd30f85
+    namespace: shop
+    labels:
+      app.kubernetes.io/component: odgm
+      app.kubernetes.io/instance: orders
+      app.kubernetes.io/managed-by: oaas-operator
+      app.kubernetes.io/name: odgm
+      app.kubernetes.io/part-of: oaas-operator
+      oaas.io/class: Order
+      oaas.io/collection: shop.Order
+      oaas.io/package: shop
+  spec:
+    ingress:
+      - from:
+          - podSelector:
+              matchLabels: {}
+          - namespaceSelector:
+              matchLabels:
+                kubernetes.io/metadata.name: oaas-system
+            podSelector:
+              matchLabels:
+                app.kubernetes.io/name: gateway
+        ports:
+          - port: 8080
+            protocol: TCP
+      - from:
+          - podSelector:
+              matchLabels:
+                app.kubernetes.io/component: odgm
+                app.kubernetes.io/instance: orders
+          - podSelector:
+              matchLabels:
+                app.kubernetes.io/component: odgm-job
+          - namespaceSelector:
+              matchLabels:
+                kubernetes.io/metadata.name: oaas-system
+            podSelector:
+              matchLabels:
+                app.kubernetes.io/name: gateway
+        ports:
+          - port: 8081
+            protocol: TCP
+      - from:
+          - namespaceSelector:
+              matchLabels:
+                kubernetes.io/metadata.name: oaas-system
+            podSelector:
+              matchLabels:
+                app.kubernetes.io/name: oaas-operator
+        ports:
+          - port: 8082
+            protocol: TCP
+      - ports:
+          - port: 9090
+            protocol: TCP
+    podSelector:
+      matchLabels:
+        app.kubernetes.io/component: odgm
+        app.kubernetes.io/instance: orders
+    policyTypes:
+      - Ingress
+---
+object:
   apiVersion: apps/v1
   kind: StatefulSet
   metadata:
@@ -246,6 +312,7 @@ object:
               periodSeconds: 2
               successThreshold: 1
               timeoutSeconds: 1
+            terminationMessagePolicy: FallbackToLogsOnError
         enableServiceLinks: false
         nodeSelector:
           disk: fast
@@ -271,6 +338,7 @@ object:
                 app.kubernetes.io/component: odgm
                 app.kubernetes.io/instance: orders
             maxSkew: 1
+            nodeTaintsPolicy: Honor
             topologyKey: topology.kubernetes.io/zone
             whenUnsatisfiable: DoNotSchedule
         volumes:

@@ -116,6 +116,7 @@ spec:
       disabled: false
       timeoutMs: 2500
       maxConcurrency: 20
+      latencyGoalMs: 200
       standby: true
       activeGroup: [1]
       asyncResultTtlSeconds: 600
@@ -123,6 +124,24 @@ spec:
     - name: prices
       stateless: true
       url: http://prices.shop.svc:80
+      protocol: Http
+    - name: order-all
+      macro:
+        steps:
+          - name: count
+            function: add
+            target: $.self
+            args:
+              - name: item
+                value: "{$.input.item}"
+            retry: { maxAttempts: 3, backoffMs: 50 }
+            timeoutMs: 900
+          - name: last
+            function: add
+            dependsOn: [count]
+        output: "{$.steps.count.result}"
+    - name: read
+      builtin: Get
   shardType: Mst
   storage:
     class: fast-disks

@@ -115,7 +115,71 @@ object:
       matchLabels:
         app.kubernetes.io/component: odgm
         app.kubernetes.io/instance: page
-    unhealthyPodEvictionPolicy: AlwaysAllow
+    unhealthyPodEvictionPolicy: IfHealthyBudget
+---
+object:
+  apiVersion: networking.k8s.io/v1
+  kind: NetworkPolicy
+  metadata:
+    name: page-f1e1f660
+    namespace: shop
+    labels:
+      app.kubernetes.io/component: odgm
+      app.kubernetes.io/instance: page
+      app.kubernetes.io/managed-by: oaas-operator
+      app.kubernetes.io/name: odgm
+      app.kubernetes.io/part-of: oaas-operator
+      oaas.io/collection: shop.Page
+  spec:
+    ingress:
+      - from:
+          - podSelector:
+              matchLabels: {}
+          - namespaceSelector:
+              matchLabels:
+                kubernetes.io/metadata.name: oaas-system
+            podSelector:
+              matchLabels:
+                app.kubernetes.io/name: gateway
+        ports:
+          - port: 8080
+            protocol: TCP
+      - from:
+          - podSelector:
+              matchLabels:
+                app.kubernetes.io/component: odgm
+                app.kubernetes.io/instance: page
+          - podSelector:
+              matchLabels:
+                app.kubernetes.io/component: odgm-job
+          - namespaceSelector:
+              matchLabels:
+                kubernetes.io/metadata.name: oaas-system
+            podSelector:
+              matchLabels:
+                app.kubernetes.io/name: gateway
+        ports:
+          - port: 8081
+            protocol: TCP
+      - from:
+          - namespaceSelector:
+              matchLabels:
+                kubernetes.io/metadata.name: oaas-system
+            podSelector:
+              matchLabels:
+                app.kubernetes.io/name: oaas-operator
+        ports:
+          - port: 8082
+            protocol: TCP
+      - ports:
+          - port: 9090
+            protocol: TCP
+    podSelector:
+      matchLabels:
+        app.kubernetes.io/component: odgm
+        app.kubernetes.io/instance: page
+    policyTypes:
+      - Ingress
 ---
 object:
   apiVersion: apps/v1
@@ -230,6 +294,7 @@ object:
               periodSeconds: 2
               successThreshold: 1
               timeoutSeconds: 1
+            terminationMessagePolicy: FallbackToLogsOnError
         enableServiceLinks: false
         securityContext:
           fsGroup: 65532
@@ -247,6 +312,7 @@ object:
                 app.kubernetes.io/component: odgm
                 app.kubernetes.io/instance: page
             maxSkew: 1
+            nodeTaintsPolicy: Honor
             topologyKey: kubernetes.io/hostname
             whenUnsatisfiable: ScheduleAnyway
         volumes:

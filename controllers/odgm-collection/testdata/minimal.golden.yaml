@@ -117,7 +117,71 @@ object:
       matchLabels:
         app.kubernetes.io/component: odgm
         app.kubernetes.io/instance: cart
-    unhealthyPodEvictionPolicy: AlwaysAllow
+    unhealthyPodEvictionPolicy: IfHealthyBudget
+---
+object:
+  apiVersion: networking.k8s.io/v1
+  kind: NetworkPolicy
+  metadata:
+    name: cart-b2d22827
+    namespace: shop
+    labels:
+      app.kubernetes.io/component: odgm
+      app.kubernetes.io/instance: cart
+      app.kubernetes.io/managed-by: oaas-operator
+      app.kubernetes.io/name: odgm
+      app.kubernetes.io/part-of: oaas-operator
+      oaas.io/collection: shop.Cart
+  spec:
+    ingress:
+      - from:
+          - podSelector:
+              matchLabels: {}
+          - namespaceSelector:
+              matchLabels:
+                kubernetes.io/metadata.name: oaas-system
+            podSelector:
+              matchLabels:
+                app.kubernetes.io/name: gateway
+        ports:
+          - port: 8080
+            protocol: TCP
+      - from:
+          - podSelector:
+              matchLabels:
+                app.kubernetes.io/component: odgm
+                app.kubernetes.io/instance: cart
+          - podSelector:
+              matchLabels:
+                app.kubernetes.io/component: odgm-job
+          - namespaceSelector:
+              matchLabels:
+                kubernetes.io/metadata.name: oaas-system
+            podSelector:
+              matchLabels:
+                app.kubernetes.io/name: gateway
+        ports:
+          - port: 8081
+            protocol: TCP
+      - from:
+          - namespaceSelector:
+              matchLabels:
+                kubernetes.io/metadata.name: oaas-system
+            podSelector:
+              matchLabels:
+                app.kubernetes.io/name: oaas-operator
+        ports:
+          - port: 8082
+            protocol: TCP
+      - ports:
+          - port: 9090
+            protocol: TCP
+    podSelector:
+      matchLabels:
+        app.kubernetes.io/component: odgm
+        app.kubernetes.io/instance: cart
+    policyTypes:
+      - Ingress
 ---
 object:
   apiVersion: apps/v1
@@ -232,6 +296,7 @@ object:
               periodSeconds: 2
               successThreshold: 1
               timeoutSeconds: 1
+            terminationMessagePolicy: FallbackToLogsOnError
         enableServiceLinks: false
         securityContext:
           fsGroup: 65532
@@ -249,6 +314,7 @@ object:
                 app.kubernetes.io/component: odgm
                 app.kubernetes.io/instance: cart
             maxSkew: 1
+            nodeTaintsPolicy: Honor
             topologyKey: kubernetes.io/hostname
             whenUnsatisfiable: ScheduleAnyway
         volumes:

@@ -123,7 +123,7 @@ describe("planData", () => {
       want: {
         partitions: 1,
         why: expect.arrayContaining([
-          "partitions 1: what one partition carries of 5000 calls/s is not measured yet",
+          "partitions 1: the capacity of a partition for 5000 calls/s is not measured yet",
         ]),
       },
     },
@@ -193,7 +193,7 @@ describe("planData", () => {
     {
       cause: "the data that is there",
       given: { memory: { replicas: 3, shardType: "Raft" }, deployment: { replicas: 2 } },
-      want: "the Raft data that is there needs an odd count of replicas; use 3",
+      want: "the existing Raft data needs an odd count of replicas; use 3",
     },
   ] as const)("names $cause where an even count does not fit it", ({ given, want }) => {
     expect(planData(input(given)).problems.map(({ message }) => message)).toEqual([want]);

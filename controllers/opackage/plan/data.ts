@@ -153,7 +153,7 @@ function shardTypeOf(input: DataInput, replicas: Decision<number>): Decision<Sha
   if (there === undefined || there === planned) return { value: planned, why, path: cause };
   return {
     value: there,
-    why: `shardType ${there}: of the data that is there; it cannot be changed to ${planned}`,
+    why: `shardType ${there}: of the existing data; it cannot be changed to ${planned}`,
     path: cause,
   };
 }
@@ -183,14 +183,14 @@ function partitionsOf(input: DataInput): Decision<number> {
   const why =
     asked === undefined
       ? `partitions ${there}: nothing asks for more`
-      : `partitions ${there}: what one partition carries of ${asked} calls/s is not measured yet`;
+      : `partitions ${there}: the capacity of a partition for ${asked} calls/s is not measured yet`;
   return { value: there, why, path: `${path}.requirements.throughputRps` };
 }
 
 /** What has made the shard type Raft, in the words of the field that the user wrote. */
 function raftCause({ deployment, path, consistency, consistencyPath }: DataInput): string {
   if (deployment.shardType !== undefined) return `Raft of ${path}.shardType`;
-  if (shardTypeFor(consistency, 2) !== "Raft") return "the Raft data that is there";
+  if (shardTypeFor(consistency, 2) !== "Raft") return "the existing Raft data";
   return `consistency ${consistency} of ${consistencyPath} (a Raft majority)`;
 }
 

@@ -12,6 +12,7 @@ import { childName, LABELS, labelValue } from "#api/meta/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { defaultRoutes, invalid, unsupported } from "#controllers/objects/index.ts";
 
+import { codeFunctionName } from "./code.ts";
 import { planData } from "./data.ts";
 import type { DataPlan } from "./data.ts";
 import { declaredClass, lineageOf } from "./lineage.ts";
@@ -107,6 +108,9 @@ function planDeployment(
   const placed = placeDeployment(deployment, places, existing);
   const resolution = declared && resolve(packages, declared, { ownPackage: own, path });
   const bound = resolution === undefined ? [] : deployedFunctions(packages, resolution, own);
+  const code = declared && codeOf(packages, declared, own);
+  const isBound = bound.some(({ spec }) => spec.name === code?.spec.name);
+  const functions = code === undefined || isBound ? bound : [...bound, code];
   const namespace = observed.package.metadata.namespace ?? "";
   const data = resolution && dataOf(deployment, path, resolution, placed, existing);
   return {
@@ -114,7 +118,7 @@ function planDeployment(
     path,
     class: wireClassId(member),
     resolution,
-    functions: bound,
+    functions,
     runtimes: placed.placements.map((placement) => ({
       ...placement,
       name: runtimeName({ namespace, package: own }, deployment.name, placement.place.name),
@@ -127,7 +131,7 @@ function planDeployment(
       ...classReference(scopeOf(observed), member, `${path}.class`),
       ...(declared === undefined ? [] : lineageProblems(packages, declared, path)),
       ...(resolution === undefined ? [] : resolvedProblems(resolution, path, declared)),
-      ...functionProblems(packages, deployment, bound, resolution, path),
+      ...functionProblems(packages, deployment, functions, resolution, path),
       ...environmentProblems(observed, deployment, placed, path),
       ...(data?.problems ?? []),
     ],
@@ -210,6 +214,23 @@ function deployedFunctions(
     const path = member.package === own ? `spec.functions[${index}]` : undefined;
     return [{ spec: { ...spec, name: member.alias }, path }];
   });
+}
+
+/** The function that serves the nearest code among a class and what it inherits from. */
+function codeOf(
+  packages: ReadonlyMap<string, OPackageSpec>,
+  declared: DeclaredClass,
+  own: string,
+): DeployedFunction | undefined {
+  const lineage = lineageOf(packages, declared);
+  const cls =
+    lineage.kind === "ok" ? lineage.classes.find(({ body }) => body.code !== undefined) : undefined;
+  if (cls === undefined) return undefined;
+  const member = { package: cls.package, name: codeFunctionName(cls.name) };
+  const spec = findFunction(packages, member);
+  if (spec === undefined) return undefined;
+  const index = packages.get(cls.package)?.functions?.indexOf(spec) ?? -1;
+  return { spec, path: cls.package === own ? `spec.functions[${index}]` : undefined };
 }
 
 function functionProblems(

@@ -385,6 +385,16 @@ describe("validation does not refuse", () => {
   });
 });
 
+it("tells faults of a flow with their place", () => {
+  const steps = [{ name: "a", function: "f", target: "$.imput.id", dependsOn: ["b"] }];
+  const spec = { functions: [{ name: "m", type: "Macro" as const, macro: { steps } }] };
+  const { problems } = plan(observe({ spec }));
+  expect(problems.map((p) => `${p.reason} ${p.path}`)).toEqual([
+    "Invalid spec.functions[0].macro.steps[0].dependsOn",
+    "Invalid spec.functions[0].macro.steps[0].target",
+  ]);
+});
+
 describe("values that are legal and not served yet", () => {
   const deployed = (
     cls: Partial<NonNullable<OPackageSpec["classes"]>[number]>,
@@ -405,7 +415,7 @@ describe("values that are legal and not served yet", () => {
       path: "spec.deployments[0].members[0].template",
     },
     { spec: deployed({ stateType: "Collection" }), path: "spec.classes[0].stateType" },
-    { spec: { functions: [{ name: "f", type: "Builtin" }] }, path: "spec.functions[0].type" },
+    { spec: { functions: [{ name: "copy", type: "Builtin" }] }, path: "spec.functions[0].name" },
     {
       spec: { functions: [{ name: "f", ...image, state: "Frozen" }] },
       path: "spec.functions[0].state",

@@ -1,6 +1,95 @@
 apiVersion: oaas.io/v1alpha1
 kind: ClassRuntime
 metadata:
+  name: shop-basket-default-dd060401
+  namespace: team-a
+  labels:
+    app.kubernetes.io/instance: basket
+    app.kubernetes.io/managed-by: oaas-operator
+    app.kubernetes.io/part-of: shop
+    oaas.io/class: shop.Basket
+    oaas.io/environment: default
+    oaas.io/package: shop
+  annotations:
+    oaas.io/correlation-id: order-17
+spec:
+  class: shop.Basket
+  collection:
+    partitions: 1
+    replicas: 1
+    shardType: Basic
+  deletionPolicy: Retain
+  environment: default
+  functions:
+    - name: Basket.code
+      provision:
+        code:
+          source: |
+            import { method, OaaSObject } from "oaas";
+            export default class Basket extends OaaSObject {
+              items = 0;
+              @method() put() { return (this.items += 1); }
+            }
+          env:
+            - name: MODE
+              value: strict
+            - name: TOKEN
+              valueFrom:
+                secretKeyRef:
+                  name: cart
+                  key: token
+                  optional: true
+            - name: PROFILE
+              valueFrom:
+                configMapKeyRef:
+                  name: cart
+                  key: profile
+                  optional: true
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+          envFrom:
+            - prefix: P_
+              configMapRef:
+                name: all
+                optional: true
+            - secretRef:
+                name: keys
+                optional: true
+          resources:
+            requests:
+              cpu: "0.25"
+              memory: 0.5Gi
+            limits:
+              memory: 1Gi
+          volumes:
+            - name: scratch
+              mountPath: /scratch
+              emptyDir:
+                medium: Memory
+                sizeLimit: 64Mi
+            - name: presets
+              mountPath: /presets
+              readOnly: true
+              configMap:
+                name: presets
+                optional: true
+            - name: licences
+              mountPath: /licences
+              secret:
+                name: licences
+                optional: true
+            - name: models
+              mountPath: /models
+              persistentVolumeClaim:
+                name: models
+  resolvedClass:
+    consistency: ReadYourWrites
+---
+apiVersion: oaas.io/v1alpha1
+kind: ClassRuntime
+metadata:
   name: shop-cart-edge-1-0eb3bb1d
   namespace: team-a
   labels:
@@ -30,6 +119,13 @@ spec:
   deletionPolicy: Delete
   disabledFunctions:
     - describe-cart
+  enforcement:
+    mode: Enforce
+    dimensions:
+      - FunctionReplicas
+    stabilitySeconds: 60
+    cooldownSeconds: 30
+    maxDeltaPercent: 50
   environment: edge-1
   functions:
     - name: cart.add
@@ -61,9 +157,30 @@ spec:
       provision:
         deployment:
           image: registry.example.com/describe:1
+    - name: order-all
+      type: Macro
+      macro:
+        steps:
+          - name: count
+            function: add
+            target: $.self
+            args:
+              - name: item
+                value: "{$.input.item}"
+            retry:
+              maxAttempts: 3
+              backoffMs: 50
+            timeoutMs: 900
+          - name: last
+            function: add
+            dependsOn:
+              - count
+        output: "{$.steps.count.result}"
     - name: price
+      type: Task
       provision:
         staticUrl: http://prices.example.com:8080/v1
+        staticProtocol: Http
     - name: base.owner
       provision:
         deployment:
@@ -108,6 +225,8 @@ spec:
         condition: object.id != ''
       - name: describe
         function: describe-cart
+      - name: order-all
+        function: order-all
       - name: price
         stateless: true
         function: price
@@ -248,9 +367,30 @@ spec:
       provision:
         deployment:
           image: registry.example.com/describe:1
+    - name: order-all
+      type: Macro
+      macro:
+        steps:
+          - name: count
+            function: add
+            target: $.self
+            args:
+              - name: item
+                value: "{$.input.item}"
+            retry:
+              maxAttempts: 3
+              backoffMs: 50
+            timeoutMs: 900
+          - name: last
+            function: add
+            dependsOn:
+              - count
+        output: "{$.steps.count.result}"
     - name: price
+      type: Task
       provision:
         staticUrl: http://prices.example.com:8080/v1
+        staticProtocol: Http
     - name: base.owner
       provision:
         deployment:
@@ -291,6 +431,8 @@ spec:
         condition: object.id != ''
       - name: describe
         function: describe-cart
+      - name: order-all
+        function: order-all
       - name: price
         stateless: true
         function: price

@@ -61,6 +61,7 @@ spec:
           condition: object.id != ''
         - name: describe
           function: describe-cart
+        - name: order-all
       triggers:
         - name: changed
           source:
@@ -108,10 +109,53 @@ spec:
       parents: [Cart]
       state: Disabled
       stateType: Normal
+    - name: Basket
+      code:
+        source: |
+          import { method, OaaSObject } from "oaas";
+          export default class Basket extends OaaSObject {
+            items = 0;
+            @method() put() { return (this.items += 1); }
+          }
+        env:
+          - name: MODE
+            value: strict
+          - name: TOKEN
+            valueFrom:
+              secretKeyRef: { name: cart, key: token, optional: true }
+          - name: PROFILE
+            valueFrom:
+              configMapKeyRef: { name: cart, key: profile, optional: true }
+          - name: POD_NAME
+            valueFrom:
+              fieldRef: { fieldPath: metadata.name }
+        envFrom:
+          - prefix: P_
+            configMapRef: { name: all, optional: true }
+          - secretRef: { name: keys, optional: true }
+        resources:
+          requests: { cpu: "0.25", memory: 0.5Gi }
+          limits: { memory: 1Gi }
+        volumes:
+          - name: scratch
+            mountPath: /scratch
+            emptyDir: { medium: Memory, sizeLimit: 64Mi }
+          - name: presets
+            mountPath: /presets
+            readOnly: true
+            configMap: { name: presets, optional: true }
+          - name: licences
+            mountPath: /licences
+            secret: { name: licences, optional: true }
+          - name: models
+            mountPath: /models
+            persistentVolumeClaim: { name: models }
   functions:
     - name: price
+      type: Task
       provision:
         staticUrl: http://prices.example.com:8080/v1
+        staticProtocol: Http
     - name: describe-any
       type: Logical
       description: A contract.
@@ -136,6 +180,22 @@ spec:
       requirements: { throughputRps: 10, latencyMs: 900, availability: "0.9" }
       constraints: { hardLatencyMs: 45000, maxConcurrency: 20 }
       state: Enabled
+    - name: order-all
+      type: Macro
+      macro:
+        steps:
+          - name: count
+            function: add
+            target: $.self
+            args:
+              - name: item
+                value: "{$.input.item}"
+            retry: { maxAttempts: 3, backoffMs: 50 }
+            timeoutMs: 900
+          - name: last
+            function: add
+            dependsOn: [count]
+        output: "{$.steps.count.result}"
   deployments:
     - name: cart
       class: Cart
@@ -160,6 +220,12 @@ spec:
         maxConcurrency: 50
         maxReplicas: 6
         jurisdiction: [eu]
+      enforcement:
+        mode: Enforce
+        dimensions: [FunctionReplicas]
+        stabilitySeconds: 60
+        cooldownSeconds: 30
+        maxDeltaPercent: 50
       deletionPolicy: Delete
     - name: wishes
       class: Wishlist

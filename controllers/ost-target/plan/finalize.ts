@@ -38,9 +38,9 @@ export function finalize(observed: Observed): TargetFinalization {
   const incarnation = incarnationOf(observed);
   if (incarnation === undefined) return done;
   if (target.metadata.annotations?.[ACCEPT_DATA_LOSS] === incarnation) return done;
-  const way = `annotation ${ACCEPT_DATA_LOSS}=${incarnation} lets it go all the same`;
+  const way = `annotation ${ACCEPT_DATA_LOSS}=${incarnation} removes it anyway`;
   if (seen.kind !== "known" || seen.status.incarnation !== incarnation) {
-    const message = `its disk is not served, so whether objects are on it is not known; ${way}`;
+    const message = `its disk is not served, and may have objects; ${way}`;
     return { kind: "waiting", reason: REASONS.Unreachable, message };
   }
   const { objects, closedFor } = seen.status;
@@ -51,7 +51,7 @@ export function finalize(observed: Observed): TargetFinalization {
     ? []
     : [{ kind: "close-disk", target: target.metadata.name, holder }];
   if (objects === 0) {
-    const message = `its disk shall take no new objects before they are counted last; ${way}`;
+    const message = `its disk is being closed for new objects; ${way}`;
     return { kind: "waiting", reason: REASONS.Draining, message, calls };
   }
   const count = objects === 1 ? "1 object is" : `${objects} objects are`;

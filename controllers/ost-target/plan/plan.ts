@@ -59,6 +59,10 @@ export interface Observed {
   readonly clusterIp?: string;
   /** Its claim, the first child that is deleted when it goes. `none`: never made, or gone. */
   readonly claim: "none" | "kept" | "going";
+  /** Which claim that is: one that was made again has another. */
+  readonly claimUid?: string;
+  /** Value of the node's {@link HOSTNAME_LABEL} that its volume asks for; undefined: no volume. */
+  readonly volumeHostname?: string;
   /** Names of the other targets that were made and do not serve now. */
   readonly othersDown: readonly string[];
 }
@@ -70,6 +74,8 @@ export interface TargetDefaults {
   readonly clusterUid: string;
   /** `spec.path` must lie under one of these. */
   readonly allowedPathPrefixes: readonly string[];
+  /** Names of Secrets for the image, in `namespace`. */
+  readonly imagePullSecrets?: readonly string[] | undefined;
 }
 
 /** Deletes the pod if it still is this one. */
@@ -107,6 +113,9 @@ export interface TargetPlan {
   /** The disk is another one than on record. */
   readonly trouble?: { readonly reason: string; readonly message: string };
 }
+
+/** Label by which a local volume finds its node; its value may differ from the node's name. */
+export const HOSTNAME_LABEL = "kubernetes.io/hostname";
 
 /** Pod annotation that names the template it was made from, but for the format policy. */
 export const TEMPLATE_ANNOTATION = "rawstor.io/template";
@@ -171,7 +180,7 @@ function recordProblem({ record, claim, seen, target }: Observed): Problem | und
   if (record !== undefined && "malformed" in record) return { reason, message: record.malformed };
   if (record !== undefined || claim === "none" || seen.kind === "known") return undefined;
   const name = `${target.metadata.name}-identity`;
-  const message = `ConfigMap ${name} is gone: which disk is the right one is on record no more`;
+  const message = `ConfigMap ${name} is missing, and with it the record of the expected disk`;
   return { reason, message };
 }
 

@@ -118,8 +118,17 @@ object:
           app.kubernetes.io/part-of: oaas-operator
           rawstor.io/target: disk-b
         annotations:
-          rawstor.io/template: ea071255fcb2c64f
+          rawstor.io/template: 4dcf18a13472817c
       spec:
+        affinity:
+          nodeAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+              nodeSelectorTerms:
+                - matchFields:
+                    - key: metadata.name
+                      operator: In
+                      values:
+                        - node-2
         automountServiceAccountToken: false
         containers:
           - name: ost
@@ -129,9 +138,11 @@ object:
               - name: OST_CLUSTER
                 value: cluster-uid
               - name: OST_HEALTH_LISTEN
-                value: 0.0.0.0:9090
+                value: "[::]:9090"
+              - name: OST_KEY_FILE
+                value: /key/key
               - name: OST_LISTEN
-                value: 0.0.0.0:7777
+                value: "[::]:7777"
               - name: OST_TARGET
                 value: 11111111-1111-4111-8111-111111111111
             ports:
@@ -154,6 +165,9 @@ object:
             volumeMounts:
               - name: data
                 mountPath: /data
+              - name: key
+                mountPath: /key
+                readOnly: true
             livenessProbe:
               httpGet:
                 path: /healthz
@@ -172,9 +186,8 @@ object:
               periodSeconds: 5
               successThreshold: 1
               timeoutSeconds: 3
+            terminationMessagePolicy: FallbackToLogsOnError
         enableServiceLinks: false
-        nodeSelector:
-          kubernetes.io/hostname: node-2
         securityContext:
           fsGroup: 65532
           fsGroupChangePolicy: OnRootMismatch
@@ -192,6 +205,10 @@ object:
           - name: data
             persistentVolumeClaim:
               claimName: disk-b-0c1a023a
+          - name: key
+            secret:
+              secretName: rawstor-key
+              defaultMode: 288
     updateStrategy:
       type: OnDelete
 ownership: Label

@@ -155,8 +155,17 @@ object:
           app.kubernetes.io/part-of: oaas-operator
           rawstor.io/target: disk-a
         annotations:
-          rawstor.io/template: fbc19526c5e917f1
+          rawstor.io/template: dc3b5e84f837d378
       spec:
+        affinity:
+          nodeAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+              nodeSelectorTerms:
+                - matchFields:
+                    - key: metadata.name
+                      operator: In
+                      values:
+                        - node-1
         automountServiceAccountToken: false
         containers:
           - name: ost
@@ -168,9 +177,11 @@ object:
               - name: OST_CLUSTER
                 value: cluster-uid
               - name: OST_HEALTH_LISTEN
-                value: 0.0.0.0:9090
+                value: "[::]:9090"
+              - name: OST_KEY_FILE
+                value: /key/key
               - name: OST_LISTEN
-                value: 0.0.0.0:7777
+                value: "[::]:7777"
               - name: OST_TARGET
                 value: 11111111-1111-4111-8111-111111111111
             ports:
@@ -193,6 +204,9 @@ object:
             volumeMounts:
               - name: data
                 mountPath: /data
+              - name: key
+                mountPath: /key
+                readOnly: true
             livenessProbe:
               httpGet:
                 path: /healthz
@@ -211,9 +225,8 @@ object:
               periodSeconds: 5
               successThreshold: 1
               timeoutSeconds: 3
+            terminationMessagePolicy: FallbackToLogsOnError
         enableServiceLinks: false
-        nodeSelector:
-          kubernetes.io/hostname: node-1
         securityContext:
           fsGroup: 65532
           fsGroupChangePolicy: OnRootMismatch
@@ -231,6 +244,10 @@ object:
           - name: data
             persistentVolumeClaim:
               claimName: disk-a-c5889232
+          - name: key
+            secret:
+              secretName: rawstor-key
+              defaultMode: 288
     updateStrategy:
       type: OnDelete
 ownership: Label

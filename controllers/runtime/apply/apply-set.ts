@@ -2,7 +2,7 @@
 // prune, in this order, and nothing is written that would change nothing.
 //
 // Safety, each a test: an object of the same name that is not ours is never touched, also when it
-// is in no cache of ours; a child that was deleted and made anew by somebody else is not
+// is in no cache of ours; a child that was deleted and made anew by another client is not
 // overwritten (uid precondition); nothing is pruned unless every child is in place; only objects
 // that we have applied ourselves (owner annotation) are pruned, with their uid as precondition.
 
@@ -11,7 +11,7 @@ import { errorMessage } from "#api/base/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 
 import type { ApplyOptions } from "../client/client.ts";
-import { ApiError, NotLeaderError, TransportError } from "../client/errors.ts";
+import { ApiError, NotLeaderError, schemaRemedy, TransportError } from "../client/errors.ts";
 import type { OwnWrites } from "../controller/own-writes.ts";
 import type { Change, ChangeSet, Child, ChildKind, Refusal } from "../controller/types.ts";
 import type { KubeObject, Live } from "../kinds/kind.ts";
@@ -19,7 +19,7 @@ import { describeObject, keyOf } from "../kinds/kind.ts";
 import type { Metrics } from "../base/metrics.ts";
 import { claimOf } from "./claim.ts";
 import type { DecideContext, Held, Planned } from "./decide.ts";
-import { decideChildren, inventoryOf, lookup, placeOf } from "./decide.ts";
+import { CHANGED, decideChildren, inventoryOf, lookup, placeOf } from "./decide.ts";
 import { differences } from "./match.ts";
 import { migrateManagedFields } from "./migrate.ts";
 import type { Parent, StampNames } from "./stamp.ts";
@@ -249,8 +249,9 @@ export class Applier {
       return undefined;
     } catch (cause) {
       this.#unanswered.failed(parent.object.metadata.uid, one, cause);
-      const exists =
-        cause instanceof ApiError && cause.status === 409 && one.step.kind === "create";
+      const isConflict = cause instanceof ApiError && cause.status === 409;
+      if (isConflict && one.child.basedOn !== undefined) return outdated(object, progress);
+      const exists = isConflict && one.step.kind === "create";
       if (!exists) return this.#failure(one, object, cause, progress, signal);
     }
     // It exists although no cache of ours shows it: either not ours, or ours with a lost label or
@@ -365,9 +366,12 @@ export class Applier {
   }
 
   #applyOptions(one: Planned, signal: AbortSignal): ApplyOptions {
-    const expect =
-      one.step.kind === "update" ? { uid: one.step.live.metadata.uid } : ("Create" as const);
-    return { fieldManager: this.#options.fieldManager, expect, signal };
+    const { fieldManager } = this.#options;
+    if (one.step.kind !== "update") return { fieldManager, expect: "Create", signal };
+    const { uid } = one.step.live.metadata;
+    const { basedOn } = one.child;
+    const expect = { uid, ...(basedOn === undefined ? {} : { resourceVersion: basedOn }) };
+    return { fieldManager, expect, signal };
   }
 
   #conflict(object: KubeObject, owner: string, progress: Progress): ApplyResult {
@@ -388,16 +392,25 @@ export class Applier {
     signal: AbortSignal,
   ): ApplyResult {
     if (cause instanceof NotLeaderError || signal.aborted) throw cause;
-    const message = `${describeObject(object)}: ${errorMessage(cause)}`;
+    const message = `${describeObject(object)}: ${failureText(cause, object)}`;
     const changeSet = finish(progress, false);
     if (at.target.name !== "" && cause instanceof TransportError) {
       return { kind: "failed", reason: REASONS.Unreachable, message, changeSet, cause };
     }
     if (cause instanceof ApiError && cause.isRefusal && !isPassing(cause)) {
-      return { kind: "refused", refusal: { reason: refusalReason(cause), message }, changeSet };
+      const child = { kind: object.kind, name: keyOf(object).name };
+      const refusal = { reason: refusalReason(cause), message, child };
+      return { kind: "refused", refusal, changeSet };
     }
     return { kind: "failed", reason: REASONS.ApplyFailed, message, changeSet, cause };
   }
+}
+
+/** The cache was behind: an event will tell what has changed. */
+function outdated(object: KubeObject, progress: Progress): ApplyResult {
+  const message = `${describeObject(object)} ${CHANGED}`;
+  const changeSet = finish(progress, false);
+  return { kind: "failed", reason: REASONS.WaitingForChildren, message, changeSet };
 }
 
 function isWritable(one: Planned): one is Writable {
@@ -419,6 +432,12 @@ function isPassing(error: ApiError): boolean {
       // Deleted and made anew since we looked: the next look sees the new one.
       cause.field === "metadata.uid",
   );
+}
+
+function failureText(cause: unknown, { apiVersion }: KubeObject): string {
+  if (!(cause instanceof ApiError) || cause.unknownFields.length === 0) return errorMessage(cause);
+  const group = apiVersion.includes("/") ? apiVersion.slice(0, apiVersion.indexOf("/")) : "";
+  return `the API server does not know ${cause.unknownFields.join(", ")}: ${schemaRemedy(group)}`;
 }
 
 function refusalReason(error: ApiError): string {

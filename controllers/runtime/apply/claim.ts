@@ -31,5 +31,5 @@ export function claimOf(live: Live, parent: Parent, names: StampNames, adopt: bo
   if (owner !== undefined) return { kind: "foreign", owner };
   const label = live.metadata.labels?.[names.ownerUid];
   if (adopt || label === uid) return { kind: "ours" };
-  return { kind: "foreign", owner: label === undefined ? "nobody we know" : `uid ${label}` };
+  return { kind: "foreign", owner: label === undefined ? "an unknown owner" : `uid ${label}` };
 }

@@ -34,7 +34,7 @@ export type Step =
       readonly migrate: boolean;
     }
   | { readonly kind: "unchanged" }
-  /** Gone soon, by the garbage collector or its own finalizers; then it is made anew. */
+  /** Gone soon, or changed since it was looked at: an event tells, and makes another pass. */
   | { readonly kind: "wait"; readonly why: string }
   /** Its cluster cannot be asked. */
   | { readonly kind: "unreachable"; readonly why: string }
@@ -151,8 +151,14 @@ function decide(
     return { kind: "wait", why: "is being deleted" };
   }
   const { migrate, paths } = mismatch(context, parent, { ...one, target }, live);
-  return paths.length === 0 ? { kind: "unchanged" } : { kind: "update", live, paths, migrate };
+  if (paths.length === 0) return { kind: "unchanged" };
+  const { basedOn = live.metadata.resourceVersion } = child;
+  if (basedOn !== live.metadata.resourceVersion) return { kind: "wait", why: CHANGED };
+  return { kind: "update", live, paths, migrate };
 }
+
+/** Why a child with {@link PolicyChild.basedOn} waits. */
+export const CHANGED = "has changed while it was looked at";
 
 /** Paths at which the live object is not as desired; empty if it is. */
 function mismatch(

@@ -1,6 +1,6 @@
 // Which lists of Kubernetes' own kinds are maps under server-side apply, and by what keys. Only for
-// telling apart "somebody added an element of his own" from "our list was changed"; lists that are
-// not named here are compared as a whole, which costs at most one superfluous apply.
+// telling apart "another manager added an element" from "our list was changed"; lists that are not
+// named here are compared as a whole, which costs at most one superfluous apply.
 // Source: x-kubernetes-list-map-keys in the OpenAPI of Kubernetes 1.34.
 
 const BY_NAME = ["name"] as const;

@@ -47,6 +47,8 @@ export interface StampedChild {
   readonly adopt: boolean;
   /** Owner text of who gets it; see {@link PolicyChild.handOver}. */
   readonly handOver?: string;
+  /** See {@link PolicyChild.basedOn}. */
+  readonly basedOn?: string;
 }
 
 /** The parent of a set of children. */
@@ -129,6 +131,7 @@ export function stampChild(
     ownership,
     adopt: policy.adopt ?? false,
     ...(handOver === undefined ? {} : { handOver: ownerTextOf(handOver) }),
+    ...(policy.basedOn === undefined ? {} : { basedOn: policy.basedOn }),
   };
 }
 

@@ -1,6 +1,6 @@
 // The clusters of one controller: the manager's own, and for the child kinds that are declared with
 // `clusters: "Any"` every other one, those that are there and those to come. A cluster that does
-// not answer, or whose caches are not filled, says so; nobody waits for it.
+// not answer, or whose caches are not filled, says so, and no pass waits for it.
 
 import type { Informer } from "../cache/informers.ts";
 import type { View } from "../cache/reader.ts";

@@ -115,18 +115,16 @@ export function createMetrics(): Metrics {
       "controller",
       "kind",
     ]),
-    statusSkipped: counter("status_skipped_total", "Status as before, not written.", [
+    statusSkipped: counter("status_skipped_total", "Unchanged statuses, not written.", [
       "controller",
     ]),
     restless: counter(
       "reconcile_restless_total",
-      "Writes and passes put off because an object does not come to rest.",
+      "Writes and passes put off because an object keeps changing.",
       ["controller", "what"],
     ),
-    stuck: gauge("reconcile_stuck", "Passes that go on although their time is over.", [
-      "controller",
-    ]),
-    eventsDropped: counter("events_dropped_total", "Events not written, by why.", ["reason"]),
+    stuck: gauge("reconcile_stuck", "Passes that still run after their timeout.", ["controller"]),
+    eventsDropped: counter("events_dropped_total", "Events not written, by reason.", ["reason"]),
   };
 }
 
@@ -150,14 +148,18 @@ function controllerMetrics(counter: MakeCounter, gauge: MakeGauge, histogram: Ma
       ["controller"],
     ),
     panics: counter(`${p}_reconcile_panics_total`, "Passes that met a bug.", ["controller"]),
-    timeouts: counter(`${p}_reconcile_timeouts_total`, "Passes over their time.", ["controller"]),
+    timeouts: counter(`${p}_reconcile_timeouts_total`, "Passes that exceeded their timeout.", [
+      "controller",
+    ]),
     reconcileSeconds: histogram(
       `${p}_reconcile_time_seconds`,
       "Length of a pass.",
       ["controller"],
       SECONDS,
     ),
-    maxConcurrent: gauge(`${p}_max_concurrent_reconciles`, "Most passes at once.", ["controller"]),
+    maxConcurrent: gauge(`${p}_max_concurrent_reconciles`, "Limit of concurrent passes.", [
+      "controller",
+    ]),
     activeWorkers: gauge(`${p}_active_workers`, "Passes running now.", ["controller"]),
   };
 }
@@ -173,7 +175,7 @@ function queueMetrics(
     queueAdds: counter("workqueue_adds_total", "Keys added.", ["name", "controller"]),
     queueSeconds: histogram(
       "workqueue_queue_duration_seconds",
-      "From adding a key to its pass.",
+      "Time from adding a key to its pass.",
       ["name", "controller"],
       QUEUE_SECONDS,
     ),
@@ -247,7 +249,7 @@ function cacheMetrics(counter: MakeCounter, gauge: MakeGauge, histogram: MakeHis
       ["kind"],
       SECONDS,
     ),
-    relists: counter("informer_relists_total", "Full lists, by why.", ["kind", "reason"]),
+    relists: counter("informer_relists_total", "Full lists, by reason.", ["kind", "reason"]),
     informerBytes: counter("informer_bytes_total", "Bytes received by lists and watches.", [
       "kind",
     ]),
@@ -267,8 +269,6 @@ function clusterMetrics(counter: MakeCounter, gauge: MakeGauge) {
       "Readings of tokens and certificates that failed; the last good ones stay.",
       [],
     ),
-    clusterUp: gauge("cluster_up", "0 while a cluster beside our own does not answer.", [
-      "cluster",
-    ]),
+    clusterUp: gauge("cluster_up", "0 while another cluster does not answer.", ["cluster"]),
   };
 }

@@ -1,7 +1,7 @@
-// Spans of OpenTelemetry for passes and API calls, through the API package alone: whoever runs the
-// operator brings an SDK and registers its provider, or does not, and then nothing is made and
-// nothing is measured. Spans of calls are children of their pass where the SDK also registers a
-// context manager.
+// Spans of OpenTelemetry for passes and API calls, through the API package alone: the program that
+// embeds the operator registers the provider of an SDK; without one no span is made and nothing is
+// measured. Spans of calls are children of their pass where the SDK also registers a context
+// manager.
 
 import type { Attributes, Span, Tracer } from "@opentelemetry/api";
 import { context, propagation, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";

@@ -103,6 +103,67 @@ describe("a reflector", () => {
     await world.end();
   });
 
+  describe("lists plainly where a streaming list does not come to its end:", () => {
+    /** Streaming lists as `events` makes them from those of the server; watches as they are. */
+    const through =
+      (events: (response: WatchResponse) => AsyncIterable<WatchLine>) =>
+      (server: FakeApiServer): Transport => ({
+        host: server.host,
+        request: (request) => server.request(request),
+        close: () => server.close(),
+        watch: async (request) => {
+          const response = await server.watch(request);
+          if (request.query?.["sendInitialEvents"] === undefined) return response;
+          return { ...response, events: events(response), close: () => response.close() };
+        },
+      });
+
+    async function* refused(response: WatchResponse): AsyncGenerator<WatchLine> {
+      response.close();
+      const message = "etcd client feature is not supported: RequestWatchProgress";
+      yield { type: "ERROR", object: { kind: "Status", code: 500, message }, bytes: 0 };
+      await Promise.resolve();
+    }
+
+    async function* withoutBookmarks(response: WatchResponse): AsyncGenerator<WatchLine> {
+      for await (const line of response.events) if (line.type !== "BOOKMARK") yield line;
+    }
+
+    async function* cut(response: WatchResponse): AsyncGenerator<WatchLine> {
+      for await (const line of response.events) {
+        yield line;
+        response.close();
+        return;
+      }
+    }
+
+    it.each([
+      ["an ERROR event, as with an old etcd", refused, 2_000],
+      ["no last bookmark, as behind some proxies", withoutBookmarks, 12_000],
+      ["a stream that ends too early", cut, 2_000],
+    ])("%s", async (_name, events, withinMs) => {
+      const world = setUp({ wrap: through(events) });
+      add(world.server, "a");
+      add(world.server, "b");
+      await world.clock.advance(withinMs);
+      expect(world.reflector.synced).toBe(true);
+      add(world.server, "late");
+      await world.clock.advance(1_000);
+      expect(world.names()).toEqual(["a", "b", "late"]);
+      await world.end();
+    });
+
+    it("no last bookmark while the kind is busy", async () => {
+      const world = setUp({ wrap: through(withoutBookmarks) });
+      for (let second = 0; second < 125; second++) {
+        add(world.server, "busy", String(second));
+        await world.clock.advance(1_000);
+      }
+      expect(world.reflector.synced).toBe(true);
+      await world.end();
+    });
+  });
+
   it("pages a large list of one snapshot", async () => {
     const world = setUp({ streamingLists: false });
     for (let index = 0; index < 1_200; index++) add(world.server, `m-${index}`);
@@ -214,7 +275,7 @@ describe("a reflector", () => {
     await world.end();
   });
 
-  it("is back soon after a long outage, once anybody's request gets through", async () => {
+  it("is back soon after a long outage, once any request gets through", async () => {
     const world = setUp();
     await world.clock.advance(1_000);
     world.server.intercept = () => ({ kind: "lost-request" });
@@ -405,14 +466,14 @@ describe("a reflector", () => {
   it("never shows half of a streaming list", async () => {
     let broken = 0;
     const world = setUp({
-      // The first streams break after one object and a bookmark that is not the last.
+      // The first stream breaks after one object and a bookmark that is not the last.
       wrap: (server) => ({
         host: "fake",
         request: (request) => server.request(request),
         close: () => server.close(),
         watch: async (request) => {
           const response = await server.watch(request);
-          if (broken >= 3) return response;
+          if (broken > 0) return response;
           return { ...response, events: breakAfterOne(response, () => broken++) };
         },
       }),
@@ -422,7 +483,7 @@ describe("a reflector", () => {
     const sizes: number[] = [];
     world.store.subscribe(() => sizes.push(world.store.size));
     await world.clock.advance(20_000);
-    expect(broken).toBe(3);
+    expect(broken).toBe(1);
     expect(sizes).toEqual([2, 2]);
     await world.end();
   });

@@ -1,8 +1,8 @@
 // Keeps a store equal to what the API server has: list once, then follow the watch from that
 // version, for ever. Every failure ends in another attempt; nothing ends the loop but its signal.
 //
-// - Streaming list (sendInitialEvents) where the server has it, else pages of one snapshot, else
-//   (the snapshot was compacted away between two pages) everything in one answer.
+// - Streaming list (sendInitialEvents) where the server has it and ends it, else pages of one
+//   snapshot, else (that was compacted away between two pages) everything in one answer.
 // - Bookmarks keep the resume point fresh on quiet kinds. A stream that is silent for longer than
 //   bookmarks allow is dead and is opened again from the same point.
 // - 410 leads to a new list, which replaces the store in one step; what vanished meanwhile is told
@@ -11,7 +11,7 @@
 //   from a version that it has not reached again is accepted and silent, so the version is asked
 //   for. Where versions were given out anew before that, an own write that the watch should have
 //   told long ago shows it, or children that are collected as soon as they are made, or else the
-//   hourly list. Source: docs/decisions/0017.
+//   hourly list. Source: docs/design/control-plane.md.
 // Lists ask for the most recent state (no resourceVersion), so a lagging server cannot take the
 // store back in time.
 
@@ -24,7 +24,7 @@ import { errorMessage } from "#api/base/index.ts";
 import type { KindId } from "#api/meta/index.ts";
 
 import { parseList } from "../client/client.ts";
-import { ApiError, parseStatus, TransportError } from "../client/errors.ts";
+import { ApiError, TransportError } from "../client/errors.ts";
 import { collectionPath } from "../client/paths.ts";
 import { isOutage } from "../client/reachability.ts";
 import type { RestClient } from "../client/rest-client.ts";
@@ -37,7 +37,7 @@ import { backoffMs, sleep } from "../base/timers.ts";
 import { partial, readBookmark } from "./bookmark.ts";
 import { decodeObject } from "../kinds/decode.ts";
 import type { RelistReason } from "./relist.ts";
-import { RelistNeeded, relistReasonOf } from "./relist.ts";
+import { isRejected, RelistNeeded, relistReasonOf, streamErrorOf } from "./relist.ts";
 import { compareVersions } from "./resource-version.ts";
 import type { Store } from "./store.ts";
 
@@ -63,6 +63,9 @@ export interface ReflectorOptions {
 const BACKOFF = { baseMs: 800, maxMs: 30_000 };
 /** The server sends a bookmark every 60 s. */
 const SILENCE_MS = 70_000;
+/** A streamed list that stops for so long, or takes so long, will not come to its end. */
+const LIST_SILENCE_MS = 10_000;
+const LIST_MS = 120_000;
 const WATCH_SECONDS_MIN = 300;
 const PAGE_SIZE = 500;
 /** A watch that lived this long was healthy: the next failure starts from a short pause again. */
@@ -222,25 +225,25 @@ export class Reflector {
     this.#isBroken = false;
   }
 
-  /** False if the server does not know streaming lists; otherwise list and watch are both done. */
+  /** False if a plain list has to do, as in client-go; otherwise list and watch are both done. */
   async #streamList(signal: AbortSignal): Promise<boolean> {
     const mark = this.#options.store.mark(this.#options.namespace);
-    let response: WatchResponse;
+    const query = { sendInitialEvents: "true", resourceVersionMatch: "NotOlderThan" };
+    let isOpen = false;
     try {
-      response = await this.#open(signal, {
-        ...this.#watchQuery(),
-        sendInitialEvents: "true",
-        resourceVersionMatch: "NotOlderThan",
-      });
+      const response = await this.#open(signal, { ...this.#watchQuery(), ...query });
+      isOpen = true;
+      await this.#follow(response, signal, { objects: new Map(), mark });
+      return true;
     } catch (cause) {
-      const unknown = cause instanceof ApiError && (cause.status === 400 || cause.status === 422);
-      if (!unknown) throw cause;
-      this.#streamingList = false;
+      // A list that was complete has only lost the watch that followed it.
+      if (this.#version !== "" || signal.aborted) throw cause;
+      const isUnknown = isRejected(cause);
+      if (!isUnknown && !isOpen) throw cause;
+      if (isUnknown) this.#streamingList = false;
       this.#log.info("no streaming list here, paging instead", { cause: errorMessage(cause) });
       return false;
     }
-    await this.#follow(response, signal, { objects: new Map(), mark });
-    return true;
   }
 
   async #pageList(signal: AbortSignal): Promise<void> {
@@ -325,21 +328,29 @@ export class Reflector {
   async #follow(response: WatchResponse, signal: AbortSignal, initial?: Collecting): Promise<void> {
     const { clock, timers } = this.#options.world;
     const silenceMs = this.#options.silenceMs ?? SILENCE_MS;
+    const beganAtMs = clock.monotonicMs();
     let collecting = initial;
     if (collecting === undefined) this.#followsSinceMs = clock.monotonicMs();
     let silent = false;
     let heardAtMs = clock.monotonicMs();
     // One timer per silence and not per event: an event only moves the moment that it looks at.
     const judge = (): void => {
-      const leftMs = heardAtMs + silenceMs - clock.monotonicMs();
+      const endsAtMs =
+        collecting === undefined
+          ? heardAtMs + silenceMs
+          : Math.min(heardAtMs + LIST_SILENCE_MS, beganAtMs + LIST_MS);
+      const leftMs = endsAtMs - clock.monotonicMs();
       if (leftMs > 0) {
         cancel = timers.schedule(leftMs, judge);
         return;
       }
+      // Its end does not get through to here: asking again would be to wait again.
+      if (collecting !== undefined) this.#streamingList = false;
       silent = true;
       response.close();
     };
-    let cancel = timers.schedule(silenceMs, judge);
+    let cancel: CancelTimer = () => undefined;
+    judge();
     const onAbort = (): void => response.close();
     signal.addEventListener("abort", onAbort, { once: true });
     // A list that is on its way puts everything right.
@@ -370,7 +381,7 @@ export class Reflector {
 
   #take(line: WatchLine, collecting: Collecting | undefined): Collecting | undefined {
     const { store } = this.#options;
-    if (line.type === "ERROR") throw this.#streamError(line.object);
+    if (line.type === "ERROR") throw streamErrorOf(line.object, this.#options.kind.plural);
     if (line.type === "BOOKMARK") {
       const { version, ends } = readBookmark(line.object);
       if (collecting === undefined) {
@@ -422,19 +433,6 @@ export class Reflector {
     if (this.#synced) return;
     this.#synced = true;
     for (const resolve of this.#syncWaiters.splice(0)) resolve();
-  }
-
-  #streamError(status: unknown): Error {
-    const code = (status as { readonly code?: unknown } | null)?.code;
-    const parsed = parseStatus(status);
-    if (code === 410 || parsed.reason === "Expired" || parsed.reason === "Gone") {
-      return new RelistNeeded("expired", parsed.message);
-    }
-    return new ApiError({
-      status: typeof code === "number" ? code : 500,
-      body: status,
-      what: `WATCH ${this.#options.kind.plural}`,
-    });
   }
 
   /** Decides how the next attempt begins and how long to wait before it. */

@@ -8,8 +8,8 @@
 // read-cache-after-write, KEP-5647.
 //
 // Versions order news only while the server counts on. A server that was restored from a backup may
-// give them out again (docs/decisions/0017): a state that the watch has passed and never told shows
-// it, and where it is known, own writes count at once until the next list.
+// give them out again (docs/design/control-plane.md): a state that the watch has passed and never
+// told shows it, and where it is known, own writes count at once until the next list.
 
 import { isDeepStrictEqual } from "node:util";
 

@@ -51,7 +51,7 @@ function map(name: string) {
 }
 
 describe("a circuit", () => {
-  it("opens after three requests without an answer, and then asks nobody", async () => {
+  it("opens after three requests without an answer, and then sends none", async () => {
     const { sent, create, setReachable, breaker } = setUp();
     setReachable(false);
     for (let index = 0; index < 3; index++) {

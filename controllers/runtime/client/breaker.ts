@@ -1,7 +1,8 @@
 // Keeps the passes of an operator from waiting for a cluster that does not answer. After a few
 // requests in a row without any answer the circuit opens: requests fail at once, and one probe at a
-// time finds out whether somebody is there again. It is for the clusters beside the manager's own,
-// which an operator can do without. It runs on the injected clock, so that the simulator owns it.
+// time finds out whether the cluster answers again. It is for the clusters beside the manager's
+// own, which an operator can do without. It runs on the injected clock, so that the simulator owns
+// it.
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";

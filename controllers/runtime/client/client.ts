@@ -9,7 +9,7 @@ import { decodeObject } from "../kinds/decode.ts";
 import { KINDS } from "../kinds/builtin.ts";
 import type { Kind, KubeObject, Live, ObjectKey } from "../kinds/kind.ts";
 import { isOfKind, keyOf } from "../kinds/kind.ts";
-import { ApiError, isStatus } from "./errors.ts";
+import { ApiError, isStatus, TransportError } from "./errors.ts";
 import { collectionPath, objectPath } from "./paths.ts";
 import type { RestClient } from "./rest-client.ts";
 
@@ -103,6 +103,38 @@ export class Client {
   /** The calls without the write fence; see RestClient. */
   unfenced(): Client {
     return new Client(this.#rest.unfenced());
+  }
+
+  /** Which Kubernetes the API server is of. */
+  async serverVersion(
+    options: CallOptions = {},
+  ): Promise<{ readonly major: number; readonly minor: number; readonly text: string }> {
+    const { body } = await this.#rest.call({
+      method: "GET",
+      path: "/version",
+      ...limitsOf(options),
+    });
+    const told = (body ?? {}) as Readonly<Record<string, unknown>>;
+    // Some providers write `31+`.
+    const [major, minor] = [told["major"], told["minor"]].map((part) =>
+      typeof part === "string" ? Number.parseInt(part, 10) : Number.NaN,
+    );
+    const text = told["gitVersion"];
+    if (!Number.isInteger(major) || !Number.isInteger(minor) || typeof text !== "string") {
+      throw new TransportError("the API server does not report its version");
+    }
+    return { major: major ?? 0, minor: minor ?? 0, text };
+  }
+
+  /** Whether the API server serves this group, by itself or through a server behind it. */
+  async hasGroup(group: string, options: CallOptions = {}): Promise<boolean> {
+    try {
+      await this.#rest.call({ method: "GET", path: `/apis/${group}`, ...limitsOf(options) });
+      return true;
+    } catch (cause) {
+      if (isStatus(cause, 404)) return false;
+      throw cause;
+    }
   }
 
   /** The object as it is now (a quorum read), or undefined. */
@@ -216,7 +248,7 @@ export class Client {
     return decodeObject<T>(kind, response.body);
   }
 
-  /** Replaces the whole object at its resourceVersion; 409 if somebody was faster. */
+  /** Replaces the whole object at its resourceVersion; 409 if it has changed since. */
   async replace<T extends object>(
     kind: Kind<T>,
     object: KubeObject,

@@ -35,6 +35,8 @@ export class ApiError extends PlatformError {
   /** `reason` of the Status, such as `AlreadyExists`; empty if there was none. */
   readonly reason: string;
   readonly causes: readonly StatusCause[];
+  /** Fields that the server's schema lacks (`spec.a`): it is older than the document. */
+  readonly unknownFields: readonly string[];
 
   constructor(options: {
     readonly status: number;
@@ -49,12 +51,15 @@ export class ApiError extends PlatformError {
     this.status = options.status;
     this.reason = parsed.reason;
     this.causes = parsed.causes;
+    this.unknownFields = unknownFieldsIn(parsed.message);
     this.code = codeOf(options.status, parsed.reason);
   }
 
   /** The server looked at the document and will refuse it again: edit it or its admission rules. */
   get isRefusal(): boolean {
-    return this.status === 400 || this.status === 422 || this.status === 403;
+    // An unknown field of an apply is answered with 500.
+    const isKnown = this.unknownFields.length === 0;
+    return this.status === 400 || this.status === 422 || this.status === 403 || !isKnown;
   }
 }
 
@@ -122,6 +127,18 @@ export function parseStatus(body: unknown): ParsedStatus {
     causes: (Array.isArray(details["causes"]) ? details["causes"] : []).map(parseCause),
     ...(typeof seconds === "number" && seconds > 0 ? { retryAfterMs: seconds * 1000 } : {}),
   };
+}
+
+function unknownFieldsIn(message: string): readonly string[] {
+  return [...message.matchAll(/\.(\S+): field not declared in schema/g)].map(
+    ([, path]) => path ?? "",
+  );
+}
+
+/** What helps against {@link ApiError.unknownFields} of a kind of this API group. */
+export function schemaRemedy(group: string): string {
+  const isBuiltIn = !group.includes(".") || group.endsWith(".k8s.io");
+  return isBuiltIn ? "this version of Kubernetes is too old" : "apply the CRDs of this release";
 }
 
 function parseCause(raw: unknown): StatusCause {

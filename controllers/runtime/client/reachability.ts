@@ -1,6 +1,6 @@
 // Whether the API server answers, as all requests of one cluster see it. What waits out a long
-// pause after failures is told when the first request of anybody gets through again. One kind that
-// keeps failing while others are served is no outage, and is told nothing.
+// pause after failures is told when the first request of any client gets through again. One kind
+// that keeps failing while others are served is no outage, and is told nothing.
 
 import { ApiError, TransportError } from "./errors.ts";
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { Condition } from "#api/meta/index.ts";
+import type { Condition, ConditionDraft } from "#api/meta/index.ts";
 
-import type { ConditionDraft, Outcome } from "../controller/types.ts";
+import type { Outcome } from "../controller/types.ts";
 import { computeConditions } from "./conditions.ts";
 import { computeKstatus } from "./kstatus.ts";
 

@@ -3,11 +3,11 @@
 // Pure; the time is an argument. Source: sigs.k8s.io/cli-utils pkg/kstatus, Kubernetes API
 // conventions "Typical status properties".
 
-import type { Condition } from "#api/meta/index.ts";
-import { assert } from "#api/base/index.ts";
+import type { Condition, ConditionDraft } from "#api/meta/index.ts";
+import { assert, cutText } from "#api/base/index.ts";
 import { conditions as types, REASONS } from "#api/meta/index.ts";
 
-import type { ConditionDraft, Outcome } from "../controller/types.ts";
+import type { Outcome } from "../controller/types.ts";
 
 /** Longest message; the schema of a condition allows 32,768 and ours 4,096. */
 const MESSAGE_MAX = 4_096;
@@ -54,7 +54,7 @@ function condition(
   before: Condition | undefined,
   input: ConditionInput,
 ): Condition {
-  const message = draft.message.slice(0, MESSAGE_MAX);
+  const message = cutText(draft.message, MESSAGE_MAX);
   const same = before?.status === draft.status;
   return {
     type: draft.type,
@@ -118,7 +118,7 @@ function finalizing(
     return [ready, { type: types.RECONCILING, status: "True", reason, message }];
   }
   const message =
-    `${outcome.message}; to let the object go without this, set the annotation ` +
+    `${outcome.message}; to remove the object without this, set the annotation ` +
     `${escapeAnnotation}: "true"`;
   return [
     { ...ready, message },

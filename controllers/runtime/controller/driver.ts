@@ -129,10 +129,10 @@ export class Driver {
     return !isDeepStrictEqual({ rendered, calls }, done);
   }
 
-  /** Children that changed without an edit, told to the keeper of rest; how long to wait now. */
+  /** Children that changed without an edit, counted against the limits; how long to wait now. */
   #unasked(pass: Pass, changeSet: ChangeSet): number {
     if (isEdited(pass.live)) return 0;
-    const waitMs = this.#options.rest.changedChildren(keyText(pass.key), changeSet);
+    const waitMs = this.#options.limits.changedChildren(keyText(pass.key), changeSet);
     if (waitMs > 0) this.#options.contested(pass.key);
     return waitMs;
   }
@@ -159,7 +159,7 @@ export class Driver {
         return assertNever(result);
     }
     const calls = this.#steps.spec.calls?.(pass.plan) ?? [];
-    if (calls.length > 0 && !this.#options.rest.mayCallAgain(keyText(pass.key))) {
+    if (calls.length > 0 && !this.#options.limits.mayCallAgain(keyText(pass.key))) {
       this.#options.contested(pass.key);
     }
     try {
@@ -238,7 +238,7 @@ export class Driver {
     const uid = this.#uids.get(text);
     if (uid === undefined) return;
     this.#uids.delete(text);
-    this.#options.rest.forget(text);
+    this.#options.limits.forget(text);
     this.#options.applier.forget(uid);
     this.#options.statusWriter.forget(uid);
     this.#options.teller.forget(uid);

@@ -1,5 +1,5 @@
-// The end of an object that bears our finalizer: children that nobody else deletes, calls that undo
-// what is outside Kubernetes, and at last the finalizer itself.
+// The end of an object that bears our finalizer: children that the garbage collector does not
+// delete, calls that undo what is outside Kubernetes, and at last the finalizer itself.
 
 import { errorMessage } from "#api/base/index.ts";
 import { REASONS } from "#api/meta/index.ts";
@@ -85,7 +85,7 @@ export class Ending {
     const left = applier.outOfReach(parent).length;
     return left === 0
       ? undefined
-      : { reason: REASONS.Deleting, message: `${left} children are still going` };
+      : { reason: REASONS.Deleting, message: `${left} children are still being deleted` };
   }
 
   /** A child whose making was never answered may be there, and nobody would ever delete it. */
@@ -93,7 +93,7 @@ export class Ending {
     if (isOrphaning(pass.live)) return undefined;
     const child = await this.#options.applier.unseen(this.#steps.parent(pass), signal);
     if (child === undefined) return undefined;
-    return { reason: REASONS.Deleting, message: `${child} is there and was not seen yet` };
+    return { reason: REASONS.Deleting, message: `${child} exists and was not seen yet` };
   }
 
   /** The user lets the object go undone; what can be deleted of its children still is. */
@@ -147,7 +147,10 @@ export class Ending {
       const left = this.#leftOver(pass, verdict.children.length);
       if (verdict.kind === "done" && left > 0) {
         return {
-          problem: { reason: REASONS.Deleting, message: `${left} children are still going` },
+          problem: {
+            reason: REASONS.Deleting,
+            message: `${left} children are still being deleted`,
+          },
         };
       }
     }

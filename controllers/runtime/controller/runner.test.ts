@@ -32,6 +32,59 @@ function ready(world: WidgetWorld, name: string): unknown {
 
 const map = (name: string) => inShop(`${name}-map`);
 
+describe("a kind whose schema is older than the operator", () => {
+  /** An API server that does not know `path` in what is applied to `where`. */
+  const refuse = (world: WidgetWorld, where: RegExp, path: string): void => {
+    const wrong = `failed to create typed patch object (shop/w; x/v1, Kind=X): .${path}`;
+    const body = { kind: "Status", code: 500, message: `${wrong}: field not declared in schema` };
+    const field = new RegExp(`"${path.replace(/.*\./, "")}"`);
+    world.server.intercept = (request) =>
+      request.method === "PATCH" &&
+      where.test(request.path) &&
+      field.test(JSON.stringify(request.body))
+        ? { kind: "answer", status: 500, body }
+        : undefined;
+  };
+
+  const stalled = (world: WidgetWorld) =>
+    world.server
+      .read(WIDGET, inShop("w"))
+      ?.status?.conditions?.find((condition) => condition.type === "Stalled");
+
+  it("of a child makes its object Stalled, until the cluster is brought up to date", async () => {
+    const world = widgetWorld();
+    refuse(world, /configmaps/, "data");
+    world.server.userApply(WIDGET, widget("w", { text: "a" }));
+    running = world.start();
+    await world.clock.advance(5_000);
+    expect(stalled(world)).toMatchObject({
+      reason: "ChildRefused",
+      message:
+        "ConfigMap shop/w-map: the API server does not know data: " +
+        "this version of Kubernetes is too old",
+    });
+    world.server.intercept = () => undefined;
+    await world.clock.advance(60_000);
+    expect(ready(world, "w")).toEqual(["Ready=True Available"]);
+  });
+
+  it("of the object itself makes it Stalled, and the rest of its status is told", async () => {
+    const world = widgetWorld();
+    refuse(world, /widgets.*status/, "status.text");
+    world.server.userApply(WIDGET, widget("w", { text: "a" }));
+    running = world.start();
+    await world.clock.advance(5_000);
+    expect(stalled(world)?.message).toBe(
+      "the API server does not know status.text: apply the CRDs of this release",
+    );
+    expect(world.server.read(WIDGET, inShop("w"))?.status?.observedGeneration).toBe(1);
+    world.server.intercept = () => undefined;
+    await world.clock.advance(61_000);
+    expect(ready(world, "w")).toEqual(["Ready=True Available"]);
+    expect(world.server.read(WIDGET, inShop("w"))?.status?.text).toBe("a");
+  });
+});
+
 describe("a controller on an API server", () => {
   it("brings an object to Ready with one request per child and one for status", async () => {
     const world = widgetWorld();

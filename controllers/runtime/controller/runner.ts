@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 
 import type { Logger } from "#api/base/index.ts";
 import { assert, AssertionError, errorMessage } from "#api/base/index.ts";
+import type { KindId } from "#api/meta/index.ts";
 
 import { Applier } from "../apply/apply-set.ts";
 import { stampNames } from "../apply/stamp.ts";
@@ -33,7 +34,7 @@ import { WorkQueue } from "../queue/work-queue.ts";
 import { Driver } from "./driver.ts";
 import { OwnWrites, stateId } from "./own-writes.ts";
 import { runPass } from "./pass-limit.ts";
-import { Rest } from "./rest.ts";
+import { WriteLimits } from "./write-limits.ts";
 import type { PassResult } from "./steps.ts";
 import { Teller } from "./tell.ts";
 import type { AnyController, Matters, WatchedKind } from "./types.ts";
@@ -67,6 +68,8 @@ const STUCK_MAX = 16;
 /** See the head of this file. */
 export class ControllerRunner {
   readonly name: string;
+  /** What it reconciles. */
+  readonly kind: KindId;
   readonly leaderOnly: boolean;
   readonly #options: RunnerOptions;
   readonly #log: Logger;
@@ -76,7 +79,7 @@ export class ControllerRunner {
   readonly #driver: Driver;
   readonly #wakeReader: CacheReader;
   readonly #ownWrites: OwnWrites;
-  readonly #rest: Rest;
+  readonly #limits: WriteLimits;
   /** Keys of passes that go on although their time, or even their term, is over. */
   readonly #stuck = new Set<string>();
   #queue: WorkQueue | undefined;
@@ -87,6 +90,7 @@ export class ControllerRunner {
     const { controller, informers, client, events, world, metrics } = options;
     this.#options = options;
     this.name = controller.name;
+    this.kind = controller.kind;
     this.leaderOnly = controller.spec.leaderOnly ?? true;
     this.#log = options.logger.child({ controller: controller.name });
     this.#primary = informers.want({ kind: controller.kind });
@@ -100,7 +104,12 @@ export class ControllerRunner {
     this.#wakeReader = this.#reader(new AbortController().signal);
     this.#ownWrites = new OwnWrites(controller.name);
     const { clock } = world;
-    this.#rest = new Rest({ controller: controller.name, clock, metrics, logger: this.#log });
+    this.#limits = new WriteLimits({
+      controller: controller.name,
+      clock,
+      metrics,
+      logger: this.#log,
+    });
     const shared = {
       controller: controller.name,
       fieldManager: controller.fieldManager,
@@ -127,7 +136,7 @@ export class ControllerRunner {
         ...(options.checks ? { onWritten: (write) => this.#check(write) } : {}),
       }),
       ownWrites: this.#ownWrites,
-      rest: this.#rest,
+      limits: this.#limits,
       teller: new Teller(events),
       world,
       logger: this.#log,
@@ -330,13 +339,13 @@ export class ControllerRunner {
         abort,
         onTimeout: () => {
           metrics.timeouts.inc(labels);
-          this.#log.warn("pass is over its time", { object: key, timeoutMs });
+          this.#log.warn("pass exceeds its timeout", { object: key, timeoutMs });
         },
       });
       if (how === "ended") continue;
       this.#stuck.add(key);
       metrics.stuck.set(labels, this.#stuck.size);
-      this.#log.error("pass does not end; its object waits for it", { object: key });
+      this.#log.error("pass does not end; its object is blocked", { object: key });
       if (this.#stuck.size >= STUCK_MAX && !abort.aborted) await ended;
     }
   }
@@ -398,7 +407,7 @@ export class ControllerRunner {
       case "done":
         queue.succeeded(key);
         if (result.requeueAfterMs !== undefined) {
-          const delayMs = this.#rest.requeueMs(key, result.requeueAfterMs);
+          const delayMs = this.#limits.requeueMs(key, result.requeueAfterMs);
           queue.addAfter(key, delayMs, "background");
         }
         reconciles.inc({

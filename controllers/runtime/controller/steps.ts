@@ -13,12 +13,14 @@ import type { CacheReader } from "../cache/reader.ts";
 import type { Client } from "../client/client.ts";
 import { computeConditions } from "../conditions/conditions.ts";
 import type { StatusWriter } from "../conditions/status-writer.ts";
+import { withoutUnknown } from "../conditions/unknown-status.ts";
+import { explainField } from "../fields/explain.ts";
 import { findUnsupported } from "../fields/unsupported.ts";
 import type { Kind, Live, ObjectKey } from "../kinds/kind.ts";
 import { keyText } from "../kinds/kind.ts";
 import type { World } from "../base/timers.ts";
 import type { OwnWrites } from "./own-writes.ts";
-import type { Rest } from "./rest.ts";
+import type { WriteLimits } from "./write-limits.ts";
 import type { Teller } from "./tell.ts";
 import type { AnyController, ChangeSet, Outcome, Rendered } from "./types.ts";
 
@@ -32,7 +34,7 @@ export interface StepsOptions {
   readonly applier: Applier;
   readonly statusWriter: StatusWriter;
   readonly ownWrites: OwnWrites;
-  readonly rest: Rest;
+  readonly limits: WriteLimits;
   readonly teller: Teller;
   readonly world: World;
   readonly logger: Logger;
@@ -68,6 +70,8 @@ export type HeldFinalizer = Pick<
 >;
 
 const UNSUPPORTED_MAX = 8;
+/** Until the whole status is tried again with a kind whose schema is too old for it. */
+const OLD_SCHEMA_RETRY_MS = 60_000;
 /** For children that only we can delete. */
 const CLEANUP_MS = 600_000;
 
@@ -129,26 +133,36 @@ export class Steps {
       escapeAnnotation: this.finalizer.escapeAnnotation,
     });
     const status = { ...draft.fields, observedGeneration: generation, conditions };
-    const { statusWriter, rest, teller } = this.#options;
+    const { statusWriter, limits, teller } = this.#options;
     const key = keyText(pass.key);
     const edited = isEdited(pass.live);
-    const written = await statusWriter.write(pass.live, status, {
+    const options = {
       signal,
       outcome: outcome.kind,
-      mayWrite: (paths) => edited || rest.mayWriteStatus(key, paths),
-    });
-    if (written === "written") teller.conditions(pass.live, previous, conditions);
-    teller.draft(pass.live, draft);
-    return written === "deferred" ? rest.statusWaitMs(key) : 0;
+      mayWrite: (paths: readonly string[]) => edited || limits.mayWriteStatus(key, paths),
+    };
+    try {
+      const written = await statusWriter.write(pass.live, status, options);
+      if (written === "written") teller.conditions(pass.live, previous, conditions);
+      teller.draft(pass.live, draft);
+      return written === "deferred" ? limits.statusWaitMs(key) : 0;
+    } catch (cause) {
+      const { group } = this.kind;
+      const known = withoutUnknown({ status, cause, group, previous, now });
+      if (known === undefined) throw cause;
+      const written = await statusWriter.write(pass.live, known, options);
+      if (written === "written") teller.conditions(pass.live, previous, known.conditions);
+      return OLD_SCHEMA_RETRY_MS;
+    }
   }
 
   /** Events about what was done to children, and peace for whom somebody fights with. */
   tell(pass: Pass, changeSet: ChangeSet): void {
-    const { contested, informers, rest } = this.#options;
+    const { contested, informers, limits } = this.#options;
     const remade = changeSet.changes.filter((one) => one.again === true);
     const fought = remade.length > 0 || changeSet.changes.some((one) => one.action === "Reverted");
     if (fought) contested(pass.key);
-    if (remade.length > 0 && rest.remadeChildren(keyText(pass.key), remade)) {
+    if (remade.length > 0 && limits.remadeChildren(keyText(pass.key), remade)) {
       informers.doubt(this.kind, pass.key.namespace);
     }
     this.#options.teller.changes(pass.live, changeSet);
@@ -169,13 +183,14 @@ export function renderChildren(
   spec: AnyController["spec"],
   given: Pick<Pass, "live" | "observed" | "plan">,
 ): Rendered {
-  const { served, defaults } = spec;
+  const { served, unserved, defaults } = spec;
   if (served !== undefined) {
     const document = (given.live as { readonly spec?: unknown }).spec;
     const [first, ...others] = findUnsupported(document, served);
     if (first !== undefined) {
-      const also = others.slice(0, UNSUPPORTED_MAX).join(", ");
-      const message = `not served yet${also === "" ? "" : `; nor ${also}`}`;
+      const why = (path: string): string => explainField(path, { served, unserved });
+      const also = others.slice(0, UNSUPPORTED_MAX).map((path) => `${path}: ${why(path)}`);
+      const message = [why(first), ...also].join("; ");
       return { refused: { reason: REASONS.Unsupported, message, path: first } };
     }
   }

@@ -28,7 +28,7 @@ export class Teller {
           type: "Warning",
           reason: REASONS.Reverted,
           action: "Revert",
-          note: `${kind} ${name} was changed by somebody else at ${where}`,
+          note: `${kind} ${name} was changed by another client at ${where}`,
         });
       } else if (action === "Deleted") {
         this.#record(regarding, {

@@ -8,6 +8,8 @@
 // Types are structural on purpose: pure files (`render.ts`, `plan.ts`, `status.ts`,
 // `permissions.ts`, `fields.ts`) cannot import this folder and need not.
 
+import type { ConditionDraft } from "#api/meta/index.ts";
+
 import type { FieldTable } from "../fields/unsupported.ts";
 import type { Kind, KubeObject, Live, LiveObject, ObjectKey } from "../kinds/kind.ts";
 
@@ -93,6 +95,12 @@ export interface PolicyChild {
   /** True: an existing object of this name without any owner of ours is taken over. */
   readonly adopt?: boolean;
   /**
+   * resourceVersion of the live object from which a value was read back that others write, too
+   * (the replicas of an autoscaler). If it has changed since, nothing is written, and another pass
+   * looks again.
+   */
+  readonly basedOn?: string;
+  /**
    * The cluster that it lives in, by the name under which it was added to the manager; its kind is
    * declared with `clusters: "Any"`. The manager's own if not given.
    */
@@ -115,6 +123,8 @@ export interface Refusal {
   readonly message: string;
   /** Path of the field at fault in the user's document; put before the message. */
   readonly path?: string;
+  /** The child that the API server refused; the paths in `message` are then the child's. */
+  readonly child?: { readonly kind: string; readonly name: string };
 }
 
 /** What `render` answers: everything that shall exist, or why nothing is to be touched. */
@@ -175,15 +185,6 @@ export type Outcome =
       /** True once the finalizer's time is over; the driver adds `Stalled=True`. */
       readonly overdue: boolean;
     };
-
-/** A condition as a controller states it; time and generation are added by the status writer. */
-export interface ConditionDraft {
-  readonly type: string;
-  readonly status: "True" | "False" | "Unknown";
-  /** CamelCase, never empty. */
-  readonly reason: string;
-  readonly message: string;
-}
 
 /** An Event that is worth telling besides the changes of conditions, which are told anyway. */
 export interface EventDraft {
@@ -318,6 +319,8 @@ export interface Controller<
   readonly permissions: readonly PermissionRule[];
   /** Fields of spec that are served. Anything else that is set is refused as `Unsupported`. */
   readonly served?: FieldTable;
+  /** Fields of spec that the kind has and that are not served yet; any further one is misspelt. */
+  readonly unserved?: FieldTable;
   /** Handed to `observe` and `act`. */
   readonly port: Port;
   /** Handed to `plan`, `render` and `finalize`. */

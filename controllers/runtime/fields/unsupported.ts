@@ -1,4 +1,4 @@
-// "A set field is honoured or refused": finds what a user has set and nobody serves yet. Pure, no
+// "A set field is honoured or refused": finds fields that are set and not served yet. Pure, no
 // Kubernetes, no node: the table is plain data in the controller's own `fields.ts`.
 
 /**

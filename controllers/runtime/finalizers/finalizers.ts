@@ -1,6 +1,6 @@
 // Adds and removes one finalizer without touching those of others. Adding is a server-side apply
 // with a manager of its own (the list is a set); removing tests the exact list that it changes, so
-// that a finalizer which somebody adds at the same moment is never lost.
+// that a finalizer that another client adds at the same moment is never lost.
 
 import { apiVersionOf } from "#api/meta/index.ts";
 

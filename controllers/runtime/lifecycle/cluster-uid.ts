@@ -1,6 +1,6 @@
 // What a cluster is called: the uid of its namespace kube-system, which lives as long as it does.
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorReasons } from "#api/base/index.ts";
 
 import type { Client } from "../client/client.ts";
 import { KINDS } from "../kinds/builtin.ts";
@@ -25,7 +25,7 @@ export async function readClusterUid(
       if (found !== undefined) return found.metadata.uid;
       log.warn("namespace kube-system is not there, trying again");
     } catch (cause) {
-      log.warn("the API server does not answer, trying again", { error: errorMessage(cause) });
+      log.warn("the API server does not answer, trying again", { error: errorReasons(cause) });
     }
     await sleep(timers, RETRY_MS, signal);
   }

@@ -1,7 +1,7 @@
 // One cluster as the runtime uses it: connections, calls, caches. A manager has its own cluster, on
 // which everything depends, and any number of others beside it, which may be away for as long as
 // they like: their caches fill when they can, their calls fail at once while they do not answer,
-// and nobody waits for them.
+// and no pass waits for them.
 
 import type { Logger } from "#api/base/index.ts";
 import { assert, errorMessage } from "#api/base/index.ts";

@@ -59,6 +59,15 @@ describe("events", () => {
     });
   });
 
+  it("are as long as the server takes, which counts bytes", async () => {
+    const { server, recorder, tell } = setUp();
+    tell("ü".repeat(1_000));
+    await recorder.flushed();
+    const note = server.readAll(KINDS.Event)[0]?.note ?? "";
+    expect(Buffer.byteLength(note)).toBe(1_024);
+    expect(note).toBe("ü".repeat(512));
+  });
+
   it("become a series when repeated, written as its count doubles and at its end", async () => {
     const { clock, server, tell } = setUp();
     const count = () => server.readAll(KINDS.Event)[0]?.series?.count;

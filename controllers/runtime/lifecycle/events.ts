@@ -7,7 +7,7 @@
 import { createHash } from "node:crypto";
 
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { cutUtf8, errorMessage } from "#api/base/index.ts";
 
 import type { Client } from "../client/client.ts";
 import { ApiError, isStatus, TransportError } from "../client/errors.ts";
@@ -39,6 +39,7 @@ export interface EventRecorderOptions {
   readonly metrics: Metrics;
 }
 
+/** In bytes, as the API server counts. */
 const NOTE_MAX = 1_024;
 const PENDING_MAX = 1_000;
 const BURST = 25;
@@ -225,7 +226,7 @@ export class EventRecorder {
         uid,
         resourceVersion,
       },
-      note: input.note.slice(0, NOTE_MAX),
+      note: cutUtf8(input.note, NOTE_MAX),
       type: input.type,
     };
     const written = { writtenCount: 1, writtenAtMs: nowMs };

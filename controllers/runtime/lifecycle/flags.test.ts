@@ -36,7 +36,7 @@ describe("common flags", () => {
 
 describe("parseListen", () => {
   it.each([
-    [":9090", { host: "0.0.0.0", port: 9090 }],
+    [":9090", { host: "::", port: 9090 }],
     ["127.0.0.1:0", { host: "127.0.0.1", port: 0 }],
     ["[::1]:80", { host: "::1", port: 80 }],
   ])("reads %s", (text, want) => expect(parseListen(text)).toEqual(want));

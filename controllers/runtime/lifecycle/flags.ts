@@ -3,8 +3,10 @@
 import { InvalidArgumentError, Option } from "commander";
 import type { Command } from "commander";
 
+import { ANY_HOST } from "#api/base/index.ts";
 import type { ClusterConfig } from "../client/config.ts";
 import { SERVICE_ACCOUNT_DIR } from "../client/config.ts";
+import type { ObjectKey } from "../kinds/kind.ts";
 import type { LogLevel } from "./json-logger.ts";
 import type { ShardOptions } from "./shard.ts";
 
@@ -30,13 +32,27 @@ export interface OperatorFlags {
   readonly logLevel: LogLevel;
 }
 
+/** The pod that this process runs in, by POD_NAMESPACE and POD_NAME; undefined outside of pods. */
+export function podOf(env: Environment): ObjectKey | undefined {
+  const { POD_NAMESPACE: namespace, POD_NAME: name } = env;
+  return namespace === undefined || name === undefined ? undefined : { namespace, name };
+}
+
 /** `host:port` or `:port` (all addresses). Throws InvalidArgumentError naming what is wrong. */
 export function parseListen(text: string): ListenAddress {
   const match = /^(.*):(\d{1,5})$/.exec(text);
   const port = Number(match?.[2]);
   if (match === null || port > 65535) throw new InvalidArgumentError("expected HOST:PORT or :PORT");
   const host = (match[1] ?? "").replace(/^\[|\]$/g, "");
-  return { host: host === "" ? "0.0.0.0" : host, port };
+  return { host: host === "" ? ANY_HOST : host, port };
+}
+
+/** `a,b`: names of objects. Throws InvalidArgumentError naming the one that is none. */
+export function parseNames(text: string): readonly string[] {
+  const names = text.split(",").map((name) => name.trim());
+  const bad = names.find((name) => !/^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$/.test(name));
+  if (bad !== undefined) throw new InvalidArgumentError(`"${bad}" is no name of an object`);
+  return names;
 }
 
 /** `a,b`: names of namespaces. Throws InvalidArgumentError naming the one that is none. */
@@ -105,7 +121,7 @@ export function addOperatorFlags(
     .option("--no-leader-elect", "lead at once; for one process only")
     .option("--health-listen <host:port>", "health and metrics", parseListen, parseListen(":9090"))
     .addOption(
-      new Option("--log-level <level>", "least level that is written")
+      new Option("--log-level <level>", "lowest level that is logged")
         .choices(["debug", "info", "warn", "error"])
         .default("info"),
     );
@@ -125,7 +141,7 @@ export function clusterConfigOf(flags: OperatorFlags, env: Environment): Cluster
   }
   const host = env["KUBERNETES_SERVICE_HOST"];
   if (host === undefined) {
-    throw new InvalidArgumentError("not in a pod: say where the cluster is with --kubeconfig FILE");
+    throw new InvalidArgumentError("not in a pod: name the cluster with --kubeconfig FILE");
   }
   return {
     kind: "in-cluster",

@@ -5,7 +5,7 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { ANY_HOST, errorMessage, hostToBind } from "#api/base/index.ts";
 
 /**
  * @NOTE An import of node:http, though not of the module itself, reads all its names, and one of
@@ -83,7 +83,7 @@ function send(response: ServerResponse, status: number, contentType: string, tex
 function listen(server: Server, options: HealthOptions): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once("error", reject);
-    server.listen(options.port, options.host ?? "0.0.0.0", () => {
+    server.listen(options.port, hostToBind(options.host ?? ANY_HOST), () => {
       server.off("error", reject);
       resolve();
     });

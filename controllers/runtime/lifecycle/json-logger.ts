@@ -4,6 +4,7 @@ import { pino, stdTimeFunctions } from "pino";
 import type { DestinationStream, Logger as Pino } from "pino";
 
 import type { LogFields, Logger } from "#api/base/index.ts";
+import { errorReasons, lineFields } from "#api/base/index.ts";
 
 /** Least severe level that is written. */
 export type LogLevel = "debug" | "info" | "warn" | "error";
@@ -30,7 +31,7 @@ export function createJsonLogger(
 ): Logger {
   const error = (value: unknown): unknown =>
     value instanceof Error
-      ? { type: value.name, message: value.message, stack: value.stack }
+      ? { type: value.name, message: errorReasons(value), stack: value.stack }
       : value;
   const options = {
     level,
@@ -52,11 +53,12 @@ export function createJsonLogger(
   );
 }
 
-function wrap(log: Pino, written: () => void): Logger {
+/** `bound`: what every line tells. pino would write a field again that a line has, too. */
+function wrap(log: Pino, written: () => void, bound: LogFields = {}): Logger {
   const write =
     (level: LogLevel) =>
-    (message: string, fields: LogFields = {}): void => {
-      log[level](fields, message);
+    (message: string, fields?: LogFields): void => {
+      log[level](lineFields(bound, fields), message);
       written();
     };
   return {
@@ -64,7 +66,7 @@ function wrap(log: Pino, written: () => void): Logger {
     info: write("info"),
     warn: write("warn"),
     error: write("error"),
-    child: (fields) => wrap(log.child(fields), written),
+    child: (fields) => wrap(log, written, { ...bound, ...fields }),
   };
 }
 

@@ -10,6 +10,7 @@ import type { InformerRequest } from "../cache/informers.ts";
 import { CacheReader, ownerIndex, ownerIndexValues, viewOf } from "../cache/reader.ts";
 import type { StoreChange } from "../cache/store.ts";
 import type { Client } from "../client/client.ts";
+import { exposeConditions } from "../conditions/condition-gauge.ts";
 import { ControllerRunner } from "../controller/runner.ts";
 import type { AnyController, Index, Reader } from "../controller/types.ts";
 import { KINDS } from "../kinds/builtin.ts";
@@ -257,7 +258,7 @@ export class Manager {
       whenAborted(ended.signal),
     ]);
     const limit = this.#limit(ended.signal, () => {
-      this.#options.logger.warn("what is still at work is broken off");
+      this.#options.logger.warn("remaining work is aborted");
       aborted.abort();
     });
     try {
@@ -357,6 +358,11 @@ export class Manager {
       register: this.#metrics.registry,
       eventLoopMonitoringPrecision: LOOP_SAMPLE_MS,
     });
+    exposeConditions(
+      this.#metrics.registry,
+      this.#runners.map(({ kind }) => kind),
+      () => this.clusters.home.informers.all,
+    );
     const loop = new LoopWatch(this.#world);
     this.#health = await serveHealth({
       ...health,

@@ -6,6 +6,7 @@ import type { ClusterConfig } from "../client/config.ts";
 import { readClusterUid } from "./cluster-uid.ts";
 import type { ListenAddress } from "./flags.ts";
 import { Manager } from "./operator-process.ts";
+import { assertServerVersion, KUBERNETES_MIN } from "./server-version.ts";
 import type { ShardOptions } from "./shard.ts";
 
 /** What every operator can be told from outside. */
@@ -58,7 +59,9 @@ export async function runOperator<Options extends CommonOptions>(setup: {
   });
   try {
     const clusterUid = await readClusterUid(manager.client, log, signal);
-    if (clusterUid !== undefined) await start({ manager, options, clusterUid, log, signal });
+    if (clusterUid === undefined) return 0;
+    await assertServerVersion(manager.client, KUBERNETES_MIN, log);
+    await start({ manager, options, clusterUid, log, signal });
     return 0;
   } catch (cause) {
     log.error("the operator ends", { cause });

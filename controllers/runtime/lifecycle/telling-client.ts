@@ -1,6 +1,6 @@
 // The client of a manager for direct calls, such as those of ports: what it writes is in the caches
-// before the call returns, so that no pass acts on a view that is older than a write of this
-// process, whoever has made it. The engine itself tells the caches in its own way.
+// before the call returns, so that no pass acts on a view that is older than any write of this
+// process. The engine itself tells the caches in its own way.
 
 import type { Informers } from "../cache/informers.ts";
 import type { ApplyOptions, CallOptions, Deleted, DeleteOptions } from "../client/client.ts";

@@ -142,7 +142,7 @@ describe("planChanges", () => {
         "~   ConfigMap shop/w-map  configure",
         '        data.text: "a" -> "b"',
         "+   Service shop/w-svc  create",
-        "=   ConfigMap shop/w-kept  keep, though nobody wants it any more",
+        "=   ConfigMap shop/w-kept  keep, though not desired",
         "",
         "Calls outside Kubernetes:",
         "> Widget shop/w: announce b",

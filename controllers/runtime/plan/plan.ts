@@ -1,7 +1,7 @@
 // Dry-run of whole controllers: what would become of a cluster if these objects were applied to it.
 // The controllers' own functions decide, on caches that are read once and then imagined further:
-// rendered children are put into them, controllers of their kinds go on from there, and whoever
-// would be woken is. Nothing is written anywhere.
+// rendered children are put into them, controllers of their kinds go on from there, and controllers
+// that would be woken are. Nothing is written anywhere.
 //
 // What it cannot know: what the API server's schema, CEL and admission would say, what pods will
 // do, and what programs outside Kubernetes answer. Such steps end in a wait that says for what.
@@ -59,12 +59,31 @@ export async function planChanges(options: PlanOptions): Promise<PlanResult> {
   // The same objects once more without what the user gives: what is left was due in any case.
   const without = new PlanRun({ ...options, live, objects: [] });
   const baseline = await without.result(run.woken);
-  const due = new Set(baseline.changes.map((one) => JSON.stringify(one)));
-  const changes = result.changes.map((one): PlannedChange => {
-    const told = one.action !== "Unchanged" && due.has(JSON.stringify(one));
-    return told ? { ...one, due: true } : one;
+  return {
+    changes: marked(result.changes, baseline.changes, (one) =>
+      one.action === "Unchanged" ? undefined : JSON.stringify(one),
+    ),
+    refusals: marked(result.refusals, baseline.refusals),
+    waits: marked(result.waits, baseline.waits),
+    // What is called with may be new each time, such as the uid of an object that is only imagined.
+    calls: marked(result.calls, baseline.calls, ({ calls, ...about }) =>
+      JSON.stringify([about, calls.map((call) => (call as { readonly kind?: unknown }).kind)]),
+    ),
+    notes: result.notes,
+  };
+}
+
+/** `all`, with a mark on those whose text is that of one in `baseline`. */
+function marked<T extends object>(
+  all: readonly T[],
+  baseline: readonly T[],
+  textOf: (one: T) => string | undefined = (one) => JSON.stringify(one),
+): readonly (T & { readonly due?: true })[] {
+  const due = new Set(baseline.map(textOf));
+  return all.map((one) => {
+    const text = textOf(one);
+    return text !== undefined && due.has(text) ? { ...one, due: true } : one;
   });
-  return { ...result, changes };
 }
 
 interface Woken {
@@ -189,7 +208,7 @@ class PlanRun {
       if (isHeld(spec, parent, { observed, rendered })) await this.#hold(controller, live);
       outcome = await this.#children(id, controller, parent, rendered);
       if (outcome.kind === "refused" && spec.explain !== undefined) {
-        const refusal = spec.explain(observed, plan, outcome.refusal);
+        const { child: _, ...refusal } = spec.explain(observed, plan, outcome.refusal);
         this.#refusals.set(id, { ...about, ...refusal });
       }
     }

@@ -1,6 +1,7 @@
 // A plan for people: a tree of who makes what, one sign per object as in a diff, fields below it,
 // and at the end what is refused, what is waited for, and the sum. Pure.
 
+import { concernOf } from "./concern.ts";
 import type { PlannedChange, PlannedObject, PlanResult } from "./types.ts";
 
 const SIGNS: Readonly<Record<PlannedChange["action"], string>> = {
@@ -14,7 +15,7 @@ const WORDS: Readonly<Record<PlannedChange["action"], string>> = {
   Create: "create",
   Configure: "configure",
   Delete: "delete",
-  Keep: "keep, though nobody wants it any more",
+  Keep: "keep, though not desired",
   Unchanged: "unchanged",
 };
 const VALUE_MAX = 100;
@@ -22,11 +23,13 @@ const VALUE_MAX = 100;
 const INTERNAL =
   /^metadata\.(annotations|labels)\[[^\]]*\/(owner|owner-uid|applied-fields|prune)\]$/;
 
-/** The text, with a line break at its end. */
-export function printPlan(plan: PlanResult): string {
+/** The text, with a line break at its end: what concerns the given objects, the rest as a count. */
+export function printPlan(all: PlanResult): string {
+  const { plan, rest } = concernOf(all);
   const lines: string[] = [];
   const roots = plan.changes.filter((one) => !hasParent(one, plan.changes));
   for (const root of roots) printTree(root, plan.changes, "", lines);
+  if (rest.length > 0) lines.push(restText(rest));
   section(
     lines,
     "Refused",
@@ -52,6 +55,12 @@ export function printPlan(plan: PlanResult): string {
   );
   lines.push("", sum(plan));
   return `${lines.join("\n").trimStart()}\n`;
+}
+
+function restText(rest: readonly PlannedChange[]): string {
+  const due = rest.filter((one) => one.action !== "Unchanged").length;
+  const also = due === 0 ? "" : `, ${due} changed in any case`;
+  return `  not of these files: ${rest.length - due} unchanged${also}`;
 }
 
 function printTree(

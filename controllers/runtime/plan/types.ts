@@ -41,6 +41,8 @@ export interface PlannedRefusal extends PlannedObject {
   readonly message: string;
   /** Path of the field at fault in this object. */
   readonly path?: string;
+  /** True if it is so without the given objects, too. */
+  readonly due?: true;
 }
 
 /** Something that has to happen before more can be said. */
@@ -48,12 +50,14 @@ export interface PlannedWait extends PlannedObject {
   readonly by: string;
   readonly reason: string;
   readonly message: string;
+  readonly due?: true;
 }
 
 /** Calls outside Kubernetes that a controller would make for an object. */
 export interface PlannedCalls extends PlannedObject {
   readonly by: string;
   readonly calls: readonly unknown[];
+  readonly due?: true;
 }
 
 /** The whole answer. Changes are in the order in which controllers come to them. */

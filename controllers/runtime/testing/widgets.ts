@@ -2,18 +2,11 @@
 // function that a controller can have.
 
 import type { Clock, Logger } from "#api/base/index.ts";
-import type { Condition } from "#api/meta/index.ts";
+import type { Condition, ConditionDraft } from "#api/meta/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 
-import type {
-  AnyController,
-  Child,
-  ConditionDraft,
-  Controller,
-  Outcome,
-  Rendered,
-} from "../controller/types.ts";
+import type { AnyController, Child, Controller, Outcome, Rendered } from "../controller/types.ts";
 import { defineController } from "../controller/types.ts";
 import { KINDS } from "../kinds/builtin.ts";
 import type { Kind, KubeObject, Live, ObjectKey } from "../kinds/kind.ts";

@@ -42,10 +42,6 @@ test("a module without staging has no replace lines", () => {
   );
 });
 
-test("a program of the standard library only needs no module", () => {
-  expect(renderGoMod(recipe("pause"), "")).toBe("module oaas.local/pause\n\ngo 1.24.0\n");
-});
-
 test("every link of the Kubernetes binary is a case of its main", () => {
   const { main, links } = recipe("kube");
   for (const link of links) expect(main).toContain(`case "${link}":`);

@@ -1,15 +1,20 @@
-// The sources of the programs that a cluster needs and that no distribution carries in the wanted
-// version. Each is a main package of a few lines over published Go modules; this file renders them
-// and the go.mod beside it. Pure: the builder in binaries.ts writes and compiles them.
-import { COREDNS_VERSION, ETCD_VERSION, KUBERNETES_VERSION } from "../versions.ts";
+// The programs that a cluster needs and that no distribution carries in the wanted version, as Go
+// sources: a main package of a few lines over published modules and the go.mod beside it. Pure:
+// compile.ts writes and compiles them where no ready-built program (releases.ts) answers.
+import {
+  COREDNS_VERSION,
+  ETCD_VERSION,
+  KUBERNETES_VERSION,
+  METRICS_SERVER_VERSION,
+} from "../versions.ts";
 
 /** One Go program to build. */
 export interface Recipe {
   /** Name of the binary and of its folder. */
-  readonly name: "kube" | "etcd" | "coredns" | "pause";
+  readonly name: "kube" | "etcd" | "coredns" | "metrics-server";
   readonly version: string;
-  /** Module whose go.mod decides the Go version and the replace lines; none for std-only mains. */
-  readonly module?: string;
+  /** Module whose go.mod decides the Go version and the replace lines. */
+  readonly module: string;
   readonly main: string;
   readonly ldflags: string;
   /** Further names under which the same binary is found (argv[0] chooses the program). */
@@ -78,16 +83,32 @@ export const RECIPES: readonly Recipe[] = [
     staging: false,
     coldBuild: "about 1 minute",
   },
-  {
-    name: "pause",
-    version: "v1",
-    main: renderPauseMain(),
-    ldflags: "-s -w",
-    links: [],
-    staging: false,
-    coldBuild: "a few seconds",
-  },
 ];
+
+/** What `kubectl top` and autoscalers ask; only with monitoring. */
+export const METRICS_SERVER: Recipe = {
+  name: "metrics-server",
+  version: METRICS_SERVER_VERSION,
+  module: "sigs.k8s.io/metrics-server",
+  main: [
+    "package main",
+    "",
+    "import (",
+    '\t"os"',
+    "",
+    '\tserver "k8s.io/apiserver/pkg/server"',
+    '\t"k8s.io/component-base/cli"',
+    '\t"sigs.k8s.io/metrics-server/cmd/metrics-server/app"',
+    ")",
+    "",
+    "func main() { os.Exit(cli.Run(app.NewMetricsServerCommand(server.SetupSignalHandler()))) }",
+    "",
+  ].join("\n"),
+  ldflags: "-s -w",
+  links: [],
+  staging: false,
+  coldBuild: "about 5 minutes",
+};
 
 function renderKubeMain(): string {
   const alias = (name: string): string => name.replaceAll("-", "");
@@ -164,33 +185,6 @@ func main() {
 `;
 }
 
-/** The first process of every pod: holds the namespaces, reaps orphans, ends on SIGTERM. */
-function renderPauseMain(): string {
-  return `package main
-
-import (
-	"os"
-	"os/signal"
-	"syscall"
-)
-
-func main() {
-	signals := make(chan os.Signal, 16)
-	signal.Notify(signals, syscall.SIGCHLD, syscall.SIGINT, syscall.SIGTERM)
-	for received := range signals {
-		if received != syscall.SIGCHLD {
-			return
-		}
-		for {
-			if pid, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil); pid <= 0 || err != nil {
-				break
-			}
-		}
-	}
-}
-`;
-}
-
 /**
  * The go.mod of a recipe. `upstream` is the text of the required module's own go.mod: its \`go\`
  * line is taken over, and with \`staging\` every \`k8s.io/X => ./staging/...\` line becomes the
@@ -200,7 +194,6 @@ func main() {
 export function renderGoMod(recipe: Recipe, upstream: string): string {
   const go = /^go (\S+)$/m.exec(upstream)?.[1] ?? "1.24.0";
   const lines = [`module oaas.local/${recipe.name}`, "", `go ${go}`];
-  if (recipe.module === undefined) return `${lines.join("\n")}\n`;
   lines.push("", `require ${recipe.module} ${recipe.version}`);
   if (recipe.staging) {
     const published = recipe.version.replace(/^v1\./, "v0.");

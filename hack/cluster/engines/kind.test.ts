@@ -24,7 +24,7 @@ test("up without disks makes a cluster with the wanted workers and its own kubec
     { when: "kind get clusters", stdout: "other\n" },
     { when: "kind get nodes", stdout: "oaas-t-worker\noaas-t-control-plane\n" },
   ]);
-  const cluster = await engine.up({ name: "t", nodes: 1, disks: { volumes: 0, raw: 0 } });
+  const cluster = await engine.up({ name: "t", nodes: 1, disks: { volumes: 0, raw: 0, large: 0 } });
   expect(runner.lines).toEqual([
     "docker info",
     "kind version",
@@ -44,7 +44,7 @@ test("disks are formatted, mounted and offered before the releaser starts", asyn
     { when: "kind get clusters", stdout: "" },
     { when: "kind get nodes", stdout: "oaas-t-worker\n" },
   ]);
-  await engine.up({ name: "t", nodes: 1, disks: { volumes: 1, raw: 0, volumeMib: 64 } });
+  await engine.up({ name: "t", nodes: 1, disks: { volumes: 1, raw: 0, volumeMib: 64, large: 0 } });
   const after = runner.lines.slice(6).map((line) => line.slice(0, 70));
   expect(after).toMatchInlineSnapshot(`
 [

@@ -101,5 +101,5 @@ test("status shows the nodes", async () => {
 test("nodes cannot be switched", async () => {
   const { engine } = engineOn([]);
   const cluster = await engine.up(SPEC);
-  expect(() => cluster.node("a")).toThrow("somebody else's");
+  expect(() => cluster.node("a")).toThrow("do not belong to this tool");
 });

@@ -1,5 +1,5 @@
-// Engine `kubeconfig`: a cluster that somebody else runs, only when asked for by name. Nothing is
-// made and nothing removed but our own copy of the context; images go through a registry.
+// Engine `kubeconfig`: an existing cluster, only when asked for by name. Nothing is made and
+// nothing removed but our own copy of the context; images go through a registry.
 import { createReadStream, existsSync } from "node:fs";
 import { join } from "node:path";
 import { extract } from "tar-stream";
@@ -97,7 +97,7 @@ function attach(
     node: (name) => {
       throw new ClusterError(
         "CLUSTER_UNSUPPORTED",
-        `engine kubeconfig cannot switch ${name}: its nodes are somebody else's`,
+        `engine kubeconfig cannot switch ${name}: its nodes do not belong to this tool`,
       );
     },
     logs: (folder) => collectObjects(target, folder),

@@ -1,5 +1,5 @@
-// The TypeScript program that holds the types of kinds: anybody's files under anybody's tsconfig.
-// Nothing of the result is emitted, so options that are about emitting are dropped.
+// The TypeScript program that holds the types of kinds: any files under any tsconfig. Nothing of
+// the result is emitted, so options that are about emitting are dropped.
 
 import { dirname, relative } from "node:path";
 

@@ -122,7 +122,7 @@ it("our own CRDs and all goldens are structural by the rules of the API server",
   const crds = join(import.meta.dirname, "..", "..", "..", "crds");
   const files = [crds, folder].flatMap((dir) =>
     readdirSync(dir)
-      .filter((file) => file.endsWith(".yaml") && file !== "kustomization.yaml")
+      .filter((file) => file.endsWith(".yaml"))
       .map((file) => join(dir, file)),
   );
   expect(files.length).toBeGreaterThan(HANDLED.length);

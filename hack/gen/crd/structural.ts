@@ -325,7 +325,7 @@ export class StructuralCompiler {
         this.#refuse(inner, "is no string in YAML 1.1 unless quoted; kubectl would not find it");
       }
       if (member["default"] !== undefined && required.includes(name)) {
-        this.#refuse(inner, "has a default, so nobody needs to set it; make it optional");
+        this.#refuse(inner, "is required and has a default; make it optional");
       }
       compiled[name] = this.#node(member, inner);
     }

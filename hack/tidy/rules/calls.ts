@@ -48,7 +48,9 @@ function impureCalls(path: string, syntax: SyntaxFacts): readonly Found[] {
 }
 
 function environmentReads(path: string, syntax: SyntaxFacts): readonly Found[] {
-  if (ENVIRONMENT_FILES.test(path) || placeOf(path)?.layer === "6 tools") return [];
+  const layer = placeOf(path)?.layer;
+  // The environment of a command is its user's.
+  if (ENVIRONMENT_FILES.test(path) || layer === "6 tools" || layer === "5 command") return [];
   return syntax.accesses
     .filter(({ text }) => text === "process.env")
     .map(({ line }) => ({

@@ -26,6 +26,7 @@ export type Layer =
   | "4c kind"
   | "4d image"
   | "5 operator"
+  | "5 command"
   | "6 tools";
 
 const BELOW_CONTROL: readonly Layer[] = ["0 base", "1 api", "2c objects"];
@@ -46,26 +47,39 @@ const ALLOWED: Readonly<Record<Layer, readonly Layer[]>> = {
   "4c kind": [...BELOW_CONTROL, "3c runtime"],
   "4d image": [...BELOW_DATA, "3d platform", "3d rawstor", "3d sdk"],
   "5 operator": [...BELOW_CONTROL, "2c pure kind", "3c runtime", "4c kind"],
+  // What is served in `oaas dev` is what the images run, and methods are bound as in a cluster.
+  "5 command": [...BELOW_DATA, "2c pure kind", "3d platform", "3d sdk", "4d image"],
   "6 tools": [],
 };
 
-/**
- * Folders of controllers/runtime, from the bottom: values come from earlier ones only. Types may be
- * named everywhere: what a controller says is a word of all folders.
- */
-const RUNTIME_FOLDERS: readonly string[] = [
-  "base",
-  "kinds",
-  "queue",
-  "fields",
-  "client",
-  "cache",
-  "finalizers",
-  "apply",
-  "conditions",
-  "controller",
-  "lifecycle",
-  "plan",
+/** Folders of one unit that lie above each other. */
+interface FolderOrder {
+  readonly unit: string;
+  /** From the bottom: a file imports from its own folder and earlier ones only. */
+  readonly folders: readonly string[];
+  /** Types may be named everywhere. */
+  readonly sharesTypes: boolean;
+}
+
+const FOLDER_ORDERS: readonly FolderOrder[] = [
+  {
+    unit: "controllers/runtime",
+    folders: [
+      ...["base", "kinds", "queue", "fields", "client", "cache", "finalizers", "apply"],
+      ...["conditions", "controller", "lifecycle", "plan"],
+    ],
+    // What a controller says is a word of all folders.
+    sharesTypes: true,
+  },
+  {
+    unit: "workloads/odgm",
+    folders: [
+      ...["base", "archive", "storage", "raft", "meta"],
+      ...["shards", "shards/basic", "shards/mst", "shards/raft"],
+      ...["member", "moves", "backup", "events", "invoke", "serve", "serve/zenoh", "process"],
+    ],
+    sharesTypes: false,
+  },
 ];
 
 /** Layers that compile without Node and know no clock, randomness or I/O. */
@@ -87,6 +101,8 @@ export function placeOf(path: string): Place | undefined {
       return placeOfController(second, below);
     case "operators":
       return { layer: "5 operator", unit: `operators/${second}` };
+    case "cli":
+      return { layer: "5 command", unit: "cli" };
     case "workloads":
       return placeOfWorkload(second, rest);
     default:
@@ -149,19 +165,24 @@ export function refusalOf(from: string, to: string, isTypeOnly = false): string 
   const target = placeOf(to);
   if (source === undefined || target === undefined || source.layer === "6 tools") return undefined;
   if (target.layer === "6 tools") return `${to} is for tests and tools only`;
-  if (!isTypeOnly && isUpwardInRuntime(from, to)) return `${to} is above ${from}`;
+  if (isUpward(from, to, isTypeOnly)) return `${to} is above ${from}`;
   if (isSameUnit(source, target)) return undefined;
   if (ALLOWED[source.layer].includes(target.layer)) return undefined;
   if (source.layer === target.layer) return `${source.unit} may not import ${target.unit}`;
   return `layer ${source.layer} may not import layer ${target.layer} (${to})`;
 }
 
-function isUpwardInRuntime(from: string, to: string): boolean {
-  const [source = -1, target = -1] = [from, to].map((path) => {
-    const [top, unit, folder = ""] = path.split("/");
-    return top === "controllers" && unit === "runtime" ? RUNTIME_FOLDERS.indexOf(folder) : -1;
-  });
-  return source >= 0 && target > source;
+function isUpward(from: string, to: string, isTypeOnly: boolean): boolean {
+  const order = FOLDER_ORDERS.find(({ unit }) => from.startsWith(`${unit}/`));
+  if (order === undefined || !to.startsWith(`${order.unit}/`)) return false;
+  if (isTypeOnly && order.sharesTypes) return false;
+  return heightOf(to, order) > heightOf(from, order);
+}
+
+/** Files beside the folders, and those in folders that have no place yet, are above all. */
+function heightOf(path: string, { unit, folders }: FolderOrder): number {
+  const height = folders.findLastIndex((folder) => path.startsWith(`${unit}/${folder}/`));
+  return height < 0 ? folders.length : height;
 }
 
 /** Within a unit everything goes, except that the pure files of a kind do not know the others. */

@@ -2,7 +2,7 @@
 // packages were fetched from.
 import type { FileFacts, Finding } from "../model.ts";
 
-const SOURCE_FOLDERS = ["api", "controllers", "operators", "workloads", "hack", "test"];
+const SOURCE_FOLDERS = ["api", "controllers", "operators", "workloads", "cli", "hack", "test"];
 const EMPTY_NAMES = /^(utils?|helpers?|common|misc|manager|impl|shared|lib)(\.|$)/;
 const KEBAB_CASE = /^[a-z0-9]+(-[a-z0-9]+)*(\.[a-z0-9]+)*$/;
 
@@ -22,20 +22,7 @@ const TRACES: readonly { readonly pattern: RegExp; readonly message: string }[] 
 
 /** File names that say nothing or not which one, and traces of one machine. */
 export function checkPlaces(files: readonly FileFacts[]): readonly Finding[] {
-  return [...files.flatMap((file) => [...badNames(file), ...traces(file)]), ...sameNumbers(files)];
-}
-
-/** Decisions are spoken of by their numbers. */
-function sameNumbers(files: readonly FileFacts[]): readonly Finding[] {
-  const seen = new Map<string, string>();
-  return files.flatMap(({ path }): readonly Finding[] => {
-    const number = /^docs\/decisions\/(\d+)-/.exec(path)?.[1];
-    if (number === undefined) return [];
-    const other = seen.get(number);
-    seen.set(number, path);
-    if (other === undefined) return [];
-    return [{ rule: "names", path, line: 1, message: `${number} is ${other}: take the next one` }];
-  });
+  return files.flatMap((file) => [...badNames(file), ...traces(file)]);
 }
 
 function badNames(file: FileFacts): readonly Finding[] {

@@ -1,12 +1,13 @@
 import { describe, expect, it } from "@jest/globals";
 
 import type { Clock, Logger } from "#api/base/index.ts";
+import { defaultAuthorityPolicy as policy } from "#controllers/certificates/authority.ts";
+import type { SecretStore, SecretView } from "#controllers/certificates/keeper.ts";
+import { recheckDelayMs, SecretChangedError } from "#controllers/certificates/keeper.ts";
 import { CERTIFICATE_ANNOTATIONS } from "#controllers/odgm-collection/port.ts";
 
 import { OwnCertificate } from "../grpc/identity.ts";
-import { defaultAuthorityPolicy as policy } from "./authority.ts";
-import type { SecretStore, SecretView } from "./keeper.ts";
-import { CertificateKeeper, recheckDelayMs, SecretChangedError, SYSTEM_SECRETS } from "./keeper.ts";
+import { CertificateKeeper, SYSTEM_SECRETS } from "./keeper.ts";
 
 const day = 24 * 60 * 60 * 1000;
 const silent: Logger = {

@@ -5,7 +5,7 @@ import type { PeerCertificate } from "node:tls";
 import type { ChannelCredentials, ServerCredentials } from "@grpc/grpc-js";
 import { experimental } from "@grpc/grpc-js";
 
-import { uriNames } from "./peer-names.ts";
+import { uriNames } from "#controllers/certificates/peer-names.ts";
 
 /** CA bundle, certificate and key, all PEM. */
 export interface TlsFiles {
@@ -108,7 +108,7 @@ export function clientCredentials(own: OwnCertificate, serverIdentity: string): 
     checkServerIdentity: (_host, certificate) => {
       const name = peerIdentity(certificate);
       if (name === serverIdentity) return undefined;
-      return new Error(`server is ${name ?? "nobody we know"}, expected ${serverIdentity}`);
+      return new Error(`server is ${name ?? "an unknown owner"}, expected ${serverIdentity}`);
     },
   });
 }

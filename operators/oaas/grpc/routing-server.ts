@@ -9,7 +9,7 @@ import type {
 import { Server, status as grpcStatus } from "@grpc/grpc-js";
 
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { ANY_HOST, errorReasons } from "#api/base/index.ts";
 import type { ClsRouting, ClsRoutingRequest, ClsRoutingTable } from "#api/gen/oprc-route_pb.ts";
 import { ClsRoutingSchema, RoutingService } from "#api/gen/oprc-route_pb.ts";
 
@@ -72,8 +72,18 @@ export class RoutingServer {
     });
   }
 
-  /** Listens; answers the bound port. */
-  listen(address: string, own: OwnCertificate): Promise<number> {
+  /** Listens, on IPv4 alone if all addresses are asked for and IPv6 is off; answers the port. */
+  async listen(address: string, own: OwnCertificate): Promise<number> {
+    const everywhere = `[${ANY_HOST}]:`;
+    if (!address.startsWith(everywhere)) return await this.#bind(address, own);
+    try {
+      return await this.#bind(address, own);
+    } catch {
+      return await this.#bind(address.replace(everywhere, "0.0.0.0:"), own);
+    }
+  }
+
+  #bind(address: string, own: OwnCertificate): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#server.bindAsync(address, serverCredentials(own), (error, port) => {
         if (error === null) resolve(port);
@@ -116,7 +126,7 @@ export class RoutingServer {
     call.on("close", stop);
     call.on("error", (error) => {
       stop();
-      this.#log.debug("routing watch ended", { error: errorMessage(error) });
+      this.#log.debug("routing watch ended", { error: errorReasons(error) });
     });
     push();
   }

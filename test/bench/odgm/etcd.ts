@@ -1,7 +1,6 @@
 // An etcd cluster of three members on loopback, and the load of etcd's own client (go/etcd) on it.
 import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
-import { createServer } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 
@@ -11,6 +10,7 @@ import { check } from "#hack/cluster/run.ts";
 import { cpuSeconds } from "#test/bench/operator/proc.ts";
 import { makeAuthority, writeLeaf } from "#test/conformance/odgm/certificates.ts";
 import { scratch } from "#test/conformance/odgm/odgm-process.ts";
+import { freePorts } from "#test/support/free-ports.ts";
 import { buildGoProgram } from "#test/support/go-program.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
@@ -193,25 +193,4 @@ async function statusOf(
     readonly header?: { readonly member_id?: string };
   };
   return { leader: status.leader ?? "0", member: status.header?.member_id ?? "" };
-}
-
-/** Ports that are free, all different: they are held until all are known. */
-async function freePorts(count: number): Promise<readonly number[]> {
-  const servers = await Promise.all(
-    Array.from({ length: count }, async () => {
-      const server = createServer();
-      await new Promise<void>((resolve, reject) => {
-        server.once("error", reject);
-        server.listen(0, "127.0.0.1", () => resolve());
-      });
-      return server;
-    }),
-  );
-  const ports = servers.map((server) => {
-    const address = server.address();
-    return typeof address === "object" && address !== null ? address.port : 0;
-  });
-  const closed = servers.map((server) => new Promise((resolve) => server.close(resolve)));
-  await Promise.all(closed);
-  return ports;
 }

@@ -13,7 +13,7 @@ import { load, valueOf } from "./ycsb.ts";
 /** Largest page of a listing. */
 const PAGE = 1024;
 const LOAD_CONCURRENCY = 256;
-/** What the design promises is about so many objects. */
+/** Targets are about so many objects. */
 const JUDGED_AT = 1_000_000;
 
 /** How many objects of which size, in which kind of shard. */

@@ -13,7 +13,6 @@ import {
   renameSync,
   rmSync,
 } from "node:fs";
-import { createServer } from "node:net";
 import { join } from "node:path";
 
 import { build } from "esbuild";
@@ -22,6 +21,7 @@ import { cachesFolder } from "#hack/cluster/build/binaries.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { check } from "#hack/cluster/run.ts";
 import { PROGRAM_OPTIONS } from "#hack/images/program.ts";
+import { freePort } from "#test/support/free-ports.ts";
 
 import { scrape } from "./prometheus.ts";
 import type { SubjectAccess } from "./testbed.ts";
@@ -149,18 +149,6 @@ export async function whenLeading(running: RunningSubject): Promise<void> {
     if ((await scrape(running.metrics))?.leading === true) return;
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
-}
-
-function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.once("error", reject);
-    server.listen(0, "127.0.0.1", () => {
-      const address = server.address();
-      const port = typeof address === "object" && address !== null ? address.port : 0;
-      server.close(() => resolve(port));
-    });
-  });
 }
 
 function whenEnded(child: ChildProcess): Promise<number | string> {

@@ -1,7 +1,8 @@
 // How fast one ost is with one client, over loopback, page cache warm: one JSON line per figure.
-//   npm run bench -- ost [--seconds 3] [--spin 0] [--data DIR]
-// Ratios against another server are only worth something when both run in the same minute on the
-// same cores; so absolute figures are printed, never judged here. 1 MiB at depth 32 must not fail.
+//   npm run bench -- ost [--seconds 3] [--spin 0] [--data DIR] [--beside HOST:PORT]
+// 1 MiB at depth 32 must not fail. With --beside, another server of the published protocol that runs
+// on these cores takes turns with ours, and the ratios are printed: medians of interleaved pairs,
+// above 1 where ours is faster. An object is made there and released.
 import { spawn } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -27,6 +28,15 @@ const loads: readonly Load[] = (["read", "write", "write-sync"] as const).flatMa
   { operation, blockBytes: 1 << 20, depth: 1 },
   { operation, blockBytes: 1 << 20, depth: 32 },
 ]);
+
+/** What a target is chosen for, and so what is compared. */
+const compared: readonly Load[] = (["read", "write"] as const).flatMap((operation) => [
+  { operation, blockBytes: 4096, depth: 1 },
+  { operation, blockBytes: 4096, depth: 32 },
+  { operation, blockBytes: 1 << 20, depth: 1 },
+  { operation, blockBytes: 1 << 20, depth: 4 },
+]);
+const PAIRS = 5;
 
 /** Random aligned I/O at a fixed depth for a while. */
 async function run(object: RemoteObject, load: Load, seconds: number) {
@@ -81,28 +91,72 @@ async function startServer(dataDir: string, spin: string) {
   return { child, port };
 }
 
-const { values } = parseArgs({
-  options: {
-    seconds: { type: "string", default: "3" },
-    spin: { type: "string", default: "0" },
-    data: { type: "string" },
-  },
-});
-const dataDir = values.data ?? (await mkdtemp(join(tmpdir(), "ost-bench-")));
-const { child, port } = await startServer(dataDir, values.spin);
-try {
-  const client = new OstClient({ address: { host: "127.0.0.1", port } });
+/** An object full of data on a server, made anew. */
+async function prepare(address: { readonly host: string; readonly port: number }) {
+  const client = new OstClient({ address });
+  await client.release(id);
   await client.allocate(id, OBJECT_BYTES);
   const object = await client.open(id);
   if (object === undefined) throw new Error("the object was just made");
-  for (let at = 0; at < OBJECT_BYTES; at += 1 << 20) await object.write(at, Buffer.alloc(1 << 20));
+  for (let at = 0; at < OBJECT_BYTES; at += 1 << 20)
+    await object.write(at, Buffer.alloc(1 << 20, 1));
   await object.flush();
-  for (const load of loads) {
-    const figures = await run(object, load, Number(values.seconds));
-    console.log(JSON.stringify({ bench: "ost", ...load, spin: Number(values.spin), ...figures }));
+  return {
+    object,
+    close: async () => {
+      object.close();
+      await client.release(id);
+      client.close();
+    },
+  };
+}
+
+async function compare(ours: RemoteObject, theirs: RemoteObject, seconds: number): Promise<void> {
+  for (const load of compared) {
+    const pairs: { readonly ours: number; readonly theirs: number; readonly ratio: number }[] = [];
+    for (let pair = 0; pair < PAIRS; pair++) {
+      const order = pair % 2 === 0 ? [ours, theirs] : [theirs, ours];
+      const iops = new Map<RemoteObject, number>();
+      for (const object of order) iops.set(object, (await run(object, load, seconds)).iops);
+      const [a = 0, b = 0] = [iops.get(ours), iops.get(theirs)];
+      pairs.push({ ours: a, theirs: b, ratio: a / b });
+    }
+    const median = pairs.sort((a, b) => a.ratio - b.ratio)[PAIRS >> 1];
+    if (median === undefined) throw new Error("no pairs");
+    const { ratio, ...iops } = median;
+    console.log(
+      JSON.stringify({ bench: "ost", ...load, ...iops, ratio: Number(ratio.toFixed(2)) }),
+    );
   }
-  object.close();
-  client.close();
+}
+
+const { values } = parseArgs({
+  options: {
+    seconds: { type: "string" },
+    spin: { type: "string", default: "0" },
+    data: { type: "string" },
+    beside: { type: "string" },
+  },
+});
+const [, host = "", theirPort = ""] = /^(.+):(\d+)$/.exec(values.beside ?? "") ?? [];
+if (values.beside !== undefined && host === "") {
+  throw new Error(`--beside ${values.beside}: not HOST:PORT`);
+}
+const dataDir = values.data ?? (await mkdtemp(join(tmpdir(), "ost-bench-")));
+const { child, port } = await startServer(dataDir, values.spin);
+try {
+  const ours = await prepare({ host: "127.0.0.1", port });
+  if (values.beside === undefined) {
+    for (const load of loads) {
+      const figures = await run(ours.object, load, Number(values.seconds ?? 3));
+      console.log(JSON.stringify({ bench: "ost", ...load, spin: Number(values.spin), ...figures }));
+    }
+  } else {
+    const theirs = await prepare({ host, port: Number(theirPort) });
+    await compare(ours.object, theirs.object, Number(values.seconds ?? 1));
+    await theirs.close();
+  }
+  await ours.close();
 } finally {
   const ended = new Promise((resolve) => child.once("close", resolve));
   child.kill("SIGTERM");

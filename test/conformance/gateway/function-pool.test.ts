@@ -1,4 +1,7 @@
 // How calls of a stateless function spread over connections, which is what Kubernetes balances.
+import { spawn } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { createServer as createHttpServer } from "node:http";
 import type { AddressInfo, Server, Socket } from "node:net";
 import { connect, createServer } from "node:net";
 
@@ -75,6 +78,46 @@ function call(more: Partial<FunctionCall> = {}): Promise<string> {
       (result) => resolve(result instanceof GrpcFailure ? result.code : "done"),
     );
   });
+}
+
+/** Listens and never accepts. */
+const DEAF = `
+const server = require("node:net").createServer();
+server.listen({ port: 0, host: "127.0.0.1", backlog: 1 }, () => {
+  require("node:fs").writeSync(1, String(server.address().port));
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+});`;
+
+/** A port at which connections are neither made nor refused, as at a pod that has just gone. */
+async function startDeaf(): Promise<{ readonly port: number; end(): Promise<void> }> {
+  const child = spawn(process.execPath, ["-e", DEAF], { stdio: ["ignore", "pipe", "inherit"] });
+  const port = await new Promise<number>((resolve) => {
+    child.stdout.once("data", (text: Buffer) => resolve(Number(text.toString())));
+  });
+  for (let isFull = false; !isFull;) {
+    const socket = connect(port, "127.0.0.1").on("error", () => undefined);
+    isFull = await new Promise<boolean>((resolve) => {
+      socket.once("connect", () => resolve(false));
+      setTimeout(() => resolve(true), 300);
+    });
+    if (isFull) socket.destroy();
+    else open.add(socket);
+  }
+  return {
+    port,
+    end: () =>
+      new Promise((resolve) => {
+        child.once("close", () => resolve());
+        child.kill("SIGKILL");
+      }),
+  };
+}
+
+/** Own ports of connections to this port that have no answer yet. */
+function beingMade(port: number): readonly string[] {
+  const to = `:${port.toString(16).toUpperCase().padStart(4, "0")} 02 `;
+  const lines = readFileSync("/proc/net/tcp", "utf8").split("\n");
+  return lines.filter((line) => line.includes(to)).map((line) => line.split(/\s+/)[2] ?? "");
 }
 
 function arrived(count: number): Promise<unknown> {
@@ -154,6 +197,48 @@ describe("FunctionPool", () => {
     await arrived(2);
     gates[1]?.();
     expect(await third).toBe("done");
+  });
+
+  it("makes another connection where one is neither made nor refused", async () => {
+    start({});
+    const deaf = await startDeaf();
+    const url = `http://127.0.0.1:${deaf.port}`;
+    const calls = Array.from({ length: 8 }, () => call({ url }));
+    const first = await waitUntil(() => beingMade(deaf.port).length > 0 && beingMade(deaf.port), {
+      what: "connections being made",
+      deadlineMs: 5_000,
+    });
+    await waitUntil(() => beingMade(deaf.port).some((other) => !first.includes(other)), {
+      what: "another connection",
+      deadlineMs: 10_000,
+    });
+    await deaf.end();
+    await new Promise<void>((resolve) => proxy.close(() => resolve()));
+    await new Promise<void>((resolve) => proxy.listen(deaf.port, "127.0.0.1", () => resolve()));
+    await arrived(8);
+    for (const gate of gates) gate();
+    expect(await Promise.all(calls)).toEqual(Array.from({ length: 8 }, () => "done"));
+  });
+
+  it("does so for functions in plain HTTP, too", async () => {
+    start({});
+    const deaf = await startDeaf();
+    const url = `http://127.0.0.1:${deaf.port}`;
+    const one = call({ url, protocol: "Http" });
+    const first = await waitUntil(() => beingMade(deaf.port).length > 0 && beingMade(deaf.port), {
+      what: "a connection being made",
+      deadlineMs: 5_000,
+    });
+    await waitUntil(() => beingMade(deaf.port).some((other) => !first.includes(other)), {
+      what: "another connection",
+      deadlineMs: 10_000,
+    });
+    await deaf.end();
+    const server = createHttpServer((_request, response) => response.end("fine"));
+    await new Promise<void>((resolve) => server.listen(deaf.port, "127.0.0.1", () => resolve()));
+    expect(await one).toBe("done");
+    server.closeAllConnections();
+    await new Promise((resolve) => server.close(resolve));
   });
 
   it("keeps calls away from who cannot be reached, and looks again", async () => {

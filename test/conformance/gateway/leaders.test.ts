@@ -1,4 +1,4 @@
-// A gateway before partitions with a leader (design 5b, Links and Exactly once): it follows hints,
+// A gateway before partitions with a leader: it follows hints,
 // retries only what is safe within the deadline, and never doubles a write. The members are
 // scripted: they behave as the replicas of a Raft partition do.
 import { join } from "node:path";

@@ -8,13 +8,13 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import type { ClsRoutingTable } from "#api/gen/oprc-route_pb.ts";
 import { ClsRoutingTableSchema } from "#api/gen/oprc-route_pb.ts";
-import type { AuthorityPolicy, KeyPair } from "#operators/oaas/certificates/authority.ts";
+import type { AuthorityPolicy, KeyPair } from "#controllers/certificates/authority.ts";
 import {
   createAuthority,
   defaultAuthorityPolicy,
   issueLeaf,
   trustBundle,
-} from "#operators/oaas/certificates/authority.ts";
+} from "#controllers/certificates/authority.ts";
 import { OwnCertificate } from "#operators/oaas/grpc/identity.ts";
 import type { RouteSource } from "#operators/oaas/grpc/routing-server.ts";
 import { RoutingServer } from "#operators/oaas/grpc/routing-server.ts";
@@ -188,6 +188,26 @@ describe("routes and links over mTLS", () => {
     expect(await saidOf(reader.issue("p.New"))).toMatchObject(whole);
     expect(await saidOf(reader.issue("p.Unknown"))).toBeUndefined();
     expect(await saidOf("anything")).toBeUndefined();
+  });
+
+  it("functions reach the classes of their own namespace without naming it", async () => {
+    const stranger = { linkIdentity: "spiffe://uid/ns/other/odgm/thing", namespace: "other" };
+    source.set([
+      explicitClass("p.New", member.address, trusted),
+      // Nothing answers there.
+      explicitClass("p.Two", "127.0.0.1:9", { ...stranger, otherNamespaces: ["demo"] }),
+      explicitClass("demo/p.Two", member.address, { ...trusted, namespace: "demo" }),
+    ]);
+    await served("p.New");
+    const credential = new CallerCredentials(memberTls, systemClock).issue("p.New");
+    const call = (headers: Record<string, string>) =>
+      fetch(`${gateway.url}/api/class/p.Two/0/objects/a`, { method: "DELETE", headers });
+    expect((await call({ "x-oprc-caller": credential })).status).toBe(204);
+    // The package is in two namespaces: members are told in which the caller is.
+    const said = member.calls.at(-1)?.headers["x-oprc-caller"] ?? "";
+    const reader = new CallerCredentials(memberTls, systemClock);
+    expect(reader.read(said)).toMatchObject({ cls: "demo/p.New", signers: [GATEWAY] });
+    expect((await call({})).status).toBe(502);
   });
 
   it("a member whose certificate has another name is not talked to", async () => {

@@ -320,7 +320,9 @@ describe("refusals", () => {
     [GrpcCode.deadlineExceeded, "DEADLINE_EXCEEDED", 504],
   ])("a member's code %i %s is %i", async (code, reason, status) => {
     members[0].script = (_call, respond) => refuse(respond, code, reason);
-    const response = await fetch(`${gateway.url}/api/class/p.Explicit/0/objects/a`);
+    const response = await fetch(`${gateway.url}/api/class/p.Explicit/0/objects/a`, {
+      headers: { "x-oprc-timeout-ms": "1000" },
+    });
     expect(response.status).toBe(status);
     const retry = response.headers.get("retry-after");
     expect(retry === null).toBe(status !== 503 && status !== 429);
@@ -371,7 +373,7 @@ describe("upstream defect 11: gateway retries never run", () => {
   });
 
   it("stops after the configured attempts", async () => {
-    members[0].script = (_call, respond) => refuse(respond, GrpcCode.unavailable, "STORE_EMPTY");
+    members[0].script = (_call, respond) => refuse(respond, GrpcCode.unavailable, "STORE_REFUSED");
     const response = await fetch(`${gateway.url}/api/class/p.Explicit/0/objects/a`);
     expect(response.status).toBe(503);
     expect(members[0].calls).toHaveLength(3);
@@ -491,7 +493,10 @@ describe("the entity tag of an Mst object", () => {
     expect(etag).toBe(`"3-${"ab".repeat(16)}"`);
     const same = await fetch(url, { headers: { "if-none-match": etag } });
     // What one caller may see is nothing that a cache may show to another.
-    expect([same.status, same.headers.get("vary")]).toEqual([304, "accept, x-oprc-caller"]);
+    expect([same.status, same.headers.get("vary")]).toEqual([
+      304,
+      "accept, x-oprc-caller, x-oprc-namespace",
+    ]);
     const other = { "if-none-match": `"3-${"cd".repeat(16)}"` };
     expect((await fetch(url, { headers: other })).status).toBe(200);
     await fetch(url, { method: "DELETE", headers: { "if-match": etag } });

@@ -30,8 +30,6 @@ import { counterFunctions } from "#workloads/sdk/samples/counter/counter.ts";
 import { echo } from "#workloads/sdk/samples/echo/echo.ts";
 import { randomFunction } from "#workloads/sdk/samples/random/random.ts";
 
-import { waitUntil } from "#test/support/wait.ts";
-
 import { http2Request } from "./support/http2.ts";
 import type { GatewayProgram, Program } from "./support/process.ts";
 import { makeFolder, startGatewayProgram, startProgram } from "./support/process.ts";
@@ -574,21 +572,20 @@ describe("the whole DataService over gRPC: upstream's gateway answered UNIMPLEME
 });
 
 describe("when odgm is away", () => {
-  it("calls fail with 502 and Retry-After, and succeed once it is back with its data", async () => {
+  it("calls wait for it, and fail with 502 and Retry-After at their deadline", async () => {
     await putJson("0/objects/kept", { k: "v" });
     await odgm.kill();
-    const failed = await fetch(url("0/objects/kept"));
+    const brief = { "x-oprc-timeout-ms": "1500" };
+    const failed = await fetch(url("0/objects/kept"), { headers: brief });
     expect([failed.status, failed.headers.get("retry-after")]).toEqual([502, "1"]);
     expect((await fetch(`${gateway.url}/healthz`)).status).toBe(200);
+    const waiting = fetch(url("0/objects/kept"), { headers: { "x-oprc-timeout-ms": "60000" } });
     odgm = await startProgram(
       "odgm",
       ["--listen", odgmAddress, "--data", join(folder.path, "data")],
       "serving",
       { LOG_FORMAT: "json" },
     );
-    await waitUntil(async () => (await fetch(url("0/objects/kept"))).status === 200, {
-      what: "the object after the restart",
-      deadlineMs: 15_000,
-    });
-  }, 40_000);
+    expect((await waiting).status).toBe(200);
+  }, 90_000);
 });

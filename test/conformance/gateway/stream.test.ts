@@ -1,4 +1,4 @@
-// oaas.DataStream and oaas.Link on real sockets (design 5b, Links): a control and a bulk stream per
+// oaas.DataStream and oaas.Link on real sockets: a control and a bulk stream per
 // peer, frames of at most 256 KiB, queues bounded in bytes, deadline and cancel per operation.
 import type { ClientDuplexStream } from "@grpc/grpc-js";
 import { Metadata } from "@grpc/grpc-js";

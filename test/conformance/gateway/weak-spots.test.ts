@@ -1,6 +1,5 @@
-// The real gateway before the real odgm: weak spots of the system we succeed that lie on this path
-// (object-grid.md 1.4, by area; those of Mst shards are in workloads/core/mst/weak-spots.test.ts),
-// and what an outside client gets to retry and to read its own writes with.
+// The real gateway before the real odgm: weak spots of upstream on this path (those of Mst shards are
+// in workloads/core/mst/weak-spots.test.ts), and retries and read-your-writes of outside clients.
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 

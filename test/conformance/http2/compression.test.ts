@@ -1,4 +1,4 @@
-// Compressed messages (grpc/doc/compression.md): what grpc-js sends is taken by our programs, what is
+// Compressed messages of gRPC: what grpc-js sends is taken by our programs, what is
 // malformed or would become too large is refused.
 import { once } from "node:events";
 import { connect } from "node:http2";

@@ -8,7 +8,14 @@ import { KubeConfig } from "@kubernetes/client-node";
 import { Agent, request } from "undici";
 
 import type { KindId } from "#api/meta/index.ts";
-import { CLASS_RUNTIME, ENVIRONMENT, ODGM_COLLECTION, OPACKAGE } from "#api/oaas/v1alpha1/index.ts";
+import {
+  CLASS_RUNTIME,
+  ENVIRONMENT,
+  ODGM_BACKUP,
+  ODGM_COLLECTION,
+  ODGM_RESTORE,
+  OPACKAGE,
+} from "#api/oaas/v1alpha1/index.ts";
 import { OST_TARGET, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
@@ -22,6 +29,8 @@ export const KINDS: readonly KindId[] = [
   OPACKAGE,
   CLASS_RUNTIME,
   ODGM_COLLECTION,
+  ODGM_BACKUP,
+  ODGM_RESTORE,
   OST_TARGET,
   RAWSTOR_VOLUME,
 ];

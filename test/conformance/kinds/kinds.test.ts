@@ -14,6 +14,7 @@ import {
   environmentRefusals,
   odgmCollectionRefusals,
 } from "./refusals/oaas.ts";
+import { odgmBackupRefusals, odgmRestoreRefusals } from "./refusals/backup.ts";
 import { ostTargetRefusals, rawstorVolumeRefusals } from "./refusals/rawstor.ts";
 import type { Refusal } from "./refusals/row.ts";
 import { fieldsOf, fieldsSet, samples, specSchema } from "./samples.ts";
@@ -39,6 +40,8 @@ const REFUSALS: Readonly<Record<string, readonly Refusal[]>> = {
   OPackage: opackageRefusals,
   ClassRuntime: classRuntimeRefusals,
   OdgmCollection: odgmCollectionRefusals,
+  OdgmBackup: odgmBackupRefusals,
+  OdgmRestore: odgmRestoreRefusals,
   OstTarget: ostTargetRefusals,
   RawstorVolume: rawstorVolumeRefusals,
 };
@@ -109,7 +112,8 @@ describe("samples", () => {
 /** Members of one type that is embedded in several places count once. */
 function sharedType(field: string): string {
   return field
-    .replace(/\.provision\.(deployment|knative)\./, ".provision.*.")
+    .replace(/\.classes\.code\b/, ".functions.provision.code")
+    .replace(/\.provision\.(deployment|knative|code)\./, ".provision.*.")
     .replace(/\.(triggers|timers)\.target\./, ".*.target.")
     .replace(/\.probes\.(readiness|liveness|startup)\./, ".probes.*.");
 }
@@ -225,15 +229,24 @@ describe("what a user sees", () => {
   });
 
   it("one command lists every kind", async () => {
+    // The others are there from the tests before.
+    const target = { claim: { name: "c" } };
+    const backup = manifest("OdgmBackup", { collections: ["a"], target }, "listed");
+    expect((await api.create(backup, { dryRun: false })).ok).toBe(true);
+    const restore = manifest("OdgmRestore", { backup: "listed" }, "listed");
+    expect((await api.create(restore, { dryRun: false })).ok).toBe(true);
     const { stdout } = await api.cluster.kubectl(["get", "oaas,rawstor", "-A"]);
     for (const { kind } of KINDS.filter(({ kind: known }) => known !== "OPackage")) {
       expect(stdout.toLowerCase()).toContain(kind.toLowerCase());
     }
   });
 
-  it.each(["oenv", "opkg", "crt", "odgm", "ost", "rvol"])("short name %s works", async (short) => {
-    expect((await api.cluster.kubectl(["get", short], { check: false })).code).toBe(0);
-  });
+  it.each(["oenv", "opkg", "crt", "odgm", "obak", "ores", "ost", "rvol"])(
+    "short name %s works",
+    async (short) => {
+      expect((await api.cluster.kubectl(["get", short], { check: false })).code).toBe(0);
+    },
+  );
 
   it("a collection scales by its nodes", async () => {
     const sample = manifest("OdgmCollection", { collection: "shop.Scaled" }, "scaled");

@@ -159,9 +159,9 @@ export const heldFields: readonly HeldField[] = [
     kind: "RawstorVolume",
     field: "policy.chunkSize",
     base: volume,
-    set: { ...volume, policy: { chunkSize: "Whole" } },
+    set: { ...volume, policy: { chunkSize: "64Mi" } },
     other: { ...volume, policy: { chunkSize: "1Mi" } },
-    written: { ...volume, policy: { chunkSize: "64Mi" } },
+    written: { ...volume, policy: { chunkSize: "Whole" } },
   },
   {
     kind: "RawstorVolume",

@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 import { parseAllDocuments } from "yaml";
 
+import type { Macro } from "#api/oaas/v1alpha1/index.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 
 import { repositoryRoot } from "../kinds/api-server.ts";
@@ -17,7 +18,10 @@ export interface Base {
   readonly manifest: Manifest;
 }
 
-const NAMESPACED = new Set(["OPackage", "ClassRuntime", "OdgmCollection", "RawstorVolume"]);
+const NAMESPACED = new Set([
+  ...["OPackage", "ClassRuntime", "OdgmCollection", "OdgmBackup", "OdgmRestore"],
+  "RawstorVolume",
+]);
 
 function documents(path: string): readonly Manifest[] {
   const text = readFileSync(join(repositoryRoot, "controllers", path), "utf8");
@@ -56,6 +60,18 @@ function onlyFirstDeployment(manifest: Manifest): Manifest {
   return { ...manifest, spec: { ...spec, deployments: spec.deployments.slice(0, 1) } };
 }
 
+/** Its macros before all other functions, as only the first one is mutated. */
+function macrosFirst(manifest: Manifest): Manifest {
+  const spec = manifest.spec as { readonly functions: readonly { readonly macro?: Macro }[] };
+  const macros = spec.functions.flatMap((fn) => {
+    if (fn.macro === undefined) return [];
+    const steps = fn.macro.steps.map((step) => ({ dependsOn: [], ...step }));
+    return [{ ...fn, macro: { ...fn.macro, steps } }];
+  });
+  const others = spec.functions.filter(({ macro }) => macro === undefined);
+  return { ...manifest, spec: { ...spec, functions: [...macros, ...others] } };
+}
+
 /**
  * What triggers and timers call has to be there, so they have packages of their own: one in which
  * entries and a schedule come first, one in which functions and an interval do.
@@ -86,13 +102,63 @@ function listening(first: "entries" | "functions"): Manifest {
   return { ...manifest, spec: { ...spec, classes } };
 }
 
+interface Code {
+  readonly env: readonly object[];
+  readonly envFrom: readonly object[];
+  readonly volumes: readonly object[];
+}
+
+/** The class of the shop that brings its code, with every field of it. */
+const BASKET = (
+  document("opackage/testdata/full.yaml").spec as {
+    readonly classes: readonly { readonly name: string; readonly code?: Code }[];
+  }
+).classes.filter(({ code }) => code !== undefined);
+
+/**
+ * A function with that code, once for each volume. Only the first element of a list is mutated, so
+ * every kind of variable and volume comes first in one of them.
+ */
+const CODED = BASKET.flatMap(({ code }) =>
+  (code?.volumes ?? []).map((_volume, index) => {
+    const { env = [], envFrom = [], volumes = [] } = code ?? {};
+    const lists = {
+      env: turned(env, index),
+      envFrom: turned(envFrom, index),
+      volumes: turned(volumes, index),
+    };
+    return [{ name: "basket", provision: { code: { ...code, ...lists } } }];
+  }),
+);
+
+/** The list from this element on, and then those before it. */
+function turned(list: readonly object[], from: number): readonly object[] {
+  const at = list.length === 0 ? 0 : from % list.length;
+  return [...list.slice(at), ...list.slice(0, at)];
+}
+
+/** What a backup says shows in the Job that it begins at once. */
+const ONCE = { collections: ["notes"], schedule: undefined, suspend: undefined };
+
+/** Collections, and backups of them that never run by themselves. */
+const BACKED_UP: readonly KubeObject[] = [
+  ...["notes", "prices"].map((name) => ({
+    ...{ apiVersion: "oaas.io/v1alpha1", kind: "OdgmCollection" },
+    ...{ metadata: { name, namespace: "default" }, spec: { collection: `shop.${name}` } },
+  })),
+  ...["nightly", "weekly"].map((name) => ({
+    ...{ apiVersion: "oaas.io/v1alpha1", kind: "OdgmBackup" },
+    metadata: { name, namespace: "default" },
+    spec: { collections: ["notes"], target: { claim: { name } }, suspend: true },
+  })),
+];
+
 /** By kind, those with the most fields first. */
 export const BASES: Readonly<Record<string, readonly Base[]>> = {
   Environment: [
     base("edge-full", sample("sample-edge", "Environment"), {
       gatewayAddress: undefined,
       peerAddress: undefined,
-      prometheusUrl: undefined,
       // Less than the others: whoever goes there does so for its place.
       availability: "0.9",
     }),
@@ -101,6 +167,11 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
   ],
   OPackage: [
     base("shop", onlyFirstDeployment(document("opackage/testdata/full.yaml"))),
+    base("flows", macrosFirst(onlyFirstDeployment(document("opackage/testdata/full.yaml")))),
+    base("basket", { ...sample("sample-minimal", "OPackage"), spec: { classes: BASKET } }),
+    ...CODED.map((functions, index) =>
+      base(`coded-${index}`, { ...sample("sample-minimal", "OPackage"), spec: { functions } }),
+    ),
     base("quickstart", sample("quickstart", "OPackage")),
     base("listening", listening("entries")),
     base("timing", listening("functions")),
@@ -112,6 +183,10 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
   ],
   ClassRuntime: [
     base("cart", document("class-runtime/testdata/full.yaml")),
+    base("flows", macrosFirst(document("class-runtime/testdata/full.yaml"))),
+    ...CODED.map((functions, index) =>
+      base(`basket-${index}`, sample("sample-minimal", "ClassRuntime"), { functions }),
+    ),
     base("account", sample("sample-minimal", "ClassRuntime")),
     base("account-dev", sample("sample-minimal", "ClassRuntime"), {
       environment: "edge-dev",
@@ -127,6 +202,15 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
     base("pages", document("odgm-collection/testdata/memory.yaml")),
     base("notes", sample("sample-minimal", "OdgmCollection")),
     base("ledger", sample("sample-group", "OdgmCollection")),
+  ],
+  OdgmBackup: [
+    base("backup-claim", sample("sample-nightly", "OdgmBackup"), ONCE),
+    base("backup-bucket", sample("sample-bucket", "OdgmBackup"), ONCE),
+  ],
+  OdgmRestore: [
+    base("restore-claim", sample("sample-claim", "OdgmRestore"), { collections: ["notes"] }),
+    base("restore-bucket", sample("sample-bucket", "OdgmRestore"), { collections: ["notes"] }),
+    base("restore-named", sample("sample-minimal", "OdgmRestore"), { backup: "nightly" }),
   ],
   OstTarget: [
     base("disk-a", document("ost-target/testdata/folder.yaml"), {
@@ -185,7 +269,14 @@ export function fixtures(kind: string): readonly KubeObject[] {
       spec: { tier: "Dev", region: "us", zone: "us-1" },
     } as KubeObject,
     applied(document("opackage/testdata/base.yaml")),
+    {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: { name: "shelf", namespace: "default", labels: { "oaas.io/class-source": "" } },
+      data: { "shelf.ts": "export default class Shelf {}" },
+    } as KubeObject,
     ...(kind === "Environment" ? PLACED : []),
+    ...(kind === "OdgmBackup" || kind === "OdgmRestore" ? BACKED_UP : []),
   ];
 }
 

@@ -26,6 +26,7 @@ export const VALUES: ByProperty<readonly unknown[]> = {
     "deployments[].requirements.locality.regions": [["eu"], ["us"]],
     "deployments[].requirements.locality.zones": [["eu-1"], ["us-1"]],
     "classes[].storage.size": ["5Gi", "6Gi"],
+    "functions[].macro.steps[].dependsOn": [[], ["nowhere"]],
   },
   ClassRuntime: {
     "collection.nodes": [4, 5],
@@ -33,11 +34,21 @@ export const VALUES: ByProperty<readonly unknown[]> = {
     "constraints.maxReplicas": [8, 9],
     disabledFunctions: [["audit"], ["plain"]],
     environment: ["edge-1", "edge-2"],
+    "functions[].macro.steps[].dependsOn": [[], ["nowhere"]],
     "resolvedClass.functions[].function": ["cart.add", "audit"],
     standbyFunctions: [["cart.add"], ["plain"]],
   },
   OdgmCollection: {
     nodes: [4, 5],
+  },
+  OdgmBackup: {
+    collections: [["notes"], ["prices"]],
+    // Not due while the test runs.
+    schedule: ["0 3 29 2 *", "0 4 29 2 *"],
+  },
+  OdgmRestore: {
+    backup: ["nightly", "weekly"],
+    collections: [["notes"], ["prices"]],
   },
   OstTarget: {
     path: ["/var/lib/rawstor/disks/a", "/var/lib/rawstor/disks/b"],
@@ -45,6 +56,7 @@ export const VALUES: ByProperty<readonly unknown[]> = {
 };
 
 const FOR_PEOPLE = "for people";
+const PACE = "paces changes that follow from measurements";
 
 /** Properties of which nothing shows, and why that is right. */
 export const SILENT: ByProperty<string> = {
@@ -56,10 +68,16 @@ export const SILENT: ByProperty<string> = {
     version: FOR_PEOPLE,
   },
   ClassRuntime: {
+    "enforcement.cooldownSeconds": PACE,
+    "enforcement.maxDeltaPercent": PACE,
+    "enforcement.stabilitySeconds": PACE,
     "functions[].description": FOR_PEOPLE,
     "functions[].variables[].description": FOR_PEOPLE,
     "functions[].variables[].name": FOR_PEOPLE,
     "functions[].variables[].required": FOR_PEOPLE,
+  },
+  OstTarget: {
+    weight: "counts when volumes are placed",
   },
 };
 
@@ -69,6 +87,7 @@ const SINCE_WHEN = "the generation says since when a member has held its replica
 /** Properties whose former value is remembered when they are taken away, and why that is right. */
 export const REMEMBERED: ByProperty<string> = {
   OPackage: {
+    "classes[].storage.class": "a StatefulSet keeps the class of its claims",
     "deployments[].members[].template": NEVER_LOWERED,
     "deployments[].environments": "what is placed stays where it is",
     "deployments[].partitions": "partitions that hold data stay",
@@ -78,11 +97,11 @@ export const REMEMBERED: ByProperty<string> = {
   ClassRuntime: {
     "collection.partitions": "partitions that hold data stay",
     "collection.replicas": SINCE_WHEN,
+    "enforcement.mode": "what is in force keeps its first reason",
     "functions[].requirements.availability": NEVER_LOWERED,
     "functions[].requirements.latencyMs": NEVER_LOWERED,
     "functions[].requirements.throughputRps": NEVER_LOWERED,
     "requirements.availability": NEVER_LOWERED,
-    "requirements.latencyMs": NEVER_LOWERED,
     "requirements.throughputRps": NEVER_LOWERED,
   },
   OdgmCollection: {

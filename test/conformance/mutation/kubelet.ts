@@ -46,6 +46,11 @@ export function runPods(server: FakeApiServer, lost: (address: string) => void):
     if (holds(status, wanted)) continue;
     server.userPatch(KINDS.Deployment, keyOf(metadata), { status: wanted }, "status", "kcm");
   }
+  for (const { metadata, status } of server.readAll(KINDS.Job)) {
+    if (status?.conditions !== undefined) continue;
+    const done = { conditions: [{ type: "Complete", status: "True" }], succeeded: 1 };
+    server.userPatch(KINDS.Job, keyOf(metadata), { status: done }, "status", "kcm");
+  }
   for (const { metadata, spec } of server.readAll(KINDS.Service)) {
     if (spec?.clusterIP !== undefined) continue;
     server.userPatch(KINDS.Service, keyOf(metadata), { spec: { clusterIP: "10.96.0.7" } });

@@ -4,7 +4,8 @@ import { toJson } from "@bufbuild/protobuf";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { KindId } from "#api/meta/index.ts";
-import type { ObjectKey } from "#controllers/runtime/index.ts";
+import { ANNOTATIONS } from "#api/meta/index.ts";
+import type { Live, ObjectKey } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 import type { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 
@@ -21,10 +22,12 @@ export interface Snapshot {
 const NOISE = new Set([
   ...["uid", "resourceVersion", "creationTimestamp", "generation", "managedFields"],
   ...["lastTransitionTime", "observedGeneration", "acceptedGeneration", "deletionTimestamp"],
-  "assignmentGeneration",
+  ...["assignmentGeneration", "lastDueAt"],
 ]);
 /** As the fake API server makes them. */
 const UID = /uid-\d+/g;
+/** Of each restore another one. */
+const RESTORE = /\\"restore\\":\d+/g;
 
 /** Takes it. */
 export function snapshotOf(
@@ -48,6 +51,13 @@ export function snapshotOf(
       }
     }
   }
+  const newest = server
+    .readAll(KINDS.Job)
+    .filter(({ metadata }) => metadata.ownerReferences?.some(({ name }) => name === of.key.name))
+    .toSorted((a, b) => generationOf(a) - generationOf(b))
+    .at(-1);
+  // Each run is a Job of its own; the last one is of the spec as it is.
+  if (newest !== undefined) children["Job"] = text(newest.spec);
   for (const spec of of.committed) {
     const { resolvedClassJson, ...told } = spec;
     const known: unknown = JSON.parse(resolvedClassJson);
@@ -68,11 +78,15 @@ export function differing(a: Snapshot, b: Snapshot): readonly string[] {
   ];
 }
 
+function generationOf({ metadata }: Pick<Live, "metadata">): number {
+  return Number(metadata.annotations?.[ANNOTATIONS.generation]);
+}
+
 function text(value: unknown): string {
   const plain = JSON.stringify(value, (key, member: unknown) =>
     NOISE.has(key) ? undefined : sorted(member),
   );
-  return (plain ?? "").replaceAll(UID, "uid");
+  return (plain ?? "").replaceAll(UID, "uid").replaceAll(RESTORE, "restore");
 }
 
 function sorted(value: unknown): unknown {

@@ -160,7 +160,7 @@ function judge(
       message.startsWith("spec: ") ||
       namesPlace(message, of.steps) ||
       // Another place refers to what had this name.
-      (name !== undefined && message.endsWith(`.${name}`)),
+      (name !== undefined && [".", " "].some((before) => message.endsWith(before + name))),
   );
   const problems = refusals
     .filter((one) => !naming.includes(one) && one.message !== of.base?.message)

@@ -9,6 +9,8 @@ import type { Condition } from "#api/meta/index.ts";
 import { KINDS as OWN_KINDS } from "../kinds/api-server.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
+import { KubeRunPort } from "#controllers/odgm-backup/port.ts";
+import { odgmBackupController, odgmRestoreController } from "#controllers/odgm-backup/reconcile.ts";
 import type {
   CertificateRequest,
   CollectionKey,
@@ -22,6 +24,8 @@ import { opackageController } from "#controllers/opackage/reconcile.ts";
 import type { OstSeen } from "#controllers/ost-target/plan/plan.ts";
 import type { TargetPort } from "#controllers/ost-target/port.ts";
 import { ostTargetController } from "#controllers/ost-target/reconcile.ts";
+import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
+import { OperatorVolumePort } from "#operators/rawstor/map-port.ts";
 import { rawstorVolumeController } from "#controllers/rawstor-volume/reconcile.ts";
 import type { KubeObject, Live, ObjectKey } from "#controllers/runtime/index.ts";
 import { KINDS, Manager } from "#controllers/runtime/index.ts";
@@ -63,6 +67,10 @@ class Members implements CollectionPort {
     for (const address of this.stores.keys()) {
       if (address.startsWith(`${host}:`)) this.stores.delete(address);
     }
+  }
+
+  podRefusal(): Promise<undefined> {
+    return Promise.resolve(undefined);
   }
 
   members(
@@ -259,7 +267,7 @@ export class MutationWorld {
   readonly #running: Promise<void>;
 
   constructor(fixtures: readonly KubeObject[]) {
-    this.#server = new FakeApiServer({ clock: this.#clock, kinds: OWN_KINDS });
+    this.#server = new FakeApiServer({ clock: this.#clock, kinds: [...OWN_KINDS, RAWSTOR_MAP] });
     this.#members = new Members(this.#server);
     for (const object of fixtures) this.put(object);
     const manager = new Manager({
@@ -273,7 +281,7 @@ export class MutationWorld {
     })
       .add(environmentController({ operatorVersion: "test" }))
       .add(opackageController())
-      .add(classRuntimeController({ systemNamespace: "oaas-system" }))
+      .add(classRuntimeController({ systemNamespace: "oaas-system", runnerImage: "runner:1" }))
       .add(
         odgmCollectionController(
           { image: "example.com/odgm:1", systemNamespace: "oaas-system" },
@@ -290,14 +298,21 @@ export class MutationWorld {
           },
           new Targets(this.#server),
         ),
-      )
-      .add(rawstorVolumeController());
+      );
+    const backups = { image: "example.com/odgm:1", clusterUid: "cluster" };
+    const runs = new KubeRunPort(manager.client, "test");
+    manager.add(odgmBackupController(backups, runs)).add(odgmRestoreController(backups, runs));
+    manager.add(
+      rawstorVolumeController({ replaceAfterMs: 300_000 }, new OperatorVolumePort(manager.client)),
+    );
     this.#running = manager.run(this.#stop.signal);
   }
 
   /** A user's apply. */
   put(object: KubeObject): void {
-    const kind = [...OWN_KINDS, KINDS.Node].find((one) => one.kind === object.kind);
+    const kind = [...OWN_KINDS, KINDS.Node, KINDS.ConfigMap].find(
+      (one) => one.kind === object.kind,
+    );
     if (kind === undefined) throw new Error(`nobody knows ${object.kind}`);
     this.#server.userApply(kind, object);
     const { status } = object as { readonly status?: object };

@@ -22,8 +22,8 @@ const { "a-own": _own, ...INNER } = WHOLE;
 const { "d-inner": _inner, ...OPEN } = INNER;
 
 let grid: Grid;
-/** Of the class itself, of its package, of another one, and nobody's. */
-let clients: Record<"own" | "inner" | "strange" | "outside", DataClient>;
+/** Of the class itself, of its package, of another one, the same of another namespace, of none. */
+let clients: Record<"own" | "inner" | "near" | "strange" | "far" | "outside", DataClient>;
 
 beforeAll(async () => {
   grid = await Grid.make();
@@ -46,7 +46,9 @@ beforeAll(async () => {
   clients = {
     own: as(COLLECTION),
     inner: as("shop.Order"),
+    near: as("shop/shop.Order"),
     strange: as("bank.Account"),
+    far: as(`other/${COLLECTION}`),
     outside: as(undefined),
   };
 });
@@ -58,11 +60,11 @@ afterAll(async () => {
 });
 
 it.each(["o1", "o2", "o3", "o4"])("object %s shows each caller what is open to it", async (id) => {
-  const { own, inner, strange, outside } = clients;
+  const { own, inner, near, strange, far, outside } = clients;
   await own.set(id, WHOLE);
   expect(await own.get(id)).toEqual({ ...WHOLE, "b-own": "hi" });
-  expect(await inner.get(id)).toEqual(INNER);
-  for (const client of [strange, outside]) {
+  for (const client of [inner, near]) expect(await client.get(id)).toEqual(INNER);
+  for (const client of [strange, far, outside]) {
     expect(await client.get(id)).toEqual(OPEN);
     const keys = (await client.listValues(id)).map(({ name }) => name);
     expect(keys).toEqual(["c-open", "e-open", "free"]);

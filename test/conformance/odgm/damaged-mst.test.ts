@@ -63,7 +63,7 @@ it("a damaged Mst member learns anew what is lost and keeps what it alone has", 
   expect(spoil(grid.pod(1).dataDir, "dear-7")).toBeGreaterThan(0);
 
   await restart(1);
-  expect(grid.pod(1).odgm.log()).toMatch(/the store is damaged: its groups learn everything anew/);
+  expect(grid.pod(1).odgm.log()).toMatch(/the store is damaged: its groups resynchronize/);
   await restart(0);
   const isReady = async (): Promise<boolean> => {
     const { shards } = await grid.pod(1).admin.getStatus({}, options);

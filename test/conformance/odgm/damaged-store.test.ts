@@ -72,7 +72,7 @@ describe("a Raft member whose log is damaged", () => {
       ...["--listen", `127.0.0.1:${ports.grpc}`, "--link-listen", `127.0.0.1:${ports.link}`],
       ...["--admin-listen", `127.0.0.1:${ports.admin}`],
     ]);
-    expect(pod(2).odgm.log()).toMatch(/the store is damaged: its groups learn everything anew/);
+    expect(pod(2).odgm.log()).toMatch(/the store is damaged: its groups resynchronize/);
     const healed = await waitUntil(
       async () => {
         const status = await pod(2).admin.getStatus({}, options);

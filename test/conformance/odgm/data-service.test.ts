@@ -1,5 +1,5 @@
-// oprc.DataService against the real program: every rpc of the reference (oaas-data-plane.md 1.6),
-// as upstream's clients know it, with its defects mended. Run once with objects whose entries lie in
+// oprc.DataService against the real program: every rpc as upstream's clients know
+// it, without its defects. Run once with objects whose entries lie in
 // their record and once with objects that have outgrown it.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { status } from "@grpc/grpc-js";

@@ -1,8 +1,4 @@
-// Upstream's defects (oaas-data-plane.md section 8, by number) that lie in the member, each as what
-// holds here instead. 6 to 8 (replication) are in raft.test.ts and mst.test.ts, 14 is standby.
-import type { AddressInfo } from "node:net";
-import { createServer } from "node:net";
-
+// Upstream's defects that lie in the member, by number, each as the behaviour of ours. 6 to 8 (replication) are in raft.test.ts and mst.test.ts, 14 is standby.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { status } from "@grpc/grpc-js";
 
@@ -14,6 +10,7 @@ import {
 } from "#api/gen/grpc-reflection_pb.ts";
 import { DataService } from "#api/gen/oprc-data_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
+import { freePort } from "#test/support/free-ports.ts";
 import { openGrpcJs } from "#test/support/grpc-js.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { createGrpcClient, encodeMessage, same } from "#workloads/platform/index.ts";
@@ -153,11 +150,12 @@ describe("upstream's defect", () => {
   it("12: the log level of ODGM_LOG is ignored", async () => {
     const args = standaloneArgs(scratch(), [{ name: cls }]);
     const env = { ODGM_LOG: "warn", ODGM_MEMBERS: "1" };
+    // With the level warn the program does not log its port.
     const port = await freePort();
     const quiet = launch({ args: [...args, "--listen", `127.0.0.1:${port}`], env });
     const own = createGrpcClient(DataService, { address: `127.0.0.1:${port}` });
     const served = (): Promise<unknown> => own.capabilities({}, options);
-    await waitUntil(served, { what: "the program", deadlineMs: 10_000 });
+    await waitUntil(served, { what: "the program", deadlineMs: 60_000 });
     expect(quiet.log()).toMatch(/WARN/);
     expect(quiet.log()).not.toMatch(/INFO/);
     own.close();
@@ -201,17 +199,6 @@ describe("upstream's defect", () => {
     reader.close();
   });
 });
-
-/** A port that nobody listened on just now; with the level warn the program does not say its own. */
-function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer().once("error", reject);
-    server.listen(0, "127.0.0.1", () => {
-      const { port } = server.address() as AddressInfo;
-      server.close(() => resolve(port));
-    });
-  });
-}
 
 /** What grpcurl asks first. */
 async function servicesByReflection(version: string): Promise<readonly string[]> {

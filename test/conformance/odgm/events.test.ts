@@ -1,5 +1,5 @@
 // Triggers of a class and of objects on a real process: what fires, what does not, in which order,
-// and that nothing is lost when the process or the function dies (design 5 and 5b).
+// and that nothing is lost when the process or the function dies.
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "@jest/globals";
 
 import { Events } from "#api/gen/oaas-events_pb.ts";

@@ -12,9 +12,9 @@ import { decodeCommands } from "#workloads/odgm/raft/commands.ts";
 import { stateNumbers } from "#workloads/odgm/raft/keys.ts";
 import { GroupLog } from "#workloads/odgm/raft/log.ts";
 import { GroupState } from "#workloads/odgm/raft/state.ts";
-import { timedSource } from "#workloads/odgm/shards/endings.ts";
+import { timedSource } from "#workloads/odgm/shards/expiry.ts";
 import { readObject, readValue } from "#workloads/odgm/shards/objects.ts";
-import { RaftMachine } from "#workloads/odgm/shards/raft-machine.ts";
+import { RaftMachine } from "#workloads/odgm/shards/raft/raft-machine.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { openLogStore } from "#workloads/platform/kv/index.ts";
 

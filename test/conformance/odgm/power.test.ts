@@ -7,7 +7,7 @@ import type { CrashImage, Recording } from "#test/support/power/index.ts";
 import { startRecording } from "#test/support/power/index.ts";
 
 import { parseOdgmEnv } from "#api/workload/odgm.ts";
-import { startOdgm as serve } from "#workloads/odgm/odgm.ts";
+import { startOdgm as serve } from "#workloads/odgm/process/odgm.ts";
 import { runShutdown, silentLogger } from "#workloads/platform/index.ts";
 
 import { DataClient } from "./data-client.ts";

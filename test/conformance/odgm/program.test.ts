@@ -39,7 +39,7 @@ describe("the command line", () => {
     const insecure = ["--member", "a.B", "--ordinal", "0", "--data", dataDir, "--insecure"];
     const { ended, log } = launch({ args: insecure });
     expect(await ended).toMatchObject({ code: 2 });
-    expect(log()).toMatch(/ODGM_INSECURE: refused, 0\.0\.0\.0 is not a loopback address/);
+    expect(log()).toMatch(/ODGM_INSECURE: refused, :: is not a loopback address/);
     expect(existsSync(dataDir)).toBe(false);
   });
 });

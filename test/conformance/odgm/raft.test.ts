@@ -445,6 +445,8 @@ describe("a write that comes again", () => {
     const again = leader === 0 ? undefined : await call(write);
     if (again !== undefined) expect(again).toMatchObject({ code: 0, repeated: true });
     await restart(leader);
+    // It takes the lead back soon, and no write of the tests that follow shall meet that.
+    await waitUntil(async () => (await leaderAmong([0, 1, 3])) === 3, soon("member 3 leads again"));
     expect(await at(1).version("once")).toBe(version);
     const settled = { ...identity, sequence: 2, settledBelow: 2 };
     expect((await call({ ...write, identity: settled })).code).toBe(0);

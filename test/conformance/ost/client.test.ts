@@ -1,4 +1,4 @@
-// The client against a scripted target: the scenarios of reference/rawstor.md A.8 for "another
+// The client against a scripted target: the scenarios for "another
 // client". Where ours differs on purpose the name says so: a refusal is an answer, not a reason to
 // connect again.
 import { createServer } from "node:net";

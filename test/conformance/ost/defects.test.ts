@@ -1,4 +1,4 @@
-// Each defect of the published server (reference/rawstor.md A.10) that a target can have, as a test
+// Each defect of the published server that a target can have, as a test
 // of ours named after it.
 import { statSync } from "node:fs";
 import { join } from "node:path";
@@ -6,10 +6,11 @@ import { join } from "node:path";
 import { afterEach, describe, expect, it } from "@jest/globals";
 
 import type { ObjectId } from "#workloads/core/ost/index.ts";
+import { encodeRequest } from "#workloads/core/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { OstProcess } from "./ost-process.ts";
-import { Scratch, startOst } from "./ost-process.ts";
+import { Scratch, startOst, stopOst } from "./ost-process.ts";
 import { RawPeer } from "./raw-peer.ts";
 
 const MIB = 1 << 20;
@@ -71,6 +72,25 @@ describe("defects of A.10", () => {
     }
     const { payload } = await peer.read(31 * MIB, MIB);
     expect(pattern(MIB, 3 * 32 + 31).equals(payload ?? new Uint8Array())).toBe(true);
+  });
+
+  it("D1 a WRITE that is cut short ends its connection, not the wait of the others", async () => {
+    const { ost, peer } = await start(MIB);
+    const stalled = await RawPeer.connect(ost.port);
+    const write = { command: "write", offset: 0, payload: pattern(MIB, 1), hash: 0n } as const;
+    const { head } = encodeRequest({ ...write, cid: 1, sync: false });
+    stalled.send(head);
+    stalled.send(write.payload.subarray(0, 1000));
+    await stalled.closed;
+    expect(await peer.result({ command: "flush" })).toBe(0);
+  }, 20_000);
+
+  it("SIGTERM does not wait for clients that stay connected", async () => {
+    const { ost, peer } = await start(MIB);
+    expect((await peer.write(0, pattern(4096, 1))).result).toBe(4096);
+    const startedAtMs = performance.now();
+    expect((await stopOst(ost)).code).toBe(0);
+    expect(performance.now() - startedAtMs).toBeLessThan(3000);
   });
 
   it.each([

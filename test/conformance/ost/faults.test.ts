@@ -1,4 +1,5 @@
 // A disk that fails: injected into the system calls of the real process.
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
@@ -6,6 +7,7 @@ import { afterEach, describe, expect, it } from "@jest/globals";
 import type { OstStatus } from "#api/workload/ost.ts";
 import type { ObjectId } from "#workloads/core/ost/index.ts";
 
+import type { OstProcess } from "./ost-process.ts";
 import { Scratch, startOst, stopOst } from "./ost-process.ts";
 import { RawPeer } from "./raw-peer.ts";
 
@@ -17,6 +19,10 @@ afterEach(() => scratch.clear());
 /** strace in front, that makes a call on one file fail. */
 function failing(path: string, fault: string): readonly string[] {
   return ["strace", "-f", "-qq", "-o", "/dev/null", "-P", path, "-e", `inject=${fault}`];
+}
+
+function urlOf(ost: OstProcess): string {
+  return `http://127.0.0.1:${String(ost.healthPort)}`;
 }
 
 async function bound(port: number): Promise<RawPeer> {
@@ -47,7 +53,7 @@ describe("a failing disk", () => {
     expect((await peer.write(4096, Buffer.from("more"))).result).toBe(-5);
     expect(await peer.result({ command: "release", id })).toBe(-5);
     expect((await peer.read(0, 4)).result).toBe(4);
-    const url = `http://127.0.0.1:${String(ost.healthPort)}`;
+    const url = urlOf(ost);
     const ready = await fetch(`${url}/readyz`);
     expect([ready.status, await ready.text()]).toEqual([503, expect.stringContaining("EIO")]);
     expect((await fetch(`${url}/healthz`)).status).toBe(200);
@@ -56,11 +62,53 @@ describe("a failing disk", () => {
     expect(await (await fetch(`${url}/metrics`)).text()).toContain("rawstor_ost_failed 1");
   });
 
+  it("a restart does not heal a failed sync; a person does, by removing SUSPECT", async () => {
+    const dataDir = scratch.folder();
+    await stopOst(await startOst({ dataDir }));
+    const first = await startOst({
+      dataDir,
+      wrapper: failing(join(dataDir, "objects", id), "fdatasync:error=EIO:when=1"),
+    });
+    const writer = await bound(first.port);
+    expect((await writer.write(0, Buffer.from("pong"), true)).result).toBe(-5);
+    await stopOst(first);
+    const args = ["--health-listen", "127.0.0.1:0"];
+    const second = await startOst({ dataDir, args });
+    const reader = await RawPeer.connect(second.port);
+    expect(await reader.result({ command: "set-object", id })).toBe(0);
+    expect((await reader.write(0, Buffer.from("more"))).result).toBe(-5);
+    // The page may never have reached the disk, and its checksum neither.
+    expect((await reader.read(0, 4)).result).toBe(-5);
+    expect((await reader.read(4 << 20, 4)).result).toBe(4);
+    const ready = await fetch(`${urlOf(second)}/readyz`);
+    expect([ready.status, await ready.text()]).toEqual([503, expect.stringContaining("EIO")]);
+    await stopOst(second);
+    rmSync(join(dataDir, "SUSPECT"));
+    const third = await bound((await startOst({ dataDir })).port);
+    expect((await third.write(0, Buffer.from("more"), true)).result).toBe(4);
+    expect((await third.read(0, 4)).result).toBe(4);
+  });
+
+  it("DISCARD writes zeros where the file system makes no holes", async () => {
+    const dataDir = scratch.folder();
+    const object = join(dataDir, "objects", id);
+    const ost = await startOst({ dataDir, wrapper: failing(object, "fallocate:error=EOPNOTSUPP") });
+    const peer = await bound(ost.port);
+    const data = Buffer.alloc(3 << 20, 7);
+    expect((await peer.write(0, data)).result).toBe(data.byteLength);
+    const range = { offset: 4000, lengthBytes: (5 << 19) - 4000, sync: true };
+    expect(await peer.result({ command: "discard", ...range })).toBe(0);
+    const { result, payload } = await peer.read(0, data.byteLength);
+    expect(result).toBe(data.byteLength);
+    expect(Buffer.compare(payload ?? data, data.fill(0, 4000, 5 << 19))).toBe(0);
+  });
+
   it("a full disk is -ENOSPC, and what was there can still be read", async () => {
     const dataDir = scratch.folder();
     const object = join(dataDir, "objects", id);
     const ost = await startOst({
       dataDir,
+      args: ["--health-listen", "127.0.0.1:0"],
       wrapper: failing(object, "pwrite64:error=ENOSPC:when=9+"),
     });
     const peer = await bound(ost.port);
@@ -70,6 +118,8 @@ describe("a failing disk", () => {
     }
     expect(results.filter((result) => result === 4096).length).toBeGreaterThan(0);
     expect(results.at(-1)).toBe(-28);
+    const ready = await fetch(`${urlOf(ost)}/readyz`);
+    expect([ready.status, await ready.text()]).toEqual([200, expect.stringContaining("is full")]);
     for (let n = 0; n < 8; n++) {
       const { result, payload } = await peer.read(n * 4096, 4096);
       expect(result).toBe(4096);

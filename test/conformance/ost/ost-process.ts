@@ -1,7 +1,7 @@
 // The real ost program as a process, over loopback, on a folder of its own.
 import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -11,6 +11,16 @@ import type { OstClient } from "#workloads/rawstor/index.ts";
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 /** The program as `npm run workload -- ost` runs it. */
 export const OST_MAIN = join(ROOT, "workloads", "ost", "main.ts");
+
+/** Key of the cluster's targets in tests. */
+export const KEY = Buffer.from("0123456789abcdef0123456789abcdef");
+
+/** A file with {@link KEY} in `folder`. */
+export function keyFile(folder: string): string {
+  const path = join(folder, "cluster.key");
+  writeFileSync(path, `${KEY.toString()}\n`);
+  return path;
+}
 
 /** How the program ended, and all that it logged. */
 export interface Ended {

@@ -1,4 +1,4 @@
-// The byte examples of reference/rawstor.md A.3 and the black-box scenarios of A.8 for "another
+// Byte examples of the protocol and black-box scenarios for "another
 // OST", against the real process.
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 

@@ -4,7 +4,7 @@
 import { afterEach, describe, expect, it } from "@jest/globals";
 
 import type { RunningManager, WidgetWorld } from "#controllers/runtime/testing/widgets.ts";
-import { WIDGET, widget, widgetWorld } from "#controllers/runtime/testing/widgets.ts";
+import { inShop, WIDGET, widget, widgetWorld } from "#controllers/runtime/testing/widgets.ts";
 
 const HEALTH = { host: "127.0.0.1", port: 0 };
 const open: RunningManager[] = [];
@@ -70,6 +70,24 @@ describe("the health port", () => {
     const passes = /^controller_runtime_reconcile_total\{.*result="success".*\} ([0-9]+)$/m;
     expect(Number(passes.exec(text)?.[1])).toBeGreaterThan(0);
     expect(text).toMatch(/^nodejs_eventloop_lag_seconds /m);
+  });
+
+  it("serves the conditions of every object, on a standby too", async () => {
+    const world = widgetWorld();
+    const leaderElection = { leaseName: "widget", leaseNamespace: "system" };
+    const asks = [await start(world, { leaderElection }), await start(world, { leaderElection })];
+    world.server.userApply(WIDGET, widget("w", { text: "a" }));
+    await world.clock.advance(5_000);
+    expect(open.map(({ manager }) => manager.isLeading)).toEqual([true, false]);
+    const labels = 'kind="Widget",namespace="shop",name="w",type="Ready"';
+    const shown = async (): Promise<readonly boolean[]> => {
+      const texts = await Promise.all(asks.map((ask) => ask("/metrics")));
+      return texts.map(({ text }) => text.includes(`\nexample_condition{${labels},reason="`));
+    };
+    expect(await shown()).toEqual([true, true]);
+    world.server.userDelete(WIDGET, inShop("w"));
+    await world.clock.advance(5_000);
+    expect(await shown()).toEqual([false, false]);
   });
 
   it("knows nothing else and takes no orders", async () => {

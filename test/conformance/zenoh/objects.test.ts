@@ -17,7 +17,7 @@ import {
   ObjectInvocationRequestSchema,
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
-import { freePorts } from "#test/support/services/program.ts";
+import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { DataClient, values } from "../odgm/data-client.ts";

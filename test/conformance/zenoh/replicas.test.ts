@@ -5,7 +5,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 
 import { RaftRole } from "#api/gen/oaas-admin_pb.ts";
 import { ObjDataSchema } from "#api/gen/oprc-data_pb.ts";
-import { freePorts } from "#test/support/services/program.ts";
+import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { DataClient, values } from "../odgm/data-client.ts";

@@ -1,49 +1,20 @@
 // Zenoh's own runtime: its Python package, which has all of it, as routers and clients that are
-// processes of their own. The package is fetched once into the caches folder.
-import { createHash } from "node:crypto";
+// processes of their own.
 import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
-import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 
-import { cachesFolder } from "#hack/cluster/build/binaries.ts";
-import { check } from "#hack/cluster/run.ts";
-import { hostRunner } from "#hack/cluster/run-host.ts";
-import { ensureHostPrograms, PYTHON_PROGRAMS } from "#hack/doors/host-packages.ts";
+import { pythonPackages } from "#test/support/services/python.ts";
 
 const PROGRAM = join(import.meta.dirname, "node.py");
 const REQUIREMENTS = join(import.meta.dirname, "requirements.txt");
-const FETCH_DEADLINE_MS = 180_000;
 
 const started = new Set<ZenohNode>();
 
 /** Ends every node that was started. */
 export async function endNodes(): Promise<void> {
   await Promise.all([...started].map((node) => node.end()));
-}
-
-/** Guarantees the package; answers the folder it is in. */
-async function ensurePackage(): Promise<string> {
-  const say = (line: string): void => void process.stderr.write(`zenoh: ${line}\n`);
-  await ensureHostPrograms(hostRunner, say, PYTHON_PROGRAMS);
-  const version = createHash("sha256").update(readFileSync(REQUIREMENTS)).digest("hex");
-  const folder = join(cachesFolder(), `python-zenoh-${version.slice(0, 12)}-${process.arch}`);
-  if (existsSync(folder)) return folder;
-  say("fetching the Python package eclipse-zenoh (10 MB)");
-  await mkdir(cachesFolder(), { recursive: true });
-  const scratch = await mkdtemp(`${folder}.part-`);
-  try {
-    const pinned = ["--require-hashes", "--no-deps", "--only-binary", ":all:", "-r", REQUIREMENTS];
-    const install = ["pip3", "install", "--quiet", "--target", scratch, ...pinned];
-    await check(hostRunner, install, { timeoutMs: FETCH_DEADLINE_MS });
-    // Another test may have been faster.
-    if (!existsSync(folder)) await rename(scratch, folder);
-  } finally {
-    await rm(scratch, { recursive: true, force: true });
-  }
-  return folder;
 }
 
 /** A router or client. */
@@ -60,7 +31,7 @@ export class ZenohNode {
 
   /** Starts one that is ready: a router that listens on this port, or a client of that router. */
   static async start(role: "router" | "client", port: number): Promise<ZenohNode> {
-    const folder = await ensurePackage();
+    const folder = await pythonPackages(REQUIREMENTS);
     const child = spawn("python3", [PROGRAM, role, String(port)], {
       stdio: ["pipe", "pipe", "inherit"],
       env: { ...process.env, PYTHONPATH: folder },

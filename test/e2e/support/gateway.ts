@@ -7,32 +7,46 @@ export interface Answer {
   readonly headers: Headers;
 }
 
+const TIMEOUT_MS = 30_000;
+
 /** REST calls to one gateway. */
 export class GatewayClient {
   readonly url: string;
+  readonly #classes: string;
+  readonly #timeoutMs: number;
 
-  constructor(url: string) {
+  /** Classes of this namespace; without one by their short addresses. */
+  constructor(url: string, namespace?: string, timeoutMs = TIMEOUT_MS) {
     this.url = url;
+    this.#timeoutMs = timeoutMs;
+    this.#classes = namespace === undefined ? "/api/class" : `/api/namespaces/${namespace}/class`;
   }
 
-  async request(method: string, path: string, body?: string): Promise<Answer> {
+  async request(
+    method: string,
+    path: string,
+    body?: string,
+    more: Readonly<Record<string, string>> = {},
+  ): Promise<Answer> {
+    const json = { accept: "application/json", "content-type": "application/json" };
     const response = await fetch(`${this.url}${path}`, {
       method,
-      headers: { accept: "application/json", "content-type": "application/json" },
+      headers: { ...json, "x-oprc-timeout-ms": String(this.#timeoutMs), ...more },
       ...(body === undefined ? {} : { body }),
-      signal: AbortSignal.timeout(30_000),
+      // What the gateway says in the end is wanted.
+      signal: AbortSignal.timeout(this.#timeoutMs + 1_000),
     });
     return { status: response.status, text: await response.text(), headers: response.headers };
   }
 
   /** Calls a stateless function of a class. */
   async invoke(cls: string, fn: string, body: string): Promise<Answer> {
-    return await this.request("POST", `/api/class/${cls}/invokes/${fn}`, body);
+    return await this.request("POST", `${this.#classes}/${cls}/invokes/${fn}`, body);
   }
 
   /** Calls a function on an object. */
   async invokeOn(cls: string, id: string, fn: string, body: string): Promise<Answer> {
-    return await this.request("POST", `/api/class/${cls}/objects/${id}/invokes/${fn}`, body);
+    return await this.request("POST", `${this.#classes}/${cls}/objects/${id}/invokes/${fn}`, body);
   }
 
   /** Stores entries of an object; values are text. */
@@ -45,14 +59,14 @@ export class GatewayClient {
     );
     return await this.request(
       "PUT",
-      `/api/class/${cls}/objects/${id}`,
+      `${this.#classes}/${cls}/objects/${id}`,
       JSON.stringify({ entries: data }),
     );
   }
 
   /** Entries of an object as text, or undefined if there is none (404). Throws on anything else. */
   async entries(cls: string, id: string): Promise<Readonly<Record<string, string>> | undefined> {
-    const answer = await this.request("GET", `/api/class/${cls}/objects/${id}`);
+    const answer = await this.request("GET", `${this.#classes}/${cls}/objects/${id}`);
     if (answer.status === 404) return undefined;
     if (answer.status !== 200) throw new Error(`GET ${cls}/${id}: ${answer.status} ${answer.text}`);
     const object = JSON.parse(answer.text) as { entries: Record<string, { data: string }> };

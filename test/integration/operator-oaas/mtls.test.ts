@@ -16,12 +16,12 @@ import {
   RoutingService,
 } from "#api/gen/oprc-route_pb.ts";
 import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";
-import type { KeyPair } from "#operators/oaas/certificates/authority.ts";
+import type { KeyPair } from "#controllers/certificates/authority.ts";
 import {
   createAuthority,
   defaultAuthorityPolicy,
   issueLeaf,
-} from "#operators/oaas/certificates/authority.ts";
+} from "#controllers/certificates/authority.ts";
 import { methodDefinition, serviceDefinition } from "#operators/oaas/grpc/definition.ts";
 import {
   clientCredentials,

@@ -178,7 +178,47 @@ export async function keptVolume(world: World, namespace: string): Promise<void>
   await world.cluster.kubectl(["delete", "opackage", "kept", "-n", namespace]);
 }
 
-/** A target comes and goes; a volume is refused by name. */
+/** A backup and a restore of it begin; no node runs them. */
+export async function backups(world: World, namespace: string): Promise<void> {
+  await world.apply({
+    ...{ apiVersion: OAAS, kind: "OdgmCollection" },
+    metadata: { name: "backed-up", namespace },
+    spec: { collection: "shop.Backed", suspend: true, deletionPolicy: "Delete" },
+  });
+  const target = { claim: { name: "backups" } };
+  await world.apply({
+    ...{ apiVersion: OAAS, kind: "OdgmBackup", metadata: { name: "often", namespace } },
+    spec: { collections: ["backed-up"], target },
+  });
+  await untilCount(world, "jobs", namespace, 1);
+  await world.apply({
+    ...{ apiVersion: OAAS, kind: "OdgmRestore" },
+    ...{ metadata: { name: "back", namespace }, spec: { backup: "often" } },
+  });
+  await eventually("the restore has a status", async () => {
+    const live = await world.get<Reported>("odgmrestore", "back", namespace);
+    return live?.status?.conditions?.some(({ type }) => type === "Ready");
+  });
+  await world.cluster.kubectl([
+    "delete",
+    "odgmrestore,odgmbackup,odgmcollection",
+    "--all",
+    "-n",
+    namespace,
+  ]);
+}
+
+/** An environment that an admin describes; without one the operator assumes the whole cluster. */
+export async function environment(world: World): Promise<void> {
+  const name = "default";
+  await world.apply({ apiVersion: OAAS, kind: "Environment", metadata: { name }, spec: {} });
+  await eventually("the environment has a status", async () => {
+    const live = await world.get<Reported>("environment", name);
+    return live?.status?.conditions?.some(({ type }) => type === "Ready");
+  });
+}
+
+/** A target comes and goes; a volume waits for a place. */
 export async function storage(world: World, namespace: string): Promise<void> {
   await world.apply({ apiVersion: "v1", kind: "Node", metadata: { name: "node-1" } });
   await world.apply({
@@ -194,6 +234,6 @@ export async function storage(world: World, namespace: string): Promise<void> {
     metadata: { name: "v", namespace },
     spec: { size: "1Gi", deletionPolicy: "Delete" },
   });
-  await untilReason(world, "rawstorvolume", { name: "v", namespace }, "Stalled");
+  await untilReason(world, "rawstorvolume", { name: "v", namespace }, "Reconciling");
   await world.cluster.kubectl(["delete", "osttarget", "one"]);
 }

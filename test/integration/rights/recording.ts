@@ -1,7 +1,7 @@
 // What the operators asked of the API server, by its own audit log: which right each request used,
 // where, and by which role it was allowed. The log is the server's, so nothing that an operator does
 // can be missing from it.
-import { readFile } from "node:fs/promises";
+import { readWholeLines } from "#test/support/whole-lines.ts";
 
 /** One request of an operator. */
 export interface AuditedRequest {
@@ -44,15 +44,8 @@ export async function readRecording(
   path: string,
   from: number,
 ): Promise<{ readonly requests: readonly AuditedRequest[]; readonly end: number }> {
-  const bytes = (await readFile(path)).subarray(from);
-  // The last line may still be under way.
-  const complete = bytes.subarray(0, bytes.lastIndexOf(10) + 1);
-  const requests = complete
-    .toString()
-    .split("\n")
-    .filter((line) => line !== "")
-    .flatMap((line) => requestOf(JSON.parse(line) as AuditEvent));
-  return { requests, end: from + complete.length };
+  const { lines, end } = await readWholeLines(path, from);
+  return { requests: lines.flatMap((line) => requestOf(JSON.parse(line) as AuditEvent)), end };
 }
 
 /** Every request once: a watch when it begins, anything else when it ends. */

@@ -5,7 +5,16 @@ import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 
 import { operatorRights } from "#hack/gen/rbac.ts";
 
-import { dependencies, keptVolume, lostLabel, packageOf, packages, storage } from "./flows.ts";
+import {
+  backups,
+  dependencies,
+  environment,
+  keptVolume,
+  lostLabel,
+  packageOf,
+  packages,
+  storage,
+} from "./flows.ts";
 import type { AuditedRequest } from "./recording.ts";
 import type { Part } from "./unused.ts";
 import { UNUSED } from "./unused.ts";
@@ -23,6 +32,7 @@ beforeAll(async () => {
   world = await World.open("production");
   await world.cluster.kubectl(["create", "namespace", "team"]);
   await world.cluster.kubectl(["create", "namespace", "shop"]);
+  await world.cluster.kubectl(["create", "namespace", "spare"]);
 });
 
 afterAll(async () => {
@@ -48,6 +58,8 @@ describe("in all namespaces", () => {
       packages(world, "team").then(() => dependencies(world, "team")),
       keptVolume(world, "shop").then(() => lostLabel(world, "shop")),
       storage(world, "team"),
+      backups(world, "spare"),
+      environment(world),
     ]);
     await stopAll();
     everywhere.push(...(await world.recorded()));
@@ -82,7 +94,7 @@ describe("with --watch-namespaces=shop", () => {
       namespace === operator.replace(/-operator$/, "-system") ||
       (namespace === "default" && apiGroup === "events.k8s.io");
     const clusterScoped =
-      /^(environments|osttargets|nodes|persistentvolumes|namespaces|storageclasses)(\/|$)/;
+      /^(environments|osttargets|rawstormaps|nodes|persistentvolumes|namespaces|storageclasses)(\/|$)/;
     const outside = within.filter(
       (request) =>
         !allowed(request) && !(request.namespace === "" && clusterScoped.test(request.resource)),

@@ -58,6 +58,13 @@ export const UNUSED: readonly UnusedRights[] = [
   {
     operator: OAAS,
     part: "served",
+    resources: ["jobs"],
+    verbs: ["delete"],
+    reason: "Jobs of backups go once newer ones have ended (controllers/odgm-backup)",
+  },
+  {
+    operator: OAAS,
+    part: "served",
     resources: ["odgmcollections"],
     verbs: ["delete"],
     reason: "a runtime whose class stops having data prunes its collection; packages make none",
@@ -82,6 +89,13 @@ export const UNUSED: readonly UnusedRights[] = [
     verbs: ["update"],
     reason: FINALIZERS,
   },
+  {
+    operator: RAWSTOR,
+    part: "cluster",
+    resources: ["rawstormaps"],
+    verbs: ["create", "delete", "update"],
+    reason: "a volume has a map once it has a place, and no disk is served here",
+  },
   { operator: RAWSTOR, part: "own", verbs: ["get"], reason: NAME },
   { operator: RAWSTOR, part: "own", verbs: ["list"], reason: LIST },
   {
@@ -92,6 +106,7 @@ export const UNUSED: readonly UnusedRights[] = [
     reason: "kinds of children are pruned alike, and the identity record outlives its target",
   },
   { operator: RAWSTOR, part: "own", resources: ["pods"], verbs: ["delete"], reason: RESTARTS },
+  { operator: RAWSTOR, part: "served", verbs: ["get"], reason: NAME },
   { operator: RAWSTOR, part: "served", verbs: ["list"], reason: LIST },
   { operator: RAWSTOR, part: "served", resources: ["events"], verbs: ["patch"], reason: SERIES },
 ];

@@ -38,8 +38,8 @@ export interface Reported {
 }
 
 const OPERATORS = {
-  oaas: { entry: "operators/oaas/main.ts", flags: ["--odgm-image=example/odgm:1"] },
-  rawstor: { entry: "operators/rawstor/main.ts", flags: ["--ost-image=example/ost:1"] },
+  oaas: "operators/oaas/main.ts",
+  rawstor: "operators/rawstor/main.ts",
 } as const;
 
 /** Name of an operator of ours. */
@@ -91,18 +91,23 @@ export class World {
 
   /** Runs the program of an operator as its ServiceAccount. */
   async run(name: OperatorName, flags: readonly string[] = []): Promise<Running> {
-    const { entry, flags: own } = OPERATORS[name];
+    const namespace = `${name}-system`;
+    // A pod of its Deployment, which no node runs: it tells the images of what the operator runs.
+    const pod = await eventually(`${name} has a pod`, async () => {
+      const pods = await this.list("pods", namespace);
+      return pods.find(({ metadata }) => metadata.name.startsWith(`${name}-operator-`));
+    });
     const kubeconfig = await this.#kubeconfigOf(name);
     const args = [
-      entry,
+      OPERATORS[name],
       `--kubeconfig=${kubeconfig}`,
-      `--namespace=${name}-system`,
+      `--identity=${name}`,
       "--health-listen=127.0.0.1:0",
       ...(name === "oaas" ? ["--routing-listen=127.0.0.1:0"] : []),
-      ...own,
       ...flags,
     ];
-    const child = spawn(process.execPath, args, { cwd: repositoryRoot, env: {} });
+    const env = { POD_NAME: pod.metadata.name, POD_NAMESPACE: namespace };
+    const child = spawn(process.execPath, args, { cwd: repositoryRoot, env });
     let text = "";
     for (const stream of [child.stdout, child.stderr]) {
       stream.on("data", (chunk: Buffer) => (text += chunk.toString()));

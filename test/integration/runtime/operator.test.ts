@@ -74,9 +74,12 @@ describe("preconditions of server-side apply that the runtime relies on", () => 
     const below = (object as unknown as Readonly<Record<string, object>>)[part ?? ""];
     const wrong = part === undefined ? unknown : { [part]: { ...below, ...unknown } };
     const options = { fieldManager: "one" };
-    await expect(server.user.apply<object>(kind, { ...object, ...wrong }, options)).rejects.toThrow(
-      /unheardOf.*not declared/,
-    );
+    const refused = server.user.apply<object>(kind, { ...object, ...wrong }, options);
+    await expect(refused).rejects.toMatchObject({
+      message: expect.stringMatching(/unheardOf.*not declared/),
+      isRefusal: true,
+      unknownFields: [part === undefined ? "unheardOf" : `${part}.unheardOf`],
+    });
     expect(await server.user.get<object>(kind, keyOf(object))).toBeUndefined();
   });
 
@@ -149,7 +152,10 @@ describe("an operator", () => {
       return live === undefined;
     });
     const events = await eventually("the Events are there", async () => {
-      const found = await server.user.list(KINDS.Event, { namespace: ns });
+      // The API server tells Events of its own about Services.
+      const found = (await server.user.list(KINDS.Event, { namespace: ns })).filter(
+        (event) => event.reportingController === "widget-operator",
+      );
       const reasons = found.map((event) => event.reason);
       return reasons.includes("Pruned") && reasons.includes("Reverted") ? found : undefined;
     });

@@ -6,18 +6,18 @@ import { testsOf } from "../killer.ts";
 
 const RAFT = "workloads/odgm/raft";
 const SHARDS = "workloads/odgm/shards";
-const COMMITTER = "workloads/odgm/committer.ts";
+const COMMITTER = "workloads/odgm/storage/committer.ts";
 const LOG = `${RAFT}/log.ts`;
 const inLog = testsOf(`${RAFT}/log.test.ts`);
 const inSteering = testsOf(`${RAFT}/steering.test.ts`);
 const inGrid = testsOf("test/simulation/odgm/grid.test.ts");
 const inApplier = testsOf(`${RAFT}/applier.test.ts`);
-const inHeld = testsOf(`${RAFT}/held.test.ts`);
+const inHeld = testsOf(`${RAFT}/matched-index.test.ts`);
 const inLease = testsOf(`${RAFT}/lease-reads.test.ts`);
 const inElections = testsOf(`${RAFT}/elections.test.ts`);
 const inHost = testsOf(`${RAFT}/host.test.ts`);
 const inTrouble = testsOf(`${RAFT}/trouble.test.ts`);
-const inMachine = testsOf(`${SHARDS}/raft-machine.test.ts`);
+const inMachine = testsOf(`${SHARDS}/raft/raft-machine.test.ts`);
 const SEEDS: Killer = inGrid("a grid of whole shard groups keeps its promises");
 const MERGING: Killer = inGrid(
   "replicas that merge keep their promises, one that was left out while deletions were purged, too",
@@ -29,7 +29,7 @@ const RETURNING: Killer = inGrid(
   "replicas that merge keep what one of them takes that comes back and has not heard the others yet",
 );
 
-const REMAINS: Killer = testsOf(`${SHARDS}/mst-remains.test.ts`)(
+const REMAINS: Killer = testsOf(`${SHARDS}/mst/mst-remains.test.ts`)(
   "what is newer than the cut comes back, once the rest is learned",
 );
 
@@ -117,7 +117,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     id: "read-without-a-round",
     breaks: "a strong read shows what a leader had that is none any more",
-    file: `${SHARDS}/raft.ts`,
+    file: `${SHARDS}/raft/raft-shard.ts`,
     find: "const after = isStrong ? (): void => this.readNewest(done) : (): void => done(undefined);",
     replace: "const after = (): void => (isStrong ? done(undefined) : done(undefined));",
     killers: [SEEDS],
@@ -125,7 +125,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     id: "repetition-is-another-write",
     breaks: "a request that is sent again is carried out again",
-    file: `${SHARDS}/raft-machine.ts`,
+    file: `${SHARDS}/raft/raft-machine.ts`,
     find: "    if (identity === undefined) return this.write(command, at, state);",
     replace: "    if (identity !== null) return this.write(command, at, state);",
     killers: [
@@ -137,7 +137,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     id: "sessions-forgotten-over-restarts",
     breaks: "after a restart or a snapshot a repeated request is carried out again",
-    file: `${SHARDS}/raft-machine.ts`,
+    file: `${SHARDS}/raft/raft-machine.ts`,
     find: "    this.sessions.restore(readSessions(state, timeMs));\n",
     replace: "    this.sessions.restore({ timeMs, sessions: [], results: [], keys: [] });\n",
     killers: [
@@ -178,7 +178,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     id: "cut-although-somebody-lacks-it",
     breaks: "a member that was away for a moment needs a snapshot",
-    file: `${RAFT}/held.ts`,
+    file: `${RAFT}/matched-index.ts`,
     find: "Math.min(...this.members",
     replace: "Math.max(...this.members",
     killers: [inHeld("cuts what all have, on every member, and nothing that one lacks")],
@@ -186,7 +186,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     id: "removed-replica-found-again",
     breaks: "a replica that was removed just now begins with what is being deleted",
-    file: `${RAFT}/gone-logs.ts`,
+    file: `${RAFT}/removed-logs.ts`,
     find: "return !this.gone.has(group) && GroupLog",
     replace: "return GroupLog",
     killers: [
@@ -198,7 +198,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     id: "begins-anew-with-what-it-had",
     breaks: "a replica that missed purged deletions brings back what was deleted",
-    file: `${SHARDS}/mst.ts`,
+    file: `${SHARDS}/mst/mst-shard.ts`,
     find: "this.#objects.empty({ everything: isLeaving, since }, () => {",
     replace: "this.#objects.commit({ mark: { ack: 0, cut: 0, joined: false }, since }, () => {",
     killers: [MERGING],
@@ -214,11 +214,11 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     id: "back-as-if-never-gone",
     breaks: "a replica that was left out takes writes before it has heard what the others purged",
-    file: `${SHARDS}/mst-records.ts`,
+    file: `${SHARDS}/mst/mst-records.ts`,
     find: " || since < Number(group.since)",
     replace: "",
     killers: [
-      testsOf(`${SHARDS}/mst-left-out.test.ts`)(
+      testsOf(`${SHARDS}/mst/mst-left-out.test.ts`)(
         "serves nothing before it has heard the others, and keeps what it had until then",
       ),
     ],
@@ -226,7 +226,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     id: "all-that-was-left-comes-back",
     breaks: "a replica that lost writes brings back what was deleted and purged",
-    file: `${SHARDS}/mst-remains.ts`,
+    file: `${SHARDS}/mst/mst-remains.ts`,
     find: "objectSince(state, cut())",
     replace: "objectSince(state, 0)",
     killers: [REMAINS],
@@ -234,7 +234,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     id: "nothing-that-was-left-comes-back",
     breaks: "a replica that lost some writes loses all that only it had",
-    file: `${SHARDS}/mst-remains.ts`,
+    file: `${SHARDS}/mst/mst-remains.ts`,
     find: "      if (left !== undefined) objects.merge(id, left);\n",
     replace: "",
     killers: [REMAINS],
@@ -242,7 +242,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     id: "let-go-of-before-it-was-heard",
     breaks: "a replica is let go of that has writes which nobody else has",
-    file: `${SHARDS}/mst-handover.ts`,
+    file: `${SHARDS}/mst/mst-handover.ts`,
     find: "!unpulled.includes(name) && ",
     replace: "",
     killers: [LEAVING],
@@ -250,11 +250,11 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     id: "retired-with-writes-on-their-way",
     breaks: "others learn from a replica that is to go while it still writes",
-    file: `${SHARDS}/mst-handover.ts`,
+    file: `${SHARDS}/mst/mst-handover.ts`,
     find: "return this.#leaving?.isSettled === false;",
     replace: "return false;",
     killers: [
-      testsOf(`${SHARDS}/mst-handover.test.ts`)(
+      testsOf(`${SHARDS}/mst/mst-handover.test.ts`)(
         "a replica that is to go leaves writes to another one, and has retired when its own are durable and handed out",
       ),
     ],

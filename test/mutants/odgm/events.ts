@@ -6,7 +6,7 @@ import { testsOf } from "../killer.ts";
 const EVENTS = "workloads/core/events";
 const inEvents = testsOf(`${EVENTS}/events.test.ts`);
 const inQueue = testsOf(`${EVENTS}/queue.test.ts`);
-const inRaft = testsOf("workloads/odgm/shards/raft-events.test.ts");
+const inRaft = testsOf("workloads/odgm/shards/raft/raft-events.test.ts");
 
 /** What comes of a write, and when it is handed out. */
 export const EVENTS_MUTANTS: readonly Mutant[] = [
@@ -69,7 +69,7 @@ export const EVENTS_MUTANTS: readonly Mutant[] = [
   {
     id: "events-lost-after-an-election",
     breaks: "a write that a new leader takes at once calls nothing",
-    file: "workloads/odgm/shards/raft-events.ts",
+    file: "workloads/odgm/shards/raft/raft-events.ts",
     find: '    if (role !== "leader") return;\n',
     replace: '    if (role !== "leader" || !group.isLeading) return;\n',
     killers: [
@@ -81,7 +81,7 @@ export const EVENTS_MUTANTS: readonly Mutant[] = [
   {
     id: "write-overtakes-its-rules",
     breaks: "a write calls nothing when a full log has refused the rules before it",
-    file: "workloads/odgm/shards/raft-events.ts",
+    file: "workloads/odgm/shards/raft/raft-events.ts",
     find: "    if (rules === undefined) {",
     replace: "    if (rules !== null) {",
     killers: [

@@ -5,9 +5,9 @@ import type { Mutant } from "#hack/mutants/model.ts";
 import { testsOf } from "../killer.ts";
 
 const BOOK = "workloads/core/invocations/book.ts";
-const MACHINE = "workloads/odgm/shards/raft-machine.ts";
+const MACHINE = "workloads/odgm/shards/raft/raft-machine.ts";
 const inBook = testsOf("workloads/core/invocations/book.test.ts");
-const inMachine = testsOf("workloads/odgm/shards/raft-machine.test.ts");
+const inMachine = testsOf("workloads/odgm/shards/raft/raft-machine.test.ts");
 const AGAIN = "an invocation that comes again";
 const LEAVES = inMachine(
   "an invocation that is remembered leaves what it has written with its result, by the newest " +

@@ -9,8 +9,8 @@ const inRun = testsOf("workloads/gateway/calls/run.test.ts");
 const inSessions = testsOf("workloads/gateway/calls/sessions.test.ts");
 const inDemand = testsOf("workloads/core/demand/demand.test.ts");
 const inPieces = testsOf("workloads/platform/stream/pieces.test.ts");
-const inTokens = testsOf("workloads/odgm/shards/exclusive.test.ts");
-const inTurns = testsOf("workloads/odgm/turns.test.ts");
+const inTokens = testsOf("workloads/odgm/shards/basic/exclusive.test.ts");
+const inLocks = testsOf("workloads/odgm/invoke/object-locks.test.ts");
 
 /** Links, retries and exactly once. */
 export const LINKS_MUTANTS: readonly Mutant[] = [
@@ -58,7 +58,7 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     id: "leader-not-remembered",
     breaks: "every call asks the owner of the table first",
     file: RUN,
-    find: "    this.#host.leaders.remember(this.#call.cls, destination.partition, address);\n",
+    find: "    this.#host.leaders.remember(destination.name, destination.partition, address);\n",
     replace: "",
     killers: [inRun("a hint is followed at once, and the leader is remembered")],
   },
@@ -125,17 +125,17 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
   {
     id: "turn-ends-twice",
     breaks: "two exclusive calls of one object run at once",
-    file: "workloads/odgm/turns.ts",
+    file: "workloads/odgm/invoke/object-locks.ts",
     find: "      if (isOver) return;\n",
     replace: "",
-    killers: [inTurns("turns last until what has come back to the object has ended, too")],
+    killers: [inLocks("object locks last until what has come back to the object has ended, too")],
   },
   {
     id: "turn-of-strangers",
     breaks: "whoever calls an object that is to be alone runs beside the call that has it",
-    file: "workloads/odgm/turns.ts",
-    find: "    return turnNames(headers).includes(this.#name);\n",
-    replace: "    return turnNames(headers).length >= 0;\n",
-    killers: [inTurns("turns last until what has come back to the object has ended, too")],
+    file: "workloads/odgm/invoke/object-locks.ts",
+    find: "    return lockNames(headers).includes(this.#name);\n",
+    replace: "    return lockNames(headers).length >= 0;\n",
+    killers: [inLocks("object locks last until what has come back to the object has ended, too")],
   },
 ];

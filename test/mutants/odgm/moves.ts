@@ -7,7 +7,7 @@ const MOVES = "workloads/core/moves";
 const LEDGER = `${MOVES}/ledger.ts`;
 const COPY = `${MOVES}/copy.ts`;
 const inMoves = testsOf(`${MOVES}/moves.test.ts`);
-const inMover = testsOf("workloads/odgm/slot-mover.test.ts");
+const inMover = testsOf("workloads/odgm/moves/slot-mover.test.ts");
 const ORDER: Killer = inMoves("a ledger takes parts of the newest attempt only, in their order");
 const AGAIN: Killer = inMoves("a move of slots sends again what is written behind the copy");
 
@@ -64,7 +64,7 @@ export const MOVES_MUTANTS: readonly Mutant[] = [
   {
     id: "events-stay-behind",
     breaks: "what waited to be handed out when its slot moved is never handed out",
-    file: "workloads/odgm/shards/raft-records.ts",
+    file: "workloads/odgm/shards/raft/raft-records.ts",
     find: "      return slotOfEvent(xxh3, value);\n",
     replace: "      return undefined;\n",
     killers: [inMover("slots move whoever is killed, and nothing is lost, seed 1")],
@@ -85,7 +85,7 @@ export const MOVES_MUTANTS: readonly Mutant[] = [
   {
     id: "moves-logged-for-the-release-before",
     breaks: "a member of the release before finds a command that it cannot read",
-    file: "workloads/odgm/shards/raft.ts",
+    file: "workloads/odgm/shards/raft/raft-shard.ts",
     find: "        if (group.level < COMMAND_LEVELS.move) {",
     replace: "        if (group.level < 0) {",
     killers: [inMover("slots do not move while a replica is of a release that cannot read it")],

@@ -72,8 +72,8 @@ export const APPLY_MUTANTS: readonly Mutant[] = [
     id: "apply-without-uid",
     breaks: "an apply lands on an object that somebody has made anew under the same name",
     file: APPLY,
-    find: '      one.step.kind === "update" ? { uid: one.step.live.metadata.uid } : ("Create" as const);',
-    replace: '      one.step.kind === "update" ? {} : ("Create" as const);',
+    find: "const expect = { uid, ...(basedOn === undefined ? {} : { resourceVersion: basedOn }) };",
+    replace: "const expect = basedOn === undefined ? {} : { resourceVersion: basedOn };",
     killers: [
       inSafety("an object that somebody has made anew under the name of a child is not written to"),
     ],
@@ -82,8 +82,8 @@ export const APPLY_MUTANTS: readonly Mutant[] = [
     id: "create-takes-what-is-there",
     breaks: "a foreign object that no cache shows is overwritten",
     file: APPLY,
-    find: '{ uid: one.step.live.metadata.uid } : ("Create" as const);',
-    replace: "{ uid: one.step.live.metadata.uid } : {};",
+    find: 'return { fieldManager, expect: "Create", signal };',
+    replace: "return { fieldManager, signal };",
     killers: [
       inRunner(
         "a controller on an API server never touches an object of the same name that is not its own",
@@ -108,7 +108,7 @@ export const APPLY_MUTANTS: readonly Mutant[] = [
     id: "foreign-object-adopted",
     breaks: "an object of the same name without an owner is taken over",
     file: CLAIM,
-    find: '  return { kind: "foreign", owner: label === undefined ? "nobody we know" : `uid ${label}` };',
+    find: '  return { kind: "foreign", owner: label === undefined ? "an unknown owner" : `uid ${label}` };',
     replace: '  return { kind: "ours" };',
     killers: [
       inRunner(
@@ -120,12 +120,12 @@ export const APPLY_MUTANTS: readonly Mutant[] = [
     id: "drift-not-reverted",
     breaks: "what somebody has changed by hand stays, because it was right once",
     file: DECIDE,
-    find: '  return paths.length === 0 ? { kind: "unchanged" } : { kind: "update", live, paths, migrate };',
+    find: '  if (paths.length === 0) return { kind: "unchanged" };',
     replace:
       "  const { uid } = parent.object.metadata;\n" +
-      "  return paths.length === 0 || target.memory.wasApplied(uid, live, one.content)\n" +
-      '    ? { kind: "unchanged" }\n' +
-      '    : { kind: "update", live, paths, migrate };',
+      "  if (paths.length === 0 || target.memory.wasApplied(uid, live, one.content)) {\n" +
+      '    return { kind: "unchanged" };\n' +
+      "  }",
     killers: [
       inRunner(
         "a controller on an API server reverts a foreign change of its own field and leaves a foreign label",
@@ -144,8 +144,8 @@ export const APPLY_MUTANTS: readonly Mutant[] = [
     id: "applied-though-equal",
     breaks: "every pass writes every child",
     file: DECIDE,
-    find: '  return paths.length === 0 ? { kind: "unchanged" } : { kind: "update", live, paths, migrate };',
-    replace: '  return { kind: "update", live, paths, migrate };',
+    find: '  if (paths.length === 0) return { kind: "unchanged" };',
+    replace: "",
     killers: [inRunner("a controller on an API server writes nothing after a restart")],
   },
   {
@@ -191,8 +191,8 @@ export const APPLY_MUTANTS: readonly Mutant[] = [
     id: "unsupported-accepted",
     breaks: "a field that is not served is silently ignored",
     file: STEPS,
-    find: "    if (first !== undefined) {\n      const also",
-    replace: '    if (first === "") {\n      const also',
+    find: "    if (first !== undefined) {\n      const why",
+    replace: '    if (first === "") {\n      const why',
     killers: [inRunner("refusals unserved input stalls, touches nothing and heals")],
   },
   {

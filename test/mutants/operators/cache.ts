@@ -138,6 +138,32 @@ export const CACHE_MUTANTS: readonly Mutant[] = [
     killers: [inStore("indexes and listeners an index follows the object")],
   },
   {
+    id: "streaming-list-insisted",
+    breaks: "behind an old etcd or some proxies no cache is ever filled",
+    file: REFLECTOR,
+    find: "      if (!isUnknown && !isOpen) throw cause;\n",
+    replace: "      if (!isUnknown) throw cause;\n",
+    killers: [
+      inReflector(
+        "a reflector lists plainly where a streaming list does not come to its end: " +
+          "an ERROR event, as with an old etcd",
+      ),
+    ],
+  },
+  {
+    id: "old-schema-retried",
+    breaks: "with CRDs older than the operator a child is sent again for ever, without a word",
+    file: "controllers/runtime/client/errors.ts",
+    find: "const isKnown = this.unknownFields.length === 0;",
+    replace: "const isKnown = true;",
+    killers: [
+      inRunner(
+        "a kind whose schema is older than the operator of a child makes its object Stalled, " +
+          "until the cluster is brought up to date",
+      ),
+    ],
+  },
+  {
     id: "bookmark-dropped",
     breaks: "the resume point of a quiet kind grows old, so that every break costs a full list",
     file: REFLECTOR,
@@ -335,9 +361,7 @@ export const CACHE_MUTANTS: readonly Mutant[] = [
     find: "      if (endsWithOutage) cancel",
     replace: "      if (!endsWithOutage) cancel",
     killers: [
-      inReflector(
-        "a reflector is back soon after a long outage, once anybody's request gets through",
-      ),
+      inReflector("a reflector is back soon after a long outage, once any request gets through"),
     ],
   },
   {

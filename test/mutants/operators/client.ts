@@ -75,7 +75,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     find: "    this.#failures++;\n",
     replace: "",
     killers: [
-      inBreaker("a circuit opens after three requests without an answer, and then asks nobody"),
+      inBreaker("a circuit opens after three requests without an answer, and then sends none"),
     ],
   },
   {

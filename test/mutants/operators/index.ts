@@ -1,6 +1,6 @@
 // Deliberate bugs in the operator framework and in our controllers. `npm run mutants -- operators`
 // shows for each which test sees it. Source of the ideas: Sieve's and Acto's bug lists and the
-// faults of other frameworks, docs/runtime.md.
+// faults of other frameworks.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { APPLY_MUTANTS } from "./apply.ts";

@@ -238,6 +238,18 @@ export const KIND_MUTANTS: readonly Mutant[] = [
     killers: [inPackage("drift of the count is left alone once an autoscaler is at work")],
   },
   {
+    id: "older-count-written-back",
+    breaks: "an edit takes back what an autoscaler has just scaled",
+    file: "controllers/class-runtime/render.ts",
+    find: "    return basedOn === undefined ? object : { object, basedOn };\n",
+    replace: "    return object;\n",
+    killers: [
+      inPackage(
+        "trouble below an edit never writes back a count that an autoscaler has just changed",
+      ),
+    ],
+  },
+  {
     id: "package-in-use-goes",
     breaks: "a package on which others depend goes at once and takes their base away",
     file: "controllers/opackage/reconcile.ts",

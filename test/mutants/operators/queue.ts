@@ -170,7 +170,7 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
   {
     id: "restless-status-unbounded",
     breaks: "a status that differs on every pass is written for ever, as fast as the server can",
-    file: "controllers/runtime/controller/rest.ts",
+    file: "controllers/runtime/controller/write-limits.ts",
     find: "    if (this.#status.take(key)) return true;\n",
     replace: "    if (this.#status.waitMs(key) >= 0) return true;\n",
     killers: [
@@ -183,7 +183,7 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
     id: "children-made-for-nobody",
     breaks:
       "children are made for an owner that a backup has undone, as fast as they are collected",
-    file: "controllers/runtime/controller/rest.ts",
+    file: "controllers/runtime/controller/write-limits.ts",
     find: "    if (this.#remade.take(key)) return false;\n",
     replace: "    if (this.#remade.take(key) || remade.length > 0) return false;\n",
     killers: [

@@ -34,8 +34,10 @@ export interface Suite {
 
 /** Where the suite of this name is; relative to this file. */
 export const SUITES: Readonly<Record<string, string>> = {
+  goals: "../goals/suite.ts",
   odgm: "../odgm/suite.ts",
   operators: "../operators/suite.ts",
+  volume: "../volume/suite.ts",
 };
 
 /** Loads a suite by its name. Throws for an unknown one. */

@@ -1,7 +1,7 @@
 // Looks at this machine for choice.ts, and fetches or builds the programs that it chose.
 import { constants } from "node:fs";
 import { access, mkdir, mkdtemp, readdir, rename, rm } from "node:fs/promises";
-import { delimiter, join } from "node:path";
+import { dirname, join } from "node:path";
 
 import {
   binaries,
@@ -9,6 +9,7 @@ import {
   ensureBinaries,
   haveBinaries,
 } from "#hack/cluster/build/binaries.ts";
+import { findInPath } from "#hack/cluster/in-path.ts";
 import { check } from "#hack/cluster/run.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 
@@ -20,10 +21,7 @@ const PACKAGE_DEADLINE_MS = 180_000;
 
 /** What chooseSource needs to know. */
 export async function observeHost(): Promise<HostFacts> {
-  const found = await Promise.all(
-    COMMANDS.map(async (name) => [name, await inPath(name)] as const),
-  );
-  const commands = found.filter(([, path]) => path !== undefined).map(([name]) => name);
+  const commands = COMMANDS.filter((name) => findInPath(name) !== undefined);
   const docker = await hostRunner.run(["docker", "info"], { timeoutMs: 10_000 });
   const cached = new Set<ServiceName>();
   if (haveBinaries(["etcd"])) cached.add("etcd");
@@ -39,7 +37,7 @@ export async function provideProgram(
 ): Promise<string> {
   switch (source.kind) {
     case "in-path":
-      return (await inPath(source.command)) ?? missing(source.command);
+      return findInPath(source.command) ?? missing(source.command);
     case "go-module":
       await ensureBinaries(hostRunner, say, ["etcd"]);
       return cachedPath(name);
@@ -63,6 +61,15 @@ function cachedPath(name: ServiceName): string {
 
 function prometheusPath(): string {
   return join(cachesFolder(), `prometheus-debian-${process.arch}`, "usr", "bin", "prometheus");
+}
+
+/** Absolute path of promtool, which comes with the Debian package. */
+export async function ensurePromtool(): Promise<string> {
+  const own = findInPath("promtool");
+  if (own !== undefined) return own;
+  const unpacked = join(dirname(prometheusPath()), "promtool");
+  if (!(await isExecutable(unpacked))) await unpackPrometheus();
+  return unpacked;
 }
 
 /** Unpacks the package without installing it: no daemon is started, and no root is needed. */
@@ -97,14 +104,6 @@ async function renameUnlessThere(from: string, to: string): Promise<void> {
     const code = (cause as NodeJS.ErrnoException).code;
     if (code !== "ENOTEMPTY" && code !== "EEXIST") throw cause;
   }
-}
-
-async function inPath(command: Command): Promise<string | undefined> {
-  for (const folder of (process.env["PATH"] ?? "").split(delimiter)) {
-    const path = join(folder, command);
-    if (folder !== "" && (await isExecutable(path))) return path;
-  }
-  return undefined;
 }
 
 async function isExecutable(path: string): Promise<boolean> {

@@ -3,10 +3,10 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import { freePorts } from "../free-ports.ts";
 import { waitUntil } from "../wait.ts";
 import { ServiceError, type RunningService, type ServiceName } from "./model.ts";
 import { RECIPES, type ServiceRecipe } from "./recipes.ts";
@@ -80,18 +80,4 @@ async function isReady(child: ChildProcess, recipe: ServiceRecipe, port: number)
   const response = await fetch(`http://${LOOPBACK}:${port}${recipe.readyPath}`);
   await response.arrayBuffer();
   return response.ok;
-}
-
-/** Ports that were free a moment ago, all different. */
-export async function freePorts(count: number): Promise<readonly number[]> {
-  const servers = await Promise.all(
-    Array.from({ length: count }, async () => {
-      const server = createServer().listen(0, LOOPBACK);
-      await once(server, "listening");
-      return server;
-    }),
-  );
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => once(server.close(), "close")));
-  return ports;
 }

@@ -10,6 +10,6 @@ export function mayCall(access: string, cls: string, caller: string | undefined)
 }
 
 /** "package.Class": a package has dots of its own, a class has none. */
-function packageOf(cls: string): string {
+export function packageOf(cls: string): string {
   return cls.slice(0, Math.max(0, cls.lastIndexOf(".")));
 }

@@ -1,5 +1,6 @@
 // How a call over REST or gRPC says what comes beside its request: HTTP headers, or gRPC metadata
 // of the same names.
+import { isNamespace, NAMESPACE_HEADER } from "#api/workload/class-address.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 
 import type { ReadDemand } from "./demand.ts";
@@ -38,6 +39,8 @@ export interface CallHeaders {
   readonly token: HeldToken | undefined;
   /** The caller of a function does not wait for its answer. */
   readonly respondAsync: boolean;
+  /** The namespace whose class is meant. */
+  readonly namespace?: string | undefined;
   /** The credential of a function that calls, as it came. */
   readonly caller?: string | undefined;
   /** The trace context, which goes on with the call: it also says how far a chain has come. */
@@ -69,10 +72,16 @@ export function readCallHeaders(get: (name: string) => string | undefined): Call
   const tokenText = get(EXCLUSIVE_HEADER);
   const prefer = get(PREFER_HEADER);
   const caller = get(CALLER_HEADER);
+  const namespace = get(NAMESPACE_HEADER);
   const trace = readTrace(get);
-  const given =
+  const said =
     key ?? consistency ?? staleness ?? sessionText ?? tokenText ?? prefer ?? caller ?? trace;
-  if (given === undefined) return NOTHING;
+  if ((said ?? namespace) === undefined) return NOTHING;
+  if (namespace !== undefined && !isNamespace(namespace)) {
+    const given = namespace.slice(0, 100);
+    const message = `${NAMESPACE_HEADER}: "${given}" is not the name of a namespace`;
+    return invalid("INVALID_NAMESPACE", message);
+  }
   if (key !== undefined && !isIdempotencyKey(key)) {
     const want = `1 to ${IDEMPOTENCY_KEY_BYTES_MAX} visible ASCII characters`;
     return invalid("INVALID_IDEMPOTENCY_KEY", `${IDEMPOTENCY_HEADER} must be ${want}`);
@@ -88,8 +97,8 @@ export function readCallHeaders(get: (name: string) => string | undefined): Call
     return invalid("INVALID_REQUEST", `${EXCLUSIVE_HEADER} is no token of an exclusive call`);
   }
   const respondAsync = prefer !== undefined && RESPOND_ASYNC.test(prefer);
-  const said = { idempotencyKey: key, demand, session, token, respondAsync, caller, trace };
-  return { kind: "ok", headers: said };
+  const headers = { idempotencyKey: key, demand, session, token, respondAsync };
+  return { kind: "ok", headers: { ...headers, namespace, caller, trace } };
 }
 
 function readTrace(

@@ -1,5 +1,5 @@
 // Public face of what comes with a call beside its request.
-export { mayCall } from "./access.ts";
+export { mayCall, packageOf } from "./access.ts";
 export { CONSISTENCIES, demandOf, isConsistency, NO_DEMAND, strongerDemand } from "./demand.ts";
 export type { Consistency, ReadDemand } from "./demand.ts";
 export {
@@ -30,4 +30,5 @@ export {
   STALENESS_HEADER,
 } from "./headers.ts";
 export type { CallHeaders, CallHeadersResult } from "./headers.ts";
-export { turnNames, withTurnName } from "./turn-names.ts";
+export { chainOf, newChain, withChain } from "./chain.ts";
+export { lockNames, withLockName, withoutLockNames } from "./lock-names.ts";

@@ -31,7 +31,8 @@ export function checkWrite(state: ClassState, write: ObjectWrite): CheckedWrite 
     return { kind: "invalid", message: `class ${state.cls}, entry "${deleted}": ${text}` };
   }
   const terms = termsOf(state, write);
-  return { kind: "ok", write: terms === undefined ? write : { ...write, terms } };
+  if (terms === undefined) return { kind: "ok", write };
+  return { kind: "ok", write: { ...write, terms: { ...write.terms, ...terms } } };
 }
 
 function termsOf(state: ClassState, { sets, deletes }: Mutation): WriteTerms | undefined {

@@ -7,3 +7,4 @@ export { classStateOf, SINGLETON_ID } from "./class-state.ts";
 export type { ClassState } from "./class-state.ts";
 export { pageWithDefaults, withDefaults } from "./defaults.ts";
 export type { EntryPage } from "./defaults.ts";
+export { entryOfJson, jsonOfEntry } from "./json.ts";

@@ -1,5 +1,5 @@
 // What a write changes, entry by entry, and the events that come of it. To be asked before it is
-// carried out, and only where somebody may listen: the object is read again.
+// carried out, and only where there may be listeners: the object is read again.
 import type { ObjectChange, ObjectReader, ObjectWrite } from "#workloads/core/store/index.ts";
 import { hasEnded, recordAsOf } from "#workloads/core/store/index.ts";
 

@@ -13,7 +13,7 @@ import { FieldBlocks, LIST_BYTES } from "./field-blocks.ts";
 import { FrameReader, uint32 } from "./frame-reader.ts";
 import { FrameWriter } from "./frame-writer.ts";
 import type { ConnectionOptions } from "./options.ts";
-import { Patience } from "./patience.ts";
+import { AbuseLimits } from "./abuse-limits.ts";
 import {
   DEFAULT_WINDOW_BYTES,
   Flag,
@@ -40,7 +40,7 @@ export class Connection {
   readonly #isServer: boolean;
   readonly #reader = new FrameReader(FRAME_BYTES);
   readonly #writer: FrameWriter;
-  readonly #patience: Patience;
+  readonly #abuse: AbuseLimits;
   readonly #streams: Streams;
   readonly #blocks: FieldBlocks;
   /** Bytes of the client's first words that have not come. */
@@ -56,11 +56,11 @@ export class Connection {
     this.#isServer = options.role === "server";
     this.#prefaceLeft = this.#isServer ? PREFACE.length : 0;
     this.#writer = new FrameWriter(() => options.listener.output());
-    this.#patience = new Patience(options.nowMs);
+    this.#abuse = new AbuseLimits(options.nowMs);
     const fail = (code: number, problem: string): void => this.#fail(code, problem);
     this.#streams = new Streams(
       { fail, mayAnswer: () => this.#mayAnswer(), emptied: () => this.#endIfDone() },
-      { options, writer: this.#writer, patience: this.#patience },
+      { options, writer: this.#writer, abuse: this.#abuse },
     );
     this.#blocks = new FieldBlocks({
       fail,
@@ -116,7 +116,7 @@ export class Connection {
   setCongested(isCongested: boolean): void {
     if (isCongested === this.#isCongested) return;
     this.#isCongested = isCongested;
-    this.#patience.startAnew();
+    this.#abuse.startAnew();
     this.#streams.hold(isCongested);
   }
 
@@ -212,7 +212,7 @@ export class Connection {
         else this.#fail(Http2Code.protocolError, "a frame of the connection names a stream");
         return;
       case FrameType.pushPromise:
-        this.#fail(Http2Code.protocolError, "nobody may push");
+        this.#fail(Http2Code.protocolError, "push is not allowed");
         return;
       default:
     }
@@ -276,7 +276,7 @@ export class Connection {
   /** Whether the peer may make us say something: it must not ask for ever without reading. */
   #mayAnswer(): boolean {
     if (this.#state === "ended") return false;
-    if (!this.#isCongested || this.#patience.mayAsk()) return true;
+    if (!this.#isCongested || this.#abuse.mayAsk()) return true;
     this.#fail(Http2Code.enhanceYourCalm, "the peer asks and does not read");
     return false;
   }

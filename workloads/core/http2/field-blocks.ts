@@ -1,6 +1,7 @@
 // Puts lists of fields together: HEADERS and the CONTINUATIONs behind it are one block, which is
-// unpacked whether or not anybody wants it, for the next one builds on it (RFC 9113, 4.3).
+// unpacked also if its stream is gone, for the next one builds on it (RFC 9113, 4.3).
 import { blockOf } from "./body.ts";
+import { trimmedFields } from "./fields.ts";
 import { concat } from "./frame-reader.ts";
 import type { FieldList } from "./hpack/index.ts";
 import { HpackDecoder } from "./hpack/index.ts";
@@ -80,6 +81,7 @@ export class FieldBlocks {
   #read(id: number, isEnd: boolean, block: Uint8Array): void {
     const result = this.#decoder.decode(block);
     if (result.kind === "compression") this.#host.fail(Http2Code.compressionError, result.problem);
-    else this.#host.fields(id, isEnd, result.kind === "fields" ? result.fields : undefined);
+    else if (result.kind === "too-large") this.#host.fields(id, isEnd, undefined);
+    else this.#host.fields(id, isEnd, trimmedFields(result.fields));
   }
 }

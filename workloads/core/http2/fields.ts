@@ -1,5 +1,5 @@
-// What the fields of a message may be (RFC 9113, 8.2 and 8.3). Whoever breaks these rules may be
-// about to smuggle a request past a proxy, so that such a message is malformed and goes no further.
+// What the fields of a message may be (RFC 9113, 8.2 and 8.3). A message that breaks these rules
+// may smuggle a request past a proxy, so it is malformed and goes no further.
 import type { FieldList } from "./hpack/index.ts";
 
 /** What a list of fields opens or ends. */
@@ -31,7 +31,7 @@ export function fieldsProblem(fields: FieldList, of: FieldsOf): string | undefin
       if (bit === undefined) return `${name} is not for here`;
       if ((seen & bit) !== 0) return `${name} comes twice`;
       seen |= bit;
-      if (value.includes(" ")) return `${name} has a space`;
+      if (value.includes(" ") || value.includes("\t")) return `${name} has a space`;
     } else {
       regular = true;
       if (!isWellFormed(name)) return "a name is malformed";
@@ -49,6 +49,54 @@ export function fieldOf(fields: FieldList, name: string): string | undefined {
     if (fields[at] === name) return fields[at + 1];
   }
   return undefined;
+}
+
+/** Values that are no lists: the first one counts. */
+const SINGLE: ReadonlySet<string> = new Set(["authorization", "content-type", "user-agent"]);
+
+/** The value of a field that came with one value and then with another (RFC 9110, 5.3). */
+export function joinedValues(name: string, known: string, more: string): string {
+  if (SINGLE.has(name)) return known;
+  return `${known}${name === "cookie" ? "; " : ", "}${more}`;
+}
+
+/**
+ * The value of this name, which is lower-case; of one that comes more than once all of them, as
+ * HTTP/1.1 would have them in one line (RFC 9110, 5.3).
+ */
+export function joinedFieldOf(fields: FieldList, name: string): string | undefined {
+  let joined: string | undefined;
+  for (let at = 0; at < fields.length; at += 2) {
+    if (fields[at] !== name) continue;
+    const value = fields[at + 1] ?? "";
+    joined = joined === undefined ? value : joinedValues(name, joined, value);
+  }
+  return joined;
+}
+
+/**
+ * The list without spaces around values. RFC 9113 (8.2.1) calls them malformed; senders of gRPC
+ * metadata have them all the same, and gRPC lets them be cut off.
+ */
+export function trimmedFields(fields: FieldList): FieldList {
+  for (let at = 1; at < fields.length; at += 2) {
+    const value = fields[at] ?? "";
+    const isTrimmed = !isSpace(value.charCodeAt(0)) && !isSpace(value.charCodeAt(value.length - 1));
+    if (isTrimmed) continue;
+    // What says where a request goes is not guessed at.
+    const isPlain = (index: number): boolean =>
+      index % 2 === 0 || fields[index - 1]?.startsWith(":") === true;
+    return fields.map((text, index) => (isPlain(index) ? text : trimmed(text)));
+  }
+  return fields;
+}
+
+/** `trim` would take more than spaces and tabs. */
+function trimmed(text: string): string {
+  let [start, end] = [0, text.length];
+  while (start < end && isSpace(text.charCodeAt(start))) start += 1;
+  while (start < end && isSpace(text.charCodeAt(end - 1))) end -= 1;
+  return text.slice(start, end);
 }
 
 const COLON = 0x3a;
@@ -81,11 +129,9 @@ function isWellFormed(name: string): boolean {
   return true;
 }
 
-/** No line ends, no NUL, no space at either end (8.2.1). */
+/** No line ends, no NUL (8.2.1). */
 function isValue(value: string): boolean {
   const { length } = value;
-  if (length === 0) return true;
-  if (isSpace(value.charCodeAt(0)) || isSpace(value.charCodeAt(length - 1))) return false;
   for (let at = 0; at < length; at += 1) {
     const code = value.charCodeAt(at);
     if (code <= 0x0d && (code === 0 || code === 0x0a || code === 0x0d)) return false;

@@ -1,6 +1,6 @@
 // Public face: HTTP/2 without I/O.
 export { Connection } from "./connection.ts";
-export { fieldOf } from "./fields.ts";
+export { fieldOf, joinedFieldOf, joinedValues } from "./fields.ts";
 export { encodeFields, HpackEncoder } from "./hpack/index.ts";
 export type { FieldList } from "./hpack/index.ts";
 export type { ConnectionListener, ConnectionOptions } from "./options.ts";

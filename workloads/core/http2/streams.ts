@@ -8,7 +8,7 @@ import type { FrameWriter } from "./frame-writer.ts";
 import type { FieldList } from "./hpack/index.ts";
 import { encodeFields } from "./hpack/index.ts";
 import type { ConnectionOptions } from "./options.ts";
-import type { Patience } from "./patience.ts";
+import type { AbuseLimits } from "./abuse-limits.ts";
 import { Flag, Http2Code, INT31_MAX } from "./protocol.ts";
 import { Sender } from "./sender.ts";
 import type { PeerSettings } from "./settings.ts";
@@ -40,7 +40,7 @@ export class Streams implements StreamHost {
   readonly #options: ConnectionOptions;
   readonly #isServer: boolean;
   readonly #writer: FrameWriter;
-  readonly #patience: Patience;
+  readonly #abuse: AbuseLimits;
   readonly #sender: Sender;
   readonly #open = new Map<number, Stream>();
   readonly #closed = new ClosedStreams();
@@ -58,14 +58,14 @@ export class Streams implements StreamHost {
     parts: {
       readonly options: ConnectionOptions;
       readonly writer: FrameWriter;
-      readonly patience: Patience;
+      readonly abuse: AbuseLimits;
     },
   ) {
     this.#host = host;
     this.#options = parts.options;
     this.#isServer = parts.options.role === "server";
     this.#writer = parts.writer;
-    this.#patience = parts.patience;
+    this.#abuse = parts.abuse;
     this.#receiveWindow = parts.options.windowBytes;
     this.#sender = new Sender(parts.writer, (stream) => this.#sentEnd(stream));
   }
@@ -415,7 +415,7 @@ export class Streams implements StreamHost {
   }
 
   #mayWaste(): boolean {
-    if (!this.#isServer || this.#patience.mayWaste()) return true;
+    if (!this.#isServer || this.#abuse.mayWaste()) return true;
     this.#host.fail(Http2Code.enhanceYourCalm, "too many streams are opened and given up");
     return false;
   }

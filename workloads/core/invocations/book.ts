@@ -80,15 +80,17 @@ export interface ListedInvocation {
   readonly atMs: number;
 }
 
-/** Those that wait to be carried out, or are being so, the oldest first. */
+/** Those that are due or being carried out, the oldest first. */
 export function waitingInvocations(
   reader: RecordReader,
   limit: number,
+  nowMs = Number.POSITIVE_INFINITY,
 ): readonly ListedInvocation[] {
   const found: ListedInvocation[] = [];
   for (const { key } of reader.scan(kindRange(reader.number, WAITING))) {
-    if (found.length === limit) break;
-    found.push(listed(key));
+    const one = listed(key);
+    if (found.length === limit || one.atMs > nowMs) break;
+    found.push(one);
   }
   return found;
 }
@@ -118,6 +120,31 @@ export function slotOfInvocationRecord(key: Uint8Array, value: Uint8Array): numb
   return key[5] === INVOCATION ? slotOfInvocation(value) : new ByteReader(value).varint();
 }
 
+/** Queues an invocation that is to be carried out at this time. */
+export function putQueued(
+  id: string,
+  head: Omit<Invocation, "atMs" | "attempt" | "expiresAtMs" | "result" | "state">,
+  writer: RecordWriter,
+  atMs: number,
+): void {
+  list(writer, WAITING, atMs, { id, slot: head.slot });
+  const fresh = { result: undefined, attempt: 0, expiresAtMs: undefined };
+  keep(writer, id, { ...head, ...fresh, atMs, state: "queued" });
+}
+
+/** Nothing is left of it; one that runs ends without a result. */
+export function forgetQueued(id: string, writer: RecordWriter): void {
+  const key = recordKeyOf(writer.number, INVOCATION, id);
+  const stored = writer.get(key);
+  if (stored === undefined) return;
+  const { atMs, expiresAtMs, work } = decodeInvocation(stored.value);
+  if (work !== undefined) writer.set(listKey(writer.number, WAITING, atMs, id), undefined);
+  if (expiresAtMs !== undefined) {
+    writer.set(listKey(writer.number, ENDING, expiresAtMs, id), undefined);
+  }
+  writer.set(key, undefined);
+}
+
 function open(
   { kind: _, id, work, ...head }: Extract<InvocationCommand, { kind: "open" }>,
   writer: RecordWriter,
@@ -135,8 +162,7 @@ function open(
     list(writer, ENDING, expiresAtMs, { id, slot: head.slot });
     return begin(writer, id, { ...fresh, state: "running", expiresAtMs });
   }
-  list(writer, WAITING, nowMs, { id, slot: head.slot });
-  keep(writer, id, { ...fresh, state: "queued", expiresAtMs: undefined });
+  putQueued(id, { ...head, work }, writer, nowMs);
   return { kind: "queued" };
 }
 

@@ -25,3 +25,4 @@ export type {
   InvocationWork,
 } from "./invocation.ts";
 export { RecordLayer } from "./layer.ts";
+export { queueLater, SEND_FUNCTION } from "./later.ts";

@@ -1,5 +1,5 @@
 // Changes over records that others hold, read as one with them: what is decided and not durable
-// yet, or what an exclusive call has written and nobody else sees yet.
+// yet, or what an exclusive call has written and others do not see yet.
 import type { RecordReader, RecordWriter } from "#workloads/core/moves/index.ts";
 import type { StoreItem, StoreRange, StoreValue } from "#workloads/core/store/index.ts";
 import { byteText, textBytes } from "#workloads/core/store/index.ts";

@@ -1,6 +1,6 @@
 // The source's side of one attempt of a move: which records are still to be sent. First everything
-// in the order of the keys, while writes go on; what was written meanwhile goes again. Sans-io:
-// whoever drives it tells of every change from before the first part on, and asks for parts.
+// in the order of the keys, while writes go on; what was written meanwhile goes again. Sans-io: its
+// driver tells of every change from before the first part on, and asks for parts.
 import type { Hasher } from "#api/base/index.ts";
 import { slotOf } from "#workloads/core/slots/index.ts";
 import {

@@ -9,8 +9,8 @@
 //   | n outgoing (id | to | spans | chain | state u8 | cleaned after text) |
 //   | n incoming (id | from | spans | chain | parts | objects) | n arrived (id) |
 //
-// Moves that are over stay on record, in a few bytes: whoever serves by an old generation may still
-// begin them anew, and must find that they are over.
+// Moves that are over stay on record, in a few bytes: a member that serves by an old generation may
+// still begin them anew, and must find that they are over.
 import { assert } from "#api/base/index.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/raft/index.ts";
@@ -126,6 +126,11 @@ export class SlotLedger {
     return [...this.leaving.values()].some(({ state, spans }) => {
       return state === "cut-over" && spans.some(({ first, last }) => first <= slot && slot <= last);
     });
+  }
+
+  /** A move has brought everything. */
+  hasArrived(id: number): boolean {
+    return this.here.has(id);
   }
 
   /** A new attempt of a move away; answers it. One that was cut over before stays so. */

@@ -1,12 +1,12 @@
-// Who has merged what, and the cut below which tombstones may go. The rule (design 5b): a tombstone
-// is purged only below a cut that every member of the generation has acknowledged.
+// The writes that each member has merged, and the cut below which tombstones may go. The rule: a
+// tombstone is purged only below a cut that every member of the generation has acknowledged.
 //
 // Member i has completed a pull from j that began when j promised "all my writes up to p are in my
 // tree": then i has every write of j up to p. If it has done so with every member of the generation
-// it has every write of anybody up to the least p: that is its ack. Writers that are members no
+// it has every write of any member up to the least p: that is its ack. Writers that are members no
 // more cannot add to what members hold, because messages of other generations are refused; what
-// they left with one member comes with the pull from that member. So promises count only within
-// the generation in which they were given, while an ack once reached stays true.
+// they left with one member comes with the pull from that member. So promises count only within the
+// generation in which they were given, while an ack once reached stays true.
 
 /** Acks of one member about all. Times are those of `Stamp.time`. */
 export class AckTable {

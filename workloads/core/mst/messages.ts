@@ -1,6 +1,6 @@
 // What members of an Mst group say to each other, as values. A pull is one member learning what
 // another has: `root`, then `fetch` as often as needed, each answered by one reply. Requests carry
-// no data, so anybody of the generation may send them.
+// no data, so any member of the generation may send them.
 import type { Digest, KeyRange, PageView } from "./tree.ts";
 
 /** Goes with every message. Times are those of `Stamp.time`. */

@@ -1,5 +1,4 @@
-// Weak spots of the system we succeed that lie in its Mst shards (object-grid.md 1.4, by area), each
-// as what holds here instead. The laws behind them are in workloads/core/merge and group.test.ts.
+// Weak spots of upstream's Mst shards, by area, each as the behaviour of ours. The laws behind them are in workloads/core/merge and group.test.ts.
 import { describe, expect, it } from "@jest/globals";
 
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";

@@ -2,7 +2,6 @@
 // order, checks hashes and deadlines. It knows nothing of retries or of which object is bound; that
 // is the library's work. After `end` the connection is useless and every call has been failed: a
 // timed-out cid could otherwise be answered late and taken for its successor.
-// Source: reference/rawstor.md A.2, A.3, defects D9 and D10 of A.10.
 import { assert, assertNever } from "#api/base/index.ts";
 import type { Hasher } from "#api/base/index.ts";
 

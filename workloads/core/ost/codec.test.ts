@@ -1,4 +1,4 @@
-// The byte examples of reference/rawstor.md A.3, and properties of the decoders.
+// Byte examples of the protocol, and properties of the decoders.
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -7,6 +7,7 @@ import type { ObjectId, OstRequest, OstResponse } from "./protocol.ts";
 import { OFFSET_NEGATIVE, parseObjectId, PAYLOAD_BYTES_MAX } from "./protocol.ts";
 import { encodeRequest, RequestDecoder } from "./request.ts";
 import { encodeResponse, ResponseDecoder } from "./response.ts";
+import { encodeHandshakeRefusal } from "./unreleased.ts";
 
 const id = "0190aaaa-bbbb-7ccc-8ddd-000000000001" as ObjectId;
 const ping = Buffer.from("ping");
@@ -230,5 +231,30 @@ describe("ids", () => {
     { given: "../../etc/passwd", want: undefined },
   ])("$given", ({ given, want }) => {
     expect(parseObjectId(given)).toBe(want);
+  });
+});
+
+describe("upstream's unreleased handshake", () => {
+  const withId =
+    "72747372 0000 0700 01000000 0000000000000000 0190aaaabbbb7ccc8ddd000000000001 0000000000000000";
+  const withoutId = withId.replace("0190aaaabbbb7ccc8ddd000000000001", "0".repeat(32));
+  const bytesOf = (hex: string) => Buffer.from(hex.replaceAll(" ", ""), "hex");
+
+  it.each([
+    { name: "of an object", hex: withId },
+    { name: "for metadata", hex: withoutId },
+  ])("$name is told from the released one and refused with its cid", ({ hex }) => {
+    const decoder = new RequestDecoder();
+    expect(decoder.push(bytesOf(hex))).toEqual({ frames: [], reject: "versioned-handshake" });
+    expect(decoder.refusedCid).toBe(7);
+    const refusal = "72747372 0000 0700 a3ffffff 00000000 0000000000000000";
+    expect(Buffer.from(encodeHandshakeRefusal(7))).toEqual(bytesOf(refusal));
+  });
+
+  it("is looked for in the first request alone", () => {
+    const decoder = new RequestDecoder();
+    const first = encodeRequest({ command: "spec", cid: 0, id }).head;
+    expect(decoder.push(first).frames).toHaveLength(1);
+    expect(decoder.push(bytesOf(withId).subarray(0, 40)).reject).toBeUndefined();
   });
 });

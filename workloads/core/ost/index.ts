@@ -39,6 +39,7 @@ export type {
 export { encodeRequest, RequestDecoder } from "./request.ts";
 export type { EncodedRequest } from "./request.ts";
 export { encodeResponse, ResponseDecoder, writeResponseHead } from "./response.ts";
+export { encodeHandshakeRefusal } from "./unreleased.ts";
 export { startServerSession, stepServer } from "./server-session.ts";
 export type {
   ObjectHandle,
@@ -50,3 +51,42 @@ export type {
   StoreOutcome,
   Ticket,
 } from "./server-session.ts";
+export {
+  decodeBody,
+  decodeRegions,
+  encodeBody,
+  encodeRegions,
+  isRecord,
+  parseHello,
+  parseInstall,
+  parseObjectBody,
+  VOLUME_PROTOCOL_VERSION,
+} from "./volumes/bodies.ts";
+export type {
+  HelloAnswer,
+  HelloBody,
+  ObjectBody,
+  RefusalBody,
+  VolumesAnswer,
+} from "./volumes/bodies.ts";
+export {
+  encodeVolumeRequest,
+  encodeVolumeResponse,
+  VOLUME_MAGIC,
+  volumeCommands,
+  VolumeRequestDecoder,
+  VolumeResponseDecoder,
+} from "./volumes/frames.ts";
+export type { VolumeCommand, VolumeRequest, VolumeResponse } from "./volumes/frames.ts";
+export { CHECKSUM_BLOCK_BYTES, CHECKSUMS_RANGE_BYTES_MAX, REGION_BYTES } from "./volumes/port.ts";
+export type {
+  FillToken,
+  Incarnation,
+  TargetHello,
+  TargetObject,
+  TargetSpace,
+  VolumeId,
+  VolumeMapDocument,
+  VolumeRecord,
+  VolumeTarget,
+} from "./volumes/port.ts";

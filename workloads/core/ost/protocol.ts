@@ -1,6 +1,6 @@
 // The vocabulary of the Rawstor wire protocol: commands, statuses, frame sizes and the requests and
 // responses as values. Layouts stand at the codecs. Source: librawstor include/rawstor/protocol.h
-// (v0.2.0 to v0.2.8), read byte by byte in reference/rawstor.md A.2 and A.3.
+// (v0.2.0 to v0.2.8).
 import type { Brand } from "#api/base/index.ts";
 
 /** First four bytes of every frame, little-endian `72 74 73 72`. The only endianness check. */
@@ -57,6 +57,7 @@ export const errno = {
   ENOENT: 2,
   EIO: 5,
   EBADF: 9,
+  EACCES: 13,
   EBUSY: 16,
   EEXIST: 17,
   EINVAL: 22,
@@ -64,6 +65,10 @@ export const errno = {
   ENOSPC: 28,
   EROFS: 30,
   ENOSYS: 38,
+  ENODATA: 61,
+  EILSEQ: 84,
+  EPROTONOSUPPORT: 93,
+  ESTALE: 116,
 } as const;
 
 /** Id of a Rawstor object: a UUID in lower-case text form, whose order is that of its 16 bytes. */
@@ -140,8 +145,12 @@ export function carriesPayload(command: CommandName): boolean {
   );
 }
 
-/** Why a byte stream is not this protocol. The connection ends without an answer, as upstream's. */
-export type RejectReason = "bad-magic" | "unknown-command" | "frame-too-large";
+/**
+ * Why a byte stream is not this protocol. The connection ends without an answer, as upstream's;
+ * `versioned-handshake` is answered first (unreleased.ts).
+ */
+export type RejectReason =
+  "bad-magic" | "unknown-command" | "frame-too-large" | "versioned-handshake";
 
 /** What one chunk of bytes completed. After a reject nothing more comes out of the decoder. */
 export interface Decoded<Frame> {

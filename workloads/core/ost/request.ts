@@ -19,6 +19,7 @@ import {
   MAGIC,
   PAYLOAD_BYTES_MAX,
 } from "./protocol.ts";
+import { isVersionedHandshake } from "./unreleased.ts";
 import {
   readId,
   readOffset,
@@ -83,13 +84,31 @@ type WriteRequest = Extract<OstRequest, { command: "write" }>;
  * memory is only touched as its bytes arrive.
  */
 export class RequestDecoder {
+  readonly #take: (lengthBytes: number) => Uint8Array;
   readonly #head = new Uint8Array(BASIC_REQUEST_BYTES);
   #headFill = 0;
   #write: WriteRequest | undefined;
   #writeFill = 0;
   #reject: RejectReason | undefined;
+  #isFirst = true;
+  #refusedCid = 0;
   #chunk: Uint8Array = empty;
   #at = 0;
+
+  /** `take` lends the memory for payloads that come in several chunks; it need not be zeros. */
+  constructor(take: (lengthBytes: number) => Uint8Array = (length) => new Uint8Array(length)) {
+    this.#take = take;
+  }
+
+  /** Whether a request has begun that is not complete. */
+  get isWithinFrame(): boolean {
+    return this.#headFill > 0 || this.#write !== undefined;
+  }
+
+  /** The cid to answer after the reject `versioned-handshake`. */
+  get refusedCid(): number {
+    return this.#refusedCid;
+  }
 
   /** The requests that this chunk completes, in order, and why the stream is no good if so. */
   push(chunk: Uint8Array): Decoded<OstRequest> {
@@ -138,6 +157,13 @@ export class RequestDecoder {
   #parse(bytes: Uint8Array, at: number): OstRequest | undefined {
     const command = commandNames[readU16(bytes, at + 4)];
     assert(command !== undefined, "the command was checked with the head");
+    const isFirst = this.#isFirst;
+    this.#isFirst = false;
+    if (isFirst && command === "set-object" && isVersionedHandshake(bytes, at)) {
+      this.#reject = "versioned-handshake";
+      this.#refusedCid = readU16(bytes, at + 6);
+      return undefined;
+    }
     if (command !== "write") return parseFixed(command, bytes, at);
     const length = readU32(bytes, at + 16);
     if (length > PAYLOAD_BYTES_MAX) {
@@ -156,7 +182,7 @@ export class RequestDecoder {
       this.#at += length;
       return { ...head, payload };
     }
-    this.#write = { ...head, payload: new Uint8Array(length) };
+    this.#write = { ...head, payload: this.#take(length) };
     this.#writeFill = 0;
     return undefined;
   }

@@ -2,7 +2,6 @@
 // which object is bound, whether it may run, must wait or is refused; the store executes. READ,
 // WRITE, DISCARD and FLUSH run side by side and are answered as they finish; the commands about
 // objects run alone, so that what follows SET_OBJECT on the wire finds the object bound.
-// Source: reference/rawstor.md A.1 to A.3, defects D3 and D6 of A.10.
 import { assert, assertNever } from "#api/base/index.ts";
 import type { Hasher } from "#api/base/index.ts";
 
@@ -77,7 +76,8 @@ export type ServerEffect =
 
 /** What one connection may have in flight. */
 export interface ServerLimits {
-  /** Bytes of WRITE payload being executed; a WRITE beyond it is answered -EBUSY. */
+  /** Bytes of WRITE payload being executed; a WRITE beyond it is answered -EBUSY
+   * unless it is the only one. */
   readonly writeBacklogBytesMax: number;
   /** Bytes of READ being executed; requests beyond it wait. One READ is always let through. */
   readonly readBacklogBytesMax: number;
@@ -269,7 +269,9 @@ function refuse(state: ServerState, request: IoRequest): number | undefined {
     const { payload } = request;
     if (payload.byteLength === 0) return 0;
     if (state.hasher(payload) !== request.hash) return -errno.EIO;
-    const full = state.writeBytes + payload.byteLength > state.limits.writeBacklogBytesMax;
+    // One WRITE of any size is let through, or its client would wait for ever.
+    const sum = state.writeBytes + payload.byteLength;
+    const full = state.writeBytes > 0 && sum > state.limits.writeBacklogBytesMax;
     return full ? -errno.EBUSY : undefined;
   }
   if (request.command === "read" && request.lengthBytes > PAYLOAD_BYTES_MAX) return -errno.EINVAL;

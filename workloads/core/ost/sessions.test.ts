@@ -124,6 +124,14 @@ describe("server session", () => {
     expect(ask(write(3, 1))).toEqual(["execute write #3"]);
   });
 
+  it("takes a WRITE above the backlog if it is the only one", () => {
+    const { ask, finish } = server();
+    ask(setObject);
+    finish(1, 0, 77);
+    expect(ask(write(1, 100))).toEqual(["execute write #2"]);
+    expect(ask(write(2, 1))).toEqual(["respond write 2 -16"]);
+  });
+
   it("lets READs beyond the backlog wait, and one of any size through", () => {
     const { ask, finish } = server();
     ask(setObject);

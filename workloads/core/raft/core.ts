@@ -71,6 +71,8 @@ export class GroupCore {
   heartbeatElapsed = 0;
   electionTimeout = 0;
   electionDelay = 0;
+  /** The highest feature level that was asked for here. */
+  levelAsked = 0;
   /** Since a message of a leader was heard, or since the start. */
   sinceLeader = 0;
   idleTicks = 0;

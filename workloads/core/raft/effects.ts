@@ -61,6 +61,8 @@ export type Input =
   | { readonly kind: "read"; readonly id: RequestId; readonly mode: "quorum" | "lease" }
   /** Hand leadership to `target`; on a follower the wish is passed to the leader. */
   | { readonly kind: "transfer"; readonly target: MemberId }
+  /** A leader logs this feature level as soon as every member knows it; others do nothing. */
+  | { readonly kind: "raise"; readonly level: number }
   /** Campaign now, whatever the timer says. */
   | { readonly kind: "campaign" }
   /** The snapshot asked for has been delivered, or not. Exactly once per request. */
@@ -155,8 +157,8 @@ export interface SnapshotRequest {
 export type Role = "follower" | "pre-candidate" | "candidate" | "leader";
 
 /**
- * Why a replica cannot go on: `level`, the group uses what this release does not know; `damaged`,
- * an entry of the log cannot be read: cut the log there and open it again as damaged.
+ * Why a replica cannot go on: `level`, the group uses features that this release does not know;
+ * `damaged`, an entry of the log cannot be read: cut the log there and open it again as damaged.
  */
 export type HaltReason = "level" | "damaged";
 

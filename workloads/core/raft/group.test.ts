@@ -1,5 +1,5 @@
 // One replica: what goes beyond the paper. Leases, sleeping, limits, forwarding, transfer, feature
-// levels, digests, members that lost part of their log. Source: design 5b.
+// levels, digests, members that lost part of their log.
 import { describe, expect, it } from "@jest/globals";
 
 import { encodeDigest, encodeLevel } from "./entry-data.ts";

@@ -28,6 +28,7 @@ import { healIfWhole } from "./follower.ts";
 import {
   handleSnapshotSent,
   handleUnreachable,
+  maybeRaiseLevel,
   noteOwnStable,
   startTransfer,
   tickLeader,
@@ -170,6 +171,7 @@ export class RaftGroup {
       case "change":
       case "read":
       case "transfer":
+      case "raise":
       case "campaign":
       case "snapshot-sent":
       case "unreachable":
@@ -186,7 +188,14 @@ export class RaftGroup {
       Input,
       {
         kind:
-          "propose" | "change" | "read" | "transfer" | "campaign" | "snapshot-sent" | "unreachable";
+          | "propose"
+          | "change"
+          | "read"
+          | "transfer"
+          | "raise"
+          | "campaign"
+          | "snapshot-sent"
+          | "unreachable";
       }
     >,
   ): void {
@@ -208,6 +217,10 @@ export class RaftGroup {
         else if (core.lead !== undefined) {
           core.post(core.lead, { kind: "transfer", target: input.target });
         }
+        return;
+      case "raise":
+        core.levelAsked = Math.max(core.levelAsked, input.level);
+        if (core.role === "leader") maybeRaiseLevel(core);
         return;
       case "campaign":
         campaign(core);

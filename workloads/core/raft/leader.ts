@@ -48,12 +48,14 @@ function checkQuorum(core: GroupCore): void {
   for (const progress of core.progress.values()) progress.isActive = false;
 }
 
-/** Once every member knows a higher feature level, it is logged. */
-function maybeRaiseLevel(core: GroupCore): void {
-  if (core.settings.supports <= core.level || isJoint(core.config)) return;
+/** Once every member knows a higher feature level that is wanted, it is logged. */
+export function maybeRaiseLevel(core: GroupCore): void {
+  const { supports: own, levelUnasked } = core.settings;
+  const wanted = Math.min(own, Math.max(levelUnasked, core.levelAsked));
+  if (wanted <= core.level || isJoint(core.config)) return;
   if (!core.committedInTerm || core.transferee !== undefined) return;
   if (core.pendingSpecial.some((entry) => entry.kind === "level")) return;
-  let lowest = core.settings.supports;
+  let lowest = wanted;
   for (const { member, supports } of core.progress.values()) {
     if (member !== core.self) lowest = Math.min(lowest, supports);
   }

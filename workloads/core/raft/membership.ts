@@ -43,7 +43,7 @@ export function changeConfiguration(config: Configuration, change: ConfigChange)
     config.voters.filter((member) => !next.voters.includes(member)).length;
   const joint = change.transition !== "auto" || changedVoters > 1;
   if (!joint) return { kind: "changed", config: demoteNow(next) };
-  if (config.voters.length === 0) return rejected("nobody could agree to a joint configuration");
+  if (config.voters.length === 0) return rejected("no voter could agree to a joint configuration");
   return { kind: "changed", config: enterJoint(config, next, change.transition) };
 }
 

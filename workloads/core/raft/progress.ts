@@ -4,7 +4,7 @@
 //   replicate  they agree: appends follow each other without waiting, within the limits
 //   snapshot   the entries needed are gone: nothing until the snapshot's fate is known
 //
-// Invariant: match < next. Source: etcd-io/raft design.md, "Progress".
+// Invariant: match < next. Source: the design of etcd-io/raft, "Progress".
 import type { LogIndex, MemberId } from "./types.ts";
 
 /** See the picture above. */

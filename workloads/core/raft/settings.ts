@@ -1,4 +1,4 @@
-// The numbers of a group and their defaults, which are design 5b's: a tick is 50 ms, a heartbeat
+// The numbers of a group and their defaults: a tick is 50 ms, a heartbeat
 // every 150 ms, an election after 600 to 1200 ms.
 import { assert } from "#api/base/index.ts";
 
@@ -31,6 +31,11 @@ export interface RaftSettings {
   readonly quiesceTicks: number;
   /** Feature level of this release. */
   readonly supports: number;
+  /**
+   * A leader logs feature levels up to this one by itself, and higher ones when it is asked to
+   * (`raise`): until then a member can go back to a release that reads no more.
+   */
+  readonly levelUnasked: number;
   /** Largest data of one proposal. */
   readonly entryBytesMax: number;
   /** An append carries one entry, and more while they stay below this. */
@@ -66,6 +71,7 @@ export const DEFAULT_SETTINGS: RaftSettings = {
   forwardProposals: true,
   quiesceTicks: 0,
   supports: FEATURE_LEVEL,
+  levelUnasked: FEATURE_LEVEL,
   entryBytesMax: 4 << 20,
   appendBytesMax: 128 << 10,
   inflightMessagesMax: 64,
@@ -86,7 +92,7 @@ export function assertSettings(settings: RaftSettings): void {
   );
   assert(
     !settings.leaseReads || settings.checkQuorum,
-    "lease reads need checkQuorum: without it nobody keeps a leader's lease",
+    "lease reads need checkQuorum: without it no member keeps a leader's lease",
   );
   assert(!settings.leaseReads || leaseMs(settings) > 0, "the drift leaves nothing of the lease");
   assert(settings.inflightMessagesMax >= 1, "one append at least may be in flight");

@@ -5,6 +5,8 @@ import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import type { Condition } from "#api/workload/condition.ts";
 import { readCondition } from "#api/workload/condition.ts";
 
+import { invocationWithNumber } from "../store/index.ts";
+
 /** {@link readCondition}; undefined if the text is empty, as nearly always. */
 export function conditionOf(text: string): Condition | undefined {
   return text === "" ? undefined : readCondition(text);
@@ -20,7 +22,11 @@ export function refusedBy(
 ): string | undefined {
   if (condition === undefined) return undefined;
   // Requests without an object have the same fields but its id.
-  const { fnId, options, objectId = "" } = fromBinary(ObjectInvocationRequestSchema, request);
+  const {
+    fnId,
+    options,
+    objectId = "",
+  } = fromBinary(ObjectInvocationRequestSchema, invocationWithNumber(request));
   const problem = condition({ request: { function: fnId, options }, object: { id: objectId } });
   return problem && `the condition of function "${fnId}" does not let this call pass: ${problem}`;
 }

@@ -24,6 +24,11 @@ describe("optionsFromHeaders", () => {
     const odd = optionsFromHeaders({ "x-oprc-opt-__proto__": "data" });
     expect(Object.entries(odd)).toEqual([["__proto__", "data"]]);
   });
+
+  it("takes what is not ASCII for UTF-8, unless it is none", () => {
+    const latin1 = { "x-oprc-opt-a": "Gr\xc3\xbc\xc3\x9fe", "x-oprc-opt-b": "Gr\xfc\xdfe" };
+    expect(optionsFromHeaders(latin1)).toEqual({ a: "Grüße", b: "Grüße" });
+  });
 });
 
 describe("parseTimeoutMs", () => {

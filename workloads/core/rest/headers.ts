@@ -1,6 +1,8 @@
 // What crosses from HTTP headers into the options of a function call, and back from the function's
 // headers into the response. Everything else stays outside: a function never sees credentials.
 
+import { utf8Decode } from "#api/base/index.ts";
+
 /** Request headers with lower-case names, one value each. */
 export type HeaderSource = Readonly<Record<string, string | readonly string[] | undefined>>;
 
@@ -34,6 +36,12 @@ function single(value: string | readonly string[] | undefined): string | undefin
   return value.join(", ");
 }
 
+/** A value that was read as Latin-1. What is not ASCII is UTF-8, as curl and others send it. */
+function textOf(value: string): string {
+  if (!/[\x80-\xff]/.test(value)) return value;
+  return utf8Decode(Uint8Array.from(value, (char) => char.charCodeAt(0))) ?? value;
+}
+
 /** Options of an invocation: accept, content-type, the trace, and every `x-oprc-opt-*`. */
 export function optionsFromHeaders(headers: HeaderSource): Record<string, string> {
   const options: [string, string][] = [];
@@ -44,7 +52,7 @@ export function optionsFromHeaders(headers: HeaderSource): Record<string, string
   for (const name in headers) {
     if (!name.startsWith(OPTION_PREFIX) || name.length === OPTION_PREFIX.length) continue;
     const value = single(headers[name]);
-    if (value !== undefined) options.push([name.slice(OPTION_PREFIX.length), value]);
+    if (value !== undefined) options.push([name.slice(OPTION_PREFIX.length), textOf(value)]);
   }
   return Object.fromEntries(options);
 }
@@ -72,8 +80,10 @@ export function isHeaderValue(text: string): boolean {
  */
 export function resultHeaders(headers: Readonly<Record<string, string>>): Record<string, string> {
   const result: Record<string, string> = {};
-  for (const [given, value] of Object.entries(headers)) {
+  for (const [given, text] of Object.entries(headers)) {
     const name = given.toLowerCase();
+    // Spaces at either end are no part of a value, and some clients refuse them.
+    const value = text.trim();
     if (!HEADER_NAME.test(name) || !HEADER_VALUE.test(value)) continue;
     result[name === "content-type" ? name : RESULT_PREFIX + name] = value;
   }

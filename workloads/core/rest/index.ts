@@ -1,6 +1,8 @@
 // Public face of the pure half of the REST gateway.
 export { GrpcCode } from "#api/workload/reasons.ts";
 export { conditionOf, refusedBy } from "./condition.ts";
+export { corsHeaders, isPreflight, preflightHeaders } from "./cors.ts";
+export type { CorsPolicy } from "./cors.ts";
 export { encodeDefaultArgs, withDefaultArgs } from "./default-args.ts";
 export { renderFault, restFault, restFromCall, restFromResponseStatus } from "./fault.ts";
 export type { CallFault, RestFault } from "./fault.ts";
@@ -22,6 +24,8 @@ export {
   TIMEOUT_MS_MAX,
 } from "./headers.ts";
 export type { BodyFormat, HeaderSource, TimeoutRequest } from "./headers.ts";
+export { httpFunctionAnswer, httpFunctionRequest } from "./http-function.ts";
+export type { HttpFunctionRequest, HttpFunctionResponse } from "./http-function.ts";
 export { OBJECT_ID_LENGTH_MAX, parseObjectId, parseObjectIdPrefix, parsePartition } from "./ids.ts";
 export { decodeBatch, decodeValData, renderJson, valDataToJson } from "./json.ts";
 export type { Base64, JsonDecoded, JsonOut } from "./json.ts";
@@ -43,5 +47,11 @@ export { encodeJsonSetRequest, encodeObjectRequest, encodeSetRequest } from "./r
 export type { ObjectPlace } from "./place.ts";
 export { matchRoute, UNKNOWN_TEMPLATE } from "./routes.ts";
 export type { RestRoute, RestScope, RestVerb, RouteMatch } from "./routes.ts";
-export { partitionField, scanTarget, withFunction, withPartition } from "./target.ts";
+export {
+  partitionField,
+  responseStatus,
+  scanTarget,
+  withFunction,
+  withPartition,
+} from "./target.ts";
 export type { CallTarget } from "./target.ts";

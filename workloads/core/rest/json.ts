@@ -187,12 +187,18 @@ function readValData(value: unknown, path: string, base64: Base64): ValData {
   return create(ValDataSchema, readValue(value, path, base64));
 }
 
+/** The id of an object. Upstream's older clients have numbers, which JSON may have rounded. */
+function readObjectId(fields: Fields, path: string): string | undefined {
+  const id = field(fields, "object_id");
+  if (id === undefined || id === null) return undefined;
+  if (typeof id === "string") return id;
+  if (typeof id === "number" && Number.isSafeInteger(id) && id >= 0) return String(id);
+  return reject(`${path}.object_id`, "must be a string");
+}
+
 function readTarget(value: unknown, path: string): TriggerTarget {
   const fields = fieldsOf(value, path);
-  const objectId = field(fields, "object_id");
-  if (objectId !== undefined && objectId !== null && typeof objectId !== "string") {
-    return reject(`${path}.object_id`, "must be a string");
-  }
+  const objectId = readObjectId(fields, path);
   return create(TriggerTargetSchema, {
     clsId: textField(fields, "cls_id", path),
     partitionId: integerField(fields, "partition_id", { path, min: 0, max: U32_MAX }),
@@ -200,7 +206,7 @@ function readTarget(value: unknown, path: string): TriggerTarget {
     reqOptions: mapField(field(fields, "req_options") ?? {}, `${path}.req_options`, (item, at) =>
       typeof item === "string" ? item : reject(at, "must be a string"),
     ),
-    ...(typeof objectId === "string" ? { objectId } : {}),
+    ...(objectId === undefined ? {} : { objectId }),
   });
 }
 
@@ -251,11 +257,11 @@ export function decoded<T>(text: string, read: (value: unknown) => T): JsonDecod
 export function readMeta(value: unknown): ObjMeta {
   const path = "metadata";
   const fields = fieldsOf(value, path);
-  const objectId = field(fields, "object_id");
+  const objectId = readObjectId(fields, path);
   return create(ObjMetaSchema, {
     clsId: textField(fields, "cls_id", path),
     partitionId: integerField(fields, "partition_id", { path, min: 0, max: U32_MAX }),
-    ...(typeof objectId === "string" ? { objectId } : {}),
+    ...(objectId === undefined ? {} : { objectId }),
   });
 }
 

@@ -12,7 +12,7 @@ import {
 } from "#api/gen/oprc-data_pb.ts";
 
 import type { WireWriter } from "../store/index.ts";
-import { WireReader } from "../store/index.ts";
+import { WireReader, withNumbers } from "../store/index.ts";
 import type { Base64 } from "./json.ts";
 import { eventToJson, field, fieldsOf, readEvent, readMeta, readValue } from "./json.ts";
 import type { ObjectPlace } from "./place.ts";
@@ -69,17 +69,18 @@ export function readObjectResponse(response: Uint8Array): FoundObject | undefine
 }
 
 /**
- * The encoded object with its metadata: upstream's readers take one without for a missing one.
- * Throws if the bytes are none.
+ * The encoded object with its metadata, because upstream's readers take one without for a missing
+ * one, and with its numbers, because older ones know no others. Throws if the bytes are none.
  */
 export function withMetadata(object: Uint8Array, place: ObjectPlace): Uint8Array {
   let hasMetadata = false;
   const fields = new WireReader(object);
   while (fields.next()) hasMetadata ||= fields.number === METADATA;
   check(fields);
-  if (hasMetadata) return object;
+  const numbered = withNumbers(object, place.object);
+  if (hasMetadata) return numbered;
   const message = create(ObjDataSchema, { metadata: metadataOf(place) });
-  return joined([toBinary(ObjDataSchema, message), object]);
+  return joined([toBinary(ObjDataSchema, message), numbered]);
 }
 
 /** JSON text of an encoded object, with its metadata. Throws if the bytes are none. */

@@ -48,13 +48,36 @@ describe("matchRoute", () => {
     ["POST", "/api/class/c/invokes/f", { kind: "invoke-class", scope: { cls: "c" }, fn: "f" }],
     ["POST", "/api/class/c/invokes", { kind: "invoke-class", fn: "" }],
     ["POST", "/api/class/c/2/objects/a/invokes/", { kind: "invoke-object", object: "a", fn: "" }],
+    [
+      "GET",
+      "/api/namespaces/prod/class/c/3/objects/a",
+      { kind: "object", scope: { cls: "c", partition: 3, namespace: "prod" } },
+    ],
+    [
+      "POST",
+      "/api/namespaces/objects/class/class/invokes/f",
+      { kind: "invoke-class", scope: { cls: "class", namespace: "objects" } },
+    ],
     ["GET", "/healthz", { kind: "health" }],
     ["GET", "/readyz", { kind: "ready" }],
   ])("%s %s", (method, path, want) => {
     expect(matched(method, path)).toMatchObject(want);
   });
 
+  it.each([
+    ["/api/namespaces/Prod/class/c/objects", 400, "INVALID_NAMESPACE"],
+    ["/api/namespaces//class/c/objects", 400, "INVALID_NAMESPACE"],
+    ["/api/namespaces/prod/class", 404, "NOT_FOUND"],
+    ["/api/namespaces/prod/classes/c/objects", 404, "NOT_FOUND"],
+    ["/api/namespaces/prod", 404, "NOT_FOUND"],
+  ])("%s is %d %s", (path, status, code) => {
+    expect(fault("GET", path)).toEqual({ status, code });
+  });
+
   it("keeps the template free of names, so that it can be a label", () => {
+    expect(matched("GET", "/api/namespaces/prod/class/c/objects").template).toBe(
+      "/api/namespaces/{ns}/class/{cls}/objects",
+    );
     expect(matched("GET", "/api/class/c/3/objects/a/entries/k").template).toBe(
       "/api/class/{cls}/{pid}/objects/{oid}/entries/{key}",
     );

@@ -13,7 +13,10 @@
 //   /api/class/{cls}[/{pid}]/objects/{oid}/entries             GET
 //   /api/class/{cls}[/{pid}]/objects/{oid}/entries/{key}       GET PUT DELETE
 //   /api/class/{cls}[/{pid}]/objects/{oid}/batch-set           POST
+//   /api/namespaces/{ns}/class/...                             the same, of that namespace
 //   /health /healthz /readyz                                   GET
+import { isNamespace } from "#api/workload/class-address.ts";
+
 import type { RestFault } from "./fault.ts";
 import { restFault } from "./fault.ts";
 import { parseObjectId, parsePartition } from "./ids.ts";
@@ -25,6 +28,8 @@ export type RestVerb = "get" | "put" | "delete" | "post";
 export interface RestScope {
   readonly cls: string;
   readonly partition?: number;
+  /** The namespace whose class is meant. */
+  readonly namespace?: string;
 }
 
 /** A matched path. `template` is the path with its variables unnamed, bounded in number. */
@@ -240,18 +245,36 @@ const HEADS: ReadonlySet<string> = new Set(["objects", "invokes", "results"]);
 export function matchRoute(method: string, path: string): RouteMatch {
   if (path === "/health" || path === "/healthz") return healthRoute(method, path, "health");
   if (path === "/readyz") return healthRoute(method, path, "ready");
-  if (!path.startsWith("/api/class/")) return unknownPath();
+  const isShort = path.startsWith("/api/class/");
+  if (!isShort && !path.startsWith("/api/namespaces/")) return unknownPath();
   const segments = decodeSegments(path);
   if (segments === undefined) {
     return invalid(UNKNOWN_TEMPLATE, "INVALID_URL", "the path is not valid percent-encoding");
   }
+  if (isShort) return matchClass(method, segments, { base: "/api/class", scope: {} });
+  const [, , namespace = "", word] = segments;
+  if (word !== "class") return unknownPath();
+  const base = "/api/namespaces/{ns}/class";
+  if (!isNamespace(namespace)) {
+    const message = `"${namespace.slice(0, 100)}" is not the name of a namespace`;
+    return invalid(base, "INVALID_NAMESPACE", message);
+  }
+  return matchClass(method, segments.slice(2), { base, scope: { namespace } });
+}
+
+/** `segments` has the class as its third. */
+function matchClass(
+  method: string,
+  segments: readonly string[],
+  at: { readonly base: string; readonly scope: Omit<RestScope, "cls" | "partition"> },
+): RouteMatch {
   const [, , cls, third] = segments;
   if (cls === undefined || cls === "" || third === undefined) return unknownPath();
   if (HEADS.has(third)) {
     const rest = segments.slice(3);
-    return matchClassPath({ method, scope: { cls }, base: "/api/class/{cls}", rest });
+    return matchClassPath({ method, scope: { ...at.scope, cls }, base: `${at.base}/{cls}`, rest });
   }
-  const base = "/api/class/{cls}/{pid}";
+  const base = `${at.base}/{cls}/{pid}`;
   const rest = segments.slice(4);
   if (!HEADS.has(rest[0] ?? "")) return unknownPath();
   const partition = parsePartition(third);
@@ -259,5 +282,5 @@ export function matchRoute(method: string, path: string): RouteMatch {
     const message = `"${third}" is not a partition id (0 to 65535)`;
     return invalid(base, "PARSE_ID_ERROR", message);
   }
-  return matchClassPath({ method, scope: { cls, partition }, base, rest });
+  return matchClassPath({ method, scope: { ...at.scope, cls, partition }, base, rest });
 }

@@ -28,6 +28,16 @@ describe("scanTarget", () => {
     });
   });
 
+  it("finds an object by its number, with all digits", () => {
+    const number = [0x81, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x01];
+    const get = Uint8Array.of(0x18, ...number, 0x10, 0x02);
+    const found = { cls: "", partition: 2, object: "9223372036854775809", fn: "" };
+    expect(scanTarget(Method.GET, get)).toEqual(found);
+    const invoke = Uint8Array.of(0x10, ...number, 0x08, 0x02);
+    expect(scanTarget(Method.INVOKE_OBJ, invoke)).toEqual(found);
+    expect(scanTarget(Method.GET, Uint8Array.of(0x18, 0x07, 0x22, 0x01, 0x78))?.object).toBe("x");
+  });
+
   it("reads what the generated code writes, for any request", () => {
     fc.assert(
       fc.property(

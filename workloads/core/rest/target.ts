@@ -17,31 +17,35 @@ interface Layout {
   readonly cls: number;
   readonly partition: number;
   readonly object: number;
+  /** The object's id as a number, from clients that know no others. */
+  readonly objectNumber: number;
   readonly fn: number;
 }
 
 const NONE = 0;
 /** Of `fn_id` in both requests of an invocation: field 4, length-delimited. */
 const FN_TAG = (4 << 3) | 2;
+/** Of `status` in the response to one: field 2, a varint. */
+const STATUS_TAG = 2 << 3;
 
 /**
  * Field numbers by method (api/proto/oprc-{data,invoke}.proto, oaas-invocation.proto); 0 = has no
  * such field.
  */
 const LAYOUTS: Readonly<Record<number, Layout>> = {
-  [Method.GET]: { cls: 1, partition: 2, object: 4, fn: NONE },
-  [Method.DELETE]: { cls: 1, partition: 2, object: 4, fn: NONE },
-  [Method.SET]: { cls: 1, partition: 2, object: 5, fn: NONE },
-  [Method.MERGE]: { cls: 1, partition: 2, object: 5, fn: NONE },
-  [Method.LIST_OBJECTS]: { cls: 1, partition: 2, object: NONE, fn: NONE },
-  [Method.GET_VALUE]: { cls: 1, partition: 2, object: 6, fn: NONE },
-  [Method.SET_VALUE]: { cls: 1, partition: 2, object: 7, fn: NONE },
-  [Method.DELETE_VALUE]: { cls: 1, partition: 2, object: 6, fn: NONE },
-  [Method.BATCH_SET_VALUES]: { cls: 1, partition: 2, object: 4, fn: NONE },
-  [Method.LIST_VALUES]: { cls: 1, partition: 2, object: 4, fn: NONE },
-  [Method.INVOKE_FN]: { cls: 3, partition: 1, object: NONE, fn: 4 },
-  [Method.INVOKE_OBJ]: { cls: 3, partition: 1, object: 7, fn: 4 },
-  [Method.GET_INVOCATION]: { cls: 1, partition: 2, object: 3, fn: NONE },
+  [Method.GET]: { cls: 1, partition: 2, object: 4, objectNumber: 3, fn: NONE },
+  [Method.DELETE]: { cls: 1, partition: 2, object: 4, objectNumber: 3, fn: NONE },
+  [Method.SET]: { cls: 1, partition: 2, object: 5, objectNumber: 3, fn: NONE },
+  [Method.MERGE]: { cls: 1, partition: 2, object: 5, objectNumber: 3, fn: NONE },
+  [Method.LIST_OBJECTS]: { cls: 1, partition: 2, object: NONE, objectNumber: NONE, fn: NONE },
+  [Method.GET_VALUE]: { cls: 1, partition: 2, object: 6, objectNumber: 3, fn: NONE },
+  [Method.SET_VALUE]: { cls: 1, partition: 2, object: 7, objectNumber: 3, fn: NONE },
+  [Method.DELETE_VALUE]: { cls: 1, partition: 2, object: 6, objectNumber: 3, fn: NONE },
+  [Method.BATCH_SET_VALUES]: { cls: 1, partition: 2, object: 4, objectNumber: 3, fn: NONE },
+  [Method.LIST_VALUES]: { cls: 1, partition: 2, object: 4, objectNumber: 3, fn: NONE },
+  [Method.INVOKE_FN]: { cls: 3, partition: 1, object: NONE, objectNumber: NONE, fn: 4 },
+  [Method.INVOKE_OBJ]: { cls: 3, partition: 1, object: 7, objectNumber: 2, fn: 4 },
+  [Method.GET_INVOCATION]: { cls: 1, partition: 2, object: 3, objectNumber: NONE, fn: NONE },
 };
 
 class Scanner {
@@ -65,6 +69,17 @@ class Scanner {
     return undefined;
   }
 
+  /** A varint with all of its bits, which is known to end. */
+  exactVarint(): string {
+    let value = 0n;
+    for (let shift = 0n; ; shift += 7n) {
+      const byte = this.bytes[this.at] ?? 0;
+      this.at += 1;
+      value |= BigInt(byte & 0x7f) << shift;
+      if (byte < 0x80) return BigInt.asUintN(64, value).toString();
+    }
+  }
+
   /** Moves on by `count`; false if the message is shorter. */
   skip(count: number): boolean {
     this.at += count;
@@ -78,15 +93,20 @@ export function scanTarget(method: number, request: Uint8Array): CallTarget | un
   if (layout === undefined) return undefined;
   const scanner = new Scanner(request);
   const found = { cls: "", partition: 0, object: "", fn: "" };
+  let objectNumber = "";
   while (scanner.at < request.length) {
     const tag = scanner.varint();
     if (tag === undefined || tag < 8) return undefined;
     const number = tag >>> 3;
     const wireType = tag & 7;
     if (wireType === 0) {
+      const start = scanner.at;
       const value = scanner.varint();
       if (value === undefined) return undefined;
       if (number === layout.partition) found.partition = value;
+      if (number !== layout.objectNumber) continue;
+      scanner.at = start;
+      objectNumber = scanner.exactVarint();
       continue;
     }
     const length = wireType === 2 ? scanner.varint() : wireType === 1 ? 8 : 4;
@@ -101,7 +121,7 @@ export function scanTarget(method: number, request: Uint8Array): CallTarget | un
     if (text === undefined) return undefined;
     found[name] = text;
   }
-  return found;
+  return found.object === "" && objectNumber !== "" ? { ...found, object: objectNumber } : found;
 }
 
 function nameOf(layout: Layout, number: number): "cls" | "object" | "fn" | undefined {
@@ -109,6 +129,22 @@ function nameOf(layout: Layout, number: number): "cls" | "object" | "fn" | undef
   if (number === layout.object) return "object";
   if (number === layout.fn) return "fn";
   return undefined;
+}
+
+/** `status` of an encoded oprc.InvocationResponse; undefined if the bytes are no message. */
+export function responseStatus(response: Uint8Array): number | undefined {
+  const scanner = new Scanner(response);
+  let status = 0;
+  while (scanner.at < response.length) {
+    const tag = scanner.varint();
+    if (tag === undefined || tag < 8) return undefined;
+    const wireType = tag & 7;
+    const value = wireType === 0 || wireType === 2 ? scanner.varint() : undefined;
+    if (value === undefined) return undefined;
+    if (wireType === 2 && !scanner.skip(value)) return undefined;
+    if (tag === STATUS_TAG) status = value;
+  }
+  return status;
 }
 
 /** The invocation with the name of this function: a copy with the field appended. */

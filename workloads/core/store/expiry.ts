@@ -1,7 +1,7 @@
-// Objects and entries that end by themselves. When they do stands in the object's record; from then
-// on whoever reads the record at that time or later sees what a deletion would have left, so that
-// nothing depends on when somebody clears up. For that there is a record of its own per object,
-// ordered by the time (`dueKey`): what has ended is found without looking at everything.
+// Objects and entries that end by themselves. When they do stands in the object's record; a reader
+// at that time or later sees what a deletion would have left, so that nothing depends on the time
+// of the clean-up. For that there is a record of its own per object, ordered by the time
+// (`dueKey`): what has ended is found without looking at everything.
 import type { ObjectChange, ObjectReader } from "./changes.ts";
 import type { Expiry, ObjectRecord } from "./record.ts";
 

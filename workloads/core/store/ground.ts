@@ -46,8 +46,15 @@ export interface SealedWrite {
 /** See the top of the file. */
 export interface Checkpoint {
   get(key: Uint8Array): Uint8Array | undefined;
-  /** At most `limit` items in the order asked for. Holds nothing open. */
-  page(range: StoreRange, options: Required<ScanOptions>): readonly SealedItem[];
+  /**
+   * At most `limit` items in the order asked for. Holds nothing open. Values of hidden keys are not
+   * read and come empty.
+   */
+  page(
+    range: StoreRange,
+    options: Required<ScanOptions>,
+    isHidden?: (key: Uint8Array) => boolean,
+  ): readonly SealedItem[];
   /** Throws FILES_NO_SPACE if a commit of these may not find the room that it needs. */
   room(writes: readonly SealedWrite[]): Promise<void>;
   /** All or nothing, durable when it resolves. After a failure it is over. */

@@ -26,9 +26,11 @@ export {
 export type { ParsedKey } from "./keys.ts";
 export { ENTRY_KEY_BYTES_MAX, ID_BYTES_MAX, parseEntryKey, parseObjectId } from "./names.ts";
 export type { NameResult } from "./names.ts";
+export { invocationWithNumber, responseWithNumbers, withNumbers } from "./numbers.ts";
 export { planWrite } from "./object.ts";
-export type { EntryTtl, ObjectWrite, WritePlan, WriteTerms } from "./object.ts";
+export type { EntryTtl, LaterCall, ObjectWrite, WritePlan, WriteTerms } from "./object.ts";
 export {
+  isDamage,
   RESERVED_KEYS_START,
   SnapshotError,
   STORE_KEY_BYTES_MAX,

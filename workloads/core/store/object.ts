@@ -9,7 +9,16 @@ import { INLINE_BYTES_MAX, inlineBytes, mergeEntries } from "./record.ts";
 import { compareText } from "./keys.ts";
 import { scanFields } from "./wire.ts";
 
-/** What the class of the object says about a write. */
+/** A call that is made when its time has come, whatever becomes of its sender until then. */
+export interface LaterCall {
+  /** One of this name that waits is replaced. */
+  readonly name: string;
+  readonly afterMs: number;
+  /** Encoded oprc.ObjectInvocationRequest of the target; undefined only takes the former back. */
+  readonly request: Uint8Array | undefined;
+}
+
+/** What goes with a write: what the class of the object says about it, and calls that it queues. */
 export interface WriteTerms {
   /** An entry that the write does not bring and without which no object is created. */
   readonly missing?: string;
@@ -17,6 +26,7 @@ export interface WriteTerms {
   readonly ttlMs?: number;
   /** Entries which the write sets, and how long after it they end. */
   readonly entryTtls?: readonly EntryTtl[];
+  readonly later?: readonly LaterCall[];
 }
 
 /** How long an entry lives. */

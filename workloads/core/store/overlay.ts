@@ -15,8 +15,15 @@ export interface LayerItem extends LogRecord {
 
 /** One source of a merged reading. */
 export interface Layer {
-  /** At most `limit` items in the order asked for; fewer only if there are no more. */
-  page(range: TextRange, options: Required<ScanOptions>): readonly LayerItem[];
+  /**
+   * At most `limit` items in the order asked for; fewer only if there are no more. The values of
+   * keys that are hidden are not read: any stand for them.
+   */
+  page(
+    range: TextRange,
+    options: Required<ScanOptions>,
+    isHidden?: (text: string) => boolean,
+  ): readonly LayerItem[];
 }
 
 /**
@@ -67,8 +74,14 @@ export class Overlay implements Layer {
     this.#liveBytes += bytesOf(text, place) - bytesOf(text, before);
   }
 
-  page(range: TextRange, options: Required<ScanOptions>): readonly LayerItem[] {
-    return this.views(range, options).map((item) => ({ ...item, sealed: item.sealed?.slice() }));
+  page(
+    range: TextRange,
+    options: Required<ScanOptions>,
+    isHidden: (text: string) => boolean = () => false,
+  ): readonly LayerItem[] {
+    return this.views(range, options).map((item) =>
+      isHidden(item.text) ? item : { ...item, sealed: item.sealed?.slice() },
+    );
   }
 
   /** As {@link page}, but the values are views of their frames and not to be changed. */
@@ -95,7 +108,11 @@ export function mergedPage(
   options: Required<ScanOptions>,
 ): MergedPage {
   const { reverse, limit } = options;
-  const pages = layers.map((layer) => layer.page(range, options));
+  const pages: (readonly LayerItem[])[] = [];
+  for (const layer of layers) {
+    const isNewest = pages.every((page) => page.length === 0);
+    pages.push(layer.page(range, options, isNewest ? undefined : isAmong(pages)));
+  }
   // Beyond the last item of a full page its layer may hold more.
   let horizon: string | undefined;
   for (const page of pages) {
@@ -109,6 +126,12 @@ export function mergedPage(
     ? { start: range.start, end: horizon }
     : { start: `${horizon}\u0000`, end: range.end };
   return { items, rest };
+}
+
+/** Whether a key has been read already, and with it the value that counts. */
+function isAmong(pages: readonly (readonly LayerItem[])[]): (text: string) => boolean {
+  const texts = new Set(pages.flatMap((page) => page.map(({ text }) => text)));
+  return (text) => texts.has(text);
 }
 
 function mergeUpTo(

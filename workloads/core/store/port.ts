@@ -1,5 +1,5 @@
 // The store as its users see it: ordered keys, atomic commits, reads of durable data only. `Store`
-// is what a shard needs, `KvEngine` what an engine offers to whoever owns the store. Engines live
+// is what a shard needs, `KvEngine` what an engine offers to the owner of the store. Engines live
 // in workloads/platform/kv; the suite that every engine passes is test/conformance/kv.
 import type { Rope } from "#api/base/index.ts";
 import { PlatformError, ropeBytes } from "#api/base/index.ts";
@@ -116,6 +116,8 @@ export interface StoreSnapshot {
   readonly count: number;
   /** From the beginning, or from this byte on: a broken transfer goes on where it was. */
   chunks(fromByte?: number): AsyncIterable<Uint8Array>;
+  /** The items, some at a time, in the order of their keys. */
+  items(): AsyncIterable<readonly StoreWrite[]>;
   discard(): Promise<void>;
 }
 
@@ -219,6 +221,11 @@ export class StoreError extends PlatformError {
     this.code = code;
     this.damagedKey = damagedKey;
   }
+}
+
+/** True if this says that a value does not match its checksum. */
+export function isDamage(cause: unknown): cause is StoreError {
+  return cause instanceof StoreError && cause.code === "STORE_DAMAGED";
 }
 
 /** A stream is no whole snapshot of the range; nothing was changed. */

@@ -1,6 +1,8 @@
 // Requests of oprc.DataService and oprc.OprcFunction, read just as far as they are needed; values
 // stay encoded. `undefined` = the bytes are not such a message. Absent texts are undefined, absent
-// numbers 0.
+// numbers 0. Ids and keys may come as numbers, see numbers.ts.
+import { eventWithNumbers, hasNumbers } from "./numbers.ts";
+import type { LaterCall } from "./object.ts";
 import type { Entry } from "./record.ts";
 import { withItem } from "./record.ts";
 import { WireReader } from "./wire.ts";
@@ -13,6 +15,8 @@ export interface Addressed {
   /** Above 2^31 if it was negative. */
   readonly partition: number;
   readonly id: string | undefined;
+  /** The id came as a number: the caller may know no others. */
+  readonly isNumbered: true | undefined;
 }
 
 /** Get, Delete. */
@@ -44,6 +48,7 @@ export interface SetRequest extends ObjectRequest {
 export interface BatchRequest extends ObjectRequest {
   readonly sets: readonly Entry[];
   readonly deletes: readonly string[];
+  readonly later: readonly LaterCall[];
 }
 
 /** ListValues, ListObjects (without id). */
@@ -66,7 +71,8 @@ export function decodeObjectRequest(bytes: Uint8Array): ObjectRequest | undefine
   const request = emptyRequest();
   while (fields.next()) {
     if (readClass(fields, request) || readExpected(fields, request)) continue;
-    if (fields.number === 4) request.id = fields.text();
+    if (fields.number === 4) nameObject(request, fields);
+    else if (fields.number === 3) numberObject(request, fields);
   }
   return fields.isWhole ? request : undefined;
 }
@@ -79,8 +85,11 @@ export function decodeKeyRequest(bytes: Uint8Array): EntryRequest | undefined {
   while (fields.next()) {
     if (readClass(fields, request)) continue;
     if (fields.number === 5) key = fields.text();
-    else if (fields.number === 6) request.id = fields.text();
+    else if (fields.number === 6) nameObject(request, fields);
+    else if (fields.number === 3) numberObject(request, fields);
+    else if (fields.number === 4) key ??= fields.digits();
   }
+  key ??= keyBeside(request);
   return fields.isWhole ? { ...request, key, value: undefined } : undefined;
 }
 
@@ -92,10 +101,13 @@ export function decodeSetKeyRequest(bytes: Uint8Array): EntryRequest | undefined
   let value: Uint8Array | undefined;
   while (fields.next()) {
     if (readClass(fields, request)) continue;
-    if (fields.number === 5) value = fields.messageBytes();
+    if (fields.number === 5) value = readValue(fields);
     else if (fields.number === 6) key = fields.text();
-    else if (fields.number === 7) request.id = fields.text();
+    else if (fields.number === 7) nameObject(request, fields);
+    else if (fields.number === 3) numberObject(request, fields);
+    else if (fields.number === 4) key ??= fields.digits();
   }
+  key ??= keyBeside(request);
   return fields.isWhole ? { ...request, key, value } : undefined;
 }
 
@@ -106,7 +118,8 @@ export function decodeSetRequest(bytes: Uint8Array): SetRequest | undefined {
   while (fields.next()) {
     if (readClass(fields, request) || readExpected(fields, request)) continue;
     if (fields.number === 4) request.object = readObjectData(fields.message());
-    else if (fields.number === 5) request.id = fields.text();
+    else if (fields.number === 5) nameObject(request, fields);
+    else if (fields.number === 3) numberObject(request, fields);
   }
   return fields.isWhole ? request : undefined;
 }
@@ -117,15 +130,31 @@ export function decodeBatchRequest(bytes: Uint8Array): BatchRequest | undefined 
   const request = emptyRequest();
   const sets: Entry[] = [];
   const deletes: string[] = [];
+  const later: LaterCall[] = [];
   while (fields.next()) {
     if (readClass(fields, request)) continue;
-    if (fields.number === 4) request.id = fields.text();
+    if (fields.number === 4) nameObject(request, fields);
+    else if (fields.number === 3) numberObject(request, fields);
+    else if (fields.number === 1002) later.push(readLater(fields.message()));
     else if (fields.number === 5) sets.push(readEntry(fields.message()));
     else if (fields.number === 6) deletes.push(fields.text());
     else if (fields.number === 7) request.expectedVersion = fields.varint;
     else if (fields.number === 1001) request.expectedDigest = fields.bytes();
   }
-  return fields.isWhole ? { ...request, sets, deletes } : undefined;
+  return fields.isWhole ? { ...request, sets, deletes, later } : undefined;
+}
+
+/** oprc.LaterCall */
+function readLater(fields: WireReader): LaterCall {
+  let name = "";
+  let afterMs = 0;
+  let request: Uint8Array | undefined;
+  while (fields.next()) {
+    if (fields.number === 1) name = fields.text();
+    else if (fields.number === 2) afterMs = fields.varint;
+    else if (fields.number === 3) request = fields.bytes();
+  }
+  return { name, afterMs, request };
 }
 
 /** oprc.ListValuesRequest */
@@ -134,7 +163,8 @@ export function decodeListValuesRequest(bytes: Uint8Array): ListRequest | undefi
   const request = emptyList();
   while (fields.next()) {
     if (readClass(fields, request)) continue;
-    if (fields.number === 4) request.id = fields.text();
+    if (fields.number === 4) nameObject(request, fields);
+    else if (fields.number === 3) numberObject(request, fields);
     else if (fields.number === 5) request.prefix = fields.text();
     else if (fields.number === 6) request.limit = fields.varint;
     else if (fields.number === 7) request.cursor = fields.bytes();
@@ -164,7 +194,8 @@ export function decodeInvokeRequest(bytes: Uint8Array): InvokeRequest | undefine
     if (fields.number === 1) request.partition = fields.varint;
     else if (fields.number === 3) request.cls = fields.text();
     else if (fields.number === 4) request.fn = fields.text();
-    else if (fields.number === 7) request.id = fields.text();
+    else if (fields.number === 7) nameObject(request, fields);
+    else if (fields.number === 2) numberObject(request, fields);
   }
   return fields.isWhole ? request : undefined;
 }
@@ -177,6 +208,7 @@ function emptyRequest(): Draft<ObjectRequest> {
     cls: "",
     partition: 0,
     id: undefined,
+    isNumbered: undefined,
     expectedVersion: undefined,
     expectedDigest: undefined,
   };
@@ -187,6 +219,7 @@ function emptyList(): Draft<ListRequest> {
     cls: "",
     partition: 0,
     id: undefined,
+    isNumbered: undefined,
     prefix: "",
     limit: 0,
     cursor: undefined,
@@ -202,6 +235,22 @@ function readClass(fields: WireReader, request: Draft<Addressed>): boolean {
   return true;
 }
 
+function nameObject(request: Draft<Addressed>, fields: WireReader): void {
+  request.id = fields.text();
+  request.isNumbered = undefined;
+}
+
+function numberObject(request: Draft<Addressed>, fields: WireReader): void {
+  if (request.id !== undefined) return;
+  request.id = fields.digits();
+  request.isNumbered = request.id === undefined ? undefined : true;
+}
+
+/** The key in a request whose object is a number: 0 is left out. */
+function keyBeside({ isNumbered }: Addressed): string | undefined {
+  return isNumbered === true ? "0" : undefined;
+}
+
 /** Takes the field if it says what the object must be. */
 function readExpected(fields: WireReader, request: Draft<ObjectRequest>): boolean {
   if (fields.number === 1000) request.expectedVersion = fields.varint;
@@ -213,11 +262,18 @@ function readExpected(fields: WireReader, request: Draft<ObjectRequest>): boolea
 /** oprc.ObjData as a caller sends it; its metadata is not looked at. */
 function readObjectData(fields: WireReader): ObjectData {
   let entries: Entry[] | undefined;
+  let numbered: Entry[] | undefined;
   let event: Uint8Array | undefined;
   while (fields.next()) {
     if (fields.number === 3) event = fields.messageBytes();
     else if (fields.number === 4) entries = withItem(entries, readEntry(fields.message()));
+    else if (fields.number === 2) {
+      numbered = withItem(numbered, readNumberedEntry(fields.message()));
+    }
   }
+  if (event !== undefined && hasNumbers(event)) event = eventWithNumbers(event);
+  // Of several with one key the last counts.
+  if (numbered !== undefined) entries = [...numbered, ...(entries ?? [])];
   return { entries: entries ?? [], event };
 }
 
@@ -227,7 +283,28 @@ function readEntry(fields: WireReader): Entry {
   let value = NO_VALUE;
   while (fields.next()) {
     if (fields.number === 1) key = fields.text();
-    else if (fields.number === 2) value = fields.messageBytes();
+    else if (fields.number === 2) value = readValue(fields);
   }
   return { key, value };
+}
+
+/** An entry of a map<uint32, ValData>. */
+function readNumberedEntry(fields: WireReader): Entry {
+  let key = "0";
+  let value = NO_VALUE;
+  while (fields.next()) {
+    if (fields.number === 1) key = fields.digits() ?? key;
+    else if (fields.number === 2) value = readValue(fields);
+  }
+  return { key, value };
+}
+
+/**
+ * An encoded oprc.ValData. Upstream's clients before May 2025 had the bytes of CRDT maps where the
+ * type is now: these are refused, since they would be lost.
+ */
+function readValue(fields: WireReader): Uint8Array {
+  const value = fields.message();
+  while (value.next()) if (value.number === 2 && value.bytes().byteLength > 0) value.refuse();
+  return fields.bytes();
 }

@@ -34,6 +34,7 @@ export class WireReader {
   /** Where the next field begins, and the value of this one. */
   #at: number;
   #valueAt = 0;
+  #isSized = false;
   #isWhole = true;
   /** Whoever reads the message around this one. */
   readonly #around: WireReader | undefined;
@@ -61,18 +62,33 @@ export class WireReader {
       if (type === VARINT) {
         this.varint = this.#readVarint();
         this.#valueAt = this.#at;
+        this.#isSized = false;
         return this.#isWhole;
       }
       if (type === SIZED) {
         const size = this.#readVarint();
         this.varint = 0;
         this.#valueAt = this.#at;
+        this.#isSized = true;
         return this.#skip(size);
       }
       if (type !== EIGHT_BYTES && type !== FOUR_BYTES) return this.#fail();
       this.#skip(type === EIGHT_BYTES ? 8 : 4);
     }
     return false;
+  }
+
+  /** The varint as a decimal text with all of its digits; undefined if the field is none. */
+  digits(): string | undefined {
+    if (this.#valueAt !== this.#at || this.#isSized) return undefined;
+    // The byte in front of a varint is the last one of its tag, and below 0x80.
+    let start = this.#at - 1;
+    while ((this.#bytes[start - 1] ?? 0) >= 0x80) start -= 1;
+    let value = 0n;
+    for (let at = this.#at - 1; at >= start; at -= 1) {
+      value = (value << 7n) | BigInt((this.#bytes[at] ?? 0) & 0x7f);
+    }
+    return BigInt.asUintN(64, value).toString();
   }
 
   /** The value, a view; empty unless the field is a sized one. */
@@ -98,6 +114,11 @@ export class WireReader {
     const fields = this.message();
     while (fields.next());
     return this.bytes();
+  }
+
+  /** Takes the message for one that is not whole. */
+  refuse(): void {
+    this.#fail();
   }
 
   #skip(size: number): boolean {

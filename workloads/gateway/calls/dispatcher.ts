@@ -11,12 +11,13 @@ import { GrpcCode, withFunction } from "#workloads/core/rest/index.ts";
 import type { StreamCall, WireReply } from "#workloads/platform/stream/index.ts";
 import { failedReply } from "#workloads/platform/stream/index.ts";
 
+import { findClass } from "../routing/find.ts";
 import type { CallSubject, Destination } from "../routing/resolve.ts";
 import { resolveCall, resolveStandalone } from "../routing/resolve.ts";
 import type { Caller, CallSink, GatewayCall } from "./call.ts";
 import { Leaders } from "./leaders.ts";
 import { MEMBER_CALLS_MAX } from "./member-pool.ts";
-import type { DispatcherOptions, MemberAddress, OnEnd } from "./options.ts";
+import type { DispatcherOptions, MemberAddress } from "./options.ts";
 import { CallRun } from "./run.ts";
 import type { Wanted } from "./sessions.ts";
 import { ClientSessions } from "./sessions.ts";
@@ -36,17 +37,17 @@ export class Dispatcher implements Caller {
     const { targets, hash } = this.options;
     return targets.kind === "routed"
       ? resolveCall(targets.routes, subject, hash)
-      : resolveStandalone(targets.address, subject);
+      : resolveStandalone(targets, subject);
   }
 
   /** Starts a call; answers how to cancel it (the sink hears nothing after that). */
   call(call: GatewayCall, sink: CallSink): () => void {
-    return this.#run(call, sink, this.options.onEnd);
+    return this.#run(call, sink, this.options.onCall);
   }
 
-  #run(call: GatewayCall, sink: CallSink, onEnd: OnEnd | undefined): () => void {
-    const whole = named(this.#withFunction(call), this.options.callerOf);
-    const run = new CallRun(this, whole, sink, onEnd);
+  #run(call: GatewayCall, sink: CallSink, onCall: DispatcherOptions["onCall"]): () => void {
+    const whole = this.#withFunction(named(call, this.options.callerOf));
+    const run = new CallRun(this, whole, sink, onCall?.(whole));
     run.start();
     return () => run.cancel();
   }
@@ -55,7 +56,7 @@ export class Dispatcher implements Caller {
   #withFunction(call: GatewayCall): GatewayCall {
     const { targets } = this.options;
     if (call.fn !== "" || !isInvocation(call) || targets.kind !== "routed") return call;
-    const fn = targets.routes.find(call.cls)?.defaultFunction ?? "";
+    const fn = findClass(targets.routes, call)?.defaultFunction ?? "";
     return fn === "" ? call : { ...call, fn, request: withFunction(call.request, fn) };
   }
 
@@ -80,14 +81,15 @@ export class Dispatcher implements Caller {
   }
 
   #open(
-    { cls, partition, timeoutMs }: Wanted,
+    { cls, namespace = "", partition, timeoutMs }: Wanted,
     session: string,
     done: (fault: CallFault | undefined) => void,
   ): void {
     const message = create(SessionRequestSchema, { collection: cls, partition, session });
     const request = toBinary(SessionRequestSchema, message);
     const subject = { method: Method.OPEN_SESSION, cls, partition, zeroIsNone: false };
-    const call = { ...subject, object: "", fn: "", request, timeoutMs };
+    const place = namespace === "" ? subject : { ...subject, namespace };
+    const call = { ...place, object: "", fn: "", request, timeoutMs };
     this.#run(call, { reply: () => done(undefined), fail: done }, undefined);
   }
 
@@ -99,12 +101,16 @@ export class Dispatcher implements Caller {
     for (const route of targets.routes.all()) {
       for (const address of route.links) {
         if (address === "") continue;
-        found.set(`${route.linkIdentity}@${address}`, { address, identity: route.linkIdentity });
+        const { linkIdentity: identity, namespace } = route;
+        found.set(`${identity}@${address}`, { address, identity, namespace });
       }
     }
     return [...found.values()];
   }
 }
+
+/** A function whose credential is too old, or no credential: its namespace is not known. */
+const STRANGER = { cls: "an unknown class", namespace: "", isTrusted: false };
 
 /**
  * The call with who makes it. An invocation that is remembered is found by its id. One that nobody
@@ -114,7 +120,8 @@ function named(anyCall: GatewayCall, callerOf: DispatcherOptions["callerOf"]): G
   const { headers } = anyCall;
   if (headers === undefined) return anyCall;
   const { respondAsync, idempotencyKey, caller } = headers;
-  const call = caller === undefined ? anyCall : { ...anyCall, caller: callerOf?.(caller) };
+  const isTold = caller !== undefined && callerOf !== undefined;
+  const call = isTold ? { ...anyCall, caller: callerOf(caller) ?? STRANGER } : anyCall;
   if (!isInvocation(call)) return call;
   if (idempotencyKey !== undefined) return { ...call, invocation: idempotencyKey };
   if (!respondAsync) return call;

@@ -1,5 +1,5 @@
-// Who led which partition when somebody last said so. A hint, never the truth: a member that does
-// not lead says who does, so a wrong memory costs one more step.
+// The last reported leader of each partition. A hint, never the truth: a member that does not lead
+// says who does, so a wrong memory costs one more step.
 
 /** Partitions that are remembered; beyond, those longest unused are forgotten. */
 const PARTITIONS_MAX = 65_536;

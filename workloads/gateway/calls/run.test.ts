@@ -5,6 +5,7 @@ import { GrpcCode, REASON_ROWS } from "#api/workload/reasons.ts";
 import type { CallHeaders, CallIdentity } from "#workloads/core/demand/index.ts";
 import { MARKS_MAX, NO_DEMAND } from "#workloads/core/demand/index.ts";
 import type { CallFault } from "#workloads/core/rest/index.ts";
+import { ByteBudget } from "#workloads/platform/bytes/index.ts";
 import type { StreamCall, WireReply } from "#workloads/platform/stream/index.ts";
 
 import type { MemberDestination } from "../routing/resolve.ts";
@@ -41,6 +42,8 @@ function play(options: {
   readonly any?: string;
   /** Nobody answers when a session is asked for. */
   readonly isMute?: boolean;
+  /** Room for calls that wait. */
+  readonly waitingBytesMax?: number;
 }) {
   const { says, method = Method.SET, headers, hasLeader = true, away = [] } = options;
   const sent: Sent[] = [];
@@ -50,6 +53,8 @@ function play(options: {
   let about: ReplyAbout | undefined;
   const destination: MemberDestination = {
     kind: "member",
+    name: "p.C",
+    namespace: "",
     partition: 0,
     address: "a:1",
     identity: "",
@@ -70,6 +75,7 @@ function play(options: {
       retryAttempts: 2,
       retryBackoffMs: 10,
       random: () => 0,
+      waiting: new ByteBudget(options.waitingBytesMax ?? 1_000_000),
     } as unknown as DispatcherOptions,
     leaders: new Leaders(),
     sessions: new ClientSessions(
@@ -113,7 +119,7 @@ function play(options: {
       },
       fail: (fault) => ends.push(fault),
     },
-    (_call, fault) => counted.push(fault ?? "ok"),
+    { answered: (fault) => counted.push(fault ?? "ok"), left: () => undefined },
   );
   run.start();
   jest.advanceTimersByTime(60_000);
@@ -215,9 +221,23 @@ describe("what was surely not done", () => {
     expect([sent, ends.map(reasonOf)]).toEqual([[], ["NO_LEADER"]]);
   });
 
-  it("is tried no more often than configured where there is no leader to wait for", () => {
-    const { sent } = play({ says: ["SHARD_NOT_READY"], hasLeader: false });
+  it("is tried no more often than configured where waiting does not help", () => {
+    const { sent } = play({ says: ["STORE_REFUSED"], hasLeader: false });
     expect(sent.length).toBe(3);
+  });
+
+  it.each(["LINK_DOWN", "SHUTTING_DOWN", "STORE_EMPTY", "NO_GENERATION"] as const)(
+    "waits for the only replica to start after %s",
+    (said) => {
+      const only = { hasLeader: false, replicas: ["a:1"], timeoutMs: 30_000 };
+      const { sent, ends } = play({ says: [...Array<Said>(90).fill(said), "ok"], ...only });
+      expect([sent.length, ends]).toEqual([91, ["ok"]]);
+    },
+  );
+
+  it("does not wait where calls that wait have taken their memory", () => {
+    const { sent, ends } = play({ says: ["LINK_DOWN"], hasLeader: false, waitingBytesMax: 100 });
+    expect([sent.length, ends.map(reasonOf)]).toEqual([3, ["LINK_DOWN"]]);
   });
 });
 
@@ -249,7 +269,7 @@ describe("a member that is away", () => {
   });
 
   it("is asked last, and asked, where nobody can lead in its place", () => {
-    const { sent } = play({ says: ["SHARD_NOT_READY"], hasLeader: false, away: ["a:1"] });
+    const { sent } = play({ says: ["STORE_REFUSED"], hasLeader: false, away: ["a:1"] });
     expect(sent.map(({ address }) => address)).toEqual(["b:1", "c:1", "a:1"]);
   });
 

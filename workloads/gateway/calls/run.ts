@@ -5,7 +5,7 @@
 import type { Rope } from "#api/base/index.ts";
 import { assert, joined } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { isNotDone } from "#api/workload/reasons.ts";
+import { isNotDone, isPassing } from "#api/workload/reasons.ts";
 import type { CallIdentity, ReadDemand } from "#workloads/core/demand/index.ts";
 import {
   CALLER_HEADER,
@@ -25,9 +25,11 @@ import type { StreamCall, WireReply } from "#workloads/platform/stream/index.ts"
 
 import type { FunctionTarget } from "../routing/class-route.ts";
 import type { CallSubject, Destination, MemberDestination } from "../routing/resolve.ts";
+import { callerWithin, isFromElsewhere } from "../routing/resolve.ts";
 import type { Caller, CallSink, GatewayCall } from "./call.ts";
-import type { DispatcherOptions, MemberAddress, OnEnd } from "./options.ts";
+import type { CallWatch, DispatcherOptions, MemberAddress } from "./options.ts";
 import type { Leaders } from "./leaders.ts";
+import { Retries } from "./retries.ts";
 import type { ClientSessions, Turn } from "./sessions.ts";
 import { isVerdict, unknownOutcome } from "./verdict.ts";
 
@@ -67,6 +69,8 @@ const WRITES: ReadonlySet<number> = new Set([
 const TURNS_MAX = 4;
 /** Hints that one call follows at once; beyond, each costs an attempt. */
 const HINTS_MAX = 4;
+/** A session is asked for so long at a time: calls that wait longer take of the waiting budget. */
+const SESSION_MS_MAX = 5_000;
 /** Each replica is asked more often before any member is: that may be the one that is gone. */
 const ASKED_BEFORE_ANY = 1.5;
 /**
@@ -74,11 +78,9 @@ const ASKED_BEFORE_ANY = 1.5;
  * would cost more than a second.
  */
 const ELECTION_MS = 2_000;
-/** A group elects a leader within two seconds; it is asked this often at most. */
-const PATIENT_ATTEMPTS_MAX = 64;
-const PATIENT_BACKOFF_MAX_MS = 250;
 const NO_REFUSALS: ReadonlyMap<string, number> = new Map();
 const NO_HEADERS: Readonly<Record<string, string>> = {};
+const NOTHING = new Uint8Array(0);
 const NOTHING_TO_CANCEL = (): void => undefined;
 
 /** See the head of the file. */
@@ -86,12 +88,11 @@ export class CallRun {
   readonly #host: RunHost;
   readonly #call: GatewayCall;
   readonly #sink: CallSink;
-  readonly #onEnd: OnEnd | undefined;
+  readonly #watch: CallWatch | undefined;
   readonly #startedMs = performance.now();
   #deadlineAtMs: number;
   #cancelAttempt: () => void = NOTHING_TO_CANCEL;
-  #retryTimer: NodeJS.Timeout | undefined;
-  #attempts = 0;
+  readonly #retries: Retries;
   #hints = 0;
   /** How often a member refused this call, by address. */
   #refusals: ReadonlyMap<string, number> = NO_REFUSALS;
@@ -107,13 +108,14 @@ export class CallRun {
   #turns = 0;
   #ended = false;
 
-  constructor(host: RunHost, call: GatewayCall, sink: CallSink, onEnd?: OnEnd) {
+  constructor(host: RunHost, call: GatewayCall, sink: CallSink, watch?: CallWatch) {
     this.#host = host;
     this.#call = call;
     this.#sink = sink;
-    this.#onEnd = onEnd;
+    this.#watch = watch;
     const timeoutMs = call.timeoutMs ?? host.options.requestTimeoutMs;
     this.#deadlineAtMs = this.#startedMs + timeoutMs;
+    this.#retries = new Retries(host.options, call.request.byteLength);
   }
 
   start(): void {
@@ -125,7 +127,7 @@ export class CallRun {
         this.#fail(destination.fault);
         return;
       case "function":
-        this.#callFunction(destination.partition, destination.fn);
+        this.#callFunction(destination);
         return;
       case "member":
         this.#begin(destination);
@@ -136,18 +138,23 @@ export class CallRun {
   cancel(): void {
     if (this.#ended) return;
     this.#end();
+    this.#watch?.left(this.#seconds());
     this.#cancelAttempt();
   }
 
   #end(): void {
     this.#ended = true;
-    if (this.#retryTimer !== undefined) clearTimeout(this.#retryTimer);
+    this.#retries.end();
     this.#turn?.end();
   }
 
   /** The caller gets its last answer now. */
-  #answered(fault: CallFault | undefined): void {
-    this.#onEnd?.(this.#call, fault, (performance.now() - this.#startedMs) / 1000);
+  #answered(fault: CallFault | undefined, response: Uint8Array = NOTHING): void {
+    this.#watch?.answered(fault, response, this.#seconds());
+  }
+
+  #seconds(): number {
+    return (performance.now() - this.#startedMs) / 1000;
   }
 
   #requestFor(partition: number): Rope {
@@ -165,7 +172,7 @@ export class CallRun {
     return Math.max(1, this.#deadlineAtMs - performance.now());
   }
 
-  #callFunction(partition: number, fn: FunctionTarget): void {
+  #callFunction({ partition, fn, namespace }: Extract<Destination, { kind: "function" }>): void {
     const method = this.#call.method === Method.INVOKE_OBJ ? "invokeObj" : "invokeFn";
     const request = withDefaultArgs(fn.defaultArgs, joined(this.#requestFor(partition)));
     const message = refusedBy(fn.condition, request);
@@ -173,14 +180,14 @@ export class CallRun {
       this.#fail({ code: GrpcCode.failedPrecondition, reason: "CONDITION_FALSE", message });
       return;
     }
-    const headers = this.#headersFor(this.#call.cls);
+    const headers = this.#headersFor(this.#call.cls, namespace);
     const limits = { timeoutMs: this.#remainingMs(fn), concurrencyMax: fn.maxConcurrency };
     this.#cancelAttempt = this.#host.options.functions.call(
-      { url: fn.url, method, request, headers, ...limits },
+      { url: fn.url, protocol: fn.protocol, method, request, headers, ...limits },
       (result, maybeSent) => {
         if (!(result instanceof GrpcFailure)) {
           this.#end();
-          this.#answered(undefined);
+          this.#answered(undefined, result);
           this.#sink.reply(result, false);
           return;
         }
@@ -195,9 +202,10 @@ export class CallRun {
    * The trace, and what says that functions of this class call: members do not know those of other
    * classes.
    */
-  #headersFor(cls: string | undefined): Readonly<Record<string, string>> {
+  #headersFor(cls: string | undefined, namespace: string): Readonly<Record<string, string>> {
     const trace = this.#call.headers?.trace;
-    const credential = cls === undefined ? undefined : this.#host.options.credentialOf?.(cls);
+    const credential =
+      cls === undefined ? undefined : this.#host.options.credentialOf?.(cls, namespace);
     if (credential === undefined) return trace ?? NO_HEADERS;
     return { ...trace, [CALLER_HEADER]: credential };
   }
@@ -206,9 +214,9 @@ export class CallRun {
   #begin(destination: MemberDestination): void {
     const { method, cls, headers } = this.#call;
     const isWrite = WRITES.has(method);
-    const { partition } = destination;
+    const { partition, name, namespace } = destination;
     const session = headers?.session ?? [];
-    const isKnown = session.some((mark) => mark.cls === cls && mark.partition === partition);
+    const isKnown = session.some((mark) => mark.cls === name && mark.partition === partition);
     if (isWrite && session.length >= MARKS_MAX && !isKnown) {
       const message = `the session has written to ${MARKS_MAX} partitions: begin a new one`;
       this.#fail({ code: GrpcCode.invalidArgument, reason: "INVALID_SESSION_TOKEN", message });
@@ -224,11 +232,13 @@ export class CallRun {
     const message = "no leader has answered in time";
     const late = { code: GrpcCode.unavailable, reason: "NO_LEADER", message };
     const timer = setTimeout(() => this.#fail(late), timeoutMs);
-    this.#host.sessions.turn({ cls, partition, timeoutMs }, (turn) => {
+    const wanted = { cls, namespace, partition, timeoutMs: Math.min(timeoutMs, SESSION_MS_MAX) };
+    this.#host.sessions.turn(wanted, (turn) => {
       clearTimeout(timer);
       if ("code" in turn) {
-        // It may have been opened for somebody who has less time.
-        const mayCome = isNotDone(turn.reason) || turn.code === GrpcCode.deadlineExceeded;
+        // The write has not left, and the session may have been asked for with less time.
+        const isLate = turn.reason === "LINK_LOST" || turn.code === GrpcCode.deadlineExceeded;
+        const mayCome = isLate || isNotDone(turn.reason);
         this.#note(turn);
         if (!(mayCome && this.#again(true))) this.#fail(turn);
         return;
@@ -250,8 +260,8 @@ export class CallRun {
    * hold the partition and then any member, because it may know others.
    */
   #candidate(destination: MemberDestination): string {
-    const { partition, address, identity } = destination;
-    const first = this.#host.leaders.get(this.#call.cls, partition) ?? address;
+    const { name, partition, address, identity } = destination;
+    const first = this.#host.leaders.get(name, partition) ?? address;
     const isFirst = this.#refusals.size === 0 && first !== "" && !isAnyMember(destination, first);
     // As nearly always: then nobody comes before it.
     if (isFirst && !this.#host.isAway(first, identity)) return first;
@@ -290,6 +300,7 @@ export class CallRun {
 
   #callMember(destination: MemberDestination, request: Rope): void {
     const { method, headers } = this.#call;
+    const { namespace } = destination;
     const identity = READS.has(method) ? undefined : this.#identity();
     const maySendAgain = identity !== undefined || this.#isRepeatable(destination);
     const call = {
@@ -298,10 +309,11 @@ export class CallRun {
       timeoutMs: this.#remainingMs(destination.fn),
       generation: destination.generation,
       identity,
-      demand: READS.has(method) ? this.#demand(destination.partition) : undefined,
+      demand: READS.has(method) ? this.#demand(destination) : undefined,
       wantsHint: destination.hasLeader,
-      headers: this.#headersFor(this.#call.caller),
-      token: headers?.token,
+      headers: this.#headersFor(callerWithin(this.#call.caller, namespace), namespace),
+      // An object of the same name in another namespace is another one.
+      token: isFromElsewhere(this.#call.caller, namespace) ? undefined : headers?.token,
       respondAsync: headers?.respondAsync,
       elsewhere: maySendAgain && hasOthers(destination),
     };
@@ -325,11 +337,11 @@ export class CallRun {
     return key === undefined ? this.#turn?.identity() : { kind: "key", key };
   }
 
-  #demand(partition: number): ReadDemand | undefined {
-    const { headers, cls } = this.#call;
+  #demand({ name, partition }: MemberDestination): ReadDemand | undefined {
+    const { headers } = this.#call;
     if (headers === undefined) return undefined;
     const marks = (headers.session ?? []).filter(
-      (mark) => mark.cls === cls && mark.partition === partition,
+      (mark) => mark.cls === name && mark.partition === partition,
     );
     const { strong, boundMs } = headers.demand;
     if (!strong && boundMs === undefined && marks.length === 0) return undefined;
@@ -338,16 +350,16 @@ export class CallRun {
 
   #deliver(destination: MemberDestination, reply: WireReply): void {
     this.#delivered = true;
-    const { cls, method, headers } = this.#call;
-    const { partition, address, hasLeader, replicas } = destination;
+    const { method, headers } = this.#call;
+    const { name, partition, address, hasLeader, replicas } = destination;
     // Whoever is asked as "any member" has handed the call on.
     const isReplica = replicas.some((replica) => replica.address === address);
     if (hasLeader && isReplica && !READS.has(method)) {
-      this.#host.leaders.remember(cls, partition, address);
+      this.#host.leaders.remember(name, partition, address);
     }
     if (!reply.more) {
       this.#end();
-      this.#answered(undefined);
+      this.#answered(undefined, reply.response);
     }
     const { mark, repeated } = reply;
     const keepsSession = headers?.session !== undefined || replicas.length > 1;
@@ -356,7 +368,7 @@ export class CallRun {
       return;
     }
     const { incarnation, index } = mark;
-    const placed = { cls, partition, incarnation, index };
+    const placed = { cls: name, partition, incarnation, index };
     const sessionToken = encodeSessionToken(mergeMarks(headers?.session ?? [], placed));
     this.#sink.reply(reply.response, reply.more, { sessionToken, repeated });
   }
@@ -394,11 +406,11 @@ export class CallRun {
 
   #refused(destination: MemberDestination, reply: WireReply): void {
     const { code, reason, message } = reply;
-    const { partition, address } = destination;
+    const { name, partition, address } = destination;
     if (this.#followHint(destination, reply)) return;
     // A slot on its way is nothing about the member: the next try is its, too.
     if (reason !== "SLOT_MOVING") {
-      this.#host.leaders.forget(this.#call.cls, partition, address);
+      this.#host.leaders.forget(name, partition, address);
       this.#countRefusal(address);
     }
     const mayBeDone = reason === "LINK_LOST" || reason === "OUTCOME_UNKNOWN";
@@ -414,8 +426,8 @@ export class CallRun {
     }
     const isKnown = this.#identity() !== undefined && reason !== "SESSION_EXPIRED";
     const isSafe = isNotDone(reason) || (mayBeDone && (isRepeatable || isKnown));
-    const isPatient = destination.hasLeader || this.#inDoubt || reason === "SLOT_MOVING";
-    if (!(isSafe && this.#again(isPatient))) this.#fail({ code, reason, message });
+    const mayPass = destination.hasLeader || this.#inDoubt || mayBeDone || isPassing(reason);
+    if (!(isSafe && this.#again(mayPass))) this.#fail({ code, reason, message });
   }
 
   #countRefusal(address: string): void {
@@ -433,28 +445,16 @@ export class CallRun {
     // The member has not noticed yet; another one will lead.
     if (this.#host.isAway(address, destination.identity)) return false;
     this.#hints += 1;
-    this.#host.leaders.remember(this.#call.cls, destination.partition, address);
+    this.#host.leaders.remember(destination.name, destination.partition, address);
     this.#callMember({ ...destination, address }, this.#requestFor(destination.partition));
     return true;
   }
 
-  /**
-   * Schedules another attempt if there is one left and time for it. Patience is for what a new
-   * leader or a member that comes back will settle.
-   */
-  #again(isPatient: boolean): boolean {
-    const { retryAttempts, retryBackoffMs, random, onRetry } = this.#host.options;
+  /** Schedules another attempt; see {@link Retries.again}. */
+  #again(mayPass: boolean): boolean {
     if (this.#ended) return true;
-    const attemptsMax = isPatient ? Math.max(retryAttempts, PATIENT_ATTEMPTS_MAX) : retryAttempts;
-    if (this.#delivered || this.#attempts >= attemptsMax) return false;
-    const jitter = 0.5 + (random ?? Math.random)() / 2;
-    const backoffMs = retryBackoffMs * 2 ** this.#attempts;
-    const delayMs = (isPatient ? Math.min(backoffMs, PATIENT_BACKOFF_MAX_MS) : backoffMs) * jitter;
-    if (performance.now() + delayMs >= this.#deadlineAtMs) return false;
-    this.#attempts += 1;
-    this.#retryTimer = setTimeout(() => this.start(), delayMs);
-    onRetry?.();
-    return true;
+    if (this.#delivered) return false;
+    return this.#retries.again(this.#deadlineAtMs, mayPass, () => this.start());
   }
 
   #note({ code, reason, message }: CallFault): void {

@@ -1,6 +1,6 @@
 // The gateway as a client of Raft partitions: sessions that were opened through the log of a
 // partition, and the numbers that its writes get there, so that a write whose answer was lost can
-// be sent again and is carried out once (design 5b, Exactly once).
+// be sent again and is carried out once.
 import { randomUUID } from "node:crypto";
 
 import type { CallIdentity } from "#workloads/core/demand/index.ts";
@@ -10,6 +10,8 @@ import { GrpcCode } from "#workloads/core/rest/index.ts";
 /** A partition of a class. */
 export interface PartitionName {
   readonly cls: string;
+  /** Empty: not known. */
+  readonly namespace?: string;
   readonly partition: number;
 }
 
@@ -68,7 +70,7 @@ export class ClientSessions {
   }
 
   #withSession(at: Wanted, done: (session: Session | CallFault) => void): void {
-    const key = `${at.partition}/${at.cls}`;
+    const key = `${at.partition}/${at.namespace ?? ""}/${at.cls}`;
     const sessions = (this.#sessions.get(key) ?? []).filter(({ state }) => state !== "gone");
     this.#sessions.set(key, sessions);
     const ready = sessions.find((session) => session.state === "open" && hasRoom(session));

@@ -1,6 +1,7 @@
 // One class of the routing table, checked and indexed once, so that a call costs a few look-ups.
 import type { ClsRouting, FunctionRoute } from "#api/gen/oprc-route_pb.ts";
 import { AccessModifier, Partitioning } from "#api/gen/oprc-route_pb.ts";
+import { namespaceOfMember } from "#api/workload/class-address.ts";
 import type { Condition } from "#api/workload/condition.ts";
 import { conditionOf, encodeDefaultArgs } from "#workloads/core/rest/index.ts";
 import type { SlotTable } from "#workloads/core/slots/index.ts";
@@ -14,6 +15,8 @@ export interface FunctionTarget {
   readonly name: string;
   /** http://host:port; empty if the function has no workload. */
   readonly url: string;
+  /** "Http", or empty for gRPC. */
+  readonly protocol: string;
   readonly stateless: boolean;
   readonly access: FunctionAccess;
   readonly disabled: boolean;
@@ -23,6 +26,8 @@ export interface FunctionTarget {
   readonly immutable: boolean;
   /** Calls at the same time from here; 0 = no limit. */
   readonly maxConcurrency: number;
+  /** Time within which 95 of 100 calls shall end; 0 = no goal. */
+  readonly latencyGoalMs: number;
   /** Options that a caller may leave out; see `encodeDefaultArgs`. */
   readonly defaultArgs: Uint8Array;
   /** What must be true of a call; undefined: nothing. */
@@ -38,7 +43,14 @@ export interface ReplicaLink {
 
 /** One class as it is served. */
 export interface ClassRoute {
+  /** As the table names it: with its namespace before it unless it has the short address. */
   readonly name: string;
+  /** As requests name it. */
+  readonly cls: string;
+  /** Empty where the table does not say it. */
+  readonly namespace: string;
+  /** Functions there mean their own class of this name, whether it is there now or not. */
+  readonly otherNamespaces: ReadonlySet<string>;
   readonly generation: bigint;
   readonly partitionCount: number;
   /** Owner of each of the 4096 slots; undefined = Explicit, the caller chooses. */
@@ -92,6 +104,9 @@ export function indexClass(entry: ClsRouting): IndexResult {
     kind: "ok",
     route: {
       name: entry.name,
+      cls: entry.name.slice(entry.name.indexOf("/") + 1),
+      namespace: entry.namespace === "" ? namespaceOfMember(entry.linkIdentity) : entry.namespace,
+      otherNamespaces: new Set(entry.otherNamespaces),
       generation: entry.generation,
       partitionCount,
       slots,
@@ -111,12 +126,14 @@ function indexFunction(fn: FunctionRoute): FunctionTarget {
   return {
     name: fn.name,
     url: fn.url,
+    protocol: fn.protocol,
     stateless: fn.stateless,
     access: accessOf(fn.access),
     disabled: fn.disabled,
     timeoutMs: fn.timeoutMs,
     immutable: fn.immutable,
     maxConcurrency: fn.maxConcurrency,
+    latencyGoalMs: fn.latencyGoalMs,
     defaultArgs: encodeDefaultArgs(fn.defaultArgs),
     condition: conditionOf(fn.condition),
   };

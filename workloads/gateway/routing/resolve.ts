@@ -9,12 +9,13 @@ import { GrpcCode, parseObjectId } from "#workloads/core/rest/index.ts";
 import { slotOf } from "#workloads/core/slots/index.ts";
 
 import type { ClassRoute, FunctionTarget, ReplicaLink } from "./class-route.ts";
+import type { Caller, ClassSubject } from "./find.ts";
+import { findClass, noClass } from "./find.ts";
 import type { Routes } from "./table.ts";
 
 /** A call before it is routed. */
-export interface CallSubject {
+export interface CallSubject extends ClassSubject {
   readonly method: Method;
-  readonly cls: string;
   /** undefined = the caller named none. */
   readonly partition: number | undefined;
   /** gRPC has no absent partition: there 0 means "not given" for a Hashed class. */
@@ -26,13 +27,15 @@ export interface CallSubject {
   readonly fn: string;
   /** Under which the partition remembers it, or is asked for it; its place if it has no object. */
   readonly invocation?: string | undefined;
-  /** Class of the function that calls; undefined: somebody outside. */
-  readonly caller?: string | undefined;
 }
 
 /** A call that goes to the owner of a partition. */
 export interface MemberDestination {
   readonly kind: "member";
+  /** The class as the table names it, which tells those of several namespaces apart. */
+  readonly name: string;
+  /** Empty: not known. */
+  readonly namespace: string;
   readonly partition: number;
   readonly address: string;
   readonly identity: string;
@@ -52,7 +55,13 @@ export interface MemberDestination {
 /** Result of {@link resolveCall}. */
 export type Destination =
   | MemberDestination
-  | { readonly kind: "function"; readonly partition: number; readonly fn: FunctionTarget }
+  | {
+      readonly kind: "function";
+      /** Of the class; empty: not known. */
+      readonly namespace: string;
+      readonly partition: number;
+      readonly fn: FunctionTarget;
+    }
   | { readonly kind: "fault"; readonly fault: CallFault };
 
 function refuse(code: number, reason: string, message: string): Destination {
@@ -60,16 +69,27 @@ function refuse(code: number, reason: string, message: string): Destination {
 }
 
 /**
- * Where calls go when there is one odgm for all classes and no table; partitions are the caller's.
+ * Where calls go when there is one odgm for all classes and no table; partitions are the caller's
+ * unless the odgm finds them.
  */
-export function resolveStandalone(address: string, subject: CallSubject): Destination {
+export function resolveStandalone(
+  { address, findsPartitions }: { readonly address: string; readonly findsPartitions: boolean },
+  subject: CallSubject,
+): Destination {
+  const { cls, namespace } = subject;
+  if (namespace !== undefined) {
+    const message = `the odgm behind this gateway knows no namespaces: ask for "${cls}" without`;
+    return refuse(GrpcCode.notFound, "NO_CLASS", message);
+  }
   const invokesClass = subject.method === Method.INVOKE_FN;
-  if (subject.partition === undefined && !invokesClass) {
+  if (subject.partition === undefined && !invokesClass && !findsPartitions) {
     const message = "the odgm behind this gateway is asked by partition: name it";
     return refuse(GrpcCode.invalidArgument, "PARTITION_REQUIRED", message);
   }
   return {
     kind: "member",
+    name: cls,
+    namespace: "",
     partition: subject.partition ?? 0,
     address,
     identity: "",
@@ -84,12 +104,12 @@ export function resolveStandalone(address: string, subject: CallSubject): Destin
 
 /** Decides where a call goes. */
 export function resolveCall(routes: Routes, subject: CallSubject, hash: Hasher): Destination {
-  const route = routes.find(subject.cls);
+  const route = findClass(routes, subject);
   if (route === undefined) {
     if (!routes.loaded) {
       return refuse(GrpcCode.unavailable, "NO_ROUTES", "no routing table was loaded yet");
     }
-    return refuse(GrpcCode.notFound, "NO_CLASS", `class "${subject.cls}" is not served here`);
+    return { kind: "fault", fault: noClass(routes, subject) };
   }
   if (route.disabled) {
     return refuse(GrpcCode.unavailable, "CLASS_DISABLED", `class "${route.name}" is disabled`);
@@ -97,7 +117,8 @@ export function resolveCall(routes: Routes, subject: CallSubject, hash: Hasher):
   const invokes = subject.method === Method.INVOKE_FN || subject.method === Method.INVOKE_OBJ;
   if (!invokes) return resolveOwner(route, subject, hash, undefined);
   const fn = route.functions.get(subject.fn);
-  const refusal = fn === undefined ? noFunction(route, subject.fn) : refuseFunction(fn, subject);
+  const refusal =
+    fn === undefined ? noFunction(route, subject.fn) : refuseFunction(route, fn, subject);
   if (refusal !== undefined || fn === undefined) return refusal ?? noFunction(route, subject.fn);
   if (subject.invocation === undefined) return resolveOwner(route, subject, hash, fn);
   // A partition remembers it, so its owner calls the function.
@@ -114,9 +135,16 @@ function noFunction(route: ClassRoute, name: string): Destination {
   return refuse(GrpcCode.notFound, "NO_FUNCTION", message);
 }
 
-function refuseFunction(fn: FunctionTarget, subject: CallSubject): Destination | undefined {
-  if (!mayCall(fn.access, subject.cls, subject.caller)) {
-    const from = subject.caller === undefined ? "outside" : `functions of ${subject.caller}`;
+function refuseFunction(
+  route: ClassRoute,
+  fn: FunctionTarget,
+  subject: CallSubject,
+): Destination | undefined {
+  const caller = callerWithin(subject.caller, route.namespace);
+  if (!mayCall(fn.access, subject.cls, caller)) {
+    const { cls, namespace = "" } = subject.caller ?? {};
+    const where = caller === undefined && namespace !== "" ? ` in namespace ${namespace}` : "";
+    const from = cls === undefined ? "outside" : `functions of ${cls}${where}`;
     const message = `function "${fn.name}" is ${fn.access} and cannot be called from ${from}`;
     return refuse(GrpcCode.permissionDenied, "ACCESS_DENIED", message);
   }
@@ -131,6 +159,18 @@ function refuseFunction(fn: FunctionTarget, subject: CallSubject): Destination |
     return refuse(GrpcCode.notFound, "NO_FUNCTION", `function "${fn.name}" has no workload`);
   }
   return undefined;
+}
+
+/** The class that calls as those of a namespace know it: to others' functions it is a stranger. */
+export function callerWithin(caller: Caller | undefined, namespace: string): string | undefined {
+  if (caller?.isTrusted !== true || isFromElsewhere(caller, namespace)) return undefined;
+  return caller.cls;
+}
+
+/** Whether a function of another namespace calls. */
+export function isFromElsewhere(caller: Caller | undefined, namespace: string): boolean {
+  const from = caller?.namespace ?? "";
+  return from !== "" && namespace !== "" && from !== namespace;
 }
 
 function resolveOwner(
@@ -209,7 +249,8 @@ function destination(
   given: number | undefined,
   fn: FunctionTarget | undefined,
 ): Destination {
-  if (fn?.stateless === true) return { kind: "function", partition, fn };
+  const { name, namespace } = route;
+  if (fn?.stateless === true) return { kind: "function", namespace, partition, fn };
   const address = route.links[partition] ?? "";
   if (address === "") {
     const message = `partition ${partition} of class "${route.name}" has no member yet`;
@@ -217,6 +258,8 @@ function destination(
   }
   return {
     kind: "member",
+    name,
+    namespace,
     partition,
     address,
     identity: route.linkIdentity,

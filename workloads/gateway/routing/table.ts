@@ -4,14 +4,18 @@
 // to ask.
 import type { ClsRouting } from "#api/gen/oprc-route_pb.ts";
 import type { Logger } from "#api/base/index.ts";
+import { packageOf } from "#workloads/core/demand/index.ts";
 
 import type { ClassRoute } from "./class-route.ts";
 import { indexClass } from "./class-route.ts";
 
 /** What callers need of a table. */
 export interface Routes {
-  /** The class, or undefined if nobody serves it. */
-  find(cls: string): ClassRoute | undefined;
+  /**
+   * The class of this namespace, or without one that which has the short address; undefined if
+   * it is not served.
+   */
+  find(cls: string, namespace?: string): ClassRoute | undefined;
   /** All classes, in no order. */
   all(): Iterable<ClassRoute>;
   /** False until a table was loaded, from wherever. */
@@ -28,6 +32,8 @@ export class RouteTable implements Routes {
   #snapshotComplete = false;
   #operatorPresent = false;
   #loaded = false;
+  /** Of the classes of each package; computed when it is asked for. */
+  #namespaces: ReadonlyMap<string, ReadonlySet<string>> | undefined;
 
   constructor(log: Logger) {
     this.#log = log;
@@ -44,17 +50,32 @@ export class RouteTable implements Routes {
     return count;
   }
 
-  find(cls: string): ClassRoute | undefined {
-    const told = this.#operator.get(cls);
-    const written = this.#file.get(cls);
+  find(cls: string, namespace?: string): ClassRoute | undefined {
+    const short = this.#named(cls);
+    // A name with a namespace before it is ours, and no class of a caller's.
+    if (namespace === undefined) return short?.cls === cls ? short : undefined;
+    return short?.namespace === namespace ? short : this.#named(`${namespace}/${cls}`);
+  }
+
+  /** Whether all classes of this package are of one namespace, as far as they are known. */
+  isInOneNamespace(packageName: string): boolean {
+    this.#namespaces ??= namespacesOf(this.all());
+    return (this.#namespaces.get(packageName)?.size ?? 0) < 2;
+  }
+
+  #named(name: string): ClassRoute | undefined {
+    const told = this.#operator.get(name);
+    const written = this.#file.get(name);
     if (told === undefined) return this.#fileCounts() ? written : undefined;
     if (written === undefined || !this.#fileCounts()) return told;
+    // Generations of two namespaces say nothing about each other.
+    if (written.namespace !== told.namespace) return told;
     return written.generation > told.generation ? written : told;
   }
 
   *all(): Iterable<ClassRoute> {
     for (const name of new Set([...this.#operator.keys(), ...this.#file.keys()])) {
-      const route = this.find(name);
+      const route = this.#named(name);
       if (route !== undefined) yield route;
     }
   }
@@ -67,6 +88,7 @@ export class RouteTable implements Routes {
       if (route !== undefined && !entry.removed) next.set(entry.name, route);
     }
     this.#file = next;
+    this.#namespaces = undefined;
     this.#loaded = true;
   }
 
@@ -77,6 +99,7 @@ export class RouteTable implements Routes {
 
   /** One message of the watch, in order. */
   watchEvent(entry: ClsRouting): void {
+    this.#namespaces = undefined;
     if (entry.snapshotEnd) {
       for (const name of [...this.#operator.keys()]) {
         if (this.#naming?.has(name) === false) this.#operator.delete(name);
@@ -119,4 +142,14 @@ export class RouteTable implements Routes {
     });
     return undefined;
   }
+}
+
+function namespacesOf(routes: Iterable<ClassRoute>): ReadonlyMap<string, ReadonlySet<string>> {
+  const found = new Map<string, Set<string>>();
+  for (const { cls, namespace, otherNamespaces } of routes) {
+    const name = packageOf(cls);
+    const known = found.get(name) ?? new Set();
+    found.set(name, new Set([...known, namespace, ...otherNamespaces]));
+  }
+  return found;
 }

@@ -1,8 +1,7 @@
-// One REST request and its response, the same for HTTP/1.1 (here) and HTTP/2 (http2-exchange.ts),
-// so that there is one handler.
+// One REST request and its response, the same for HTTP/1.1 (http1-exchange.ts) and HTTP/2
+// (http2-exchange.ts), so that there is one handler.
 import type { HeaderSource } from "#workloads/core/rest/index.ts";
 import type { BodyResult } from "#workloads/platform/bytes/index.ts";
-import type { Http1Request } from "#workloads/platform/http1/index.ts";
 
 /** See the head of the file. `respond` may be called once; later calls do nothing. */
 export interface Exchange {
@@ -29,39 +28,4 @@ export function splitTarget(target: string): { readonly path: string; readonly q
   const mark = local.indexOf("?");
   const path = mark < 0 ? local : local.slice(0, mark);
   return { path: path === "" ? "/" : path, query: mark < 0 ? "" : local.slice(mark + 1) };
-}
-
-/** An exchange over HTTP/1.1. */
-export class Http1Exchange implements Exchange {
-  readonly method: string;
-  readonly path: string;
-  readonly query: string;
-  readonly headers: HeaderSource;
-  readonly #request: Http1Request;
-
-  constructor(request: Http1Request) {
-    const { method, target, headers } = request.head;
-    const { path, query } = splitTarget(target);
-    this.method = method;
-    this.path = path;
-    this.query = query;
-    this.headers = headers;
-    this.#request = request;
-  }
-
-  readBody(bytesMax: number, done: (result: BodyResult) => void): void {
-    this.#request.readBody(bytesMax, done);
-  }
-
-  respond(
-    status: number,
-    headers: Readonly<Record<string, string>>,
-    body?: Uint8Array | string,
-  ): void {
-    this.#request.respond(status, headers, body);
-  }
-
-  onGone(listener: () => void): void {
-    this.#request.onGone(listener);
-  }
 }

@@ -1,20 +1,20 @@
 // One port for HTTP/1.1, prior-knowledge h2c and gRPC: the first bytes of a connection say which,
 // and the socket goes to who speaks it.
 import type { AddressInfo, Server, Socket } from "node:net";
-import { createServer } from "node:net";
 
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorReasons, hostToBind } from "#api/base/index.ts";
 import type { HostPort } from "#api/workload/gateway.ts";
 import { PREFACE } from "#workloads/core/http2/index.ts";
-import type { Http1Request } from "#workloads/platform/http1/index.ts";
-import { Http1Connections } from "#workloads/platform/http1/index.ts";
 import type { OnStream, Reader } from "#workloads/platform/http2/index.ts";
 import { Http2Connections, UnreadAnswers } from "#workloads/platform/http2/index.ts";
 
+import type { Exchange } from "./exchange.ts";
+import { Http1Server } from "./http1-server.ts";
+
 /** What the port does with each kind of request. */
 export interface FrontHandlers {
-  http1(request: Http1Request): void;
+  http1(exchange: Exchange): void;
   readonly http2: OnStream;
 }
 
@@ -41,8 +41,6 @@ export interface Front {
 const H2_PREFACE = Buffer.from(PREFACE);
 /** A connection that says nothing for so long is not kept. */
 const FIRST_BYTES_TIMEOUT_MS = 10_000;
-/** Longer than what clients and proxies keep idle connections for, so that they close first. */
-const KEEP_ALIVE_MS = 75_000;
 const STREAMS_PER_CONNECTION_MAX = 250;
 
 /** What a connection speaks, as far as these bytes tell; undefined = more are needed. */
@@ -82,7 +80,7 @@ function bind(server: Server, listen: HostPort): Promise<number> {
   return new Promise((resolve, reject) => {
     // It stays: one connection that cannot be accepted is no reason to end.
     server.on("error", reject);
-    server.listen(listen.port, listen.host, () => {
+    server.listen(listen.port, hostToBind(listen.host), () => {
       resolve((server.address() as AddressInfo).port);
     });
   });
@@ -98,23 +96,18 @@ export async function startFront(
   const sockets = new Set<Socket>();
   /** Connections that have not said anything yet. */
   const silent = new Set<Socket>();
-  let closing = false;
-  const http1 = new Http1Connections({
-    handle: (request) => handlers.http1(request),
-    isClosing: () => closing,
-    keepAliveMs: KEEP_ALIVE_MS,
-    onFault: (cause) => log.error("a request has failed", { error: errorMessage(cause) }),
+  const http1 = new Http1Server({
+    handle: (exchange) => handlers.http1(exchange),
+    onFault: (cause) => log.error("a request has failed", { error: errorReasons(cause) }),
   });
-  const readers = (): Iterable<Reader> => [...http1.all, ...http2.all];
+  const readers = (): Iterable<Reader> => [...http1.readers, ...http2.all];
   const unread = new UnreadAnswers(readers, {
     ...{ bytesMax: unreadBytesMax, log },
     onCut: () => onCut("unread"),
   });
-  // The protocols end a connection themselves, once what they have written has left.
-  const server = createServer({ allowHalfOpen: true, noDelay: true });
-  server.maxConnections = connectionsMax;
-  server.on("drop", () => onCut("too-many"));
-  server.on("connection", (socket: Socket) => {
+  http1.maxConnections = connectionsMax;
+  http1.on("drop", () => onCut("too-many"));
+  http1.on("connection", (socket: Socket) => {
     sockets.add(socket);
     silent.add(socket);
     socket.on("close", () => {
@@ -128,26 +121,23 @@ export async function startFront(
     });
   });
   return {
-    port: await bind(server, listen),
+    port: await bind(http1, listen),
     get connectionCount() {
       return sockets.size;
     },
     close: (graceMs) => {
-      closing = true;
       return new Promise((resolve) => {
         const cut = setTimeout(() => {
           log.warn("requests were cut at the end", { connections: sockets.size });
           for (const socket of sockets) socket.destroy();
         }, graceMs);
-        server.close(() => {
+        http1.close(() => {
           clearTimeout(cut);
-          http1.stop();
           unread.stop();
           resolve();
         });
         http2.close();
         for (const socket of silent) socket.destroy();
-        http1.closeIdle();
       });
     },
   };

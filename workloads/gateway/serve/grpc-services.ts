@@ -82,6 +82,7 @@ function routed(options: GrpcServicesOptions, method: Method): Serve {
         request,
         timeoutMs: call.timeoutMs,
         headers: said.headers,
+        namespace: said.headers.namespace,
       },
       streaming ? new StreamSink(call) : call,
     );
@@ -124,13 +125,26 @@ function faultOf(reply: WireReply): CallFault {
   return { code: reply.code, reason: reply.reason, message: reply.message };
 }
 
-/** The shards of every member, sorted; one member that does not answer fails the call. */
+/**
+ * The shards of every member, or of those of the namespace that the caller names, sorted; one
+ * member that does not answer fails the call.
+ */
 function statsOf(options: GrpcServicesOptions): Serve {
   return (_request, call) => {
     const timeoutMs = call.timeoutMs ?? options.requestTimeoutMs;
-    const asked = options.dispatcher
+    const { said } = call;
+    if (said.kind === "invalid") {
+      const { reason, message } = said;
+      call.fail({ code: GrpcCode.invalidArgument, reason, message });
+      return undefined;
+    }
+    const { namespace } = said.headers;
+    const members = options.dispatcher
       .members()
-      .map((member) => askMember(options, member, { method: Method.STATS, timeoutMs }));
+      .filter((member) => namespace === undefined || member.namespace === namespace);
+    const asked = members.map((member) =>
+      askMember(options, member, { method: Method.STATS, timeoutMs }),
+    );
     void Promise.all(asked).then((replies) => {
       const refused = replies.find((reply) => reply.code !== GrpcCode.ok);
       if (refused !== undefined) {
@@ -138,9 +152,11 @@ function statsOf(options: GrpcServicesOptions): Serve {
         return;
       }
       try {
-        const shards = replies.flatMap(
-          (reply) => fromBinary(StatsResponseSchema, reply.response).shards,
-        );
+        const shards = replies.flatMap((reply, at) => {
+          const { shards: own } = fromBinary(StatsResponseSchema, reply.response);
+          for (const shard of own) shard.namespace = members[at]?.namespace ?? "";
+          return own;
+        });
         shards.sort(byCollection);
         const response = create(StatsResponseSchema, { shards });
         call.reply(toBinary(StatsResponseSchema, response), false);
@@ -154,6 +170,7 @@ function statsOf(options: GrpcServicesOptions): Serve {
 
 function byCollection(a: ShardStats, b: ShardStats): number {
   if (a.collection !== b.collection) return a.collection < b.collection ? -1 : 1;
+  if (a.namespace !== b.namespace) return a.namespace < b.namespace ? -1 : 1;
   return a.partitionId - b.partitionId;
 }
 

@@ -1,12 +1,15 @@
 // One REST request over HTTP/2 and its response.
 import type { FieldList, Stream, StreamListener } from "#workloads/core/http2/index.ts";
-import { encodeFields, fieldOf } from "#workloads/core/http2/index.ts";
+import { encodeFields, fieldOf, joinedValues } from "#workloads/core/http2/index.ts";
 import type { HeaderSource } from "#workloads/core/rest/index.ts";
 import type { BodyResult } from "#workloads/platform/bytes/index.ts";
 import { RequestBody } from "#workloads/platform/bytes/index.ts";
 
 import type { Exchange } from "./exchange.ts";
 import { splitTarget } from "./exchange.ts";
+
+/** For a client that sends its body when it was asked for it (RFC 9110, 10.1.1). */
+const CONTINUE = encodeFields([":status", "100"]);
 
 /** See the head of the file. It is the stream's listener. */
 export class Http2Exchange implements Exchange, StreamListener {
@@ -17,6 +20,7 @@ export class Http2Exchange implements Exchange, StreamListener {
   readonly #stream: Stream;
   readonly #body: RequestBody;
   #onGone: (() => void) | undefined;
+  readonly #expectsContinue: boolean;
   #isAnswered = false;
 
   constructor(stream: Stream, fields: FieldList) {
@@ -26,12 +30,14 @@ export class Http2Exchange implements Exchange, StreamListener {
     this.query = query;
     this.headers = headersOf(fields);
     const length = fieldOf(fields, "content-length");
+    this.#expectsContinue = fieldOf(fields, "expect")?.toLowerCase() === "100-continue";
     this.#body = new RequestBody(length === undefined ? undefined : Number(length));
     this.#stream = stream;
   }
 
   readBody(bytesMax: number, done: (result: BodyResult) => void): void {
     this.#body.read(bytesMax, done);
+    if (this.#expectsContinue && this.#body.isAwaited) this.#stream.sendFields(CONTINUE, false);
   }
 
   respond(
@@ -74,16 +80,15 @@ export class Http2Exchange implements Exchange, StreamListener {
   }
 }
 
-/** Fields by name, a repeated one as a list. */
+/** Fields by name, the values of a repeated one joined as over HTTP/1.1. */
 function headersOf(fields: FieldList): HeaderSource {
-  const headers: Record<string, string | string[]> = {};
+  const headers: Record<string, string> = {};
   for (let at = 0; at < fields.length; at += 2) {
     const name = fields[at] ?? "";
     const value = fields[at + 1] ?? "";
     // Anybody may send a field that is called "constructor".
     const before = Object.hasOwn(headers, name) ? headers[name] : undefined;
-    if (before === undefined) headers[name] = value;
-    else headers[name] = [...(typeof before === "string" ? [before] : before), value];
+    headers[name] = before === undefined ? value : joinedValues(name, before, value);
   }
   return headers;
 }

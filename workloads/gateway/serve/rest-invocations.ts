@@ -156,7 +156,10 @@ function placeOf({
 }): string {
   const partition = scope.partition === undefined ? [] : [String(scope.partition)];
   const of = object === "" ? [] : ["objects", object];
-  const parts = ["api", "class", scope.cls, ...partition, ...of, "results", fn, "async", id];
+  const { cls, namespace } = scope;
+  const address =
+    namespace === undefined ? ["class", cls] : ["namespaces", namespace, "class", cls];
+  const parts = ["api", ...address, ...partition, ...of, "results", fn, "async", id];
   return `/${parts.map((part) => encodeURIComponent(part)).join("/")}`;
 }
 

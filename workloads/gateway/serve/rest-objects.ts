@@ -18,6 +18,7 @@ import {
   ValueEnvelopeSchema,
   ValueResponseSchema,
 } from "#api/gen/oprc-data_pb.ts";
+import { NAMESPACE_HEADER } from "#api/workload/class-address.ts";
 import { CALLER_HEADER } from "#workloads/core/demand/index.ts";
 import type {
   CallFault,
@@ -53,7 +54,7 @@ import type { ApiRoute, RestCall } from "./rest.ts";
 import { encoded, headerOf, reader } from "./rest.ts";
 
 /** For caches: one entity tag stands for several forms, and not every caller sees every entry. */
-const VARY = { vary: `accept, ${CALLER_HEADER}` };
+const VARY = { vary: `accept, ${CALLER_HEADER}, ${NAMESPACE_HEADER}` };
 
 type ObjectRoute<Kind extends ApiRoute["kind"]> = Extract<ApiRoute, { readonly kind: Kind }>;
 
@@ -348,7 +349,10 @@ function getEntry(call: RestCall, route: ObjectRoute<"entry">): void {
 
 /** A value: ValData as JSON or protobuf, or else the body's own bytes. */
 function readValue(call: RestCall, body: Buffer): ValData | undefined {
-  const type = (headerOf(call.exchange, "content-type") ?? "").split(";", 1)[0]?.trim();
+  const type = (headerOf(call.exchange, "content-type") ?? "")
+    .split(";", 1)[0]
+    ?.trim()
+    .toLowerCase();
   if (type === "application/json") {
     return fromJson(call, decodeValData(body.toString("utf8"), base64));
   }

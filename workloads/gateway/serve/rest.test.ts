@@ -34,6 +34,7 @@ function serve(
     },
     maxPayloadBytes: 10,
     ready: () => undefined,
+    cors: { origins: [], credentials: false },
     onFault: (cause: unknown) => void faults.push(cause),
   };
   serveRest(exchange, options, serveApi);

@@ -6,17 +6,22 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { assertNever, errorMessage } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { NAMESPACE_HEADER } from "#api/workload/class-address.ts";
 import type { CallHeaders } from "#workloads/core/demand/index.ts";
 import { readCallHeaders, SESSION_HEADER } from "#workloads/core/demand/index.ts";
-import type { CallFault, RestFault, RestRoute } from "#workloads/core/rest/index.ts";
+import type { CallFault, CorsPolicy, RestFault, RestRoute } from "#workloads/core/rest/index.ts";
 import {
+  corsHeaders,
+  isPreflight,
   matchRoute,
   parseTimeoutMs,
+  preflightHeaders,
   renderFault,
   REPEATED_HEADER,
   restFault,
   restFromCall,
 } from "#workloads/core/rest/index.ts";
+import { GrpcFailure, inflateInTurn } from "#workloads/platform/grpc/index.ts";
 
 import type { Caller, ReplyAbout } from "../calls/call.ts";
 import type { Exchange } from "./exchange.ts";
@@ -27,6 +32,8 @@ export interface RestOptions {
   readonly maxPayloadBytes: number;
   /** undefined = ready, else why not. */
   readonly ready: () => string | undefined;
+  /** Web pages of other origins that may call. */
+  readonly cors: CorsPolicy;
   /** Told of what the edge itself did wrong; the caller was answered 500. */
   readonly onFault: (cause: unknown) => void;
   /** Told of every response. */
@@ -82,6 +89,25 @@ export interface RestWhat<Out> {
   readonly failed?: (fault: CallFault) => boolean;
 }
 
+const CONTENT_CODINGS = "gzip, deflate";
+
+/** How a body was compressed, as its header says; undefined = not at all. */
+function contentCoding(header: string | undefined): "gzip" | "deflate" | "unknown" | undefined {
+  switch (header?.toLowerCase()) {
+    case undefined:
+    case "":
+    case "identity":
+      return undefined;
+    case "gzip":
+    case "x-gzip":
+      return "gzip";
+    case "deflate":
+      return "deflate";
+    default:
+      return "unknown";
+  }
+}
+
 /** One request on its way; knows how to end it. */
 export class RestCall {
   readonly exchange: Exchange;
@@ -116,7 +142,11 @@ export class RestCall {
     if (this.#isAnswered) return;
     this.#isAnswered = true;
     const about = this.#about;
-    const fields = about === undefined ? headers : { ...headers, ...aboutHeaders(about) };
+    const own = about === undefined ? headers : { ...headers, ...aboutHeaders(about) };
+    const { cors } = this.options;
+    const isForPage =
+      this.exchange.headers["origin"] !== undefined && !("access-control-allow-origin" in headers);
+    const fields = isForPage ? { ...own, ...corsHeaders(cors, this.exchange.headers, own) } : own;
     this.exchange.respond(status, fields, body);
     this.options.onResponse?.({
       method: this.exchange.method,
@@ -155,13 +185,21 @@ export class RestCall {
     this.respond(fault.status, headers, renderFault(fault));
   }
 
-  /** Reads the body; answers 413 itself. */
+  /** Reads the body, inflated if it was compressed; answers 413 and 415 itself. */
   withBody(use: (body: Buffer) => void): void {
     const limit = this.options.maxPayloadBytes;
+    const coding = contentCoding(headerOf(this.exchange, "content-encoding"));
+    if (coding === "unknown") {
+      const text = `the body may be compressed by ${CONTENT_CODINGS}`;
+      const headers = { ...JSON_TYPE, "accept-encoding": CONTENT_CODINGS };
+      this.respond(415, headers, renderFault(restFault(415, "UNSUPPORTED_MEDIA_TYPE", text)));
+      return;
+    }
     this.exchange.readBody(limit, (result) => {
       switch (result.kind) {
         case "body":
-          this.run(() => use(result.bytes));
+          if (coding === undefined) this.run(() => use(result.bytes));
+          else this.#inflate(result.bytes, coding, use);
           return;
         case "too-large":
           this.fault(restFault(413, "PAYLOAD_TOO_LARGE", `the body is over ${limit} bytes`));
@@ -171,6 +209,17 @@ export class RestCall {
         default:
           assertNever(result);
       }
+    });
+  }
+
+  #inflate(bytes: Buffer, encoding: string, use: (body: Buffer) => void): void {
+    const bytesMax = this.options.maxPayloadBytes;
+    const message = { bytes, encoding, bytesMax, isWanted: () => !this.#isAnswered };
+    inflateInTurn(message, (result) => {
+      if (!(result instanceof GrpcFailure)) this.run(() => use(result));
+      else if (result.code === "MESSAGE_TOO_LARGE") {
+        this.fault(restFault(413, "PAYLOAD_TOO_LARGE", `the body is over ${bytesMax} bytes`));
+      } else this.fault(restFault(400, "DECODE_ERROR", `the body is not ${encoding}`));
     });
   }
 
@@ -185,6 +234,7 @@ export class RestCall {
     const call = {
       method,
       cls: route.scope.cls,
+      namespace: route.scope.namespace,
       partition: route.scope.partition,
       zeroIsNone: false,
       object: "object" in route ? route.object : "",
@@ -231,6 +281,10 @@ export function serveRest(
   const said = readCallHeaders((name) => headerOf(exchange, name));
   const headers = said.kind === "ok" ? said.headers : undefined;
   const call = new RestCall(exchange, options, { template, timeoutMs, headers });
+  if (options.cors.origins.length > 0 && isPreflight(exchange.method, exchange.headers)) {
+    answerPreflight(call);
+    return;
+  }
   if (match.kind === "fault") {
     call.fault(match.fault);
     return;
@@ -255,7 +309,26 @@ export function serveRest(
     call.fault(restFault(400, said.reason, said.message));
     return;
   }
-  call.run(() => serveApi(call, route));
+  const { namespace } = headers ?? {};
+  if (namespace === undefined) {
+    call.run(() => serveApi(call, route));
+    return;
+  }
+  const { scope } = route;
+  if (scope.namespace !== undefined && scope.namespace !== namespace) {
+    const both = `"${scope.namespace}", ${NAMESPACE_HEADER} "${namespace}"`;
+    const message = `the path names namespace ${both}: leave one of them out`;
+    call.fault(restFault(400, "INVALID_NAMESPACE", message));
+    return;
+  }
+  call.run(() => serveApi(call, { ...route, scope: { ...scope, namespace } }));
+}
+
+/** Whether the path exists is found out by the request itself. */
+function answerPreflight(call: RestCall): void {
+  const headers = preflightHeaders(call.options.cors, call.exchange.headers);
+  if (headers !== undefined) call.respond(204, headers);
+  else call.fault(restFault(403, "ORIGIN_NOT_ALLOWED", "--cors-origins does not list this page"));
 }
 
 function aboutHeaders({ sessionToken, repeated }: ReplyAbout): Headers {

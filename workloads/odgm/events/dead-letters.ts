@@ -1,4 +1,4 @@
-// Events that were given up, for whoever asks at any member.
+// Events that were given up, for callers at any member.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
@@ -15,11 +15,11 @@ import {
 } from "#workloads/core/events/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
-import { refuse } from "../errors.ts";
-import type { Cancel, DataCall } from "../forward.ts";
-import { forward } from "../forward.ts";
-import type { Member } from "../member.ts";
-import { eventSource } from "./class-events.ts";
+import type { Cancel, DataCall } from "../base/call.ts";
+import { refuse } from "../base/errors.ts";
+import { forward } from "../member/forward.ts";
+import type { Member } from "../member/member.ts";
+import { eventSource } from "../shards/class-events.ts";
 
 const PAGE_MAX = 100;
 

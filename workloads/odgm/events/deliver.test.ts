@@ -3,13 +3,13 @@ import { expect, it } from "@jest/globals";
 import type { FunctionCall, FunctionDone } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
-import { refuse } from "../errors.ts";
-import type { OwnOutcome } from "../invoker.ts";
-import { gatewayInvoker, judge } from "./deliver.ts";
+import { refuse } from "../base/errors.ts";
+import { gatewayInvoker, verdictOf } from "./deliver.ts";
+import type { OwnOutcome } from "./invoker.ts";
 
 const event = { cls: "shop.Mail", partition: 0, object: undefined, fn: "send", options: {} };
 
-it("an event for a class that remembers no calls is delivered without its key", () => {
+it("a call of another class has its id as key, or none if the class remembers no calls", () => {
   const keys: (string | undefined)[] = [];
   const call = ({ headers }: FunctionCall, done: FunctionDone): (() => void) => {
     const key = headers?.["idempotency-key"];
@@ -19,7 +19,7 @@ it("an event for a class that remembers no calls is delivered without its key", 
     return () => undefined;
   };
   const outcomes: OwnOutcome[] = [];
-  const headers = { "idempotency-key": "0-1-0", traceparent: "t" };
+  const headers = { traceparent: "t" };
   const payload = new Uint8Array(0);
   gatewayInvoker("gateway:80", { call }).invoke(
     { ...event, payload, id: "0-1-0", timeoutMs: 100, headers },
@@ -35,6 +35,6 @@ it.each([
   ["FUNCTION_DISABLED", false, "failed"],
   ["SHARD_NOT_READY", true, "unreached"],
 ] as const)("an event whose call ends with %s (again: %s) is %s", (reason, again, want) => {
-  const outcome = judge({ kind: "failed", failure: refuse(reason, "no"), again });
+  const outcome = verdictOf({ kind: "failed", failure: refuse(reason, "no"), again });
   expect(outcome).toEqual({ verdict: want, why: `${reason}: no` });
 });

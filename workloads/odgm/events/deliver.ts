@@ -8,11 +8,13 @@ import type { EventSource, Verdict } from "#workloads/core/events/index.ts";
 import { eventCallKey, eventPayload, eventTrace } from "#workloads/core/events/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { FunctionPool } from "#workloads/platform/functions/index.ts";
+import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
-import type { OwnOutcome } from "../invoker.ts";
-import { Invoker } from "../invoker.ts";
+import type { Cancel, DataCall } from "../base/call.ts";
 import type { Attempt, Delivered } from "./dispatcher.ts";
+import type { OwnOutcome } from "./invoker.ts";
+import { Invoker } from "./invoker.ts";
 
 /** How targets are reached. */
 export interface DeliveryRoutes {
@@ -35,25 +37,29 @@ const HOPELESS: ReadonlySet<number> = new Set([
 const WHY_BYTES_MAX = 200;
 
 /**
- * Calls functions of any class through the gateway at host:port. A class that cannot remember calls
- * refuses those with a key and does nothing: it is called without.
+ * Calls functions of any class through the gateway at host:port, with the call's id as idempotency
+ * key. A class that cannot remember calls refuses those with a key and does nothing: it is called
+ * without.
  */
 export function gatewayInvoker(address: string, functions: Pick<FunctionPool, "call">): Invoker {
-  return new Invoker(({ method, request, timeoutMs, headers }, respond) => {
+  const handle = (call: DataCall, respond: Responder): Cancel => {
+    const { method, request, timeoutMs, identity } = call;
+    const { [IDEMPOTENCY_HEADER]: _, ...headers } = call.headers;
     const name = method === Method.INVOKE_OBJ ? "invokeObj" : "invokeFn";
-    const call = { url: `http://${address}`, method: name, request, timeoutMs, headers } as const;
-    const { [IDEMPOTENCY_HEADER]: key, ...others } = headers;
-    return functions.call(call, (result) => {
+    const plain = { url: `http://${address}`, method: name, request, timeoutMs, headers } as const;
+    const key = identity?.kind === "key" ? { [IDEMPOTENCY_HEADER]: identity.key } : {};
+    return functions.call({ ...plain, headers: { ...headers, ...key } }, (result) => {
       if (!(result instanceof GrpcFailure)) respond.ok([result]);
-      else if (key === undefined || result.code !== "UNSUPPORTED") respond.fail(result);
+      else if (result.code !== "UNSUPPORTED") respond.fail(result);
       else {
-        functions.call({ ...call, headers: others }, (again) => {
+        functions.call(plain, (again) => {
           if (again instanceof GrpcFailure) respond.fail(again);
           else respond.ok([again]);
         });
       }
     });
-  });
+  };
+  return new Invoker(handle, () => true);
 }
 
 /** Calls the target once; `done` is called once. */
@@ -79,13 +85,16 @@ export function deliver(
     ...(credential === undefined ? {} : { [CALLER_HEADER]: credential }),
   };
   invoker.invoke({ ...target, ...payload, id, timeoutMs: policy.timeoutMs, headers }, (outcome) => {
-    const { verdict, why } = judge(outcome);
+    const { verdict, why } = verdictOf(outcome);
     done(verdict, why);
   });
 }
 
 /** What an outcome means for its event, and why. */
-export function judge(outcome: OwnOutcome): { readonly verdict: Verdict; readonly why: string } {
+export function verdictOf(outcome: OwnOutcome): {
+  readonly verdict: Verdict;
+  readonly why: string;
+} {
   if (outcome.kind === "failed") {
     const { failure, again } = outcome;
     const isHopeless = HOPELESS.has(failure.status) || failure.code === "CONDITION_FALSE";

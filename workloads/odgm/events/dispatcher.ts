@@ -1,6 +1,6 @@
-// Hands out the events of one partition from where they lie: reads them in their order, tries each
-// until it is taken or given up, and puts on record what became of them. Whatever is not on record
-// when this ends is handed out again by whoever comes next, under the same id.
+// Hands out the events of one partition from where they lie: reads them in order, tries each until
+// it is taken or given up, and records the result. An event without a recorded result is handed
+// out again by the next dispatcher, under the same id.
 import type { Logger } from "#api/base/index.ts";
 import type { EffectiveEvents } from "#api/oaas/v1alpha1/index.ts";
 import type {
@@ -20,10 +20,9 @@ import {
 } from "#workloads/core/events/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
-import { DamageGuard } from "../damage-guard.ts";
-import type { StopTimer } from "../raft/ports.ts";
-import type { Time } from "../timers.ts";
-import type { ShardEvents } from "./shard-events.ts";
+import type { StopTimer, Time } from "../base/timers.ts";
+import type { ShardEvents } from "../shards/shard-events.ts";
+import { DamageGuard } from "../storage/damage-guard.ts";
 
 /** An event that is tried; `answers`: so often the function has said that it could not. */
 export interface Attempt {
@@ -225,7 +224,7 @@ export class Dispatcher {
         this.#soon();
         return;
       }
-      log.warn("what became of events is not on record yet", { why: failure.message });
+      log.warn("results of events are not recorded yet", { why: failure.message });
       undone();
       time.timers.after(AGAIN_MS, () => this.#soon());
     };

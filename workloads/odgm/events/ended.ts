@@ -1,6 +1,6 @@
-// The end of a function on its way into the outbox of its object's partition: whoever ran the call
-// tells the replica that takes writes, again and again until it is on record or the caller's time
-// is over. Told twice it may call its targets twice.
+// The end of a function on its way into the outbox of its object's partition. The member that ran
+// the call tells the replica that takes writes, and repeats it until it is on record or the
+// caller's time is over. Told twice it may call its targets twice.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
@@ -10,11 +10,11 @@ import type { OutboxCommand } from "#workloads/core/events/index.ts";
 import { decodeOutboxCommand, encodeOutboxCommand } from "#workloads/core/events/index.ts";
 import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 
-import { refuse } from "../errors.ts";
-import type { Cancel, DataCall } from "../forward.ts";
-import { forward, toLeader } from "../forward.ts";
-import type { Member } from "../member.ts";
-import type { Time } from "../timers.ts";
+import type { Cancel, DataCall } from "../base/call.ts";
+import { refuse } from "../base/errors.ts";
+import type { Time } from "../base/timers.ts";
+import { forward, toLeader } from "../member/forward.ts";
+import type { Member } from "../member/member.ts";
 
 /** Between two attempts. */
 const AGAIN_MS = 50;
@@ -34,7 +34,7 @@ export interface EndHost {
 }
 
 /** Calls back once: when the end is on record, or with the reason why nobody knows. */
-export function tellEnd(
+export function reportEnd(
   { call, time }: EndHost,
   end: End,
   done: (failure: GrpcFailure | undefined) => void,

@@ -7,23 +7,22 @@ import { eventDepth } from "#workloads/core/events/index.ts";
 import { scanFields } from "#workloads/core/store/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
-import type { ServedCollection } from "../collection.ts";
-import { DamageGuard } from "../damage-guard.ts";
-import { refuse } from "../errors.ts";
-import type { DataCall } from "../forward.ts";
-import type { StopTimer } from "../raft/ports.ts";
+import type { DataCall } from "../base/call.ts";
+import { refuse } from "../base/errors.ts";
+import type { StopTimer, Time } from "../base/timers.ts";
+import type { ServedCollection } from "../member/collection.ts";
+import type { EventDefaults } from "../shards/class-events.ts";
+import { classEvents, eventSource } from "../shards/class-events.ts";
+import type { ShardEvents } from "../shards/shard-events.ts";
 import type { Shard } from "../shards/shard.ts";
-import type { Time } from "../timers.ts";
-import type { EventDefaults } from "./class-events.ts";
-import { classEvents, eventSource } from "./class-events.ts";
+import { DamageGuard } from "../storage/damage-guard.ts";
+import { ClassTimers } from "./class-timers.ts";
 import type { DeliveryRoutes } from "./deliver.ts";
 import { deliver, statusName } from "./deliver.ts";
 import type { EventObserver } from "./dispatcher.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import type { EndHost } from "./ended.ts";
-import { tellEnd } from "./ended.ts";
-import type { ShardEvents } from "./shard-events.ts";
-import { ClassTimers } from "./timers.ts";
+import { reportEnd } from "./ended.ts";
 
 /** What events run on. */
 export interface EventHost {
@@ -102,10 +101,14 @@ export class Events {
     const depth = eventDepth(call.headers);
     const command = { kind: "ended", object, depth, end: endOf(fn, result) } as const;
     const { timeoutMs } = call;
-    tellEnd(this.#host, { collection: collection.name, partition, command, timeoutMs }, (cause) => {
-      const text = `function "${fn}" has ended, and what that starts may not be on record`;
-      answer(cause && refuse("OUTCOME_UNKNOWN", `${text}: ${cause.message}`, { cause }));
-    });
+    reportEnd(
+      this.#host,
+      { collection: collection.name, partition, command, timeoutMs },
+      (cause) => {
+        const text = `function "${fn}" has ended, and its triggers may not be recorded`;
+        answer(cause && refuse("OUTCOME_UNKNOWN", `${text}: ${cause.message}`, { cause }));
+      },
+    );
   }
 
   #pollTimers(collection: ServedCollection, shard: Shard, events: ShardEvents): void {

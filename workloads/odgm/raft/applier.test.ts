@@ -9,7 +9,7 @@ import type { ApplierReplica } from "./applier.ts";
 import { Applier } from "./applier.ts";
 import { encodeCommands } from "./commands.ts";
 import { DEFAULT_GROUP_SETTINGS } from "./group.ts";
-import type { Holdings } from "./holdings.ts";
+import type { ReplicaStorage } from "./replica-storage.ts";
 import { Requests } from "./requests.ts";
 
 const NEVER = (): boolean => false;
@@ -34,7 +34,7 @@ function testApplier() {
   };
   const replica: ApplierReplica = {
     // Of what a replica holds, applying needs the state alone.
-    holdings: { state } as unknown as Holdings,
+    storage: { state } as unknown as ReplicaStorage,
     requests: requests(),
     machine: {
       apply: ({ data }) => {

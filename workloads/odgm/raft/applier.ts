@@ -7,8 +7,8 @@ import type { Hasher } from "#api/base/index.ts";
 
 import { decodeCommands } from "./commands.ts";
 import type { GroupMachine, GroupSettings } from "./group.ts";
-import type { HeldLog } from "./held.ts";
-import type { Holdings } from "./holdings.ts";
+import type { MatchedIndex } from "./matched-index.ts";
+import type { ReplicaStorage } from "./replica-storage.ts";
 import type { Requests } from "./requests.ts";
 
 /** Part of the log's limits that is kept when it is cut. */
@@ -16,13 +16,13 @@ const KEPT_SHARE = 0.25;
 
 /** The replica, as far as it matters here. */
 export interface ApplierReplica {
-  readonly holdings: Holdings;
+  readonly storage: ReplicaStorage;
   readonly requests: Requests;
   readonly machine: GroupMachine;
   readonly settings: GroupSettings;
   readonly hasher: Hasher;
   readonly leader: MemberId | undefined;
-  readonly held: Pick<HeldLog, "index" | "cut">;
+  readonly held: Pick<MatchedIndex, "index" | "cut">;
   step(input: Parameters<RaftNode["step"]>[1]): void;
 }
 
@@ -69,7 +69,7 @@ export class Applier {
     for (let entry = this.take(); entry !== undefined; entry = isOver() ? undefined : this.take()) {
       this.applyEntry(entry);
     }
-    const { state } = this.replica.holdings;
+    const { state } = this.replica.storage;
     state.flush();
     this.replica.step({ kind: "applied", index: state.applied });
   }
@@ -82,8 +82,8 @@ export class Applier {
 
   private applyEntry(entry: Entry): void {
     const { index, term } = entry;
-    const { machine, requests, settings, holdings } = this.replica;
-    const { state } = holdings;
+    const { machine, requests, settings, storage } = this.replica;
+    const { state } = storage;
     state.begin(index);
     if (entry.kind === "command") {
       const batch = decodeCommands(entry.data);
@@ -98,9 +98,9 @@ export class Applier {
   }
 
   private takeDigest(index: LogIndex): void {
-    const { hasher, machine, holdings } = this.replica;
+    const { hasher, machine, storage } = this.replica;
     const digest = new Uint8Array(8);
-    const all = holdings.state.digest ^ hasher(machine.seal());
+    const all = storage.state.digest ^ hasher(machine.seal());
     new DataView(digest.buffer).setBigUint64(0, all);
     this.replica.step({ kind: "digest", index, digest });
   }
@@ -111,8 +111,8 @@ export class Applier {
    * become long, whoever still needs it.
    */
   compactIfDue(): void {
-    const { settings, holdings } = this.replica;
-    const { log, state } = holdings;
+    const { settings, storage } = this.replica;
+    const { log, state } = storage;
     const { logEntriesMax, logBytesMax, heldBytesMax } = settings;
     const first = log.base().index;
     const count = log.lastIndex() - first;

@@ -1,5 +1,5 @@
 // The data of an entry of kind command: all commands that were proposed for the group in one turn,
-// and the wall clock of who proposed them. One entry for many commands costs one record of the log
+// and the wall clock of their proposer. One entry for many commands costs one record of the log
 // and one decision of the group.
 //
 //   | version u8 | time varint | count varint | { bytes } |

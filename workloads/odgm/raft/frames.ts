@@ -13,6 +13,8 @@ import type { Rope } from "#api/base/index.ts";
 import type { GroupId, GroupMessage, LogIndex } from "#workloads/core/raft/index.ts";
 import { ByteReader, ByteWriter, GROUP_ID_MAX } from "#workloads/core/raft/index.ts";
 
+import type { DiskRoom } from "../storage/disk-guard.ts";
+
 /**
  * Bytes of one message, but for one that holds a single larger thing. A link takes so much as one
  * piece.
@@ -33,12 +35,6 @@ export interface PeerNote {
   readonly isResigned: boolean;
   readonly disk: DiskRoom;
 }
-
-/**
- * What a disk can take. Who is `full` had better not lead: data may grow without its vote.
- * `overfull` is so near to the end that whatever makes the data larger may cost the store.
- */
-export type DiskRoom = "room" | "full" | "overfull";
 
 /** A record of a snapshot; without a value it is to be removed. */
 export interface SnapshotItem {

@@ -5,7 +5,7 @@ import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { GroupId, MemberId } from "#workloads/core/raft/index.ts";
 
-import type { DiskRoom } from "./frames.ts";
+import type { DiskRoom } from "../storage/disk-guard.ts";
 import type { Group } from "./group.ts";
 import { TestGrid } from "./testing/grid.ts";
 import { Words } from "./testing/words.ts";

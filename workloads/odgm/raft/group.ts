@@ -169,9 +169,13 @@ export interface GroupSettings {
   readonly digestEntries: number;
 }
 
+/** What release c029429 reads: data pods can go back to it until a command needs a higher level. */
+const LEVEL_UNASKED = 5;
+
 /** What {@link GroupSettings} are if nothing is said: 5 s without anything to do and it sleeps. */
 export const DEFAULT_GROUP_SETTINGS: GroupSettings = {
   raft: {
+    levelUnasked: LEVEL_UNASKED,
     quiesceTicks: 100,
     forwardProposals: false,
     applyBytesMax: 256 << 10,
@@ -214,6 +218,11 @@ export interface Group {
   readonly appliedIndex: LogIndex;
   /** Feature level that every member has, as far as known here; only rises. 0: not known yet. */
   readonly level: number;
+  /**
+   * Whether commands of this feature level may be proposed. If not, a leader raises the level as
+   * soon as every member knows it.
+   */
+  reaches(level: number): boolean;
   /** What keeps it from taking part, unless it is ready. */
   readonly standing: GroupStanding;
   readonly standingMessage: string;

@@ -1,6 +1,6 @@
-// All Raft groups of one member: one clock, one write per turn for all of them, one frame per peer.
-// A turn begins when something has happened to a group and ends when everything that follows is on
-// its way: to the store, to the peers, into the states, to who asked.
+// All Raft groups of one member: one clock, one write per turn of the event loop for all of them,
+// one frame per peer. A turn begins when something has happened to a group and ends when all that
+// follows is on its way: to the store, to the peers, into the states, to the callers.
 import { assert, joined, ropeBytes } from "#api/base/index.ts";
 import type {
   GroupId,
@@ -21,15 +21,17 @@ import {
 } from "#workloads/core/raft/index.ts";
 import type { StoreWrite } from "#workloads/core/store/index.ts";
 
-import { PeerBoard } from "./board.ts";
-import type { DiskRoom, HostMessage, PeerNote } from "./frames.ts";
+import type { StopTimer } from "../base/timers.ts";
+import type { DiskRoom } from "../storage/disk-guard.ts";
+import { FailureDetector } from "./failure-detector.ts";
+import type { HostMessage, PeerNote } from "./frames.ts";
 import { decodeAnswer, decodeMessage, encodeAnswer, encodeMessage, partsOf } from "./frames.ts";
-import { GoneLogs } from "./gone-logs.ts";
 import type { Group, GroupOptions } from "./group.ts";
 import type { StatePlace } from "./log.ts";
-import type { GroupCommitMember, GroupWorld, Lane, StopTimer } from "./ports.ts";
-import { Replica } from "./replica.ts";
+import type { GroupCommitMember, GroupWorld, Lane } from "./ports.ts";
+import { RemovedLogs } from "./removed-logs.ts";
 import type { ReplicaHost } from "./replica-host.ts";
+import { Replica } from "./replica.ts";
 import { SnapshotReceiver } from "./snapshot-in.ts";
 import { SnapshotSender } from "./snapshot-out.ts";
 import type { HostStats } from "./stats.ts";
@@ -48,7 +50,7 @@ const STEER_TICKS = 4;
 /** Ticks between two samples of how far groups have got. */
 const SAMPLE_TICKS = 20;
 /** Ticks between two questions of a replica that nobody seems to need. */
-const ADRIFT_TICKS = 40;
+const REMOVED_TICKS = 40;
 
 const PING: HostMessage = { kind: "ping" };
 
@@ -61,16 +63,18 @@ export class GroupHost implements ReplicaHost<Replica> {
   readonly self: MemberId;
   readonly world: GroupWorld;
   readonly node: RaftNode;
-  readonly board = new PeerBoard();
-  readonly gone: GoneLogs;
+  readonly detector = new FailureDetector();
+  readonly gone: RemovedLogs;
   /**
    * The store has lost acknowledged writes, in words: a replica that is opened gives up what is
    * left, learns everything anew from the others, and does not vote before. Undefined: it has not.
    */
   damage: string | undefined;
+  /** What its disk can take, as {@link setDisk} was told. */
+  disk: DiskRoom = "room";
   private readonly replicas = new Map<GroupId, Replica>();
-  private readonly restless = new Set<Replica>();
-  private readonly talkative = new Set<Replica>();
+  private readonly toSteer = new Set<Replica>();
+  private readonly withCommands = new Set<Replica>();
   private readonly applying = new Set<Replica>();
   private readonly sweeper: Sweeper;
   private readonly sender: SnapshotSender;
@@ -85,14 +89,13 @@ export class GroupHost implements ReplicaHost<Replica> {
   private tickedAtMs: number;
   private ticks = 0;
   private resignedUntilMs = 0;
-  private diskHere: DiskRoom = "room";
 
   constructor(self: MemberId, world: GroupWorld) {
     this.self = self;
     this.world = world;
     const { rng, timers, clock } = world;
     this.node = new RaftNode({ self, settings: DEFAULT_SETTINGS, rng, lagMsMax: LAG_MS_MAX });
-    this.gone = new GoneLogs(world);
+    this.gone = new RemovedLogs(world);
     this.sweeper = new Sweeper(world, LOG_MEMBER);
     this.receiver = new SnapshotReceiver(world, this.sweeper);
     this.sender = new SnapshotSender({
@@ -131,8 +134,8 @@ export class GroupHost implements ReplicaHost<Replica> {
 
   closed(replica: Replica): void {
     this.replicas.delete(replica.id);
-    this.restless.delete(replica);
-    this.talkative.delete(replica);
+    this.toSteer.delete(replica);
+    this.withCommands.delete(replica);
     this.applying.delete(replica);
     this.receiver.drop(replica.id);
     this.configChanged();
@@ -146,8 +149,8 @@ export class GroupHost implements ReplicaHost<Replica> {
 
   /** What its disk can take now: who is full leads only what nobody else can lead. */
   setDisk(disk: DiskRoom): void {
-    if (disk === this.diskHere) return;
-    this.diskHere = disk;
+    if (disk === this.disk) return;
+    this.disk = disk;
     this.reconsider();
   }
 
@@ -155,7 +158,7 @@ export class GroupHost implements ReplicaHost<Replica> {
   private reconsider(): void {
     for (const replica of this.replicas.values()) {
       replica.leading.prefer();
-      this.restless.add(replica);
+      this.toSteer.add(replica);
     }
     this.steer();
     this.schedule();
@@ -164,10 +167,6 @@ export class GroupHost implements ReplicaHost<Replica> {
   /** True while it takes no leadership. */
   get isResigned(): boolean {
     return this.world.clock.monotonicMs() < this.resignedUntilMs;
-  }
-
-  get disk(): DiskRoom {
-    return this.diskHere;
   }
 
   /** Ends all groups and timers; what is on its way to the disk still gets there. */
@@ -179,7 +178,7 @@ export class GroupHost implements ReplicaHost<Replica> {
 
   /** For metrics. */
   stats(): HostStats {
-    return statsOf(this.replicas.values(), { awake: this.node.awakeCount, board: this.board });
+    return statsOf(this.replicas.values(), this);
   }
 
   // ---- For its replicas
@@ -203,7 +202,7 @@ export class GroupHost implements ReplicaHost<Replica> {
   }
 
   hasCommands(replica: Replica): void {
-    this.talkative.add(replica);
+    this.withCommands.add(replica);
     this.schedule();
   }
 
@@ -224,8 +223,8 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.arePeersStale = true;
   }
 
-  unsettled(replica: Replica): void {
-    this.restless.add(replica);
+  needsSteering(replica: Replica): void {
+    this.toSteer.add(replica);
   }
 
   commit(writes: readonly StoreWrite[]): void {
@@ -243,15 +242,15 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.isRunning = true;
     const { clock } = this.world;
     const startedAtMs = clock.monotonicMs();
-    for (const replica of this.talkative) replica.flushQueue();
-    this.talkative.clear();
+    for (const replica of this.withCommands) replica.flushQueue();
+    this.withCommands.clear();
     while (this.node.hasEffects && clock.monotonicMs() - startedAtMs < TURN_MS) {
       this.follow(this.node.take());
     }
     if (this.arePeersStale) this.refreshPeers();
     this.isRunning = false;
     // Commands that were proposed while the turn told somebody of others are of the next one.
-    if (this.node.hasEffects || this.talkative.size > 0) this.schedule();
+    if (this.node.hasEffects || this.withCommands.size > 0) this.schedule();
   }
 
   private applyTurn(): void {
@@ -264,7 +263,7 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.applying.clear();
     for (const replica of replicas) if (replica.applySome(isOver)) this.hasEntries(replica);
     this.isRunning = false;
-    if (this.node.hasEffects || this.talkative.size > 0) this.schedule();
+    if (this.node.hasEffects || this.withCommands.size > 0) this.schedule();
   }
 
   private follow(effects: NodeEffects): void {
@@ -313,7 +312,7 @@ export class GroupHost implements ReplicaHost<Replica> {
 
   private send(outbox: Outbox): void {
     for (const [to, messages] of outbox) {
-      if (!this.board.mayTake(to)) {
+      if (!this.detector.mayTake(to)) {
         this.unreachable(to, messages);
         continue;
       }
@@ -345,14 +344,14 @@ export class GroupHost implements ReplicaHost<Replica> {
     const payload = encodeMessage(message, this.note);
     const bytes = ropeBytes(payload);
     const saidAtMs = clock.monotonicMs();
-    this.board.spoke(to, bytes, saidAtMs);
+    this.detector.spoke(to, bytes, saidAtMs);
     links.send(to, { lane, payload, timeoutMs: ANSWER_MS }, (reply) => {
       if (this.isClosed) return;
       const nowMs = clock.monotonicMs();
-      this.board.spoke(to, -bytes, nowMs);
+      this.detector.spoke(to, -bytes, nowMs);
       const answer = reply === undefined ? undefined : decodeAnswer(reply);
       if (answer !== undefined) this.heard(to, answer.note);
-      else if (this.board.lost(to, saidAtMs, nowMs)) this.tell(to, PING);
+      else if (this.detector.lost(to, saidAtMs, nowMs)) this.tell(to, PING);
       answered(answer?.isTaken);
     });
   }
@@ -368,8 +367,8 @@ export class GroupHost implements ReplicaHost<Replica> {
   }
 
   private heard(member: MemberId, note: PeerNote): void {
-    const { wasDown, isNews } = this.board.heard(member, note, this.world.clock.monotonicMs());
-    if (isNews) for (const replica of this.replicas.values()) this.restless.add(replica);
+    const { wasDown, isNews } = this.detector.heard(member, note, this.world.clock.monotonicMs());
+    if (isNews) for (const replica of this.replicas.values()) this.toSteer.add(replica);
     if (!wasDown) return;
     this.world.log.info("member is there", { member });
     this.node.peerUp(member);
@@ -399,7 +398,7 @@ export class GroupHost implements ReplicaHost<Replica> {
       case "removed": {
         const replica = this.replicas.get(message.group);
         if (replica === undefined) done(false);
-        else replica.leading.hasLetGoOf(from, done);
+        else replica.leading.hasRemoved(from, done);
         return;
       }
       case "held":
@@ -442,7 +441,7 @@ export class GroupHost implements ReplicaHost<Replica> {
       if (raft.leader !== undefined) members.add(raft.leader);
     }
     members.delete(this.self);
-    this.board.setPeers(members, this.world.clock.monotonicMs());
+    this.detector.setPeers(members, this.world.clock.monotonicMs());
   }
 
   // ---- Time
@@ -456,36 +455,36 @@ export class GroupHost implements ReplicaHost<Replica> {
     if (this.arePeersStale) this.refreshPeers();
     this.lookAround(nowMs, Math.max(0, gapMs - tickMs));
     this.node.tick(nowMs);
-    for (const replica of this.replicas.values()) if (replica.lingers) replica.tick();
+    for (const replica of this.replicas.values()) if (replica.awaitsOutcomes) replica.tick();
     if (this.ticks % SAMPLE_TICKS === 0) {
       for (const replica of this.replicas.values()) if (replica.isLeading) replica.sample();
     }
     if (this.ticks % STEER_TICKS === 0) this.steer();
-    if (this.ticks % ADRIFT_TICKS === 0) this.askForTheAdrift();
+    if (this.ticks % REMOVED_TICKS === 0) this.askWhetherRemoved();
     this.schedule();
   }
 
   private steer(): void {
-    for (const replica of this.restless) if (!replica.steer()) this.restless.delete(replica);
+    for (const replica of this.toSteer) if (!replica.steer()) this.toSteer.delete(replica);
   }
 
   /** Who hears of no leader asks the others: their answer, or that it asks, gets it out of that. */
-  private askForTheAdrift(): void {
+  private askWhetherRemoved(): void {
     for (const replica of this.replicas.values()) {
-      const { isAdrift, isForsaken, wanted } = replica.leading;
-      if (!isAdrift && !isForsaken) continue;
+      const { mayBeRemoved, isStuckWithoutLeader, wanted } = replica.leading;
+      if (!mayBeRemoved && !isStuckWithoutLeader) continue;
       for (const member of wanted.members) {
         if (member === this.self) continue;
         this.speak(member, "control", { kind: "removed", group: replica.id }, (isSo) => {
           // Who is wanted may only not be a member yet.
-          if (isSo === true && isAdrift) replica.letGo();
+          if (isSo === true && mayBeRemoved) replica.markRemoved();
         });
       }
     }
   }
 
   private lookAround(nowMs: number, lateMs: number): void {
-    const { down, toPing } = this.board.look(nowMs, lateMs);
+    const { down, toPing } = this.detector.look(nowMs, lateMs);
     for (const member of down) {
       this.world.log.warn("member is not heard", { member });
       this.node.peerDown(member);

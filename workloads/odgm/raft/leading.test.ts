@@ -59,7 +59,7 @@ function leading(wanted: readonly MemberId[] = ALL) {
   const replica = new TestReplica();
   const host = {
     ...{ self: SELF, isResigned: false, disk: "room" as const, nowMs: () => 10_000 },
-    board: {
+    detector: {
       ...{ diskOf: () => "room" as const, isAnyFull: false },
       ...{ isDown: () => false, isResigned: () => false },
     },
@@ -106,22 +106,22 @@ describe("belonging", () => {
   it("is over when the configuration is without the member, and known by then", () => {
     const { replica, leading: member } = leading(OTHERS);
     expect(member.takesPart).toBe(true);
-    expect(member.isAdrift).toBe(true);
+    expect(member.mayBeRemoved).toBe(true);
     replica.config = makeConfiguration(OTHERS);
     expect(member.takesPart).toBe(false);
-    expect(member.isAdrift).toBe(false);
+    expect(member.mayBeRemoved).toBe(false);
   });
 
   it("is told by who still leads alone", () => {
     const { replica, leading: leader } = leading();
     const told: boolean[] = [];
     const tell = (isSo: boolean): void => void told.push(isSo);
-    leader.hasLetGoOf("d" as MemberId, tell);
+    leader.hasRemoved("d" as MemberId, tell);
     expect(told).toEqual([false]);
     replica.isLeading = true;
-    leader.hasLetGoOf("d" as MemberId, tell);
-    leader.hasLetGoOf("b" as MemberId, tell);
-    leader.hasLetGoOf("d" as MemberId, tell);
+    leader.hasRemoved("d" as MemberId, tell);
+    leader.hasRemoved("b" as MemberId, tell);
+    leader.hasRemoved("d" as MemberId, tell);
     const [gone, there, deposed] = replica.reads;
     gone?.({ kind: "ready", stillHolds: undefined });
     there?.({ kind: "ready", stillHolds: undefined });
@@ -133,20 +133,20 @@ describe("belonging", () => {
 describe("a replica that hears of no leader", () => {
   it("is forsaken if it cannot elect one", () => {
     const { replica, leading: member } = leading();
-    expect(member.isForsaken).toBe(false);
+    expect(member.isStuckWithoutLeader).toBe(false);
     replica.standing = "rebuilding";
-    expect(member.isForsaken).toBe(true);
+    expect(member.isStuckWithoutLeader).toBe(true);
     replica.leader = OTHERS[0];
-    expect(member.isForsaken).toBe(false);
+    expect(member.isStuckWithoutLeader).toBe(false);
   });
 
   it("is not the leader: who has believed that elects another one", () => {
     const { replica, leading: member } = leading();
     const [leader, other] = OTHERS as [MemberId, MemberId];
     replica.leader = leader;
-    member.hasLetGoOf(other, () => undefined);
+    member.hasRemoved(other, () => undefined);
     expect(replica.steps).toEqual([]);
-    member.hasLetGoOf(leader, () => undefined);
+    member.hasRemoved(leader, () => undefined);
     expect(replica.steps).toEqual([{ kind: "campaign" }]);
   });
 });

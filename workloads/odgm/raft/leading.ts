@@ -12,8 +12,8 @@ import type {
 } from "#workloads/core/raft/index.ts";
 import { isQuorum, membersOf } from "#workloads/core/raft/index.ts";
 
-import type { PeerBoard } from "./board.ts";
-import type { DiskRoom } from "./frames.ts";
+import type { DiskRoom } from "../storage/disk-guard.ts";
+import type { FailureDetector } from "./failure-detector.ts";
 import type { GroupView, ReadReady, WantedGroup } from "./group.ts";
 import { isReached, nextStep } from "./steering.ts";
 
@@ -46,7 +46,7 @@ export interface LeadingHost {
   readonly self: MemberId;
   readonly isResigned: boolean;
   readonly disk: DiskRoom;
-  readonly board: Pick<PeerBoard, "diskOf" | "isAnyFull" | "isDown" | "isResigned">;
+  readonly detector: Pick<FailureDetector, "diskOf" | "isAnyFull" | "isDown" | "isResigned">;
   nowMs(): number;
 }
 
@@ -58,7 +58,7 @@ export class Leading {
   /** A majority knows the configuration: an election needs nobody who has left. */
   isConfigKnown = false;
   /** The leader has said that the group is without this member. */
-  private isLetGo = false;
+  private isRemoved = false;
   private transferredAtMs = 0;
   /** Commit index at the last two samples, a second apart. */
   private samples: readonly [LogIndex, LogIndex] = [0, 0];
@@ -75,13 +75,13 @@ export class Leading {
 
   /** False once the group, as far as known here, is without this member. */
   get takesPart(): boolean {
-    if (this.isLetGo) return false;
+    if (this.isRemoved) return false;
     const members = membersOf(this.replica.config);
     return members.length === 0 ? this.isWanted : members.includes(this.host.self);
   }
 
   /** True if it should ask whether the group has let go of it: it may have missed that. */
-  get isAdrift(): boolean {
+  get mayBeRemoved(): boolean {
     return !this.isWanted && this.replica.leader === undefined && this.takesPart;
   }
 
@@ -89,18 +89,18 @@ export class Leading {
    * True if it hears of no leader and cannot elect one before it has learned what it lacks. If it
    * led while the group slept, the others sleep on, because its process is there.
    */
-  get isForsaken(): boolean {
+  get isStuckWithoutLeader(): boolean {
     const { replica } = this;
     return replica.leader === undefined && replica.view().standing !== "ready";
   }
 
   /** The leader has said so. */
-  letGo(): void {
-    this.isLetGo = true;
+  markRemoved(): void {
+    this.isRemoved = true;
   }
 
   /** Tells whether the group, which is led here, has no part for this member. */
-  hasLetGoOf(member: MemberId, done: (isSo: boolean) => void): void {
+  hasRemoved(member: MemberId, done: (isSo: boolean) => void): void {
     const { replica } = this;
     if (!replica.isLeading) {
       // Who asks does not lead.
@@ -161,13 +161,13 @@ export class Leading {
    */
   get hasRoom(): boolean {
     const { host, replica } = this;
-    const { board, self } = host;
-    if (host.disk === "room" && !board.isAnyFull) return true;
+    const { detector, self } = host;
+    if (host.disk === "room" && !detector.isAnyFull) return true;
     if (!replica.isLeading) return true;
     const { config } = replica;
     const voters = [...config.voters, ...config.outgoing];
     if (!voters.some((member) => this.isFull(member))) return true;
-    const isThere = (member: MemberId): boolean => member === self || !board.isDown(member);
+    const isThere = (member: MemberId): boolean => member === self || !detector.isDown(member);
     if (voters.some((member) => isThere(member) && this.diskOf(member) === "overfull"))
       return false;
     return isQuorum(config, (member) => isThere(member) && !this.isFull(member));
@@ -178,7 +178,7 @@ export class Leading {
   }
 
   private diskOf(member: MemberId): DiskRoom {
-    return member === this.host.self ? this.host.disk : this.host.board.diskOf(member);
+    return member === this.host.self ? this.host.disk : this.host.detector.diskOf(member);
   }
 
   /** Takes one step towards what is wanted; false if there is nothing left to do. */
@@ -188,7 +188,7 @@ export class Leading {
     if (!replica.isLeading) return replica.leader === host.self;
     const next = nextStep(replica.view(), this.wanted.members, {
       isResigned: (member) =>
-        member === host.self ? host.isResigned : host.board.isResigned(member),
+        member === host.self ? host.isResigned : host.detector.isResigned(member),
       isFull: (member) => this.isFull(member),
     });
     switch (next.kind) {

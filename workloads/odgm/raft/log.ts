@@ -23,7 +23,7 @@ import {
   joiningBase,
 } from "#workloads/core/raft/index.ts";
 import type { Store, StoreWrite } from "#workloads/core/store/index.ts";
-import { StoreError } from "#workloads/core/store/index.ts";
+import { isDamage, StoreError } from "#workloads/core/store/index.ts";
 
 import { baseKey, copyOf, hardKey, indexOf, logKey, logRange } from "./keys.ts";
 
@@ -384,11 +384,6 @@ function decoded(bytes: Uint8Array) {
 /** The key whose value does not match its checksum, if this says so. */
 export function damagedKeyOf(cause: unknown): Uint8Array | undefined {
   return cause instanceof StoreError ? cause.damagedKey : undefined;
-}
-
-/** True if this says that a value does not match its checksum. */
-export function isDamage(cause: unknown): cause is StoreError {
-  return cause instanceof StoreError && cause.code === "STORE_DAMAGED";
 }
 
 function unreadable(group: GroupId): StoreError {

@@ -4,18 +4,7 @@ import type { Clock, Hasher, Logger, Rng, Rope } from "#api/base/index.ts";
 import type { MemberId } from "#workloads/core/raft/index.ts";
 import type { Store, StoreWrite } from "#workloads/core/store/index.ts";
 
-/** Ends a timer; may be called again. */
-export type StopTimer = () => void;
-
-/** Time that passes. Callbacks never run inside the call that asked for them. */
-export interface Timers {
-  /** About every `ms`. */
-  every(ms: number, run: () => void): StopTimer;
-  /** Once, in about `ms`. */
-  after(ms: number, run: () => void): StopTimer;
-  /** Once, when the turn that is going on has taken in all that had arrived. */
-  endOfTurn(run: () => void): void;
-}
+import type { Timers } from "../base/timers.ts";
 
 /** Which stream to a peer: snapshots must not stand in the way of heartbeats. */
 export type Lane = "control" | "bulk";

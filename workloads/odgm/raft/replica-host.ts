@@ -2,10 +2,11 @@
 import type { MemberId, RaftNode, RequestId } from "#workloads/core/raft/index.ts";
 import type { StoreWrite } from "#workloads/core/store/index.ts";
 
-import type { PeerBoard } from "./board.ts";
-import type { DiskRoom, HostMessage } from "./frames.ts";
-import type { GoneLogs } from "./gone-logs.ts";
+import type { DiskRoom } from "../storage/disk-guard.ts";
+import type { FailureDetector } from "./failure-detector.ts";
+import type { HostMessage } from "./frames.ts";
 import type { GroupWorld } from "./ports.ts";
+import type { RemovedLogs } from "./removed-logs.ts";
 
 /** What a replica `R` needs of its host. */
 export interface ReplicaHost<R> {
@@ -14,8 +15,8 @@ export interface ReplicaHost<R> {
   readonly damage: string | undefined;
   readonly world: GroupWorld;
   readonly node: RaftNode;
-  readonly board: PeerBoard;
-  readonly gone: GoneLogs;
+  readonly detector: FailureDetector;
+  readonly gone: RemovedLogs;
   readonly isResigned: boolean;
   readonly disk: DiskRoom;
   nowMs(): number;
@@ -31,7 +32,7 @@ export interface ReplicaHost<R> {
   /** Its peers may be others. */
   configChanged(): void;
   /** It may have something to do for the configuration or the leadership. */
-  unsettled(replica: R): void;
+  needsSteering(replica: R): void;
   /** Writes that no batch of a state holds; they are part of the open batch. */
   commit(writes: readonly StoreWrite[]): void;
   /** Says something that may be lost. */

@@ -19,6 +19,7 @@ import type {
 } from "#workloads/core/raft/index.ts";
 import { DEFAULT_SETTINGS, makeConfiguration, membersOf } from "#workloads/core/raft/index.ts";
 import type { StoreWrite } from "#workloads/core/store/index.ts";
+import { isDamage } from "#workloads/core/store/index.ts";
 
 import { Applier } from "./applier.ts";
 import { COMMAND_BYTES_MAX } from "./commands.ts";
@@ -34,12 +35,11 @@ import type {
   WantedGroup,
 } from "./group.ts";
 import { DEFAULT_GROUP_SETTINGS } from "./group.ts";
-import { HeldLog } from "./held.ts";
-import { Holdings } from "./holdings.ts";
 import { Leading } from "./leading.ts";
 import type { StatePlace } from "./log.ts";
-import { isDamage } from "./log.ts";
+import { MatchedIndex } from "./matched-index.ts";
 import type { ReplicaHost } from "./replica-host.ts";
+import { NEWER_DATA, ReplicaStorage } from "./replica-storage.ts";
 import { Requests } from "./requests.ts";
 import type { GroupState } from "./state.ts";
 import { logTrace } from "./traces.ts";
@@ -54,8 +54,8 @@ export class Replica implements Group {
   private readonly settings: GroupSettings;
   /** What it does for the shape of its group. */
   readonly leading: Leading;
-  readonly held: HeldLog;
-  private readonly holdings: Holdings;
+  readonly held: MatchedIndex;
+  private readonly storage: ReplicaStorage;
   private readonly applier: Applier;
   /** Counts how often the core was opened: writes of an earlier time must not count for a later. */
   private run = 0;
@@ -73,12 +73,12 @@ export class Replica implements Group {
     this.options = options;
     this.settings = { ...DEFAULT_GROUP_SETTINGS, ...options.settings };
     this.leading = new Leading(this, host, options.wanted);
-    this.held = new HeldLog(this, host);
+    this.held = new MatchedIndex(this, host);
     this.log = host.world.log.child({ group: options.name });
     const { clock, observer } = host.world;
     const nextRequest = (): RequestId => host.nextRequest();
     this.requests = new Requests({ clock, observer, log: this.log, nextRequest });
-    this.holdings = new Holdings(
+    this.storage = new ReplicaStorage(
       {
         self: host.self,
         world: host.world,
@@ -89,8 +89,8 @@ export class Replica implements Group {
       options,
     );
     this.applier = this.makeApplier();
-    const lost = host.damage ?? this.holdings.stateDamage;
-    if (lost === undefined && this.holdings.damagedAt === undefined) this.startCore();
+    const lost = host.damage ?? this.storage.stateDamage;
+    if (lost === undefined && this.storage.damagedAt === undefined) this.startCore();
     else this.mend(lost);
     if (this.standing !== "failed") host.sweep(this.otherNumber);
   }
@@ -98,7 +98,7 @@ export class Replica implements Group {
   private makeApplier(): Applier {
     const leader = (): MemberId | undefined => this.knownLeader;
     return new Applier({
-      holdings: this.holdings,
+      storage: this.storage,
       requests: this.requests,
       machine: this.options.machine,
       settings: this.settings,
@@ -112,16 +112,16 @@ export class Replica implements Group {
   }
 
   get state(): GroupReader {
-    return this.holdings.state;
+    return this.storage.state;
   }
 
   /** The state, for snapshots. */
   get applied(): GroupState {
-    return this.holdings.state;
+    return this.storage.state;
   }
 
   get appliedIndex(): LogIndex {
-    return this.holdings.state.applied;
+    return this.storage.state.applied;
   }
 
   get leader(): MemberId | undefined {
@@ -150,6 +150,11 @@ export class Replica implements Group {
     return this.raft?.level ?? 0;
   }
 
+  reaches(level: number): boolean {
+    if (this.level < level) this.step({ kind: "raise", level });
+    return this.level >= level;
+  }
+
   get isLeading(): boolean {
     return this.raft?.isEstablished === true;
   }
@@ -160,14 +165,12 @@ export class Replica implements Group {
 
   /** The prefix that the state does not have now. */
   get otherNumber(): number {
-    return this.holdings.otherNumber;
+    return this.storage.otherNumber;
   }
 
   private get raftSettings(): RaftSettings {
     return { ...DEFAULT_SETTINGS, ...DEFAULT_GROUP_SETTINGS.raft, ...this.settings.raft };
   }
-
-  // ---- Beginning
 
   /**
    * A log whose end was lost is cut there, and the replica is suspect until it has refetched it. If
@@ -175,11 +178,11 @@ export class Replica implements Group {
    * nothing is touched: what is left may still be read by other means.
    */
   private mend(lost: string | undefined): void {
-    const { holdings } = this;
-    const { log, hard, damagedAt } = holdings;
+    const { storage } = this;
+    const { log, hard, damagedAt } = storage;
     const at = damagedAt ?? log.lastIndex() + 1;
     const why = lost ?? `the log is damaged at entry ${at}`;
-    if (!holdings.hasTeachers(log.base().config)) {
+    if (!storage.hasOtherMember(log.base().config)) {
       this.fail(`${why}; there is no other replica to learn from`);
       return;
     }
@@ -187,18 +190,22 @@ export class Replica implements Group {
     this.standing = "rebuilding";
     this.standingMessage = why;
     const isLost = lost !== undefined || at <= this.appliedIndex;
-    holdings.suspect(isLost ? 0 : Math.min(hard.commit, log.lastIndex()));
-    if (damagedAt !== undefined) holdings.cut();
-    if (isLost) holdings.giveUp(false);
+    storage.suspect(isLost ? 0 : Math.min(hard.commit, log.lastIndex()));
+    if (damagedAt !== undefined) storage.cut();
+    if (isLost) storage.giveUp(false);
     this.startCore();
   }
 
   private startCore(): void {
+    if (this.storage.log.base().level > this.raftSettings.supports) {
+      this.fail(NEWER_DATA);
+      return;
+    }
     this.run += 1;
     this.host.node.open(this.id, {
-      view: this.holdings.log,
-      hard: this.holdings.hard,
-      applied: this.holdings.state.applied,
+      view: this.storage.log,
+      hard: this.storage.hard,
+      applied: this.storage.state.applied,
       settings: this.raftSettings,
     });
     this.host.configChanged();
@@ -206,8 +213,6 @@ export class Replica implements Group {
     this.settle();
     this.host.schedule();
   }
-
-  // ---- What the user asks
 
   propose(data: Uint8Array | Rope, done: (outcome: CommandOutcome) => void): void {
     const refusal = this.refusalOf(data);
@@ -249,21 +254,21 @@ export class Replica implements Group {
   setWanted(wanted: WantedGroup): void {
     this.leading.wanted = wanted;
     this.leading.prefer();
-    this.host.unsettled(this);
+    this.host.needsSteering(this);
   }
 
   view(): GroupView {
-    const { board, self } = this.host;
+    const { detector, self } = this.host;
     return viewOf({
       self,
       status: this.raft?.status(),
-      state: this.holdings.state,
+      state: this.storage.state,
       standing: this.standing,
       message: this.standingMessage,
       wanted: this.leading.wanted,
       isConfigKnown: this.leading.isConfigKnown,
       caughtUpAt: this.leading.caughtUpAt,
-      isDown: (member) => board.isDown(member),
+      isDown: (member) => detector.isDown(member),
     });
   }
 
@@ -276,20 +281,20 @@ export class Replica implements Group {
 
   remove(): void {
     if (this.isClosed) return;
-    this.log.info("replica removed", { applied: this.holdings.state.applied });
-    const { holdings } = this;
-    const numbers = [holdings.state.number, holdings.otherNumber];
+    this.log.info("replica removed", { applied: this.storage.state.applied });
+    const { storage } = this;
+    const numbers = [storage.state.number, storage.otherNumber];
     this.endCore("closed");
     this.isClosed = true;
-    holdings.suspect(0);
-    holdings.giveUp(true);
+    storage.suspect(0);
+    storage.giveUp(true);
     for (const number of numbers) this.host.sweep(number);
     this.host.closed(this);
   }
 
   /** The leader has said so. */
-  letGo(): void {
-    this.leading.letGo();
+  markRemoved(): void {
+    this.leading.markRemoved();
     this.changed();
   }
 
@@ -298,7 +303,7 @@ export class Replica implements Group {
     const { raft } = this;
     assert(raft !== undefined, "a snapshot is taken of a group that is open");
     // A state that nothing was applied to is that of the log's beginning.
-    return raft.baseAt(Math.max(applied, this.holdings.log.base().index));
+    return raft.baseAt(Math.max(applied, this.storage.log.base().index));
   }
 
   /** True while it leads in this term. */
@@ -309,10 +314,8 @@ export class Replica implements Group {
 
   /** Entries that are committed and not applied here yet. */
   get applyLag(): number {
-    return Math.max(0, (this.raft?.commitIndex ?? 0) - this.holdings.state.applied);
+    return Math.max(0, (this.raft?.commitIndex ?? 0) - this.storage.state.applied);
   }
-
-  // ---- A turn
 
   step(input: Parameters<RaftNode["step"]>[1]): void {
     this.host.node.step(this.id, input);
@@ -329,7 +332,7 @@ export class Replica implements Group {
       this.isRestoring = true;
       this.applier.drop();
     }
-    return this.holdings.writesOf(persist, place);
+    return this.storage.writesOf(persist, place);
   }
 
   /** Tells the writes of this time of the core from those of an earlier. */
@@ -340,10 +343,10 @@ export class Replica implements Group {
   /** The write is durable. */
   wrote(persist: Persist, run: number): void {
     if (run !== this.run || this.isClosed) return;
-    this.holdings.log.wrote(persist);
+    this.storage.log.wrote(persist);
     if (persist.snapshot === undefined) return;
     this.isRestoring = false;
-    this.host.sweep(this.holdings.takeOver());
+    this.host.sweep(this.storage.takeOver());
     const { index } = persist.snapshot.base;
     this.log.info("snapshot taken over", { index, bytes: this.applied.bytes });
     this.options.onApplied?.(index);
@@ -365,7 +368,7 @@ export class Replica implements Group {
     } else if (effects.halted === "damaged") {
       this.rebuild("an entry of the log cannot be read");
     } else if (effects.halted === "level") {
-      this.fail("the group uses what this release does not know");
+      this.fail(NEWER_DATA);
     }
     this.settle();
   }
@@ -379,7 +382,7 @@ export class Replica implements Group {
     else this.log.debug("role", { ...change });
     this.requests.leaderLost();
     this.host.configChanged();
-    this.host.unsettled(this);
+    this.host.needsSteering(this);
     this.options.onChange?.();
   }
 
@@ -398,7 +401,7 @@ export class Replica implements Group {
       else this.fail(`cannot apply: ${errorMessage(cause)}`);
       return;
     }
-    this.holdings.log.appliedTo(this.appliedIndex);
+    this.storage.log.appliedTo(this.appliedIndex);
     this.options.onApplied?.(this.appliedIndex);
     this.applier.compactIfDue();
   }
@@ -408,7 +411,7 @@ export class Replica implements Group {
     if (trace.kind !== "config") return;
     this.leading.configChanged();
     this.host.configChanged();
-    this.host.unsettled(this);
+    this.host.needsSteering(this);
     this.options.onChange?.();
   }
 
@@ -422,8 +425,6 @@ export class Replica implements Group {
     this.options.onChange?.();
   }
 
-  // ---- Trouble
-
   /** The applied state cannot be read. */
   stateDamaged(why: string): void {
     this.rebuild(`the state is damaged: ${why}`);
@@ -431,8 +432,8 @@ export class Replica implements Group {
 
   /** Log and state are given up here and learned anew from the others. */
   private rebuild(why: string): void {
-    const { holdings } = this;
-    if (!holdings.hasTeachers(this.raft?.status().config ?? holdings.log.base().config)) {
+    const { storage } = this;
+    if (!storage.hasOtherMember(this.raft?.status().config ?? storage.log.base().config)) {
       this.fail(`${why}; there is no other replica to learn from`);
       return;
     }
@@ -440,8 +441,8 @@ export class Replica implements Group {
     this.endCore("not-leader");
     this.standing = "rebuilding";
     this.standingMessage = why;
-    holdings.suspect(0);
-    holdings.giveUp(false);
+    storage.suspect(0);
+    storage.giveUp(false);
     this.startCore();
     this.options.onChange?.();
   }
@@ -463,16 +464,14 @@ export class Replica implements Group {
     this.requests.end(reason);
   }
 
-  // ---- Time
-
   /** A tick of the host. */
   tick(): void {
     this.requests.tick((term) => this.leadsTerm(term));
   }
 
   /** True while commands wait whose leadership was lost. */
-  get lingers(): boolean {
-    return this.requests.lingers;
+  get awaitsOutcomes(): boolean {
+    return this.requests.awaitsOutcomes;
   }
 
   /** About once a second. */

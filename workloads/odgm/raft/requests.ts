@@ -1,7 +1,7 @@
 // What was asked of one replica and has no outcome yet: commands before they are proposed, while
 // they wait to be committed, and when leadership is lost meanwhile; and reads.
 import type { Clock, Logger, Rope } from "#api/base/index.ts";
-import { assert, assertNever, errorMessage, ropeBytes } from "#api/base/index.ts";
+import { assert, assertNever, errorReasons, ropeBytes } from "#api/base/index.ts";
 import type {
   LogIndex,
   MemberId,
@@ -192,11 +192,11 @@ export class Requests {
   }
 
   /** True while commands wait whose leadership was lost. */
-  get lingers(): boolean {
+  get awaitsOutcomes(): boolean {
     return this.lostAtTick !== undefined;
   }
 
-  /** A tick while it lingers. */
+  /** A tick while it awaits outcomes. */
   tick(stillLeads: (term: Term) => boolean): void {
     this.ticks += 1;
     if (this.lostAtTick === undefined || this.ticks - this.lostAtTick < LINGER_TICKS) return;
@@ -233,7 +233,7 @@ export class Requests {
       waiter.done(outcome);
     } catch (cause: unknown) {
       // Whoever asked is at fault; the group goes on.
-      log.error("the outcome of a command was not taken", { error: errorMessage(cause) });
+      log.error("the outcome of a command was not taken", { error: errorReasons(cause) });
     }
   }
 }

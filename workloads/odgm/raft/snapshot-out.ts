@@ -13,12 +13,11 @@ import type {
 } from "#workloads/core/raft/index.ts";
 import { encodeFrame, snapshotMessage } from "#workloads/core/raft/index.ts";
 import type { StoreRange } from "#workloads/core/store/index.ts";
-import { shardKey } from "#workloads/core/store/index.ts";
+import { isDamage, shardKey } from "#workloads/core/store/index.ts";
 
 import type { HostMessage, SnapshotItem } from "./frames.ts";
 import { FRAME_BYTES_MAX, itemBytes } from "./frames.ts";
 import { copyOf, keyAfter, keyBytes, keyText, stateRanges } from "./keys.ts";
-import { isDamage } from "./log.ts";
 import type { GroupWorld, SnapshotPortions } from "./ports.ts";
 import type { Replica } from "./replica.ts";
 import { decodeStateRecord } from "./state.ts";

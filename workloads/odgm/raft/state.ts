@@ -4,7 +4,7 @@
 // it waits for the disk: it can be made again from the log, of which nothing is removed before.
 //
 // The digest is the xor of the hashes of all records, so it does not depend on how the state came
-// about: replicas that hold the same have the same, and whoever takes over a snapshot can tell that
+// about: replicas that hold the same have the same, and the receiver of a snapshot can tell that
 // nothing of it is missing.
 import type { Hasher } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";

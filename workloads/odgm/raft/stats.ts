@@ -1,5 +1,7 @@
 // Numbers of all groups of a member together, for metrics.
-import type { PeerBoard } from "./board.ts";
+import type { RaftNode } from "#workloads/core/raft/index.ts";
+
+import type { FailureDetector } from "./failure-detector.ts";
 import type { Replica } from "./replica.ts";
 
 /** Numbers of the groups together. */
@@ -18,7 +20,10 @@ export interface HostStats {
 /** As of now. */
 export function statsOf(
   replicas: Iterable<Pick<Replica, "applyLag" | "hasOthers" | "isLeading">>,
-  host: { readonly awake: number; readonly board: Pick<PeerBoard, "unansweredBytes"> },
+  host: {
+    readonly node: Pick<RaftNode, "awakeCount">;
+    readonly detector: Pick<FailureDetector, "unansweredBytes">;
+  },
 ): HostStats {
   let groups = 0;
   let leading = 0;
@@ -30,6 +35,7 @@ export function statsOf(
     if (replica.isLeading && replica.hasOthers) holding += 1;
     applyLag += replica.applyLag;
   }
-  const { awake, board } = host;
-  return { groups, awake, leading, holding, queueBytes: board.unansweredBytes, applyLag };
+  const { awakeCount: awake } = host.node;
+  const { unansweredBytes: queueBytes } = host.detector;
+  return { groups, awake, leading, holding, queueBytes, applyLag };
 }

@@ -7,7 +7,7 @@ import { isJoint } from "#workloads/core/raft/index.ts";
 import type { GroupView } from "./group.ts";
 
 /** What the leader knows of others beside the view of its group. */
-export interface Surroundings {
+export interface OtherMembers {
   /** Members that take no leadership now. */
   isResigned(member: MemberId): boolean;
   /** Members whose disk is full: they lead only if nobody else can. */
@@ -34,7 +34,7 @@ export function isReached(config: GroupView["config"], wanted: readonly MemberId
 }
 
 /** See the top of the file. `wanted` is not empty. */
-export function nextStep(view: GroupView, wanted: readonly MemberId[], around: Surroundings): Step {
+export function nextStep(view: GroupView, wanted: readonly MemberId[], around: OtherMembers): Step {
   const { config } = view;
   if (isJoint(config)) return { kind: "wait", why: "a joint configuration is being left" };
   const change = nextChange(view, wanted);
@@ -69,14 +69,14 @@ function nextChange(view: GroupView, wanted: readonly MemberId[]): Step | undefi
   ]);
 }
 
-function nextLeader(view: GroupView, wanted: readonly MemberId[], around: Surroundings): Step {
+function nextLeader(view: GroupView, wanted: readonly MemberId[], around: OtherMembers): Step {
   const canLead = (member: MemberId): boolean =>
     member !== view.self && isReady(view, member) && !around.isResigned(member);
   const roomy = wanted.find((member) => canLead(member) && !around.isFull(member));
   if (around.isResigned(view.self)) {
     const heir = roomy ?? wanted.find(canLead);
     if (heir !== undefined) return { kind: "transfer", target: heir };
-    return { kind: "wait", why: "nobody can take the lead" };
+    return { kind: "wait", why: "no member can take the lead" };
   }
   if (around.isFull(view.self)) {
     return roomy === undefined ? { kind: "settled" } : { kind: "transfer", target: roomy };

@@ -1,5 +1,5 @@
-// Removes states that are not used any more, a slice per commit and one after the other, so that
-// nobody waits for it.
+// Removes states that are not used any more, one after the other and a slice per commit, so that
+// no write waits for it.
 import type { StoreRange } from "#workloads/core/store/index.ts";
 
 import { copyOf, keyAfter, stateRanges } from "./keys.ts";

@@ -7,7 +7,7 @@ import type { GroupState } from "./state.ts";
 import { isReached } from "./steering.ts";
 
 /** What a view is made of. */
-export interface Seen {
+export interface ReplicaFacts {
   readonly self: MemberId;
   /** Undefined while the core does not run. */
   readonly status: GroupStatus | undefined;
@@ -22,7 +22,7 @@ export interface Seen {
 }
 
 /** See {@link GroupView}. */
-export function viewOf(seen: Seen): GroupView {
+export function viewOf(seen: ReplicaFacts): GroupView {
   const { self, status, state, wanted } = seen;
   const config = status?.config ?? makeConfiguration([]);
   const isLeader = status?.role === "leader";
@@ -46,7 +46,7 @@ export function viewOf(seen: Seen): GroupView {
   };
 }
 
-function membersSeen(status: GroupStatus, seen: Seen): readonly GroupMemberView[] {
+function membersSeen(status: GroupStatus, seen: ReplicaFacts): readonly GroupMemberView[] {
   const others = status.members.filter(({ member }) => member !== seen.self);
   return others.map(({ member, isLearner, match, state }) => {
     const isActive = !seen.isDown(member);

@@ -1,10 +1,29 @@
-// What a shard that remembers invocations offers to whoever calls functions for it.
-import type { InvocationOutcome } from "#workloads/core/invocations/index.ts";
+// What a shard that remembers invocations offers to the code that calls functions for it.
+import type { ExclusiveToken } from "#workloads/core/demand/index.ts";
+import type { InvocationCommand, InvocationOutcome } from "#workloads/core/invocations/index.ts";
 import type { RecordReader } from "#workloads/core/moves/index.ts";
+import type { ObjectWrite } from "#workloads/core/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
-import { refuse } from "../errors.ts";
-import type { InvocationAsk } from "./raft-commands.ts";
+import { refuse } from "../base/errors.ts";
+
+/** What a call has written, carried out with its end: all of it or nothing. */
+export interface CallEffects {
+  /** Only the first has a condition. */
+  readonly writes: readonly ObjectWrite[];
+  /** Of the exclusive call. */
+  readonly token: ExclusiveToken;
+  /** Of the event on whose behalf it ran; 0: a client called. */
+  readonly depth: number;
+}
+
+/** What is asked about an invocation. */
+export interface InvocationAsk {
+  readonly command: InvocationCommand;
+  /** The object, or the id of an invocation without one: it has to be served here. */
+  readonly place: string;
+  readonly effects?: CallEffects | undefined;
+}
 
 /** The invocations of one shard. */
 export interface ShardInvocations {

@@ -13,7 +13,7 @@ import type { MoveCommand } from "#workloads/core/moves/index.ts";
 import { changesPlaces } from "#workloads/core/moves/index.ts";
 import type { ObjectWrite, StoreWrite } from "#workloads/core/store/index.ts";
 
-import type { OnEvents, ShardEvents } from "../events/shard-events.ts";
+import type { OnEvents, ShardEvents } from "./shard-events.ts";
 
 /** A record to write. */
 export type EventWrite = Omit<StoreWrite, "index">;

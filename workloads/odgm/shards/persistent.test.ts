@@ -4,9 +4,9 @@ import { describe, expect, it } from "@jest/globals";
 import type { Store } from "#workloads/core/store/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
-import { Committer } from "../committer.ts";
-import { BasicShard } from "./basic.ts";
-import { MstShard } from "./mst.ts";
+import { Committer } from "../storage/committer.ts";
+import { BasicShard } from "./basic/basic-shard.ts";
+import { MstShard } from "./mst/mst-shard.ts";
 import type { Shard } from "./shard.ts";
 
 /** A store that tells which commits were to be synced, and keeps nothing. */

@@ -4,9 +4,8 @@ import type { RequestIdentity } from "#workloads/core/raft/index.ts";
 import type { Entry, ObjectItem, ObjectWrite, WritePlan } from "#workloads/core/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
-import type { ShardEvents } from "../events/shard-events.ts";
 import type { ShardInvocations } from "./invocations.ts";
-import type { GroupSlots } from "./mst-slots.ts";
+import type { ShardEvents } from "./shard-events.ts";
 import type { ShardSlots, SlotPlaces } from "./slots.ts";
 
 /** An object as a reader sees it. */
@@ -161,25 +160,3 @@ export type ObjectView = Pick<Shard, "partition" | "get" | "getValue" | "listVal
 
 /** Bytes of values in one page of ListValues; a page ends early rather than grow beyond. */
 export const PAGE_BYTES_MAX = 4 * 1024 * 1024;
-
-/** The replicas of a partition, and how one of them reaches the others. */
-export interface ReplicaGroup {
-  readonly generation: bigint;
-  /** Generation that made the partition; 0 if that was not recorded. */
-  readonly founded: bigint;
-  /** Generation that gave this member its replica; 0: the one that made the partition. */
-  readonly since: bigint;
-  /** Incarnations, this member's included, those that are to go last. */
-  readonly members: readonly string[];
-  /** Of these who is to go: it takes no writes and hands over what it has. */
-  readonly retiring: readonly string[];
-  /** Who has gone so: whoever serves has everything that they wrote. */
-  readonly retired: readonly string[];
-  /** Undefined where callers choose partitions. */
-  readonly slots?: GroupSlots | undefined;
-  /**
-   * Sends to another replica and calls back with its answer, or with undefined if there will be
-   * none. The message may have arrived all the same.
-   */
-  send(to: string, payload: Uint8Array, answered: (payload: Uint8Array | undefined) => void): void;
-}

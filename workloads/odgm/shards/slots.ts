@@ -11,7 +11,7 @@ import type {
 } from "#workloads/core/moves/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
-import { refuse } from "../errors.ts";
+import { refuse } from "../base/errors.ts";
 
 /** Hears of every change as it is decided, before it can be read. */
 export interface SlotWatcher {

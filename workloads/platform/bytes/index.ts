@@ -1,4 +1,5 @@
 // Public face of bytes as they come from a socket.
+export { ByteBudget } from "./budget.ts";
 export { bufferOf, Gathering } from "./gathering.ts";
 export { RequestBody } from "./request-body.ts";
 export type { BodyResult } from "./request-body.ts";

@@ -12,3 +12,4 @@ export { FilesError, isNoSuchFile, toFilesError } from "./errors.ts";
 export type { FilesErrorCode } from "./errors.ts";
 export { GroupSync } from "./group-sync.ts";
 export { lockExclusive, punchHole, readCached, releaseMapped, reserveSpace } from "./libc.ts";
+export { networkFileSystem } from "./network.ts";

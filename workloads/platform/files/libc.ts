@@ -4,6 +4,7 @@ import { readFileSync, realpathSync } from "node:fs";
 
 import koffi from "koffi";
 
+import type { FilesErrorCode } from "./errors.ts";
 import { FilesError } from "./errors.ts";
 
 interface Libc {
@@ -42,10 +43,17 @@ function libc(): Libc {
   return bound;
 }
 
+const codes: Readonly<Record<string, FilesErrorCode>> = {
+  ENOSPC: "FILES_NO_SPACE",
+  EDQUOT: "FILES_NO_SPACE",
+  ENOTSUP: "FILES_UNSUPPORTED",
+  EOPNOTSUPP: "FILES_UNSUPPORTED",
+};
+
 function failure(call: string): FilesError {
   const errno = koffi.errno();
   const name = Object.entries(koffi.os.errno).find(([, value]) => value === errno)?.[0];
-  const code = name === "ENOSPC" ? "FILES_NO_SPACE" : "FILES_IO";
+  const code = codes[name ?? ""] ?? "FILES_IO";
   return new FilesError(code, `${call}: ${name ?? `errno ${String(errno)}`}`);
 }
 

@@ -1,5 +1,6 @@
-// Keeps calls away from an endpoint that nobody can reach, and lets one through now and then to see
-// whether it is back. What a function answers, a failure of its own too, shows that it is there.
+// Keeps calls away from an endpoint that cannot be reached, and lets one through now and then to
+// see whether it is back. What a function answers, a failure of its own too, shows that it is
+// there.
 import CircuitBreaker from "opossum";
 
 import { GrpcFailure, status } from "../grpc/index.ts";

@@ -3,17 +3,22 @@
 // call is ever cut for it. No retries: only the caller knows what is safe to repeat, and is told
 // whether the call may have left.
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
+import { invocationWithNumber } from "#workloads/core/store/index.ts";
 
 import { ClientConnection, GrpcFailure, methodPath, status, UnaryAnswer } from "../grpc/index.ts";
 import type { BreakerSettings } from "./breaker.ts";
 import { Breaker, BREAKER_SETTINGS, isKeptAway } from "./breaker.ts";
+import { CONNECT_MS, CONNECT_MS_MAX } from "./connect-time.ts";
 import { functionFailure } from "./failure.ts";
+import { HttpCalls } from "./http-calls.ts";
 import { Line } from "./line.ts";
 
 /** One call of a function. */
 export interface FunctionCall {
-  /** http://host:port */
+  /** http://host:port; with the protocol Http any path, and https, too. */
   readonly url: string;
+  /** What it speaks: "Http" is one POST for each call; all else is gRPC. */
+  readonly protocol?: string;
   readonly method: "invokeFn" | "invokeObj";
   /** Encoded request of that method. */
   readonly request: Uint8Array;
@@ -64,6 +69,8 @@ interface Upstream {
   places: Place[];
   inflight: number;
   usedAtMs: number;
+  /** Time that the next connection gets. */
+  connectMs: number;
 }
 
 const PATHS = {
@@ -76,9 +83,12 @@ const SWEEP_MS = 10_000;
 /** Share of its time that a call waits for its turn; the rest is for the answer or the refusal. */
 const WAITING_SHARE = 0.9;
 
+const HTTP_URL = /^https?:\/\/[^\s/?#@]+(\/\S*)?$/;
+
 /** host:port of a function's URL; undefined if it is none that we can call. */
-function addressOfUrl(url: string): string | undefined {
-  const match = /^http:\/\/([^/:?#[\]]+|\[[0-9a-fA-F:.]+\])(?::(\d{1,5}))?\/?$/.exec(url);
+function addressOfUrl({ url, protocol }: FunctionCall): string | undefined {
+  if (protocol === "Http") return HTTP_URL.test(url) ? url : undefined;
+  const match = /^(?:http|grpc):\/\/([^/:?#[\]]+|\[[0-9a-fA-F:.]+\])(?::(\d{1,5}))?\/?$/.exec(url);
   return match?.[1] === undefined ? undefined : `${match[1]}:${match[2] ?? "80"}`;
 }
 
@@ -88,10 +98,13 @@ export class FunctionPool {
   readonly #limits: FunctionPoolLimits;
   readonly #breakers: BreakerSettings;
   readonly #sweeper: NodeJS.Timeout;
+  readonly #http: HttpCalls;
+  #isClosed = false;
 
   constructor(limits = FUNCTION_POOL_LIMITS, breakers = BREAKER_SETTINGS) {
     this.#limits = limits;
     this.#breakers = breakers;
+    this.#http = new HttpCalls(limits.ageMaxMs);
     this.#sweeper = setInterval(() => this.#sweep(performance.now()), SWEEP_MS);
     this.#sweeper.unref();
   }
@@ -176,29 +189,62 @@ export class FunctionPool {
 
   /** Closes all connections; calls in flight fail. */
   close(): void {
+    this.#isClosed = true;
     clearInterval(this.#sweeper);
-    for (const url of [...this.#upstreams.keys()]) this.#remove(url);
+    this.#http.close();
+    for (const name of [...this.#upstreams.keys()]) this.#remove(name);
   }
 
   #send(upstream: Upstream, call: FunctionCall, done: FunctionDone): () => void {
     upstream.inflight += 1;
-    const path = PATHS[call.method];
-    const { request: message, headers = {}, timeoutMs } = call;
-    const answer = new UnaryAnswer((end, response = NOTHING) => {
+    const { request, headers = {}, timeoutMs } = call;
+    if (call.protocol === "Http") {
+      upstream.usedAtMs = performance.now();
+      return this.#http.call(
+        { url: call.url, request, timeoutMs, headers },
+        (result, maybeSent) => {
+          upstream.inflight -= 1;
+          done(result, maybeSent);
+        },
+      );
+    }
+    return this.#sendGrpc(upstream, call, (result, maybeSent) => {
       upstream.inflight -= 1;
-      done(end.code === status.OK ? response : functionFailure(end), end.maybeSent);
+      done(result, maybeSent);
     });
-    const sent = this.#pick(upstream).call({ path, message, headers, timeoutMs }, answer);
-    return () => sent.cancel();
   }
 
-  #upstream({ url, limits }: FunctionCall): Upstream | undefined {
-    const known = this.#upstreams.get(url);
+  /** Over another connection where one could not be made in time: nothing has left then. */
+  #sendGrpc(upstream: Upstream, call: FunctionCall, done: FunctionDone): () => void {
+    const path = PATHS[call.method];
+    const { request, headers = {} } = call;
+    const message = call.method === "invokeObj" ? invocationWithNumber(request) : request;
+    const endsAtMs = performance.now() + call.timeoutMs;
+    let cancel = (): void => undefined;
+    const send = (): void => {
+      const connection = this.#pick(upstream);
+      const answer = new UnaryAnswer((end, response = NOTHING) => {
+        const isMissed = connection.isLate && !end.maybeSent && end.code === status.UNAVAILABLE;
+        if (isMissed && performance.now() < endsAtMs && !this.#isClosed) send();
+        else done(end.code === status.OK ? response : functionFailure(end), end.maybeSent);
+      });
+      const timeoutMs = Math.max(1, endsAtMs - performance.now());
+      const sent = connection.call({ path, message, headers, timeoutMs }, answer);
+      cancel = () => sent.cancel();
+    };
+    send();
+    return () => cancel();
+  }
+
+  #upstream(call: FunctionCall): Upstream | undefined {
+    const { url, limits, protocol = "" } = call;
+    const name = `${protocol} ${url}`;
+    const known = this.#upstreams.get(name);
     if (known !== undefined) {
       if (limits !== undefined) known.limits = { ...this.#limits, ...limits };
       return known;
     }
-    const address = addressOfUrl(url);
+    const address = addressOfUrl(call);
     if (address === undefined) return undefined;
     const made: Upstream = {
       address,
@@ -208,8 +254,9 @@ export class FunctionPool {
       places: [],
       inflight: 0,
       usedAtMs: performance.now(),
+      connectMs: CONNECT_MS,
     };
-    this.#upstreams.set(url, made);
+    this.#upstreams.set(name, made);
     return made;
   }
 
@@ -224,7 +271,8 @@ export class FunctionPool {
     }
     const mayGrow = upstream.places.length < upstream.limits.connectionsMax;
     if (best !== undefined && (best.inflight === 0 || !mayGrow)) return best;
-    const connection = new ClientConnection({ address: upstream.address });
+    const { address, connectMs } = upstream;
+    const connection = new ClientConnection({ address }, undefined, connectMs);
     // Spread over a third of the time, so that connections do not all go at once.
     const retireAtMs = nowMs + upstream.limits.ageMaxMs * (0.67 + Math.random() / 3);
     upstream.places.push({ connection, retireAtMs });
@@ -232,16 +280,16 @@ export class FunctionPool {
   }
 
   #sweep(nowMs: number): void {
-    for (const [url, upstream] of this.#upstreams) {
+    for (const [name, upstream] of this.#upstreams) {
       retire(upstream, nowMs);
       const idle = nowMs - upstream.usedAtMs > upstream.limits.idleMaxMs;
-      if (idle && upstream.inflight === 0) this.#remove(url);
+      if (idle && upstream.inflight === 0) this.#remove(name);
     }
   }
 
-  #remove(url: string): void {
-    const upstream = this.#upstreams.get(url);
-    this.#upstreams.delete(url);
+  #remove(name: string): void {
+    const upstream = this.#upstreams.get(name);
+    this.#upstreams.delete(name);
     upstream?.breaker.close();
     for (const { connection } of upstream?.places ?? []) connection.destroy();
   }
@@ -252,6 +300,11 @@ function retire(upstream: Upstream, nowMs: number): void {
   const isOver = ({ connection, retireAtMs }: Place): boolean =>
     retireAtMs <= nowMs || !connection.isOpen;
   if (!upstream.places.some(isOver)) return;
+  if (upstream.places.some(({ connection }) => connection.isLate)) {
+    upstream.connectMs = Math.min(CONNECT_MS_MAX, upstream.connectMs * 2);
+  } else if (upstream.places.some(({ connection }) => connection.isReady)) {
+    upstream.connectMs = CONNECT_MS;
+  }
   for (const place of upstream.places) if (isOver(place)) place.connection.close();
   upstream.places = upstream.places.filter((place) => !isOver(place));
 }

@@ -1,7 +1,7 @@
-// gRPC calls as a server has them, each on one HTTP/2 stream (grpc/doc/PROTOCOL-HTTP2.md), and the
+// gRPC calls as a server has them, each on one HTTP/2 stream (gRPC over HTTP2), and the
 // methods that serve them. Messages are bytes; those that were compressed are inflated here.
 import type { FieldList, Stream, StreamListener } from "#workloads/core/http2/index.ts";
-import { encodeFields, fieldOf } from "#workloads/core/http2/index.ts";
+import { encodeFields, fieldOf, joinedFieldOf } from "#workloads/core/http2/index.ts";
 
 import { bufferOf, Gathering } from "../bytes/index.ts";
 import { systemDeadlines, Timed } from "../clock/index.ts";
@@ -59,7 +59,11 @@ export interface CallOptions {
 }
 
 /** Sent with each message that opens an answer, and with the end of one that went well. */
-const HEAD = encodeFields([":status", "200", "content-type", "application/grpc"]);
+const HEAD_FIELDS = [
+  ...[":status", "200", "content-type", "application/grpc"],
+  ...["grpc-accept-encoding", ACCEPTED_ENCODINGS],
+];
+const HEAD = encodeFields(HEAD_FIELDS);
 const OK_TRAILERS = encodeFields(["grpc-status", "0"]);
 /** Waited beyond a deadline: whoever serves the call knows better what did not come in time. */
 const GRACE_MS = 10;
@@ -129,9 +133,9 @@ export class ServerCall extends Timed implements StreamListener {
     return this.#stream.unsentBytes;
   }
 
-  /** The first value of a header of the call; the name is lower-case. */
+  /** A header of the call, the values of one that came more than once joined; in lower case. */
   header(name: string): string | undefined {
-    return fieldOf(this.#fields, name);
+    return joinedFieldOf(this.#fields, name);
   }
 
   /** Sends a message. */
@@ -159,13 +163,10 @@ export class ServerCall extends Timed implements StreamListener {
     if (this.#hasEnded) return;
     const { code, message, trailers } = sentFor(cause);
     this.#note(code);
-    // Whoever compresses may do it in another way the next time.
-    const accepted = code === status.UNIMPLEMENTED && this.header("grpc-encoding") !== undefined;
     const fields = [
-      ...(this.#hasHead ? [] : [":status", "200", "content-type", "application/grpc"]),
+      ...(this.#hasHead ? [] : HEAD_FIELDS),
       ...["grpc-status", String(code), "grpc-message", encodeGrpcMessage(message)],
       ...trailers,
-      ...(accepted ? ["grpc-accept-encoding", ACCEPTED_ENCODINGS] : []),
     ];
     this.#stream.sendFields(encodeFields(fields), true);
   }

@@ -1,5 +1,6 @@
 // What callers make of an answer: one message, or an iterable of many.
-import type { AnswerListener, CallEnd, ClientCall } from "./client-call.ts";
+import type { CallEnd } from "./call-end.ts";
+import type { AnswerListener, ClientCall } from "./client-call.ts";
 import { failureOf } from "./failure.ts";
 import { status } from "./status.ts";
 

@@ -1,23 +1,16 @@
-// gRPC calls as a client has them, each on one HTTP/2 stream (grpc/doc/PROTOCOL-HTTP2.md): the
-// messages that come back, and how it ended. Compression is not asked for.
+// gRPC calls as a client has them, each on one HTTP/2 stream (gRPC over HTTP2): the
+// messages that come back, and how it ended. Those that were compressed are inflated here.
 import type { FieldList, Stream, StreamListener } from "#workloads/core/http2/index.ts";
 import { fieldOf, Http2Code } from "#workloads/core/http2/index.ts";
 
-import { bufferOf } from "../bytes/index.ts";
+import { bufferOf, Gathering } from "../bytes/index.ts";
 import { systemDeadlines, Timed } from "../clock/index.ts";
+import type { CallEnd } from "./call-end.ts";
+import { GrpcFailure } from "./failure.ts";
+import { inflateInTurn } from "./inflate.ts";
 import { MessageReader } from "./message-reader.ts";
 import { decodeGrpcMessage } from "./wire.ts";
 import { parseStatus, status } from "./status.ts";
-
-/** How a call ended. */
-export interface CallEnd {
-  readonly code: status;
-  readonly message: string;
-  /** What the server has said with its status; undefined = this side found it out itself. */
-  readonly trailers: FieldList | undefined;
-  /** False = the server has surely not begun to serve the call. */
-  readonly maybeSent: boolean;
-}
 
 /** Hears the answer to one call. Must not throw. */
 export interface AnswerListener {
@@ -40,6 +33,9 @@ export interface CallHost {
   ended?(): void;
 }
 
+/** A few bytes can become as many. */
+const INFLATED_BYTES_MAX = 64 * 1024 * 1024;
+
 /** See the head of the file. */
 export class ClientCall extends Timed implements StreamListener {
   /** undefined until the call has left. */
@@ -49,6 +45,11 @@ export class ClientCall extends Timed implements StreamListener {
   readonly #listener: AnswerListener;
   readonly #reader = new MessageReader(Number.POSITIVE_INFINITY);
   #httpStatus: number | undefined;
+  #encoding: string | undefined;
+  /** What has come since a compressed message that is being inflated; undefined = there is none. */
+  #later: Gathering | undefined;
+  /** The server has said everything. */
+  #hasAll = false;
   #trailers: FieldList | undefined;
   #hasEnded = false;
   #forgetSignal: (() => void) | undefined;
@@ -87,24 +88,34 @@ export class ClientCall extends Timed implements StreamListener {
 
   /** For the stream. */
   fields(fields: FieldList): void {
-    this.#httpStatus ??= Number(fieldOf(fields, ":status"));
+    if (this.#httpStatus === undefined) {
+      this.#httpStatus = Number(fieldOf(fields, ":status"));
+      this.#encoding = fieldOf(fields, "grpc-encoding");
+    }
     if (fieldOf(fields, "grpc-status") !== undefined) this.#trailers = fields;
   }
 
   /** For the stream. */
   data(bytes: Uint8Array): void {
+    if (this.#later !== undefined) {
+      this.#later.add(bytes, Number.POSITIVE_INFINITY);
+      return;
+    }
     const result = this.#reader.push(bufferOf(bytes));
-    if (result.kind !== "messages") {
-      this.#giveUp(status.INTERNAL, "the answer is malformed or compressed");
+    if (result.kind === "reject") {
+      this.#giveUp(status.INTERNAL, "the answer is malformed");
       return;
     }
     for (const message of result.messages) {
       if (!this.#hasEnded) this.#listener.message(message);
     }
+    if (result.kind === "compressed" && !this.#hasEnded) this.#inflate(result.compressed);
   }
 
   /** For the stream. */
   end(): void {
+    this.#hasAll = true;
+    if (this.#later !== undefined) return;
     const trailers = this.#trailers;
     if (trailers === undefined) this.#endWithoutStatus(Http2Code.noError);
     else {
@@ -133,6 +144,28 @@ export class ClientCall extends Timed implements StreamListener {
   /** For the stream. */
   closing(): void {
     this.#listener.closing?.();
+  }
+
+  /** Tells the message when it is inflated, and then what has come after it. */
+  #inflate(bytes: Buffer): void {
+    const later = new Gathering();
+    this.#later = later;
+    this.stream?.hold();
+    const message = {
+      ...{ bytes, encoding: this.#encoding, bytesMax: INFLATED_BYTES_MAX },
+      isWanted: () => !this.#hasEnded,
+    };
+    inflateInTurn(message, (result) => {
+      this.#later = undefined;
+      if (result instanceof GrpcFailure) {
+        this.#giveUp(result.status, `the answer cannot be read: ${result.message}`);
+        return;
+      }
+      this.stream?.release();
+      this.#listener.message(result);
+      this.data(later.take());
+      if (this.#hasAll) this.end();
+    });
   }
 
   #giveUp(code: status, message: string): void {
@@ -164,7 +197,7 @@ export class ClientCall extends Timed implements StreamListener {
   }
 }
 
-/** grpc/doc/http-grpc-status-mapping.md; any other is UNKNOWN. */
+/** gRPC's mapping of HTTP statuses; any other is UNKNOWN. */
 const CODE_OF_HTTP: ReadonlyMap<number, status> = new Map([
   [400, status.INTERNAL],
   [401, status.UNAUTHENTICATED],
@@ -176,7 +209,7 @@ const CODE_OF_HTTP: ReadonlyMap<number, status> = new Map([
   [504, status.UNAVAILABLE],
 ]);
 
-/** grpc/doc/PROTOCOL-HTTP2.md, "Errors"; any other is INTERNAL. */
+/** gRPC over HTTP2, "Errors"; any other is INTERNAL. */
 const CODE_OF_RESET: ReadonlyMap<number, status> = new Map<number, status>([
   [Http2Code.refusedStream, status.UNAVAILABLE],
   [Http2Code.cancel, status.CANCELLED],

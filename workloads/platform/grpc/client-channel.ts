@@ -47,6 +47,8 @@ export class ClientChannel {
     else if (nowMs < this.#triedAtMs + this.#retryMs) return last;
     else this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MS_MAX);
     this.#triedAtMs = nowMs;
+    // Calls in flight may still be answered.
+    last?.close();
     this.#connection = new ClientConnection(this.#target);
     return this.#connection;
   }

@@ -1,5 +1,6 @@
 import type { Duplex } from "node:stream";
 import { duplexPair } from "node:stream";
+import { gzipSync } from "node:zlib";
 
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 
@@ -62,6 +63,43 @@ function call(timeoutMs = 60_000, onStart?: (cancel: () => void) => void): Promi
 function trailersOnly(...trailers: FieldList): Serve {
   return (stream) => stream.sendFields(encodeFields([...GRPC, ...trailers]), true);
 }
+
+/** An answer of this body in this encoding. */
+function compressed(encoding: string, ...frames: readonly Buffer[]): Serve {
+  return (stream) => {
+    stream.sendFields(encodeFields([...GRPC, "grpc-encoding", encoding]), false);
+    for (const frame of frames) stream.send(frame);
+    stream.sendFields(encodeFields(["grpc-status", "0"]), true);
+  };
+}
+
+function flagged(message: Buffer): Buffer {
+  const frame = frameMessage(message);
+  frame[0] = 1;
+  return frame;
+}
+
+describe("an answer that was compressed", () => {
+  it("is inflated, also when its end has come meanwhile", async () => {
+    const text = "answer ".repeat(1000);
+    serve = compressed("gzip", flagged(gzipSync(text)));
+    expect(await call()).toMatchObject({ result: text });
+  });
+
+  it("is heard in order with those that were not", async () => {
+    serve = compressed("gzip", flagged(gzipSync("one")), frameMessage(Buffer.from("two")));
+    expect(await call()).toMatchObject({ result: "two" });
+  });
+
+  it("is refused where it cannot be read", async () => {
+    serve = compressed("gzip", flagged(Buffer.from("no gzip")));
+    expect(await call()).toMatchObject({ result: ["INTERNAL", "INTERNAL", expect.any(String)] });
+    serve = compressed("snappy", flagged(Buffer.from("?")));
+    expect(await call()).toMatchObject({
+      result: ["UNIMPLEMENTED", "UNIMPLEMENTED", expect.any(String)],
+    });
+  });
+});
 
 describe("ClientConnection", () => {
   it("hands over the message and headers, and answers what comes back", async () => {

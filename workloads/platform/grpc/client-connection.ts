@@ -1,6 +1,6 @@
 // One HTTP/2 connection for gRPC calls of one message, which is encoded already, on our own HTTP/2:
-// grpc-js takes several times the time and the memory for the same call (decision 0040). It never
-// connects again: whoever uses it opens another one.
+// grpc-js takes several times the time and the memory for the same call
+// (`docs/design/protocols.md`). It never connects again: its user opens another one.
 import type { Duplex } from "node:stream";
 
 import { EXCLUSIVE_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/demand/index.ts";
@@ -10,6 +10,7 @@ import type { DialTarget } from "../http2/index.ts";
 import { dial, Http2Transport } from "../http2/index.ts";
 import type { AnswerListener, CallHost } from "./client-call.ts";
 import { ClientCall } from "./client-call.ts";
+import { ACCEPTED_ENCODINGS } from "./inflate.ts";
 import { frameMessage } from "./message-reader.ts";
 
 /** One call over a {@link ClientConnection}. */
@@ -54,12 +55,16 @@ export class ClientConnection implements CallHost {
   #isConnected = false;
   #isReady = false;
   #isClosed = false;
+  #isLate = false;
 
-  /** `socket`: in place of a connection to the target. */
-  constructor(target: DialTarget, socket?: Duplex) {
+  /**
+   * `socket`: in place of a connection to the target, which is given up when it takes longer than
+   * `connectMs`.
+   */
+  constructor(target: DialTarget, socket?: Duplex, connectMs = CONNECT_MS) {
     this.#authority = target.address;
     this.#scheme = target.tls === undefined ? "http" : "https";
-    const used = socket ?? this.#connect(target);
+    const used = socket ?? this.#connect(target, connectMs);
     this.#isConnected = socket !== undefined;
     this.#transport = new Http2Transport(used, {
       role: "client",
@@ -76,9 +81,9 @@ export class ClientConnection implements CallHost {
     return this.#inflight;
   }
 
-  /** False once it was closed from either side. */
+  /** False once it was closed from either side, and while the server owes a sign of life. */
   get isOpen(): boolean {
-    return !this.#isClosed && this.#transport.connection.isOpen;
+    return !this.#isClosed && this.#transport.connection.isOpen && !this.#transport.isDoubtful;
   }
 
   /** Whether the server has ever spoken. */
@@ -94,6 +99,11 @@ export class ClientConnection implements CallHost {
   /** Whether anything can have reached the other side. */
   get isConnected(): boolean {
     return this.#isConnected;
+  }
+
+  /** Whether it was given up because it could not be made in time: another one may be. */
+  get isLate(): boolean {
+    return this.#isLate;
   }
 
   /** Starts a call; the listener may hear of its end before this returns. */
@@ -125,9 +135,12 @@ export class ClientConnection implements CallHost {
     this.#transport.destroy();
   }
 
-  #connect(target: DialTarget): Duplex {
+  #connect(target: DialTarget, connectMs: number): Duplex {
     const socket = dial(target);
-    const late = setTimeout(() => socket.destroy(new Error("no connection in time")), CONNECT_MS);
+    const late = setTimeout(() => {
+      this.#isLate = true;
+      socket.destroy(new Error("no connection in time"));
+    }, connectMs);
     late.unref();
     const connected = target.tls === undefined ? "connect" : "secureConnect";
     socket.once(connected, () => (this.#isConnected = true));
@@ -159,7 +172,7 @@ export class ClientConnection implements CallHost {
     const fields = [
       ...[":method", "POST", ":scheme", this.#scheme, ":path", path],
       ...[":authority", this.#authority, "te", "trailers", "content-type", "application/grpc"],
-      ...["grpc-timeout", `${timeoutMs}m`],
+      ...["grpc-accept-encoding", ACCEPTED_ENCODINGS, "grpc-timeout", `${timeoutMs}m`],
     ];
     for (const [name, value] of Object.entries(headers)) fields.push(name, value);
     const stream = connection.open(this.#encoder.encode(fields), call);

@@ -3,7 +3,7 @@
 import { errorMessage, PlatformError } from "#api/base/index.ts";
 import { fieldOf } from "#workloads/core/http2/index.ts";
 
-import type { CallEnd } from "./client-call.ts";
+import type { CallEnd } from "./call-end.ts";
 import { parseStatus, status, statusName } from "./status.ts";
 
 /** Trailer with the machine-readable reason, such as WRONG_PARTITION. */

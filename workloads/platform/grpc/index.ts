@@ -3,7 +3,8 @@ export { createGrpcClient } from "./client.ts";
 export type { ClientCallOptions, GrpcClient } from "./client.ts";
 export { UnaryAnswer } from "./client-answers.ts";
 export { ClientCall } from "./client-call.ts";
-export type { AnswerListener, CallEnd } from "./client-call.ts";
+export type { AnswerListener } from "./client-call.ts";
+export type { CallEnd } from "./call-end.ts";
 export { ClientConnection } from "./client-connection.ts";
 export { encodeMessage, methodPath, same } from "./definition.ts";
 export {
@@ -15,6 +16,8 @@ export {
 export type { FailureFields } from "./failure.ts";
 export { addHealthService } from "./health-service.ts";
 export type { HealthServiceOptions } from "./health-service.ts";
+export { inflateInTurn } from "./inflate.ts";
+export type { CompressedMessage } from "./inflate.ts";
 export { frameMessage } from "./message-reader.ts";
 export { addReflection } from "./reflection.ts";
 export { GRPC_MESSAGE_BYTES_MAX, startGrpcServer } from "./server.ts";

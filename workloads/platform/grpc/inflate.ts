@@ -1,4 +1,4 @@
-// Messages that a caller has compressed (grpc/doc/compression.md), inflated outside of the event
+// Messages that a caller has compressed, inflated outside of the event
 // loop.
 import { gunzip, inflate } from "node:zlib";
 

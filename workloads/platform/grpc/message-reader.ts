@@ -1,5 +1,5 @@
 // Cuts the body of an HTTP/2 stream into gRPC messages: one flag byte, a big-endian u32 length, the
-// message (grpc/doc/PROTOCOL-HTTP2.md). Never holds more than one message over the limit's size.
+// message (gRPC over HTTP2). Never holds more than one message over the limit's size.
 import { Gathering } from "../bytes/index.ts";
 
 /** Bytes in front of each message. */

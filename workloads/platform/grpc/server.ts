@@ -1,10 +1,12 @@
 // A gRPC server on our own HTTP/2: plaintext or mutual TLS by URI SAN, bounded end. That of grpc-js
-// takes several times as long for each call and leaves garbage that outlives it (decision 0040).
+// takes several times as long for each call and leaves garbage that outlives it
+// (`docs/design/protocols.md`).
 import type { Server, Socket } from "node:net";
 import { createServer } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { createServer as createTlsServer } from "node:tls";
 
+import { hostToBind } from "#api/base/index.ts";
 import type { FieldList, Stream, StreamListener } from "#workloads/core/http2/index.ts";
 import { encodeFields } from "#workloads/core/http2/index.ts";
 
@@ -17,11 +19,20 @@ import { GrpcServices, isGrpc, ServerCall } from "./call.ts";
 import { GrpcFailure } from "./failure.ts";
 import { status } from "./status.ts";
 
+/** An address, or the path of a Unix socket, which must not exist. */
+export type GrpcListen =
+  { readonly host: string; readonly port: number } | { readonly path: string };
+
 /** Where and for whom to listen. */
 export interface GrpcServerOptions {
-  readonly listen: { readonly host: string; readonly port: number };
+  readonly listen: GrpcListen;
   /** Mutual TLS; `admit` are the URI SANs that a client may have. Absent = plaintext. */
-  readonly tls?: { readonly folder: TlsFolder; readonly admit: readonly string[] };
+  readonly tls?: {
+    readonly folder: TlsFolder;
+    readonly admit: readonly string[];
+    /** Clients of older versions are served on the same port. */
+    readonly allowsPlaintext?: boolean;
+  };
   /** Largest message received; 16 MiB by default. */
   readonly maxMessageBytes?: number;
   /** For clients that are not our own: whoever does not read its answers is cut. */
@@ -30,6 +41,7 @@ export interface GrpcServerOptions {
 
 /** A server that listens. */
 export interface GrpcServer {
+  /** 0 on a Unix socket. */
   readonly port: number;
   /** Ends long streams, lets calls end for `graceMs`, then cuts them. */
   close(graceMs: number): Promise<void>;
@@ -114,10 +126,34 @@ function listener({ tls }: GrpcServerOptions, serve: OnSocket): Server {
     (socket) => serve(socket, refusalOf(socket, admitted)),
   );
   const forget = folder.onRenewed(() => server.setSecureContext(contextOf(folder)));
-  server.on("close", forget);
   // A client that is not let in is the client's trouble; its side says why.
   server.on("tlsClientError", (_error, socket) => socket.destroy());
-  return server;
+  const outer = tls.allowsPlaintext === true ? eitherServer(server, serve) : server;
+  outer.on("close", forget);
+  return outer;
+}
+
+/** The first byte of a TLS connection: a record of the handshake. */
+const TLS_HANDSHAKE = 22;
+
+/** Hands each connection to the TLS server or serves it, by its first byte. */
+function eitherServer(server: Server, serve: OnSocket): Server {
+  return createServer((socket) => {
+    const silent = setTimeout(() => socket.destroy(), HANDSHAKE_MS);
+    socket.once("close", () => clearTimeout(silent));
+    socket.on("error", () => socket.destroy());
+    socket.once("readable", () => {
+      clearTimeout(silent);
+      const head = socket.read() as Buffer | null;
+      if (head === null) return;
+      socket.unshift(head);
+      // Streams flow again only after this event is over.
+      setImmediate(() => {
+        if (head[0] === TLS_HANDSHAKE) server.emit("connection", socket);
+        else serve(socket, undefined);
+      });
+    });
+  });
 }
 
 function contextOf(folder: TlsFolder) {
@@ -137,9 +173,12 @@ function bind(server: Server, listen: GrpcServerOptions["listen"]): Promise<numb
   return new Promise((resolve, reject) => {
     // It stays: one connection that cannot be accepted is no reason to end.
     server.on("error", reject);
-    server.listen(listen.port, listen.host, () => {
-      const address = server.address();
-      resolve(typeof address === "object" && address !== null ? address.port : listen.port);
-    });
+    server.listen(
+      "path" in listen ? listen : { port: listen.port, host: hostToBind(listen.host) },
+      () => {
+        const address = server.address();
+        resolve(typeof address === "object" && address !== null ? address.port : 0);
+      },
+    );
   });
 }

@@ -1,4 +1,4 @@
-// Codes of gRPC (grpc/doc/statuscodes.md) by the names that callers see. grpc-js has the same, but
+// Codes of gRPC by the names that callers see. grpc-js has the same, but
 // no workload needs the rest of it.
 import { GrpcCode } from "#api/workload/reasons.ts";
 

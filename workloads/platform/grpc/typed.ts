@@ -102,7 +102,7 @@ function unary(method: DescMethod, handler: UnaryHandler<DescMethod>): GrpcMetho
     const request = requestOf(method, bytes, call);
     if (request === undefined) return undefined;
     const context = new Context(call);
-    handler(request, context)
+    answerOf(handler, request, context)
       .then((response) => {
         call.write(toBinary(method.output, response));
         call.finish();
@@ -113,6 +113,19 @@ function unary(method: DescMethod, handler: UnaryHandler<DescMethod>): GrpcMetho
 }
 
 type Message = MessageShape<DescMethod["input"]>;
+
+/** What a handler throws before it returns a promise ends its call, too, and not the process. */
+function answerOf(
+  handler: UnaryHandler<DescMethod>,
+  request: Message,
+  context: ServerContext,
+): ReturnType<UnaryHandler<DescMethod>> {
+  try {
+    return handler(request, context);
+  } catch (cause: unknown) {
+    return Promise.reject(cause);
+  }
+}
 
 function requestOf(method: DescMethod, bytes: Buffer, call: ServerCall): Message | undefined {
   try {

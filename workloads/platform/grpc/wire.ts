@@ -1,4 +1,4 @@
-// How gRPC writes a timeout and a message in fields (grpc/doc/PROTOCOL-HTTP2.md).
+// How gRPC writes a timeout and a message in fields (gRPC over HTTP2).
 
 const UNIT_MS: Readonly<Record<string, number>> = {
   H: 3_600_000,

@@ -4,6 +4,8 @@ import xxhash from "xxhash-addon";
 
 import type { Hasher } from "#api/base/index.ts";
 
+export { isSameProof, volumeKeyOf, volumeProof } from "./volume-key.ts";
+
 /** XXH3 64-bit, seed 0, default secret. Reads `data` only during the call. */
 export const xxh3: Hasher = (data) => {
   const view = Buffer.from(data.buffer, data.byteOffset, data.byteLength);

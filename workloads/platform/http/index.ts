@@ -1,12 +1,12 @@
 // The health and metrics port of every workload: /healthz, /readyz, /metrics over plain HTTP.
-import type { IncomingMessage, ServerResponse } from "node:http";
+import type { IncomingMessage } from "node:http";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 
 import type { Registry } from "prom-client";
 
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorReasons, hostToBind } from "#api/base/index.ts";
 
 /** What the port answers. A check answers undefined when well, else the reason. */
 export interface HealthServerOptions {
@@ -25,18 +25,39 @@ export interface HealthServer {
   close(): Promise<void>;
 }
 
-/** Listens, or throws the system's error (EADDRINUSE and so on). Port 0 picks a free one. */
-export async function startHealthServer(options: HealthServerOptions): Promise<HealthServer> {
+/** What a page answers. */
+export interface Page {
+  readonly status: number;
+  readonly type: string;
+  readonly body: string;
+}
+
+/** A page of plain text. */
+export function textPage(status: number, body: string): Page {
+  return { status, type: "text/plain", body };
+}
+
+/**
+ * Serves small pages over plain HTTP. Listens, or throws the system's error (EADDRINUSE and so on).
+ * Port 0 picks a free one.
+ */
+export async function servePages(
+  { listen, log }: Pick<HealthServerOptions, "listen" | "log">,
+  pageOf: (request: IncomingMessage) => Promise<Page>,
+): Promise<HealthServer> {
   const server = createServer((request, response) => {
-    answer(options, request, response).catch((cause: unknown) => {
-      options.log.error("health request failed", { error: errorMessage(cause) });
+    const answer = async (): Promise<void> => {
+      const { status, type, body } = await pageOf(request);
+      response.writeHead(status, { "content-type": type }).end(body);
+    };
+    answer().catch((cause: unknown) => {
+      log.error("health request failed", { error: errorReasons(cause) });
       response.destroy();
     });
   });
-  server.keepAliveTimeout = 5000;
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
-    server.listen(options.listen.port, options.listen.host, () => {
+    server.listen(listen.port, hostToBind(listen.host), () => {
       server.off("error", reject);
       resolve();
     });
@@ -51,39 +72,30 @@ export async function startHealthServer(options: HealthServerOptions): Promise<H
   };
 }
 
-async function answer(
-  options: HealthServerOptions,
-  request: IncomingMessage,
-  response: ServerResponse,
-): Promise<void> {
-  if (request.method !== "GET" && request.method !== "HEAD") {
-    send(response, 405, "method not allowed\n");
-    return;
-  }
-  switch (request.url?.split("?", 1)[0]) {
-    case "/health":
-    case "/healthz":
-      sendCheck(response, options.live?.(), "ok");
-      return;
-    case "/readyz":
-      sendCheck(response, (options.ready ?? options.live)?.(), "ready");
-      return;
-    case "/metrics":
-      response.setHeader("content-type", options.registry.contentType);
-      send(response, 200, await options.registry.metrics());
-      return;
-    default:
-      send(response, 404, "not found\n");
-  }
+/** Serves {@link HealthServerOptions}; as {@link servePages}. */
+export function startHealthServer(options: HealthServerOptions): Promise<HealthServer> {
+  const { registry, live, ready = live } = options;
+  return servePages(options, async ({ method, url }) => {
+    if (method !== "GET" && method !== "HEAD") return textPage(405, "method not allowed\n");
+    switch (url?.split("?", 1)[0]) {
+      case "/health":
+      case "/healthz":
+        return checkPage(live?.(), "ok");
+      case "/readyz":
+        return checkPage(ready?.(), "ready");
+      case "/metrics":
+        return metricsPage(registry);
+      default:
+        return textPage(404, "not found\n");
+    }
+  });
 }
 
-function sendCheck(response: ServerResponse, problem: string | undefined, well: string): void {
-  if (problem === undefined) send(response, 200, well);
-  else send(response, 503, `${problem}\n`);
+/** What Prometheus reads. */
+export async function metricsPage(registry: Registry): Promise<Page> {
+  return { status: 200, type: registry.contentType, body: await registry.metrics() };
 }
 
-function send(response: ServerResponse, status: number, body: string): void {
-  if (!response.hasHeader("content-type")) response.setHeader("content-type", "text/plain");
-  response.statusCode = status;
-  response.end(body);
+function checkPage(problem: string | undefined, well: string): Page {
+  return problem === undefined ? textPage(200, well) : textPage(503, `${problem}\n`);
 }

@@ -7,7 +7,7 @@ import { serverCheck } from "../tls/index.ts";
 
 /** Whom to connect to. */
 export interface DialTarget {
-  /** host:port, an IPv6 address in brackets. */
+  /** host:port, an IPv6 address in brackets; or unix:PATH. */
   readonly address: string;
   /** Mutual TLS with a server of this URI SAN. Absent = plaintext. */
   readonly tls?: { readonly folder: TlsFolder; readonly serverIdentity: string };
@@ -16,10 +16,12 @@ export interface DialTarget {
 /** Peers are known by URI SAN; a numeric address is no valid name for TLS. */
 const SERVER_NAME = "member.oaas";
 
+const UNIX = "unix:";
 const PORT_MAX = 65_535;
 
 /** A socket that connects, or fails to. Bytes that are written at once wait for that. */
 export function dial({ address, tls }: DialTarget): Socket {
+  if (address.startsWith(UNIX)) return connect({ path: address.slice(UNIX.length) });
   const at = address.lastIndexOf(":");
   const host = address.slice(0, at).replace(/^\[|\]$/g, "");
   const port = Number(address.slice(at + 1));

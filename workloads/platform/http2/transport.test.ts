@@ -71,13 +71,19 @@ it("asks a server that works for long no more often than grpc-go allows", async 
   transport.destroy();
 });
 
-it("gives up a peer that is asked and says nothing", async () => {
+it("waits five minutes for a peer that says nothing, and prefers others meanwhile", async () => {
   const [near] = duplexPair();
   const ends: unknown[] = [];
   const transport = new Http2Transport(near, { role: "client", onClose: (why) => ends.push(why) });
   const gone: unknown[] = [];
   transport.connection.open(REQUEST, { ...IGNORE, gone: (code) => gone.push(code) });
-  await pass(4);
+  await pass(2);
+  expect(transport.isDoubtful).toBe(false);
+  await pass(2);
+  expect(transport.isDoubtful).toBe(true);
+  await pass(15);
+  expect(ends).toEqual([]);
+  await pass(2);
   expect([ends, gone]).toEqual([["the peer is silent"], [undefined]]);
 });
 
@@ -120,11 +126,11 @@ it("reads what has come while this process did not run before it judges a peer",
     opened: () => IGNORE,
     onClose: (why) => ends.push(why),
   });
-  await pass(2);
+  await pass(20);
   // It is there, and is handed over once the timers have run.
   setImmediate(() => far.write("PRI"));
   await pass(1);
   expect(ends).toEqual([]);
-  await pass(2);
+  await pass(21);
   expect(ends).toEqual(["the peer is silent"]);
 });

@@ -1,5 +1,7 @@
 // Drives an HTTP/2 connection over a socket: what is said at once is one write, a peer that does
-// not read holds up its own data alone, and one that is silent is asked.
+// not read holds up its own data alone, and one that is silent is asked. Silence is no proof of an
+// end: a program that computes or pauses a download neither reads nor answers. The kernel of a host
+// that is there answers for it meanwhile, and finds one that is gone within half a minute.
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 
@@ -31,8 +33,15 @@ const STREAM_WINDOW_BYTES = 1024 * 1024;
 const WINDOW_BYTES = 8 * 1024 * 1024;
 /** Bytes that the socket has not sent before data waits in its stream instead. */
 const CONGESTED_BYTES = 1024 * 1024;
-/** A peer that says nothing for that long is asked, and given up if it says nothing again. */
-const SILENCE_MS = 15_000;
+/** How often it is looked whether the peer has said anything; also the kernel's first question. */
+const LOOK_MS = 15_000;
+/**
+ * A peer that was silent at so many looks is asked. Later than the kernel has asked ten times: it
+ * stops to while something of ours is under way.
+ */
+const SILENT_LOOKS = 2;
+/** A peer that was asked and silent at so many looks is given up: after five minutes. */
+const SILENT_LOOKS_MAX = 20;
 /**
  * grpc-go ends a connection, and the calls on it, at the fourth PING without a message of its own
  * in between, and sooner if nothing is in flight. The kernel keeps watch over the rest.
@@ -68,6 +77,8 @@ export class Http2Transport {
   #isFlushing = false;
   #isHeard = true;
   #isAsked = false;
+  /** Looks since the peer has said anything. */
+  #silentLooks = 0;
   #problem: string | undefined;
 
   /** The socket's errors and its end are handled here from now on. */
@@ -92,7 +103,7 @@ export class Http2Transport {
       streamWindowBytes: STREAM_WINDOW_BYTES,
       windowBytes: WINDOW_BYTES,
     });
-    if (socket instanceof Socket) socket.setNoDelay(true).setKeepAlive(true, SILENCE_MS);
+    if (socket instanceof Socket) socket.setNoDelay(true).setKeepAlive(true, LOOK_MS);
     const onHeard = options.role === "client" ? options.onHeard : undefined;
     socket.on("data", (bytes: Buffer) => {
       this.#isHeard = true;
@@ -104,7 +115,7 @@ export class Http2Transport {
     socket.on("end", () => socket.end());
     socket.on("close", () => this.#closed());
     // What has arrived while this process did not run is read first.
-    this.#watch = setInterval(() => setImmediate(() => this.#listen()), SILENCE_MS);
+    this.#watch = setInterval(() => setImmediate(() => this.#listen()), LOOK_MS);
     this.#watch.unref();
   }
 
@@ -116,6 +127,11 @@ export class Http2Transport {
   /** Why the connection ended, as far as it is known. */
   get problem(): string | undefined {
     return this.#problem;
+  }
+
+  /** The peer owes an answer to a question: whatever has time is better said to another one. */
+  get isDoubtful(): boolean {
+    return this.#isAsked && !this.#isHeard && this.#silentLooks > SILENT_LOOKS;
   }
 
   /** Sends what is to be sent, then closes; what is in flight fails. */
@@ -151,17 +167,17 @@ export class Http2Transport {
   }
 
   #listen(): void {
-    if (!this.#isHeard && this.#isAsked) {
-      this.destroy("the peer is silent");
-      return;
-    }
-    if (this.#isStalled()) {
-      this.destroy("the peer takes nothing of what it asked for");
-      return;
-    }
-    this.#isAsked = !this.#isHeard && this.#mayAsk();
+    this.#silentLooks = this.#isHeard ? 0 : this.#silentLooks + 1;
+    if (this.#isHeard) this.#isAsked = false;
     this.#isHeard = false;
-    if (this.#isAsked) this.connection.ping();
+    if (this.#isAsked && this.#silentLooks >= SILENT_LOOKS_MAX) {
+      this.destroy("the peer is silent");
+    } else if (this.#isStalled()) {
+      this.destroy("the peer takes nothing of what it asked for");
+    } else if (!this.#isAsked && this.#silentLooks >= SILENT_LOOKS && this.#mayAsk()) {
+      this.#isAsked = true;
+      this.connection.ping();
+    }
   }
 
   #isStalled(): boolean {

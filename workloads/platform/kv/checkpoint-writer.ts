@@ -131,9 +131,13 @@ interface Slice {
 /** The checkpoint as the oldest layer of a reading. */
 export function checkpointLayer(checkpoint: Checkpoint): Layer {
   return {
-    page: ({ start, end }, options) =>
+    page: ({ start, end }, options, isHidden) =>
       checkpoint
-        .page({ start: textBytes(start), end: textBytes(end ?? AFTER_ALL) }, options)
+        .page(
+          { start: textBytes(start), end: textBytes(end ?? AFTER_ALL) },
+          options,
+          isHidden && ((key) => isHidden(byteText(key))),
+        )
         .map(({ key, sealed }) => ({ text: byteText(key), key, sealed })),
   };
 }

@@ -394,7 +394,7 @@ export class LogEngine implements KvEngine {
 
   async #writeFrozen(): Promise<void> {
     const frozen = this.#frozen;
-    assert(frozen !== undefined, "what is written was frozen");
+    assert(frozen !== undefined, "a checkpoint writes a frozen overlay");
     try {
       await this.#writer.write(frozen, () => this.#logBytes() > this.#parts.limits.logBytesMax);
     } catch (cause: unknown) {

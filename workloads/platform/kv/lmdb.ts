@@ -1,6 +1,6 @@
 // LMDB under the store. Durable before resolved (`overlappingSync: false`; with the default,
 // readers see a commit whose sync has failed), and no second try after an error: what is on disk is
-// unknown then. LMDB has no checksums on its pages, so that whoever writes values seals them.
+// unknown then. LMDB has no checksums on its pages, so that the writers of values seal them.
 import { statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 
@@ -59,21 +59,29 @@ export class LmdbFile implements Checkpoint {
     return this.#db.getBinary(bufferOf(key));
   }
 
-  page(range: StoreRange, options: Required<ScanOptions>): readonly SealedItem[] {
+  page(
+    range: StoreRange,
+    { reverse, limit }: Required<ScanOptions>,
+    isHidden?: (key: Uint8Array) => boolean,
+  ): readonly SealedItem[] {
     const start = bufferOf(range.start);
     const end = bufferOf(range.end);
-    const { reverse, limit } = options;
-    const items = reverse
-      ? this.#db.getRange({
+    const options = reverse
+      ? {
           ...{ start: end, end: start, reverse, limit },
           ...{ exclusiveStart: true, inclusiveEnd: true },
-        })
-      : this.#db.getRange({ start, end, limit });
+        }
+      : { start, end, limit };
     const page: SealedItem[] = [];
-    for (const { key, value } of items) {
-      page.push({ key, sealed: value });
-      this.#passedBytes += key.byteLength + value.byteLength;
+    if (isHidden === undefined) {
+      for (const { key, value } of this.#db.getRange(options)) page.push({ key, sealed: value });
+    } else {
+      for (const key of [...this.#db.getKeys(options)]) {
+        // Both are read in one turn and so in one transaction.
+        page.push({ key, sealed: isHidden(key) ? EMPTY : (this.#db.getBinary(key) ?? EMPTY) });
+      }
     }
+    for (const { key, sealed } of page) this.#passedBytes += key.byteLength + sealed.byteLength;
     this.#release();
     return page;
   }
@@ -125,10 +133,8 @@ export class LmdbFile implements Checkpoint {
    * the pages that the transaction may add before it begins.
    */
   async room(writes: readonly SealedWrite[]): Promise<void> {
-    let needed = writes.length * PAGES_PER_WRITE * PAGE_BYTES + ROOM_BYTES;
-    for (const { key, sealed } of writes) {
-      needed += key.byteLength + (sealed?.byteLength ?? 0);
-    }
+    const { pageSize } = this.#db.getStats() as LmdbStats;
+    const needed = roomFor(writes, pageSize);
     const { liveBytes, fileBytes } = this.usage();
     if (fileBytes - liveBytes >= needed) return;
     const { bavail, bsize } = await statfs(dirname(this.#path));
@@ -158,12 +164,19 @@ export class LmdbFile implements Checkpoint {
  * and keeps the old, so that pages would be mapped, and counted, twice.
  */
 const MAP_BYTES = 64 * 2 ** 30;
+const EMPTY = Buffer.alloc(0);
 const PASSED_BYTES_MAX = 32 * 2 ** 20;
 /** Pages that one write may copy; those near the root are shared by all. */
 const PAGES_PER_WRITE = 2;
-const PAGE_BYTES = 4096;
 /** For the list of free pages, and for others who write to the same disk meanwhile. */
 const ROOM_BYTES = 1024 * 1024;
+
+/** Bytes that a transaction with these writes may add to a file with such pages. */
+export function roomFor(writes: readonly SealedWrite[], pageBytes: number): number {
+  let needed = writes.length * PAGES_PER_WRITE * pageBytes + ROOM_BYTES;
+  for (const { key, sealed } of writes) needed += key.byteLength + (sealed?.byteLength ?? 0);
+  return needed;
+}
 
 /** Why a commit of lmdb failed; lmdb tells it apart from the failure itself, a moment later. */
 async function rootOf(cause: unknown): Promise<unknown> {

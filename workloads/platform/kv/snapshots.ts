@@ -71,7 +71,11 @@ export async function takeSnapshot(
       await view.turn();
     }
     const { bytes, count } = await writer.finish();
-    return { bytes, count, chunks: (from = 0) => chunksOf(file, from, bytes), discard };
+    return {
+      ...{ bytes, count, discard },
+      chunks: (from = 0) => chunksOf(file, from, bytes),
+      items: () => itemsOf(ground, file),
+    };
   } catch (cause: unknown) {
     await discard();
     throw cause;
@@ -208,6 +212,15 @@ class SnapshotWriter {
 async function* chunksOf(file: DiskFile, from: number, size: number): AsyncGenerator<Uint8Array> {
   for (let at = from; at < size; at += CHUNK_BYTES) {
     yield await file.read(at, Math.min(CHUNK_BYTES, size - at));
+  }
+}
+
+async function* itemsOf(
+  ground: EngineGround,
+  file: DiskFile,
+): AsyncGenerator<readonly StoreWrite[]> {
+  for await (const { records } of framesOf(ground, file)) {
+    if (records.length > 0) yield records.map((record) => unsealed(ground, record));
   }
 }
 

@@ -6,6 +6,7 @@ import type { Logger as PinoLogger } from "pino";
 import { pino } from "pino";
 
 import type { LogFields, Logger } from "#api/base/index.ts";
+import { lineFields } from "#api/base/index.ts";
 
 /** How to log. `write` gets whole lines; the default is a synchronous write to stderr. */
 export interface LogOptions {
@@ -45,13 +46,14 @@ export const silentLogger: Logger = {
   child: () => silentLogger,
 };
 
-function wrap(logger: PinoLogger): Logger {
+/** `bound`: what every line tells. pino would write a field again that a line has, too. */
+function wrap(logger: PinoLogger, bound: LogFields = {}): Logger {
   return {
-    debug: (message, fields) => logger.debug(fields ?? {}, message),
-    info: (message, fields) => logger.info(fields ?? {}, message),
-    warn: (message, fields) => logger.warn(fields ?? {}, message),
-    error: (message, fields) => logger.error(fields ?? {}, message),
-    child: (fields) => wrap(logger.child(fields)),
+    debug: (message, fields) => logger.debug(lineFields(bound, fields), message),
+    info: (message, fields) => logger.info(lineFields(bound, fields), message),
+    warn: (message, fields) => logger.warn(lineFields(bound, fields), message),
+    error: (message, fields) => logger.error(lineFields(bound, fields), message),
+    child: (fields) => wrap(logger, { ...bound, ...fields }),
   };
 }
 

@@ -2,5 +2,5 @@
 export { Endings } from "./endings.ts";
 export type { Ending } from "./endings.ts";
 export { Kept } from "./kept.ts";
-export { Counts } from "./series.ts";
-export type { Count } from "./series.ts";
+export { addMeasured, Counts, Timing } from "./series.ts";
+export type { Count, Line } from "./series.ts";

@@ -1,7 +1,12 @@
 // Counters and histograms for what happens thousands of times a second. prom-client looks up the
 // labels of every value, which costs more than what is counted: here who counts asks for the series
 // of its labels once, and keeps it. The names and lines at a scrape are prom-client's.
-import type { CounterConfiguration, Histogram, HistogramConfiguration } from "prom-client";
+import type {
+  CounterConfiguration,
+  Histogram,
+  HistogramConfiguration,
+  Registry,
+} from "prom-client";
 import { Counter } from "prom-client";
 
 /** Values of labels by name. */
@@ -82,10 +87,23 @@ export class Timing {
   }
 }
 
-interface Line {
-  readonly metricName: string;
+/** One line of a metric. */
+export interface Line {
+  /** Where it is not that of the metric. */
+  readonly metricName?: string;
   readonly labels: Labels;
   readonly value: number;
+}
+
+/** Adds a metric whose lines are asked for at a scrape. */
+export function addMeasured(
+  registry: Pick<Registry, "registerMetric">,
+  about: { readonly name: string; readonly help: string; readonly type: string },
+  lines: () => readonly Line[],
+): void {
+  const get = () => Promise.resolve({ ...about, values: lines(), aggregator: "sum" });
+  // At a scrape a registry asks for nothing else.
+  registry.registerMetric({ ...about, get } as unknown as Histogram);
 }
 
 /** A histogram whose series are kept by who measures. */
@@ -96,16 +114,11 @@ export class Timings {
   constructor(config: Omit<HistogramConfiguration<string>, "collect" | "enableExemplars">) {
     const { name, help, buckets = [], registers = [] } = config;
     this.#bounds = buckets;
-    const metric = {
-      name,
-      type: "histogram",
-      get: () => {
-        const values = this.#series.flatMap((one) => one.lines(name));
-        return Promise.resolve({ name, help, type: "histogram", values, aggregator: "sum" });
-      },
-    };
-    // At a scrape a registry asks for nothing else.
-    for (const registry of registers) registry.registerMetric(metric as unknown as Histogram);
+    for (const registry of registers) {
+      addMeasured(registry, { name, help, type: "histogram" }, () =>
+        this.#series.flatMap((one) => one.lines(name)),
+      );
+    }
   }
 
   /** A series; asked for once for the same labels. */

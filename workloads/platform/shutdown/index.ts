@@ -1,7 +1,7 @@
 // The end of a process: steps in order, each bounded in time together, then exit. A second signal
 // ends it at once.
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorReasons } from "#api/base/index.ts";
 
 /** One thing to close. Steps run in the order in which they were given. */
 export interface ShutdownStep {
@@ -41,7 +41,7 @@ export async function runShutdown(
         await step.run();
       } catch (cause: unknown) {
         failed.push(step.name);
-        options.log.error("shutdown step failed", { step: step.name, error: errorMessage(cause) });
+        options.log.error("shutdown step failed", { step: step.name, error: errorReasons(cause) });
       }
       open.delete(step.name);
     }

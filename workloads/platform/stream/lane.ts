@@ -1,7 +1,7 @@
 // One stream of a link, from the calling side: many calls in flight, a deadline for each. The
 // stream opens with the first call and again after a loss; a call is never sent twice. A peer that
 // falls silent may be dead, or may not get to run: until it speaks again or is surely gone, calls
-// that somebody else can answer are given up, the others wait and new ones do not leave.
+// that another peer can answer are given up, the others wait and new ones do not leave.
 import type { Logger, Rope } from "#api/base/index.ts";
 import { assertNever, errorMessage, joined, ropeBytes } from "#api/base/index.ts";
 import { DataStream, Link, Method } from "#api/gen/oaas-stream_pb.ts";

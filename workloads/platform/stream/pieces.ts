@@ -68,7 +68,7 @@ export class Assemblies {
   drop(id: number): void {
     if (!this.has(id)) return;
     this.#bytes -= this.#open.get(id)?.bytes ?? 0;
-    assert(this.#bytes >= 0, "what is dropped was counted");
+    assert(this.#bytes >= 0, "dropped pieces were counted");
     this.#open.delete(id);
   }
 

@@ -1,6 +1,6 @@
-// Who calls when a function calls another one. Whoever calls a function gives it a credential that
-// names the class whose function it is, signed with its own certificate; the function hands it on
-// with its calls.
+// The caller's identity when a function calls another one. The caller of a function gives it a
+// credential that names the class whose function it is, signed with its own certificate; the
+// function hands it on with its calls.
 //
 //   class "/" end in milliseconds | certificate, DER | signature     each base64url, joined by "."
 import { sign, verify, X509Certificate } from "node:crypto";

@@ -1,4 +1,4 @@
-// Certificates from a folder that somebody else renews: ca.crt (one or two authorities while one
+// Certificates from a folder that another program renews: ca.crt (one or two authorities while one
 // rotates), tls.crt, tls.key. Read again when they change; a half-written set is never used, the
 // last good one stays. New connections use the new set, open ones live on.
 import { X509Certificate, createPrivateKey } from "node:crypto";
@@ -7,7 +7,7 @@ import { join } from "node:path";
 import type { PeerCertificate } from "node:tls";
 
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage, PlatformError } from "#api/base/index.ts";
+import { errorMessage, errorReasons, PlatformError } from "#api/base/index.ts";
 
 import { isAdmitted } from "./identity.ts";
 
@@ -57,7 +57,7 @@ export class TlsFolder {
     } catch (cause: unknown) {
       this.#log.warn("certificates not renewed", {
         folder: this.#path,
-        error: errorMessage(cause),
+        error: errorReasons(cause),
       });
       return false;
     }

@@ -1,5 +1,6 @@
-// What the caches of a process do not show as the API server has it. A process whose watch waits out
-// a pause has not seen the last change yet: whoever measures rest before that measures its work.
+// What the caches of a process do not show as the API server has it. A process whose watch waits
+// out a pause has not seen the last change yet: a measurement of rest before that measures its
+// work.
 import { exactDifferences } from "../../apply/match.ts";
 import { compileSelector } from "../../client/paths.ts";
 import type { Informer } from "../../cache/informers.ts";

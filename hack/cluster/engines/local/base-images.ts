@@ -1,15 +1,17 @@
-// The two images that a node needs before anything is loaded: the pause program that holds a pod's
-// namespaces, and a busybox to look around with. Written as one docker archive.
+// The two images that a node needs before anything is loaded, both with busybox: one holds a pod's
+// namespaces, the other is there to look around with. Written as one docker archive.
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pack } from "tar-stream";
 import type { Pack } from "tar-stream";
-import type { Binaries } from "../../build/binaries.ts";
 import { cachesFolder } from "../../build/binaries.ts";
 import { check, ClusterError } from "../../run.ts";
 import type { CommandRunner } from "../../run.ts";
 import { BUSYBOX_IMAGE, PAUSE_IMAGE } from "./node-config.ts";
+
+/** First process of a pod: holds the namespaces, reaps orphans (`wait` does), ends on SIGTERM. */
+const PAUSE = "trap 'exit 0' TERM INT; while :; do sleep 86400 & wait; done";
 
 interface ImageFiles {
   readonly reference: string;
@@ -19,12 +21,11 @@ interface ImageFiles {
 }
 
 /** Path of the archive with both images; made once per content. */
-export async function baseImages(runner: CommandRunner, programs: Binaries): Promise<string> {
-  const pause = readFileSync(programs.path("pause"));
+export async function baseImages(runner: CommandRunner): Promise<string> {
   const path = ["/usr/bin/busybox", "/bin/busybox"].find(existsSync);
   if (path === undefined) throw new ClusterError("CLUSTER_HOST", "busybox is not installed");
   const busybox = readFileSync(path);
-  const key = createHash("sha256").update("1").update(pause).update(busybox).digest("hex");
+  const key = createHash("sha256").update(PAUSE).update(busybox).digest("hex");
   const folder = join(cachesFolder(), "images");
   const archive = join(folder, `node-base-${key.slice(0, 12)}.tar`);
   if (existsSync(archive)) return archive;
@@ -32,9 +33,9 @@ export async function baseImages(runner: CommandRunner, programs: Binaries): Pro
   const bytes = await archiveOf([
     {
       reference: PAUSE_IMAGE,
-      entrypoint: ["/pause"],
-      files: [{ name: "pause", data: pause }],
-      links: [],
+      entrypoint: ["/bin/sh", "-c", PAUSE],
+      files: [{ name: "bin/busybox", data: busybox }],
+      links: ["sh", "sleep"].map((applet) => ({ name: `bin/${applet}`, target: "busybox" })),
     },
     {
       reference: BUSYBOX_IMAGE,
@@ -51,7 +52,8 @@ export async function baseImages(runner: CommandRunner, programs: Binaries): Pro
   return archive;
 }
 
-async function archiveOf(images: readonly ImageFiles[]): Promise<Buffer> {
+/** A docker archive with these images. */
+export async function archiveOf(images: readonly ImageFiles[]): Promise<Buffer> {
   const outer = pack();
   const manifest: unknown[] = [];
   for (const image of images) {

@@ -25,7 +25,7 @@ const layout = clusterLayout({ name: "dev", slot: 1, nodeCount: 2, base: "/state
 const bare = clusterLayout({ name: "bare", slot: 1, nodeCount: 0, base: "/state" });
 const node = layout.nodes[0];
 if (node === undefined) throw new Error("no node");
-const disks = nodeDisks({ volumes: 2, volumeMib: 64, raw: 1, rawMib: 128 });
+const disks = nodeDisks({ volumes: 2, volumeMib: 64, large: 0, raw: 1, rawMib: 128 });
 
 test("etcd listens on the cluster's own loopback address only", () => {
   const urls = etcdArgs(layout).filter((arg) => arg.includes("://"));

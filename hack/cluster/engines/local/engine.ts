@@ -100,11 +100,11 @@ async function up(context: LocalContext, spec: ClusterSpec): Promise<Cluster> {
   if (found !== undefined) say(`clearing what is left of cluster ${spec.name}`);
   await clear(context, spec.name);
   await assertHost(context, { nodes: nodeCount > 0 });
-  const programs = await ensureBinaries(
-    context.runner,
-    say,
-    nodeCount === 0 ? ["kube", "etcd"] : undefined,
-  );
+  const programs = await ensureBinaries(context.runner, say, ["kube", "etcd"]);
+  // The DNS server is needed last; on a first start it is compiled while the rest comes up.
+  const dnsProgram =
+    nodeCount === 0 ? Promise.resolve() : ensureBinaries(context.runner, say, ["coredns"]);
+  dnsProgram.catch(() => undefined); // `start` awaits it
   const startedAt = performance.now();
   const owner = process.env["OAAS_CLUSTER_OWNER"];
   const state: ClusterState = {
@@ -120,7 +120,7 @@ async function up(context: LocalContext, spec: ClusterSpec): Promise<Cluster> {
   };
   writeState(base, state);
   try {
-    await start(context, state, programs);
+    await start(context, state, programs, dnsProgram);
   } catch (cause) {
     // Nobody gets a handle to a cluster that never was up, so nobody could take it down.
     const logs = join(cachesFolder(), "failed", spec.name);
@@ -139,6 +139,7 @@ async function start(
   context: LocalContext,
   state: ClusterState,
   programs: Binaries,
+  dnsProgram: Promise<unknown>,
 ): Promise<void> {
   const layout = layoutOf(context.base, state);
   const options = { controllerManager: state.controllerManager, audit: state.audit };
@@ -158,7 +159,7 @@ async function start(
     await startScheduler(layout, programs);
   })();
   await together([prepared.network, prepared.nodes, controlPlane]);
-  await bringUpNodes(context, layout, state, programs);
+  await bringUpNodes(context, layout, state, programs, dnsProgram);
 }
 
 /** Removes processes, nodes, network and files of a cluster, however much of it is there. */

@@ -19,6 +19,8 @@ export const PAUSE_IMAGE = "oaas-operator.local/pause:1";
 /** A shell to look around with; every node has it before its first pod. */
 export const BUSYBOX_IMAGE = "oaas-operator.local/busybox:1";
 
+const LARGE_MIB = 1024;
+
 /** One size-limited file system of a node. */
 export interface Disk {
   /** File of its image below {@link NODE_HOME}/images, without ending. */
@@ -29,9 +31,10 @@ export interface Disk {
 
 /** The disks of every node: those of local PVs first. */
 export function nodeDisks(spec: Required<DiskSpec>): readonly Disk[] {
-  const volumes = Array.from({ length: spec.volumes }, (_, index): Disk => {
+  const volumes = Array.from({ length: spec.volumes + spec.large }, (_, index): Disk => {
     const name = `volume-${index + 1}`;
-    return { name, mountPoint: `${LOCAL_DISKS}/${name}`, mib: spec.volumeMib };
+    const mib = index < spec.volumes ? spec.volumeMib : LARGE_MIB;
+    return { name, mountPoint: `${LOCAL_DISKS}/${name}`, mib };
   });
   const raw = Array.from({ length: spec.raw }, (_, index): Disk => {
     const name = `disk-${index + 1}`;

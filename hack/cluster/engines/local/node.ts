@@ -18,6 +18,7 @@ import { check, ClusterError } from "../../run.ts";
 import type { CommandOptions, CommandResult, CommandRunner } from "../../run.ts";
 import { waitFor } from "../../wait.ts";
 import { cgroupHost, createCgroup, killCgroup, systemProcsFiles } from "./cgroups.ts";
+import { runtimeRefusal } from "./container-runtime.ts";
 import type { ClusterLayout, NodeLayout } from "./layout.ts";
 import { createNodeNetwork, removeNodeNetwork } from "./network.ts";
 import {
@@ -206,10 +207,8 @@ async function waitForContainerd(context: NodeContext): Promise<void> {
     async () => {
       const record = processRecords(context.layout).find((one) => one.name === name);
       if (record !== undefined) assertAlive(context.layout, record);
-      const answer = await execOnNode(context, ["ctr", "version"], { timeoutMs: 5_000 });
-      return answer.code === 0
-        ? { done: true, value: undefined }
-        : { done: false, why: answer.stderr.trim() };
+      const why = await runtimeRefusal(nodePath(context, "/run/containerd/containerd.sock"));
+      return why === undefined ? { done: true, value: undefined } : { done: false, why };
     },
     {
       what: `containerd of ${context.node.name}`,

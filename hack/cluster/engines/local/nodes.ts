@@ -49,7 +49,7 @@ export function prepareNodes(
 ): PreparedNodes {
   const network = createBridge(context.runner, layout);
   const nodes = (async (): Promise<void> => {
-    const archive = await baseImages(context.runner, programs);
+    const archive = await baseImages(context.runner);
     await network;
     await together(
       layout.nodes.map(async (node) => {
@@ -63,12 +63,16 @@ export function prepareNodes(
   return { network, nodes };
 }
 
-/** Starts agents, DNS and the releaser, applies the first objects; returns when all is Ready. */
+/**
+ * Starts agents, DNS and the releaser, applies the first objects; returns when all is Ready.
+ * `dnsProgram` resolves when the DNS server's program is there.
+ */
 export async function bringUpNodes(
   context: LocalContext,
   layout: ClusterLayout,
   state: ClusterState,
   programs: Binaries,
+  dnsProgram: Promise<unknown>,
 ): Promise<void> {
   const sinceMs = Date.now();
   const contexts = contextsOf(context, layout);
@@ -82,7 +86,7 @@ export async function bringUpNodes(
   };
   await together([
     runKubectl(target, ["apply", "--server-side", "-f", "-"], { input: objectList(objects) }),
-    startDns(layout, programs),
+    dnsProgram.then(() => startDns(layout, programs)),
     routeServices(context.runner, layout, layout.nodes),
   ]);
   await startSupervisor(context, layout);

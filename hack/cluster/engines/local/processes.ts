@@ -1,5 +1,5 @@
 // Long-running programs of a cluster. Each runs in its own session with a log file, and leaves a
-// record {pid, start time}; a pid alone could belong to somebody else by now. A program whose
+// record {pid, start time}; a pid alone could belong to another program by now. A program whose
 // record was never written (we died in between) is found by a mark in its environment.
 import { spawn } from "node:child_process";
 import {

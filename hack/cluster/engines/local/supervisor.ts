@@ -1,6 +1,6 @@
 // The cluster's own caretaker, one process per cluster: offers local disks again. A PV of ours that
 // is Released under reclaimPolicy Delete is wiped and made anew; one under Retain is never touched,
-// it belongs to whoever keeps the data. Started by `up`, ended by `down`.
+// it belongs to the owner of the data. Started by `up`, ended by `down`.
 import { readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";

@@ -179,6 +179,12 @@ export const opackageRefusals: readonly Refusal[] = [
     field: `${fn}.provision`,
   },
   {
+    name: "code without a source",
+    spec: { classes: [{ name: "A", code: {} }] },
+    field: "spec.classes[0].code",
+    says: "set exactly one of source, configMapKeyRef",
+  },
+  {
     name: "a Macro without a macro",
     spec: { functions: [{ name: "f", type: "Macro" }] },
     field: `${fn}.macro`,

@@ -6,7 +6,7 @@ import type { Rng } from "#api/base/index.ts";
 import { assertNever } from "#api/base/index.ts";
 import type { SessionMark } from "#workloads/core/demand/index.ts";
 import type { GroupId, MemberId, RequestIdentity } from "#workloads/core/raft/index.ts";
-import type { RaftShard } from "#workloads/odgm/shards/raft.ts";
+import type { RaftShard } from "#workloads/odgm/shards/raft/raft-shard.ts";
 import type { ReadWish } from "#workloads/odgm/shards/shard.ts";
 
 import type { Operation } from "../../../support/linearizability.ts";

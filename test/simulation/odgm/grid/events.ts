@@ -8,7 +8,7 @@ import { eventIdText, rulesText } from "#workloads/core/events/index.ts";
 import type { GroupId } from "#workloads/core/raft/index.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 import { Dispatcher } from "#workloads/odgm/events/dispatcher.ts";
-import type { RaftShard } from "#workloads/odgm/shards/raft.ts";
+import type { RaftShard } from "#workloads/odgm/shards/raft/raft-shard.ts";
 
 import type { Loop } from "./loop.ts";
 

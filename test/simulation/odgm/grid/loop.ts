@@ -2,7 +2,7 @@
 // in which it does nothing at all. A pause can come in the middle of a call: the rest of the call
 // then runs later, and everything that follows from it happens then.
 import type { Clock, Rng } from "#api/base/index.ts";
-import type { StopTimer, Timers } from "#workloads/odgm/raft/ports.ts";
+import type { StopTimer, Timers } from "#workloads/odgm/base/timers.ts";
 import type { Timers as StoreTimers } from "#workloads/core/store/index.ts";
 
 import type { World } from "./world.ts";

@@ -3,17 +3,17 @@
 // that ship.
 import type { Rng } from "#api/base/index.ts";
 import { errorMessage, joined } from "#api/base/index.ts";
-import { Committer } from "#workloads/odgm/committer.ts";
-import { guardStore } from "#workloads/odgm/guard.ts";
-import { hasRemains } from "#workloads/odgm/shards/mst-objects.ts";
-import { decodeCounters } from "#workloads/odgm/shards/mst-records.ts";
-import { SYNC_INTERVAL_MS } from "#workloads/odgm/shards/mst-settings.ts";
-import type { MstShardPart } from "#workloads/odgm/shards/mst-shards.ts";
-import { MstShards } from "#workloads/odgm/shards/mst-shards.ts";
-import type { MstShard } from "#workloads/odgm/shards/mst.ts";
-import type { GroupMove } from "#workloads/odgm/shards/mst-move.ts";
-import { joinMoveMessage } from "#workloads/odgm/shards/mst-slots.ts";
-import type { ReplicaGroup } from "#workloads/odgm/shards/shard.ts";
+import { Committer } from "#workloads/odgm/storage/committer.ts";
+import { guardStore } from "#workloads/odgm/storage/disk-guard.ts";
+import { hasRemains } from "#workloads/odgm/shards/mst/mst-objects.ts";
+import { decodeCounters } from "#workloads/odgm/shards/mst/mst-records.ts";
+import { SYNC_INTERVAL_MS } from "#workloads/odgm/shards/mst/mst-settings.ts";
+import type { MstShardPart } from "#workloads/odgm/shards/mst/mst-shards.ts";
+import { MstShards } from "#workloads/odgm/shards/mst/mst-shards.ts";
+import type { MstShard } from "#workloads/odgm/shards/mst/mst-shard.ts";
+import type { GroupMove } from "#workloads/odgm/shards/mst/replica-group.ts";
+import { joinMoveMessage } from "#workloads/odgm/shards/mst/mst-slots.ts";
+import type { ReplicaGroup } from "#workloads/odgm/shards/mst/replica-group.ts";
 import type { DurableMark } from "#workloads/core/mst/index.ts";
 import type { Store, StoreWrite } from "#workloads/core/store/index.ts";
 import { shardKey } from "#workloads/core/store/index.ts";

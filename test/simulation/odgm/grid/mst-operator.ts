@@ -4,7 +4,7 @@
 import type { Rng } from "#api/base/index.ts";
 import { SlotMoveProgress } from "#api/gen/oaas-admin_pb.ts";
 
-import type { MstShard } from "#workloads/odgm/shards/mst.ts";
+import type { MstShard } from "#workloads/odgm/shards/mst/mst-shard.ts";
 
 import type { MstMachine, MstMembership } from "./mst-machine.ts";
 import { holders } from "./mst-machine.ts";

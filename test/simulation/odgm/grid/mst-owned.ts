@@ -3,7 +3,7 @@
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { ObjectWrite } from "#workloads/core/store/index.ts";
 import { scanFields, WireWriter } from "#workloads/core/store/index.ts";
-import type { MstShard } from "#workloads/odgm/shards/mst.ts";
+import type { MstShard } from "#workloads/odgm/shards/mst/mst-shard.ts";
 
 import type { MstMachine } from "./mst-machine.ts";
 

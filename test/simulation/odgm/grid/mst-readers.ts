@@ -3,7 +3,7 @@
 import type { Rng } from "#api/base/index.ts";
 import type { ReadDemand } from "#workloads/core/demand/index.ts";
 import { NO_DEMAND } from "#workloads/core/demand/index.ts";
-import type { MstShard } from "#workloads/odgm/shards/mst.ts";
+import type { MstShard } from "#workloads/odgm/shards/mst/mst-shard.ts";
 
 import type { MstMachine } from "./mst-machine.ts";
 import type { Owned } from "./mst-owned.ts";

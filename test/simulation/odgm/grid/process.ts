@@ -1,16 +1,16 @@
 // One process of a simulated grid: the store, the group commit, the host of Raft groups and its
-// shards, put together as workloads/odgm/member.ts does it, over a disk, links and a clock that the
+// shards, put together as workloads/odgm/member/member.ts does it, over a disk, links and a clock that the
 // simulation owns.
 import type { LogFields, Logger, Rng } from "#api/base/index.ts";
 import { assert, errorMessage } from "#api/base/index.ts";
-import { Committer } from "#workloads/odgm/committer.ts";
-import { guardStore } from "#workloads/odgm/guard.ts";
+import { Committer } from "#workloads/odgm/storage/committer.ts";
+import { guardStore } from "#workloads/odgm/storage/disk-guard.ts";
 import type { Group, GroupOptions } from "#workloads/odgm/raft/group.ts";
 import { DEFAULT_GROUP_SETTINGS } from "#workloads/odgm/raft/group.ts";
 import { GroupHost } from "#workloads/odgm/raft/host.ts";
 import type { GroupLinks } from "#workloads/odgm/raft/ports.ts";
-import type { RaftShardSettings } from "#workloads/odgm/shards/raft.ts";
-import { historyOf, RaftShard } from "#workloads/odgm/shards/raft.ts";
+import type { RaftShardSettings } from "#workloads/odgm/shards/raft/raft-shard.ts";
+import { historyOf, RaftShard } from "#workloads/odgm/shards/raft/raft-shard.ts";
 import type { GroupId, MemberId } from "#workloads/core/raft/index.ts";
 import type { KvEngine, Store } from "#workloads/core/store/index.ts";
 import { systemKey } from "#workloads/core/store/index.ts";
@@ -200,7 +200,8 @@ export class Process {
     const { host } = this;
     const { tuning, supports, observer, member } = this.options;
     const { leaseReads, quiesceTicks, logEntriesMax, digestEntries } = tuning;
-    const raft = { ...DEFAULT_GROUP_SETTINGS.raft, leaseReads, quiesceTicks, supports };
+    const levels = { supports, levelUnasked: supports };
+    const raft = { ...DEFAULT_GROUP_SETTINGS.raft, leaseReads, quiesceTicks, ...levels };
     // In half of the runs logs are cut as soon as every member has a few entries.
     const heldBytesMax = logEntriesMax % 2 === 0 ? 1024 : DEFAULT_GROUP_SETTINGS.heldBytesMax;
     const shard = new RaftShard({

@@ -2,7 +2,7 @@
 import { assertNever, utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { MemberId } from "#workloads/core/raft/index.ts";
 import type { ObjectWrite } from "#workloads/core/store/index.ts";
-import type { RaftShard } from "#workloads/odgm/shards/raft.ts";
+import type { RaftShard } from "#workloads/odgm/shards/raft/raft-shard.ts";
 import type { ReadWish, WriteOutcome } from "#workloads/odgm/shards/shard.ts";
 
 import type { ObjectInput, ObjectOutput } from "./objects.ts";
@@ -23,7 +23,7 @@ const DOUBTFUL = "OUTCOME_UNKNOWN";
 const EXPIRED = new Set(["SESSION_EXPIRED", "REQUEST_SETTLED"]);
 
 /**
- * Looks at an object as workloads/odgm/listings.ts does: again, if it may have been too late. Calls
+ * Looks at an object as workloads/odgm/serve/listings.ts does: again, if it may have been too late. Calls
  * back with undefined if it is refused.
  */
 export function look(

@@ -6,7 +6,7 @@ import { FOREIGN_LABEL } from "../world/users.ts";
 /** See the head of this file. */
 export const foreignLabelsStay: Invariant<World> = {
   name: "foreign-labels",
-  source: "issue 4 item 1: drift revert of owned fields only",
+  source: "drift revert of owned fields only",
   begin(world, violated) {
     world.sim.server.storage.subscribe(({ kind, type, stored, previous, actor }) => {
       if (type === "DELETED" || previous === undefined || actor === "restore") return;

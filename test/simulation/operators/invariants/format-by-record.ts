@@ -14,7 +14,7 @@ import { all, one } from "../world/look.ts";
 /** See the head of this file. */
 export const formatByRecord: Invariant<World> = {
   name: "format-by-record",
-  source: "design.md section 2, OdgmCollection, Membership",
+  source: "a store is formatted only as its record intends",
   begin(world, violated) {
     // Somebody may delete the record while a call that it allows is on its way.
     const deleted = new Map<string, Live<ConfigMap>>();

@@ -19,7 +19,7 @@ function ownersOf(spec: CollectionSpec): ReadonlyMap<number, string> {
 /** See the head of this file. */
 export const generations: Invariant<World> = {
   name: "generations",
-  source: "design.md section 2, OdgmCollection: data of Basic is never re-placed automatically",
+  source: "data of Basic is never re-placed automatically",
   begin(world, violated) {
     const last = new Map<string, CollectionSpec>();
     world.fleet.witness((deed) => {

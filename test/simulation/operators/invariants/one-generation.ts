@@ -8,7 +8,7 @@ import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 /** See the head of this file. */
 export const oneGeneration: Invariant<World> = {
   name: "one-generation",
-  source: "design.md section 5, Authority: pods serve by the last generation",
+  source: "pods serve by the last generation",
   begin(world, violated) {
     return () => {
       const claimed = world.claimedVolumes();

@@ -16,7 +16,7 @@ function present(world: World, uid: string): Live<OPackage> | undefined {
 /** See the head of this file. */
 export const refusedUntouched: Invariant<World> = {
   name: "refused-untouched",
-  source: "design.md section 1: prune only if the whole desired set was rendered without error",
+  source: "prune only if the whole desired set was rendered without error",
   begin(world, violated) {
     world.sim.server.storage.subscribe(({ kind, type, stored, actor }) => {
       if (kind.plural !== RUNTIMES.plural || type !== "DELETED") return;

@@ -87,7 +87,7 @@ function judge(world: World, expected: Expected): readonly string[] {
 /** See the head of this file. */
 export const retention: Invariant<World> = {
   name: "retention",
-  source: "design.md section 1, Deletion",
+  source: "deletionPolicy Retain: data outlives its owner",
   begin(world, violated) {
     const expected = new Map<string, Expected | undefined>();
     /** Who had the name last: a collection takes over what was left, and goes by its own policy. */

@@ -1,7 +1,7 @@
 // The simulation of the rawstor operator: its real controllers, disks of nodes, what people do, and
 // what must never happen to a disk.
 import type { OstTarget, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import { OST_TARGET, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
+import { OST_TARGET, RAWSTOR_MAP, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
 import { ACCEPT_DATA_LOSS, UNKNOWN } from "#controllers/ost-target/plan/finalize.ts";
 import { ostTargetController } from "#controllers/ost-target/reconcile.ts";
 import { targetNames } from "#controllers/ost-target/render.ts";
@@ -17,6 +17,7 @@ import type {
   SimWorld,
 } from "#controllers/runtime/testing/index.ts";
 import { conditionsOf, troubleOf } from "#controllers/runtime/testing/index.ts";
+import { OperatorVolumePort } from "#operators/rawstor/map-port.ts";
 
 import { all, one } from "../world/look.ts";
 import { Disks } from "./disks.ts";
@@ -91,8 +92,7 @@ const ACTIONS: readonly Action<RawstorWorld>[] = [
   {
     name: "invalid target",
     weight: 6,
-    run: (world, dice) =>
-      world.put(dice.pick(NAMES), dice.chance(0.5) ? { maintenance: "Drain" } : { weight: 7 }),
+    run: (world, dice) => world.put(dice.pick(NAMES), { device: "/dev/disk/by-id/x" }),
   },
   {
     name: "delete target",
@@ -183,7 +183,7 @@ const ACTIONS: readonly Action<RawstorWorld>[] = [
  */
 const formatByRecord: Invariant<RawstorWorld> = {
   name: "format-by-record",
-  source: "design.md section 2, OstTarget: only a blank disk of a target never registered",
+  source: "only a blank disk of a target never registered",
   begin({ sim, disks }, violated) {
     const served = new Set<string>();
     sim.server.storage.subscribe(({ kind, stored }) => {
@@ -204,7 +204,7 @@ const formatByRecord: Invariant<RawstorWorld> = {
 /** A target with objects on its disk goes only if somebody has accepted that by name. */
 const dataKept: Invariant<RawstorWorld> = {
   name: "data-kept",
-  source: "design.md section 1, Deletion; controllers/ost-target/plan/finalize.ts",
+  source: "controllers/ost-target/plan/finalize.ts",
   begin({ sim, disks }, violated) {
     sim.server.storage.subscribe(({ kind, type, stored, actor }) => {
       if (type !== "DELETED" || kind.kind !== "OstTarget" || actor === "restore") return;
@@ -283,7 +283,7 @@ export function rawstorIntents(dice: Dice): {
   for (let left = dice.int(1, 3); left > 0; left -= 1) {
     const isValid = dice.chance(0.75);
     const image = `example.com/ost:${dice.int(1, 3)}`;
-    want(dice.pick(NAMES), isValid ? { image } : { maintenance: "Drain" });
+    want(dice.pick(NAMES), isValid ? { image } : { device: "/dev/disk/by-id/x" });
   }
   for (const name of [...last.keys()]) {
     // A disk belongs to its first target: no second one of that name.
@@ -304,7 +304,7 @@ export function rawstorSimulation(
   options: Partial<Simulation<RawstorWorld>> & { readonly seed: number },
 ): Simulation<RawstorWorld> {
   return {
-    kinds: [OST_TARGET, RAWSTOR_VOLUME],
+    kinds: [OST_TARGET, RAWSTOR_MAP, RAWSTOR_VOLUME],
     setup: (sim, dice) => new RawstorWorld(sim, dice),
     controllers: (host) => [
       ostTargetController(
@@ -316,12 +316,12 @@ export function rawstorSimulation(
         },
         simTargetPort(host, host.world.disks),
       ),
-      rawstorVolumeController(),
+      rawstorVolumeController({ replaceAfterMs: 300_000 }, new OperatorVolumePort(host.client)),
     ],
     actions: ACTIONS,
     invariants: [formatByRecord, dataKept],
     mend,
-    // A volume is not served yet and says so; that is how it settles.
+    // A volume that needs two nodes waits here for ever; that is how it settles.
     troubles: (world) => [
       ...world.sim.server.storage.list(TARGETS).flatMap((stored) => troubleOf(stored) ?? []),
       ...untoldCounts(world),

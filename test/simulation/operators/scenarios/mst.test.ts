@@ -38,7 +38,9 @@ describe("a collection of replicas that merge", () => {
       expect(notes.pods()).toHaveLength(3);
       expect(notes.told("Reconciling")).toBe("True Draining");
       const text = JSON.stringify(notes.live.status?.conditions);
-      expect(text).toMatch(/member 2 is going: it holds \d partitions, and does not answer/);
+      expect(text).toMatch(
+        /member 2 is being removed: it holds \d partitions, and does not answer/,
+      );
       expect(text).toContain("oaas.io/accept-data-loss=inc-");
       world.fleet.unreachable.delete(address);
       world.fleet.changed(address);

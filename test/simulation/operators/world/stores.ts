@@ -1,5 +1,5 @@
 // The members' stores: what odgm keeps on its volume, as far as its admin service shows it. A store
-// belongs to a PersistentVolume and outlives pods, or is in the memory of one and ends with it. Rules as in workloads/odgm/member.ts. What several
+// belongs to a PersistentVolume and outlives pods, or is in the memory of one and ends with it. Rules as in workloads/odgm/member/member.ts. What several
 // members do together is in groups.ts.
 import { clone, create, equals } from "@bufbuild/protobuf";
 

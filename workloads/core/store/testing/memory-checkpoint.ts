@@ -5,6 +5,7 @@ import type { ScanOptions, StoreRange, StoreUsage } from "../port.ts";
 import { byteText, SortedMap } from "../sorted.ts";
 import { MemoryDiskError, Power } from "./memory-disk.ts";
 
+const EMPTY = new Uint8Array(0);
 const EVERYTHING = { reverse: false, limit: Number.MAX_SAFE_INTEGER };
 
 /** What it does on purpose. */
@@ -33,10 +34,16 @@ export class MemoryCheckpoint implements Checkpoint {
     return this.#items.get(byteText(key))?.sealed.slice();
   }
 
-  page(range: StoreRange, options: Required<ScanOptions>): readonly SealedItem[] {
+  page(
+    range: StoreRange,
+    options: Required<ScanOptions>,
+    isHidden: (key: Uint8Array) => boolean = () => false,
+  ): readonly SealedItem[] {
     return this.#items
       .page({ start: byteText(range.start), end: byteText(range.end) }, options)
-      .map(([, { key, sealed }]) => ({ key: key.slice(), sealed: sealed.slice() }));
+      .map(([, { key, sealed }]) => {
+        return { key: key.slice(), sealed: isHidden(key) ? EMPTY : sealed.slice() };
+      });
   }
 
   async room(writes: readonly SealedWrite[]): Promise<void> {

@@ -7,16 +7,10 @@ import type { MemberId } from "#workloads/core/raft/index.ts";
 import type { StoreItem, StoreRange, StoreValue, StoreWrite } from "#workloads/core/store/index.ts";
 import { StoreError } from "#workloads/core/store/index.ts";
 
+import type { StopTimer, Timers } from "../../base/timers.ts";
 import { GroupHost } from "../host.ts";
 import { keyBytes, keyText } from "../keys.ts";
-import type {
-  GroupCommitMember,
-  GroupCommitter,
-  GroupObserver,
-  GroupWorld,
-  StopTimer,
-  Timers,
-} from "../ports.ts";
+import type { GroupCommitMember, GroupCommitter, GroupObserver, GroupWorld } from "../ports.ts";
 
 /** How long things take. */
 export interface GridDelays {

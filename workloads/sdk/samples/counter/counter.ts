@@ -1,4 +1,4 @@
-// The function behind fn-counter: read, add, write with compare-and-set, again if somebody else was
+// The function behind fn-counter: read, add, write with compare-and-set, again if another call was
 // faster. No increment is lost, however many run at once in however many replicas. Calls on one
 // object queue up inside of this process, so that they do not race each other for nothing.
 import { setTimeout as sleep } from "node:timers/promises";

@@ -53,7 +53,7 @@ function probe(controller: AnyController, process: SimProcess, violated: Violate
 /** See the head of this file. */
 export const boundedWork: Invariant<SimWorld> = {
   name: "bounded-work",
-  source: "issue 4, shown by 3: no hot loop, requests per minute bounded",
+  source: "no hot loop, requests per minute bounded",
   begin(world, violated) {
     const meters = new WeakMap<SimProcess, Meter>();
     world.probes.push((controller, process) => probe(controller, process, violated));

@@ -1,5 +1,5 @@
 // No write without a difference: a request that changes nothing, about an object that has not
-// changed for longer than a pass may last, was sent by somebody who could have known better.
+// changed for longer than a pass may last, was avoidable.
 import type { ApiRequest } from "../../../client/transport.ts";
 import { isOwnWrite } from "../process.ts";
 import type { Invariant } from "../types.ts";

@@ -1,5 +1,5 @@
-// Once everything has settled, nothing carries the inventory mark of an owner that is gone, but what
-// was rendered to be kept, and what somebody has orphaned on purpose.
+// Once everything has settled, nothing carries the inventory mark of an owner that is gone, but
+// what was rendered to be kept, and what was orphaned on purpose.
 import { stampNames } from "../../../apply/stamp.ts";
 import type { StoredMeta } from "../../fake-storage.ts";
 import { FOREGROUND, ORPHAN } from "../../fake-storage.ts";

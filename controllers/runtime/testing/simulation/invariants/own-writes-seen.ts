@@ -61,7 +61,7 @@ function probe(controller: AnyController, process: SimProcess, violated: Violate
 /** See the head of this file. */
 export const ownWritesSeen: Invariant<SimWorld> = {
   name: "own-writes-seen",
-  source: "issue 4 item 1: a reconcile never acts on a cache older than its own last write",
+  source: "a reconcile never acts on a cache older than its own last write",
   begin(world, violated) {
     world.probes.push((controller, process) => probe(controller, process, violated));
     return undefined;

@@ -1,5 +1,5 @@
 // What a user has applied belongs to the user: an operator changes nothing of an object of its own
-// kind that nobody rendered, but its status and its finalizers.
+// kind that no controller rendered, but its status and its finalizers.
 import { stampNames } from "../../../apply/stamp.ts";
 import { kindId } from "../../../kinds/kind.ts";
 import type { StoredMeta } from "../../fake-storage.ts";
@@ -17,8 +17,7 @@ function usersPart(object: Json & { readonly metadata: StoredMeta }): object {
 /** See the head of this file. */
 export const userFieldsUntouched: Invariant<SimWorld> = {
   name: "user-fields",
-  source:
-    "design.md section 1: no controller writes spec, labels or annotations of a user's object",
+  source: "no controller writes spec, labels or annotations of a user's object",
   begin(world, violated) {
     const ours = new Set(world.kinds.map(kindId));
     world.server.storage.subscribe(({ kind, stored, previous, actor, type }) => {

@@ -1,0 +1,72 @@
+// Upstream's macros: flows of functions. Java names the object of a step by a sign or by the step
+// that has made it; here both are templates.
+
+import type { Macro, MacroStep } from "../oaas/v1alpha1/index.ts";
+
+import { nonEmpty, present } from "./parts.ts";
+import type { Field } from "./reader.ts";
+import { entryOf } from "./source.ts";
+
+/** One flow, or undefined after refusals. */
+export function macroOf(field: Field | undefined): Macro | undefined {
+  const fields = field?.fields();
+  if (fields === undefined) return undefined;
+  const items = fields.get("steps")?.items();
+  const names = new Set(items?.flatMap((item) => nameOf(item) ?? []));
+  const steps = items?.flatMap((item, index) => stepOf(item, index, names) ?? []);
+  const given = fields.get("output", "export")?.text();
+  const output = given !== undefined && names.has(given) ? resultOf(given) : given;
+  fields.leave("every step is durable by itself", "atomic");
+  fields.leave(
+    "write what the answer shall hold as output, a template",
+    "bodyTemplate",
+    "respBody",
+  );
+  fields.done();
+  if (steps === undefined || steps.length === 0) return fields.field.refuse("has no steps");
+  return present<Macro>({ steps, output });
+}
+
+function nameOf(field: Field): string | undefined {
+  if (field.source.kind !== "map") return undefined;
+  const { entries } = field.source;
+  const source = entryOf(entries, "as") ?? entryOf(entries, "name");
+  return source?.kind === "scalar" && source.type !== "null" ? source.text : undefined;
+}
+
+/** What a step has answered, as a template. */
+function resultOf(step: string): string {
+  return `{$.steps.${step}.result}`;
+}
+
+function stepOf(field: Field, index: number, names: ReadonlySet<string>): MacroStep | undefined {
+  const fields = field.fields();
+  if (fields === undefined) return undefined;
+  const named = fields.get("as", "name");
+  const name = named?.text() ?? `step-${index + 1}`;
+  if (!/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(name)) {
+    named?.refuse(`${JSON.stringify(name)} cannot name a step: lower-case letters, digits and -`);
+  }
+  const called = fields.get("function");
+  const args = fields.get("args")?.entries() ?? [];
+  const target = fields.get("target")?.text();
+  const isStep = target !== undefined && names.has(target);
+  const before = fields.get("dependsOn", "depends_on")?.texts() ?? [];
+  const step = present<Omit<MacroStep, "name" | "function">>({
+    // `$` and `@` are the macro's own object, a step's name is what that step has made.
+    target: isStep ? resultOf(target) : target?.replace(/^[$@]$/, "$.self"),
+    args: nonEmpty(
+      args.flatMap(([argument, entry]) => {
+        const value = entry.text();
+        return value === undefined ? [] : [{ name: argument, value }];
+      }),
+    ),
+    dependsOn: nonEmpty([...new Set([...before, ...(isStep ? [target] : [])])]),
+    timeoutMs: fields.get("timeoutMs", "timeout")?.integer({ min: 1, max: 3_600_000 }),
+  });
+  fields.get("argRefs", "arg_refs")?.refuse("write these arguments as JSONPath templates in args");
+  fields.done();
+  const functionText = called?.text();
+  if (functionText === undefined) return field.refuse("has no function");
+  return { name, function: functionText, ...step };
+}

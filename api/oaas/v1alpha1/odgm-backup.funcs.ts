@@ -1,0 +1,28 @@
+// OdgmBackup and OdgmRestore: their identities as kinds, and what unset fields mean.
+
+import type { KindId } from "../../meta/index.ts";
+import { OAAS_GROUP } from "../../meta/index.ts";
+
+/** Identity of the kind. */
+export const ODGM_BACKUP = {
+  group: OAAS_GROUP,
+  version: "v1alpha1",
+  kind: "OdgmBackup",
+  plural: "odgmbackups",
+  namespaced: true,
+} as const satisfies KindId;
+
+/** Identity of the kind. */
+export const ODGM_RESTORE = {
+  group: OAAS_GROUP,
+  version: "v1alpha1",
+  kind: "OdgmRestore",
+  plural: "odgmrestores",
+  namespaced: true,
+} as const satisfies KindId;
+
+/** Good backups that are kept where `keep` is not set. */
+export const DEFAULT_BACKUPS_KEPT = 7;
+
+/** Region of a bucket where none is named. */
+export const DEFAULT_S3_REGION = "us-east-1";

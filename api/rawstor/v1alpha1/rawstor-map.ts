@@ -1,0 +1,156 @@
+// RawstorMap: where the copies of one volume are and which of them are current. Named by the id of
+// the volume, changed only by compare-and-swap (`api/workload/volume-map.ts` has every change), and
+// cluster-scoped, so that it outlives the namespace of its volume.
+
+import type { DnsName, Int32, Int64, KubeResource, StatusBase } from "../../meta/index.ts";
+
+import type { FailureDomain } from "./policy.ts";
+
+/**
+ * The map of one volume, written by the operator and mds. Do not edit it.
+ *
+ * @crd {
+ *   group: "rawstor.io",
+ *   version: "v1alpha1",
+ *   plural: "rawstormaps",
+ *   singular: "rawstormap",
+ *   shortNames: ["rmap"],
+ *   scope: "Cluster",
+ * }
+ * @printcolumns [
+ *   {name: "Namespace", type: "string", jsonPath: ".spec.volume.namespace"},
+ *   {name: "Volume", type: "string", jsonPath: ".spec.volume.name"},
+ *   {name: "Bytes", type: "integer", jsonPath: ".spec.sizeBytes"},
+ *   {name: "Epoch", type: "integer", jsonPath: ".spec.epoch"},
+ *   {name: "Target", type: "string", jsonPath: ".spec.copies[0].target"},
+ *   {name: "Stale", type: "string", jsonPath: ".spec.copies[?(@.state!='Current')].target"},
+ *   {name: "Node", type: "string", jsonPath: ".spec.lease.node"},
+ *   {name: "Age", type: "date", jsonPath: ".metadata.creationTimestamp"}
+ * ]
+ */
+export interface RawstorMap extends KubeResource<RawstorMapSpec, RawstorMapStatus> {
+  readonly apiVersion: "rawstor.io/v1alpha1";
+  readonly kind: "RawstorMap";
+}
+
+/** Size, copies and user of a volume. */
+export interface RawstorMapSpec {
+  /** Size that clients see. */
+  readonly sizeBytes: Int64;
+  /** Desired size while the volume grows. Default: none. */
+  readonly growToBytes?: Int64;
+  /** Number of copies, and where they may be. */
+  readonly policy: MapPolicy;
+  /**
+   * Rises with every new lease and every change of a copy's state. 0: its objects are being made.
+   */
+  readonly epoch: Int64;
+  /**
+   * One per target.
+   *
+   * @minItems 1
+   * @maxItems 16
+   * @x-kubernetes-list-type map
+   * @x-kubernetes-list-map-keys ["target"]
+   */
+  readonly copies: readonly MapCopy[];
+  /** The client that may write. Default: none. */
+  readonly lease?: MapLease;
+  /** The RawstorVolume that it belongs to. Default: none, its data is retained. */
+  readonly volume?: MapVolume;
+}
+
+/** How many copies there shall be, and where. */
+export interface MapPolicy {
+  /**
+   * Copies.
+   *
+   * @minimum 1
+   * @maximum 8
+   */
+  readonly copies: Int32;
+  /**
+   * Fewest current copies with which it is served.
+   *
+   * @minimum 1
+   * @maximum 8
+   */
+  readonly minCopies: Int32;
+  /** Failure domain that no two copies share. */
+  readonly failureDomain: FailureDomain;
+}
+
+/** A copy on one target. */
+export interface MapCopy {
+  /** The OstTarget. */
+  readonly target: DnsName;
+  /**
+   * Where the target listens, host:port.
+   *
+   * @minLength 1
+   * @maxLength 260
+   */
+  readonly address: string;
+  /** Whether it has every write. */
+  readonly state: CopyState;
+  /** True: it is removed once there are enough others. Default false. */
+  readonly retiring?: boolean;
+}
+
+/**
+ * Current: has every write, and is read. Syncing: takes every write, and what it lacks is copied.
+ * Out: lacks writes and takes none.
+ */
+export type CopyState = "Current" | "Syncing" | "Out";
+
+/** The client that may write. */
+export interface MapLease {
+  /**
+   * Drawn by the client when it opens the volume.
+   *
+   * @minLength 1
+   * @maxLength 63
+   */
+  readonly holder: string;
+  /** Node that it runs on. */
+  readonly node: DnsName;
+  /** Epoch that began with this lease. */
+  readonly epoch: Int64;
+  /** True: it only repairs copies, and yields to a client that uses the volume. Default false. */
+  readonly background?: boolean;
+}
+
+/** A RawstorVolume. */
+export interface MapVolume {
+  /** Its namespace. */
+  readonly namespace: DnsName;
+  /** Its name. */
+  readonly name: DnsName;
+  /**
+   * Its uid.
+   *
+   * @minLength 1
+   * @maxLength 63
+   */
+  readonly uid: string;
+}
+
+/** Work on the copies, reported by its client. */
+export interface RawstorMapStatus extends StatusBase {
+  /** Resynchronization of copies, and why it is blocked. */
+  readonly work?: MapWork;
+}
+
+/** Work on the copies. */
+export interface MapWork {
+  /** Total bytes to copy. */
+  readonly totalBytes?: Int64;
+  /** Bytes copied. */
+  readonly doneBytes?: Int64;
+  /**
+   * Why the work is blocked.
+   *
+   * @maxLength 1024
+   */
+  readonly trouble?: string;
+}

@@ -1,0 +1,43 @@
+// What the manifests in config/csi promise the csi-driver image and what the image promises back:
+// names, paths, parameters and the keys of a volume's context.
+
+/** Name of the driver: in CSIDriver, StorageClass, and of its folder below the kubelet's. */
+export const CSI_DRIVER_NAME = "csi.rawstor.io";
+
+/** Folders and sockets on a node. */
+export const csiPaths = {
+  /** The driver's folder, a hostPath. */
+  folder: `/var/lib/kubelet/plugins/${CSI_DRIVER_NAME}`,
+  /** Below the folder: where the driver answers CSI. */
+  socket: "csi.sock",
+  /** Below the folder: where the keeper answers the driver. */
+  keeperSocket: "keeper.sock",
+} as const;
+
+/** Parameters of a StorageClass. */
+export const csiParameters = {
+  /** Copies of each volume, 1 to 8. */
+  copies: "copies",
+  /** What no two copies share: Target, Host, Rack or Zone. */
+  failureDomain: "failureDomain",
+  /**
+   * `ost://IP:PORT`: volumes are objects of this one target, made through the published protocol,
+   * without RawstorVolume and without copies.
+   */
+  location: "location",
+} as const;
+
+/**
+ * The topology that every node reports: all of them reach every volume. csi-provisioner wants one
+ * to tell the scheduler of free storage; without a key it deletes its own objects again and again.
+ */
+export const CSI_TOPOLOGY = { "topology.rawstor.io/volumes": "reachable" } as const;
+
+/** Longest time for one read or write of a mounted volume; it fails with an I/O error then. */
+export const CSI_REQUEST_SECONDS = 120;
+
+/**
+ * How long reads and writes wait for a driver that is away, being replaced for example. After that
+ * the keeper lets the volumes go, and they fail with I/O errors instead of hanging for ever.
+ */
+export const CSI_ABSENCE_SECONDS = 600;

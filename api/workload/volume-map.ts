@@ -1,0 +1,350 @@
+// Every change of a RawstorMap, as a pure function. The operator says where copies shall be; the
+// client that holds the lease says which of them are current. Each change is stored by
+// compare-and-swap and touches one copy at most, so that two writers never undo each other.
+import type {
+  CopyState,
+  MapCopy,
+  MapPolicy,
+  MapVolume,
+  RawstorMapSpec,
+} from "../rawstor/v1alpha1/index.ts";
+
+/** Finalizer of a RawstorMap: mds releases the objects on all targets, then takes it off. */
+export const MAP_FINALIZER = "rawstor.io/objects";
+
+/** A place for a copy. */
+export type CopyPlace = Pick<MapCopy, "target" | "address">;
+
+/**
+ * By anyone, while no client has had the volume: `made` says that its objects exist, `place` that
+ * they shall be elsewhere.
+ */
+export type MakingChange =
+  | { readonly kind: "made"; readonly sizeBytes?: number }
+  | { readonly kind: "place"; readonly copies: readonly CopyPlace[] };
+
+/** By the operator and by mds: what shall be, and what has gone. */
+export type WantedChange =
+  | { readonly kind: "own"; readonly volume: MapVolume }
+  /** The RawstorVolume goes, the data stays. */
+  | { readonly kind: "disown"; readonly uid: string }
+  | { readonly kind: "policy"; readonly policy: MapPolicy }
+  | { readonly kind: "grow"; readonly toBytes: number }
+  /** Another copy, which the client fills. */
+  | { readonly kind: "add"; readonly copy: CopyPlace }
+  /** The copy goes once there are enough others, or (`isWanted`) it stays after all. */
+  | { readonly kind: "retire"; readonly target: string; readonly isWanted?: boolean }
+  /** The target listens elsewhere. */
+  | { readonly kind: "move"; readonly copy: CopyPlace }
+  /** The object of a copy that is out and retiring is released, or its disk is gone. */
+  | { readonly kind: "forget"; readonly target: string }
+  /** Of a volume that has lost the copies with its last writes: this one counts from now on. */
+  | { readonly kind: "promote"; readonly target: string }
+  /** The targets know a newer epoch, and a person has the map follow them. */
+  | ({ readonly kind: "restore" } & NewerMap);
+
+/** By a client that wants to write, and by the one that does. */
+export type HolderChange =
+  /**
+   * Takes the lease, also from another client, which is fenced off by the new epoch. With
+   * `isBackground` only if no client uses the volume.
+   */
+  | {
+      readonly kind: "open";
+      readonly holder: string;
+      readonly node: string;
+      readonly isBackground?: boolean;
+    }
+  /** Gives the lease back. */
+  | { readonly kind: "close"; readonly holder: string }
+  /** The copy lacks a write. */
+  | { readonly kind: "leave-out"; readonly holder: string; readonly target: string }
+  /** The copy takes every write from now on. */
+  | { readonly kind: "join"; readonly holder: string; readonly target: string }
+  /** The copy has everything. */
+  | { readonly kind: "synced"; readonly holder: string; readonly target: string }
+  /** Every copy that takes writes has this size. */
+  | { readonly kind: "grown"; readonly holder: string; readonly sizeBytes: number }
+  /** Begins another epoch, with which the targets store anew what they know of the copies. */
+  | { readonly kind: "renew"; readonly holder: string }
+  /** A target has a newer epoch than the map, which was restored from a backup. */
+  | ({ readonly kind: "correct"; readonly holder: string } & NewerMap);
+
+/** What a target stored with an epoch. */
+export interface NewerMap {
+  readonly epoch: number;
+  readonly sizeBytes: number;
+  readonly copies: readonly (Pick<MapCopy, "target" | "state"> & { readonly address?: string })[];
+}
+
+/** Any change. */
+export type MapChange = MakingChange | WantedChange | HolderChange;
+
+/**
+ * Why a change cannot be: `NotMade` its objects do not exist yet, `Made` they do; `InUse` another
+ * client uses it; `Fenced` the lease is another's; `LastCopy` no current copy would be left;
+ * `NoCopy` there is no such copy, or not in that state; `Smaller` volumes only grow.
+ */
+export type MapRefusal =
+  "NotMade" | "Made" | "InUse" | "Fenced" | "LastCopy" | "NoCopy" | "Smaller" | "Owned";
+
+/** `same`: it is so already, nothing needs to be stored. */
+export type MapOutcome =
+  | { readonly kind: "changed"; readonly spec: RawstorMapSpec }
+  | { readonly kind: "same" }
+  | { readonly kind: "refused"; readonly reason: MapRefusal; readonly message: string };
+
+/** The map of a new volume, whose objects are to be made. */
+export function newMap(
+  wanted: Pick<RawstorMapSpec, "sizeBytes" | "policy" | "volume"> & {
+    readonly copies: readonly CopyPlace[];
+  },
+): RawstorMapSpec {
+  return { ...wanted, epoch: 0, copies: wanted.copies.map(fresh) };
+}
+
+/** Copies in this state, retiring ones included. */
+export function copiesIn(
+  spec: Pick<RawstorMapSpec, "copies">,
+  state: CopyState,
+): readonly MapCopy[] {
+  return spec.copies.filter((copy) => copy.state === state);
+}
+
+/** What `change` makes of a map. */
+export function changeMap(spec: RawstorMapSpec, change: MapChange): MapOutcome {
+  switch (change.kind) {
+    case "made":
+      if (spec.epoch !== 0) return same;
+      if ((change.sizeBytes ?? spec.sizeBytes) !== spec.sizeBytes) {
+        return refused("NotMade", "it was made larger meanwhile");
+      }
+      return changed({ ...spec, epoch: 1 });
+    case "place":
+      return place(spec, change.copies);
+    case "open":
+    case "close":
+    case "leave-out":
+    case "join":
+    case "synced":
+    case "grown":
+    case "renew":
+    case "correct":
+      return changeHeld(spec, change);
+    default:
+      return changeWanted(spec, change);
+  }
+}
+
+function changeWanted(spec: RawstorMapSpec, change: WantedChange): MapOutcome {
+  switch (change.kind) {
+    case "own":
+      return own(spec, change.volume);
+    case "disown": {
+      const { volume, ...rest } = spec;
+      return volume?.uid === change.uid ? changed(rest) : same;
+    }
+    case "policy":
+      return unlessEqual(spec, { policy: change.policy });
+    case "grow":
+      return grow(spec, change.toBytes);
+    case "add": {
+      if (find(spec, change.copy.target) !== undefined) return same;
+      return changed({ ...spec, copies: [...spec.copies, { ...change.copy, state: "Out" }] });
+    }
+    case "retire":
+      return update(spec, change.target, ({ retiring: _, ...copy }) =>
+        change.isWanted === true ? copy : { ...copy, retiring: true },
+      );
+    case "move":
+      return update(spec, change.copy.target, (copy) => ({
+        ...copy,
+        address: change.copy.address,
+      }));
+    case "forget":
+      return forget(spec, change.target);
+    case "promote":
+      return promote(spec, change.target);
+    case "restore":
+      return correct(spec, change);
+  }
+}
+
+function changeHeld(spec: RawstorMapSpec, change: HolderChange): MapOutcome {
+  if (change.kind === "open") return open(spec, change);
+  if (spec.lease?.holder !== change.holder) {
+    if (change.kind === "close") return same;
+    const by = spec.lease === undefined ? "no client" : `a client on node ${spec.lease.node}`;
+    return refused("Fenced", `the volume is held by ${by} since epoch ${String(spec.epoch)}`);
+  }
+  switch (change.kind) {
+    case "close": {
+      const { lease: _, ...rest } = spec;
+      return changed(rest);
+    }
+    case "leave-out":
+      return leaveOut(spec, change.target);
+    case "join":
+      return nextEpoch(moveState(spec, change.target, ["Out", "Syncing"]));
+    case "synced":
+      return nextEpoch(moveState(spec, change.target, ["Syncing", "Current"]));
+    case "grown": {
+      const { growToBytes, ...rest } = spec;
+      if (change.sizeBytes < spec.sizeBytes) return refused("Smaller", "volumes only grow");
+      const isDone = growToBytes === undefined || growToBytes <= change.sizeBytes;
+      const next = { ...rest, sizeBytes: change.sizeBytes };
+      return changed(isDone ? next : { ...next, growToBytes });
+    }
+    case "renew":
+      return nextEpoch(changed(spec));
+    case "correct":
+      return correct(spec, change);
+  }
+}
+
+const same: MapOutcome = { kind: "same" };
+
+function changed(spec: RawstorMapSpec): MapOutcome {
+  return { kind: "changed", spec };
+}
+
+function refused(reason: MapRefusal, message: string): MapOutcome {
+  return { kind: "refused", reason, message };
+}
+
+/** Of a map without writes: they will all be equal. */
+function fresh({ target, address }: CopyPlace): MapCopy {
+  return { target, address, state: "Current" };
+}
+
+/** Targets that it leaves may have an object already, which is released once they serve. */
+function place(spec: RawstorMapSpec, wanted: readonly CopyPlace[]): MapOutcome {
+  if (spec.epoch !== 0) return refused("Made", "its objects exist: add and retire copies");
+  const left = spec.copies
+    .filter(({ target }) => !wanted.some((one) => one.target === target))
+    .map((copy): MapCopy => ({ ...copy, state: "Out", retiring: true }));
+  return unlessEqual(spec, { copies: [...wanted.map(fresh), ...left] });
+}
+
+function find({ copies }: RawstorMapSpec, target: string): MapCopy | undefined {
+  return copies.find((copy) => copy.target === target);
+}
+
+function unlessEqual(spec: RawstorMapSpec, part: Partial<RawstorMapSpec>): MapOutcome {
+  const next = { ...spec, ...part };
+  return JSON.stringify(next) === JSON.stringify(spec) ? same : changed(next);
+}
+
+function update(
+  spec: RawstorMapSpec,
+  target: string,
+  next: (copy: MapCopy) => MapCopy,
+): MapOutcome {
+  if (find(spec, target) === undefined) return refused("NoCopy", `no copy is on ${target}`);
+  const copies = spec.copies.map((copy) => (copy.target === target ? next(copy) : copy));
+  return unlessEqual(spec, { copies });
+}
+
+function moveState(
+  spec: RawstorMapSpec,
+  target: string,
+  [from, to]: readonly [CopyState, CopyState],
+): MapOutcome {
+  const copy = find(spec, target);
+  if (copy?.state === to) return same;
+  if (copy?.state !== from) {
+    return refused("NoCopy", `the copy on ${target} is ${copy?.state ?? "not there"}, not ${from}`);
+  }
+  return update(spec, target, (one) => ({ ...one, state: to }));
+}
+
+function nextEpoch(outcome: MapOutcome): MapOutcome {
+  if (outcome.kind !== "changed") return outcome;
+  return changed({ ...outcome.spec, epoch: outcome.spec.epoch + 1 });
+}
+
+function own(spec: RawstorMapSpec, volume: MapVolume): MapOutcome {
+  if (spec.volume !== undefined && spec.volume.uid !== volume.uid) {
+    const { namespace, name } = spec.volume;
+    return refused("Owned", `it belongs to RawstorVolume ${namespace}/${name}`);
+  }
+  return unlessEqual(spec, { volume });
+}
+
+function grow(spec: RawstorMapSpec, toBytes: number): MapOutcome {
+  if (toBytes < spec.sizeBytes) return refused("Smaller", "volumes only grow");
+  if (toBytes === (spec.growToBytes ?? spec.sizeBytes)) return same;
+  // Objects that do not exist yet are made as large as that.
+  if (spec.epoch === 0) return changed({ ...spec, sizeBytes: toBytes });
+  return changed({ ...spec, growToBytes: toBytes });
+}
+
+function open(
+  spec: RawstorMapSpec,
+  { holder, node, isBackground = false }: Extract<HolderChange, { kind: "open" }>,
+): MapOutcome {
+  if (spec.epoch === 0) return refused("NotMade", "its objects are being made");
+  const { lease } = spec;
+  if (lease?.holder === holder) return same;
+  if (isBackground && lease !== undefined && lease.background !== true) {
+    return refused("InUse", `a client on node ${lease.node} uses it`);
+  }
+  const epoch = spec.epoch + 1;
+  const next = { holder, node, epoch, ...(isBackground ? { background: true } : {}) };
+  return changed({ ...spec, epoch, lease: next });
+}
+
+function leaveOut(spec: RawstorMapSpec, target: string): MapOutcome {
+  const copy = find(spec, target);
+  if (copy?.state === "Current") {
+    // Below minCopies the client takes no writes; a copy that has lost its data has to go even so.
+    if (copiesIn(spec, "Current").length === 1) {
+      return refused("LastCopy", `no other copy than that on ${target} is current`);
+    }
+  }
+  if (copy?.state === "Out") return same;
+  return nextEpoch(update(spec, target, (one) => ({ ...one, state: "Out" })));
+}
+
+/** The copies and the size are those of the newer epoch; all else is the user's and stays. */
+function correct(spec: RawstorMapSpec, newer: NewerMap): MapOutcome {
+  if (newer.epoch < spec.epoch) return same;
+  const copies: MapCopy[] = [];
+  for (const { target, state, address } of newer.copies) {
+    const known = find(spec, target);
+    const where = known?.address ?? address;
+    if (where === undefined) {
+      const since = `epoch ${String(newer.epoch)} has a copy there`;
+      return refused("NoCopy", `there is no OstTarget ${target}, and ${since}`);
+    }
+    copies.push({ ...known, target, address: where, state });
+  }
+  for (const copy of spec.copies) {
+    // Added since the backup was restored, or removed since it was made: filled, or removed again.
+    if (!copies.some(({ target }) => target === copy.target))
+      copies.push({ ...copy, state: "Out" });
+  }
+  const sizeBytes = Math.max(spec.sizeBytes, newer.sizeBytes);
+  return changed({ ...spec, sizeBytes, epoch: newer.epoch + 1, copies });
+}
+
+function forget(spec: RawstorMapSpec, target: string): MapOutcome {
+  const copy = find(spec, target);
+  if (copy === undefined) return same;
+  if (copy.state !== "Out" || copy.retiring !== true) {
+    return refused("NoCopy", `the copy on ${target} is ${copy.state} and is not being removed`);
+  }
+  return changed({ ...spec, copies: spec.copies.filter((one) => one !== copy) });
+}
+
+/** What else had been current is out: it is lost, or the promoted copy would not be needed. */
+function promote(spec: RawstorMapSpec, target: string): MapOutcome {
+  const copy = find(spec, target);
+  if (copy === undefined) return refused("NoCopy", `no copy is on ${target}`);
+  if (copy.state === "Current" && copiesIn(spec, "Current").length === 1) return same;
+  const copies = spec.copies.map((one): MapCopy => {
+    return { ...one, state: one.target === target ? "Current" : "Out" };
+  });
+  const { lease: _, ...rest } = spec;
+  return changed({ ...rest, epoch: spec.epoch + 1, copies });
+}

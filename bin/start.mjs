@@ -1,0 +1,41 @@
+// Starts a command of this project: from its TypeScript in a clone, from JavaScript in the package.
+// Under an older Node than 24 it runs itself again under the pinned one.
+import { spawn } from "node:child_process";
+import { existsSync } from "node:fs";
+import nodeModule from "node:module";
+import { constants } from "node:os";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+import { caches, ensureNode } from "./node.mjs";
+
+const NODE_MIN = 24;
+
+/** Calls the function `run` of the program with the command line. */
+export async function start(program, run) {
+  if (Number(process.versions.node.split(".")[0]) < NODE_MIN) {
+    runUnder(await ensureNode());
+    return;
+  }
+  // What Node has compiled once is kept: commands start in half the time.
+  nodeModule.enableCompileCache(join(caches, "compiled"));
+  const main = await import(fileOf(program).href);
+  await main[run](process.argv.slice(2), (name) => fileURLToPath(fileOf(name)));
+}
+
+function fileOf(program) {
+  const built = new URL(`../dist/${program}.js`, import.meta.url);
+  return existsSync(built) ? built : new URL(`../${program}.ts`, import.meta.url);
+}
+
+function runUnder(node) {
+  const env = { ...process.env, PATH: `${dirname(node)}:${process.env.PATH ?? ""}` };
+  const args = [...process.argv.slice(1)];
+  const child = spawn(node, args, { stdio: "inherit", env });
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
+    process.on(signal, () => child.kill(signal));
+  }
+  child.on("exit", (code, signal) => {
+    process.exit(signal === null ? (code ?? 1) : 128 + constants.signals[signal]);
+  });
+}

@@ -1,0 +1,84 @@
+// The commands that call a gateway: invoke, and object get, set and list.
+import type { Command } from "commander";
+
+import { packageNameOf } from "../project.ts";
+import type { ObjectName } from "./object-name.ts";
+import { parseObjectName, requireObject } from "./object-name.ts";
+import { getObject, listObjects, parseFields, setFields } from "./objects.ts";
+import type { TargetOptions } from "./target.ts";
+import { withGateway } from "./target.ts";
+
+const OBJECT = "CLASS/ID, as in shop.Cart/anna; without the package in the folder of the project";
+
+function withTarget(command: Command): Command {
+  return command
+    .option(
+      "--cluster",
+      "use the cluster of the kubeconfig, also while oaas dev serves this folder",
+    )
+    .option("--context <name>", "context of the kubeconfig")
+    .option("-n, --namespace <name>", "namespace of the class, if several have it")
+    .option("--gateway <url>", "address of the gateway; replaces the options above");
+}
+
+async function nameOf(text: string): Promise<ObjectName> {
+  return parseObjectName(text, await packageNameOf(process.cwd()));
+}
+
+function print(text: string): void {
+  process.stdout.write(text.endsWith("\n") ? text : `${text}\n`);
+}
+
+/** Adds the commands to the program. */
+export function addCallCommands(program: Command): void {
+  withTarget(
+    program
+      .command("invoke <object> <method> [payload]")
+      .description("calls a method with a JSON payload and prints its answer")
+      .addHelpText("after", `\nobject: ${OBJECT}; CLASS alone for a stateless method`),
+  )
+    .option("--key <text>", "idempotency key: a repeated call with the same key does not run again")
+    .action(
+      async (
+        object: string,
+        method: string,
+        payload: string | undefined,
+        options: TargetOptions & { readonly key?: string },
+      ) => {
+        const name = await nameOf(object);
+        await withGateway(process.cwd(), options, async (gateway) => {
+          print(await gateway.invoke(name, method, payload ?? "", options.key));
+        });
+      },
+    );
+  const objects = program.command("object").description("reads and writes the fields of objects");
+  withTarget(objects.command("get <object>").description("prints the fields as JSON"))
+    .addHelpText("after", `\nobject: ${OBJECT}`)
+    .action(async (object: string, options: TargetOptions) => {
+      const name = requireObject(await nameOf(object));
+      await withGateway(process.cwd(), options, async (gateway) => {
+        print(JSON.stringify(await getObject(gateway, name), undefined, 2));
+      });
+    });
+  withTarget(
+    objects
+      .command("set <object> <fields...>")
+      .description(
+        "writes fields, each as FIELD=VALUE; a value that is not JSON is stored as text",
+      ),
+  )
+    .addHelpText("after", `\nobject: ${OBJECT}`)
+    .action(async (object: string, fields: readonly string[], options: TargetOptions) => {
+      const name = requireObject(await nameOf(object));
+      const values = parseFields(fields);
+      await withGateway(process.cwd(), options, (gateway) => setFields(gateway, name, values));
+    });
+  withTarget(objects.command("list <class>").description("prints the ids of the objects"))
+    .option("--prefix <text>", "only ids that begin with it", "")
+    .action(async (cls: string, options: TargetOptions & { readonly prefix: string }) => {
+      const name = await nameOf(cls);
+      await withGateway(process.cwd(), options, async (gateway) => {
+        for await (const id of listObjects(gateway, name, options.prefix)) print(id);
+      });
+    });
+}

@@ -1,0 +1,128 @@
+// Calls of the gateway's REST API. A call that can be sent again without a second effect is, while
+// the gateway or the class is not there for a moment.
+import { randomUUID } from "node:crypto";
+import { setTimeout as delay } from "node:timers/promises";
+
+import { errorMessage } from "#api/base/index.ts";
+import { NAMESPACE_HEADER } from "#api/workload/class-address.ts";
+import { IDEMPOTENCY_HEADER } from "#workloads/core/demand/index.ts";
+
+import { command } from "../command.ts";
+import { Problem } from "../problem.ts";
+import type { ObjectName } from "./object-name.ts";
+
+/** Answers after which the same request may have another one. */
+const PASSING: ReadonlySet<number> = new Set([502, 503, 504]);
+const TRIES = 4;
+const PAUSE_MS = 250;
+const NOT_SERVED = 501;
+
+/** What is asked of the gateway. */
+export interface GatewayRequest {
+  readonly method: "GET" | "POST" | "PUT" | "DELETE";
+  readonly path: string;
+  readonly body?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** It may be sent again. */
+  readonly isRepeatable: boolean;
+}
+
+/** An answer, whatever its status. */
+export interface GatewayAnswer {
+  readonly status: number;
+  readonly text: string;
+}
+
+/** A gateway at an address. */
+export class GatewayClient {
+  readonly #url: string;
+  readonly #headers: Readonly<Record<string, string>>;
+
+  /** `namespace`: whose classes are meant; those with the short address if undefined. */
+  constructor(url: string, namespace: string | undefined) {
+    this.#url = url.replace(/\/$/, "");
+    this.#headers = namespace === undefined ? {} : { [NAMESPACE_HEADER]: namespace };
+  }
+
+  /** Sends a request. Throws Problem if the gateway cannot be reached or refuses. */
+  async ask(request: GatewayRequest): Promise<string> {
+    const { status, text } = await this.#send(request);
+    if (status < 400) return text;
+    throw problemOf(status, text);
+  }
+
+  /** Calls a method, once however often it has to be sent; answers its JSON. */
+  async invoke(object: ObjectName, method: string, payload: string, key?: string): Promise<string> {
+    const path = `${pathOf(object)}/invokes/${encodeURIComponent(method)}`;
+    const request = { method: "POST", path, body: payload } as const;
+    const headers = { [IDEMPOTENCY_HEADER]: key ?? randomUUID() };
+    const answer = await this.#send({ ...request, headers, isRepeatable: true });
+    if (answer.status < 400) return answer.text;
+    // The class remembers no calls and has done nothing.
+    if (answer.status === NOT_SERVED && key === undefined) {
+      return await this.ask({ ...request, isRepeatable: false });
+    }
+    throw problemOf(answer.status, answer.text);
+  }
+
+  async #send(request: GatewayRequest): Promise<GatewayAnswer> {
+    const { method, path, body, isRepeatable } = request;
+    const headers = { accept: "application/json", ...this.#headers, ...request.headers };
+    for (let tries = 1; ; tries += 1) {
+      const isLast = !isRepeatable || tries === TRIES;
+      try {
+        const response = await fetch(this.#url + path, {
+          ...{ method, headers },
+          ...(body === undefined ? {} : { body }),
+        });
+        const answer = { status: response.status, text: await response.text() };
+        if (isLast || !PASSING.has(answer.status)) return answer;
+      } catch (cause: unknown) {
+        if (isLast) throw unreachable(this.#url, cause);
+      }
+      await delay(PAUSE_MS * tries);
+    }
+  }
+}
+
+/** Path of an object, or of a class if it has no id. */
+export function pathOf({ cls, partition, id }: ObjectName): string {
+  const scope = partition === undefined ? cls : `${cls}/${partition}`;
+  const object = id === undefined ? "" : `/objects/${encodeURIComponent(id)}`;
+  return `/api/class/${scope}${object}`;
+}
+
+function unreachable(url: string, cause: unknown): Problem {
+  const reason = cause instanceof Error && cause.cause !== undefined ? cause.cause : cause;
+  const advice = `serve the classes of this folder: ${command("dev")}`;
+  return new Problem(`no answer from ${url}: ${errorMessage(reason)}`, advice, { cause });
+}
+
+function problemOf(status: number, text: string): Problem {
+  const { code, message } = faultOf(text);
+  return new Problem(message === "" ? `status ${status}` : message, adviceOn(status, code));
+}
+
+/** Faults of the gateway are `{"error":{"code","message"}}`; a method's own answer is its text. */
+function faultOf(text: string): { readonly code: string; readonly message: string } {
+  try {
+    const { error } = JSON.parse(text) as {
+      readonly error?: { readonly code?: unknown; readonly message?: unknown };
+    };
+    if (typeof error?.message !== "string") return { code: "", message: text };
+    return { code: String(error.code), message: error.message };
+  } catch {
+    return { code: "", message: text };
+  }
+}
+
+function adviceOn(status: number, code: string): string {
+  if (code === "NO_CLASS") {
+    return `see what is served: kubectl get classruntimes; to deploy: ${command("deploy")}`;
+  }
+  if (code === "NO_FUNCTION") return "only methods with @method() can be called";
+  if (code === "NO_OBJECT") return `see which there are: ${command("object list CLASS")}`;
+  if (status === 422) return "the method refused the call; nothing was changed";
+  if (status >= 500) return `read the log of the class: ${command("logs CLASS")}`;
+  return "correct the request and send it again";
+}

@@ -1,0 +1,139 @@
+// `oaas deploy`: the classes of a folder as one OPackage. The API server merges it with what others
+// say about the package, so that environment, access and the like may be written elsewhere.
+import { setTimeout as delay } from "node:timers/promises";
+
+import type { KubeConfig, KubernetesObject } from "@kubernetes/client-node";
+import { CoreV1Api, KubernetesObjectApi, PatchStrategy } from "@kubernetes/client-node";
+import { stringify } from "yaml";
+
+import { ANNOTATIONS, LABELS, labelValue } from "#api/meta/index.ts";
+import { codeFunctionName } from "#controllers/opackage/plan/code.ts";
+
+import { command } from "../command.ts";
+import { Problem } from "../problem.ts";
+import { clusterProblem } from "./connection.ts";
+
+const API_VERSION = "oaas.io/v1alpha1";
+const FIELD_MANAGER = "oaas";
+const POLL_MS = 500;
+
+/** A class with its source. */
+export interface PackagedClass {
+  readonly name: string;
+  readonly source: string;
+}
+
+/** The part of an OPackage that is read here. */
+interface PackageObject extends KubernetesObject {
+  readonly status?: {
+    readonly observedGeneration?: number;
+    readonly conditions?: readonly {
+      readonly type: string;
+      readonly status: string;
+      readonly message?: string;
+      readonly observedGeneration?: number;
+    }[];
+  };
+}
+
+/** The package as it is applied. */
+export function packageOf(
+  name: string,
+  namespace: string | undefined,
+  classes: readonly PackagedClass[],
+): KubernetesObject & { readonly spec: object } {
+  return {
+    apiVersion: API_VERSION,
+    kind: "OPackage",
+    metadata: { name, ...(namespace === undefined ? {} : { namespace }) },
+    spec: { classes: classes.map(({ name: cls, source }) => ({ name: cls, code: { source } })) },
+  };
+}
+
+/** The same as YAML, for `kubectl apply --server-side -f -`. */
+export function packageText(document: KubernetesObject): string {
+  return stringify(document, { lineWidth: 0 });
+}
+
+/** Applies the package and waits until it is served. Throws Problem with what prevents that. */
+export async function deploy(
+  config: KubeConfig,
+  document: KubernetesObject & { readonly spec: object },
+  options: {
+    readonly classes: readonly PackagedClass[];
+    readonly timeoutMs: number;
+    readonly force: boolean;
+    readonly tell: (line: string) => void;
+  },
+): Promise<void> {
+  const api = KubernetesObjectApi.makeApiClient(config);
+  const failed = (cause: unknown): never => {
+    throw clusterProblem(config, cause);
+  };
+  const applied = await api
+    .patch(
+      ...([document, undefined, undefined, FIELD_MANAGER, options.force] as const),
+      PatchStrategy.ServerSideApply,
+    )
+    .catch(failed);
+  const generation = applied.metadata?.generation ?? 0;
+  const header = {
+    ...document,
+    metadata: { ...document.metadata, name: document.metadata?.name ?? "" },
+  };
+  const endMs = performance.now() + options.timeoutMs;
+  let told = "";
+  for (;;) {
+    const found: PackageObject = await api.read(header).catch(failed);
+    const { observedGeneration = 0, conditions = [] } = found.status ?? {};
+    const isSeen = observedGeneration >= generation;
+    const [ready, stalled] = ["Ready", "Stalled"].map((type) =>
+      conditions.find((condition) => condition.type === type),
+    );
+    const isReady = isSeen && ready?.status === "True";
+    if (isReady && !(await isOldCodeCalled(config, document, options.classes))) return;
+    const message = isReady
+      ? "pods with the previous version are ending"
+      : (ready?.message ?? "the operator has not seen it yet");
+    if (isSeen && stalled?.status === "True") {
+      throw new Problem(stalled.message ?? message, "correct it and deploy again");
+    }
+    if (performance.now() > endMs) {
+      const advice = `see its status: kubectl describe opackage ${header.metadata.name}`;
+      throw new Problem(`not ready after ${options.timeoutMs / 1000} s: ${message}`, advice);
+    }
+    if (message !== told) options.tell(message);
+    told = message;
+    await delay(POLL_MS);
+  }
+}
+
+/** Whether a pod is there that has another source: until its end calls may still reach it. */
+async function isOldCodeCalled(
+  config: KubeConfig,
+  { metadata }: KubernetesObject,
+  classes: readonly PackagedClass[],
+): Promise<boolean> {
+  const sources = new Map(
+    classes.map(({ name, source }) => [labelValue(codeFunctionName(name)), source]),
+  );
+  const pods = await config
+    .makeApiClient(CoreV1Api)
+    .listNamespacedPod({
+      namespace: metadata?.namespace ?? "default",
+      labelSelector: `${LABELS.package}=${labelValue(metadata?.name ?? "")}`,
+    })
+    .catch((cause: unknown) => {
+      throw clusterProblem(config, cause);
+    });
+  return pods.items.some(({ metadata: pod }) => {
+    const source = pod?.annotations?.[ANNOTATIONS.classSource];
+    const wanted = sources.get(pod?.labels?.[LABELS.function] ?? "");
+    return source !== undefined && wanted !== undefined && source !== wanted;
+  });
+}
+
+/** What to do after a deployment. */
+export function afterDeploy(names: readonly string[]): readonly string[] {
+  return names.map((name) => `${name} is served: ${command(`invoke --cluster ${name}/ID METHOD`)}`);
+}

@@ -1,0 +1,11 @@
+// How this program was started, for messages that name a command to run next.
+import { basename } from "node:path";
+
+/** File of another program of this project, by its path without the ending. */
+export type ProgramOf = (program: string) => string;
+
+/** The command line of a subcommand, as its reader can type it. */
+export function command(rest: string): string {
+  if (basename(process.argv[1] ?? "").startsWith("kubectl-")) return `kubectl oaas ${rest}`;
+  return process.env["npm_command"] === "exec" ? `npx oaas ${rest}` : `oaas ${rest}`;
+}

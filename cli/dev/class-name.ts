@@ -1,0 +1,44 @@
+// The name of the class in a file, told by the class itself: it is loaded once, in a process of its
+// own.
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+
+import { compileClass } from "#workloads/runner/compile.ts";
+
+import type { ClassFile } from "../project.ts";
+import { lengthProblem } from "../project.ts";
+import { startClass, startHost } from "./class-process.ts";
+
+/** Nothing is there; what only loads a class makes no calls. */
+const NOWHERE = "127.0.0.1:1";
+
+/** The name, or what keeps the class from being served anywhere. */
+export type NamedClass =
+  | { readonly kind: "named"; readonly name: string }
+  | { readonly kind: "refused"; readonly problem: string };
+
+/** Compiles and loads a class as a pod would. `scratch` is a folder for what is compiled. */
+export async function nameClass(
+  file: ClassFile,
+  { scratch, program }: { readonly scratch: string; readonly program: string },
+): Promise<NamedClass> {
+  const tooLong = lengthProblem(file);
+  if (tooLong !== undefined) return { kind: "refused", problem: tooLong };
+  const compiled = await compileClass(file.source, file.file);
+  if (compiled.kind === "invalid") {
+    return { kind: "refused", problem: compiled.problems.join("\n") };
+  }
+  const module = join(scratch, `${file.file.slice(0, -3)}.mjs`);
+  await writeFile(module, compiled.code);
+  const host = startHost({
+    ...{ program, compileCache: scratch, dataService: NOWHERE, gateway: NOWHERE },
+  });
+  const started = await startClass(host, {
+    ...{ module, file: file.file, packageName: "none" },
+    print: () => undefined,
+    signal: new AbortController().signal,
+  });
+  if (started.kind === "refused") return started;
+  await started.process.stop();
+  return { kind: "named", name: started.process.name.slice("none.".length) };
+}

@@ -1,0 +1,175 @@
+// One version of a class in a process of its own, from the compiled module to its end.
+import { spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { createInterface } from "node:readline";
+
+import { FUNCTION_ENV } from "#api/workload/function.ts";
+import type { CodeMethod } from "#api/workload/code.ts";
+import { RUNNER_ENV } from "#api/workload/runner.ts";
+
+import type { ClassOrder, ClassReport } from "./class/messages.ts";
+import { ENDING_MESSAGES, SERVED_MESSAGE } from "./class/messages.ts";
+
+/** For the process itself, on the busiest of machines. */
+const START_MS = 120_000;
+/** Longer than the runner itself waits for a module: only a loop without end gets here. */
+const LOAD_MS = 12_000;
+/** Calls of a version that was replaced get so long to end. */
+const DRAIN_MS = 5000;
+
+/** What every process of a project is started with. */
+export interface ClassHostOptions {
+  /** The program cli/dev/class/main. */
+  readonly program: string;
+  /** Folder for what Node has compiled. */
+  readonly compileCache: string;
+  /** host:port of the data service and of the gateway. */
+  readonly dataService: string;
+  readonly gateway: string;
+}
+
+/** A process that waits for a class. */
+export function startHost(options: ClassHostOptions): ChildProcess {
+  return spawn(process.execPath, [options.program], {
+    stdio: ["ignore", "pipe", "pipe", "ipc"],
+    env: {
+      ...process.env,
+      NODE_COMPILE_CACHE: options.compileCache,
+      [FUNCTION_ENV.host]: "127.0.0.1",
+      [FUNCTION_ENV.port]: "0",
+      [FUNCTION_ENV.odgmService]: options.dataService,
+      [RUNNER_ENV.gateway]: options.gateway,
+    },
+  });
+}
+
+/** What a version is. */
+export interface ClassVersion {
+  /** Compiled module. */
+  readonly module: string;
+  /** Name of the source in messages. */
+  readonly file: string;
+  /** Package of the class. */
+  readonly packageName: string;
+  /** Gets each line that the process prints. */
+  readonly print: (line: string) => void;
+  /** Gives it up. */
+  readonly signal: AbortSignal;
+}
+
+/** A version that serves. */
+export interface ClassProcess {
+  /** Wire id "package.Class". */
+  readonly name: string;
+  readonly methods: readonly CodeMethod[];
+  readonly url: string;
+  /** Settled when the process has ended, with what it ended by. */
+  readonly ended: Promise<string>;
+  /** Listens for a debugger there, or for none. */
+  inspect(port: number | undefined): void;
+  /** Lets its calls end for a while, then ends it. */
+  stop(): Promise<void>;
+}
+
+/** How the start of a version went. */
+export type ClassStart =
+  | { readonly kind: "serves"; readonly process: ClassProcess }
+  | { readonly kind: "refused"; readonly problem: string };
+
+/** Serves a version in a waiting process; answers once it can be called, or says why it cannot. */
+export async function startClass(child: ChildProcess, version: ClassVersion): Promise<ClassStart> {
+  const { module, file, packageName, print, signal } = version;
+  const ended = once(child, "exit").then(([code, by]) => (by === null ? `code ${code}` : `${by}`));
+  const problem = Promise.withResolvers<ClassStart>();
+  const report = Promise.withResolvers<Extract<ClassReport, { kind: "loaded" }>>();
+  child.on("message", (message: ClassReport) => {
+    if (message.kind === "loaded") report.resolve(message);
+    else if (message.kind === "refused") problem.resolve(message);
+    else watchLoading();
+  });
+  const port = readLines(child, print);
+  let isLoading = true;
+  const giveUp = (text: string) => (): void => {
+    if (!isLoading) return;
+    child.kill("SIGKILL");
+    problem.resolve({ kind: "refused", problem: `${file}: ${text}` });
+  };
+  let timer = setTimeout(giveUp("the process of the class does not start"), START_MS);
+  const watchLoading = (): void => {
+    clearTimeout(timer);
+    const text = `not loaded within ${LOAD_MS / 1000} s: is there a loop without end?`;
+    timer = setTimeout(giveUp(text), LOAD_MS);
+  };
+  signal.addEventListener("abort", giveUp("there is a newer version"), { once: true });
+  void ended.then((by) => {
+    // What it had to say comes first.
+    setImmediate(giveUp(`the process of the class has ended (${by}) while it was loaded`));
+  });
+  order(child, { kind: "serve", module, file, packageName });
+  const serving = Promise.all([report.promise, port]).then(([loaded, at]): ClassStart => {
+    return { kind: "serves", process: running(child, { loaded, port: at, ended }) };
+  });
+  const started = await Promise.race([serving, problem.promise]);
+  isLoading = false;
+  clearTimeout(timer);
+  return started;
+}
+
+function order(child: ChildProcess, what: ClassOrder): void {
+  // One that has ended tells so by itself.
+  if (child.connected) child.send(what, () => undefined);
+}
+
+function running(
+  child: ChildProcess,
+  about: {
+    readonly loaded: Extract<ClassReport, { kind: "loaded" }>;
+    readonly port: number;
+    readonly ended: Promise<string>;
+  },
+): ClassProcess {
+  const { loaded, port, ended } = about;
+  return {
+    name: loaded.name,
+    methods: loaded.methods,
+    url: `http://127.0.0.1:${port}`,
+    ended,
+    inspect: (inspectPort) => {
+      order(child, {
+        kind: "inspect",
+        ...(inspectPort === undefined ? {} : { port: inspectPort }),
+      });
+    },
+    stop: async () => {
+      child.kill("SIGTERM");
+      const timer = setTimeout(() => child.kill("SIGKILL"), DRAIN_MS);
+      await ended;
+      clearTimeout(timer);
+    },
+  };
+}
+
+/** Hands on what the process prints; resolves to the port once it serves. */
+function readLines(child: ChildProcess, print: (line: string) => void): Promise<number> {
+  return new Promise((resolve) => {
+    for (const input of [child.stdout, child.stderr]) {
+      if (input === null) continue;
+      createInterface({ input }).on("line", (line) => {
+        const port = servedPort(line);
+        if (port !== undefined) resolve(port);
+        else if (!isEnding(line)) print(line);
+      });
+    }
+  });
+}
+
+function isEnding(line: string): boolean {
+  return ENDING_MESSAGES.some((message) => line.includes(`"message":"${message}"`));
+}
+
+function servedPort(line: string): number | undefined {
+  if (!line.includes(SERVED_MESSAGE)) return undefined;
+  const { port } = JSON.parse(line) as { readonly port?: unknown };
+  return typeof port === "number" ? port : undefined;
+}

@@ -1,0 +1,45 @@
+// The process of one version of one class. The author's code runs here and nowhere else, so that a
+// loop without end, or a process.exit, ends this version and nothing more. It is started before
+// there is something to serve, so that a save need not wait for it.
+import { close, open } from "node:inspector";
+
+import { FUNCTION_ENV } from "#api/workload/function.ts";
+import { faultOf } from "#workloads/runner/check.ts";
+import { loadClass, reportOf } from "#workloads/runner/load.ts";
+import { serveClass } from "#workloads/runner/serve.ts";
+import { extractPackageMetadata } from "#workloads/sdk/classes/index.ts";
+
+import type { ClassOrder, ClassReport } from "./messages.ts";
+
+function tell(report: ClassReport): Promise<void> {
+  return new Promise((resolve) => {
+    if (process.send === undefined) resolve();
+    else process.send(report, () => resolve());
+  });
+}
+
+async function serve(order: Extract<ClassOrder, { kind: "serve" }>): Promise<void> {
+  const { module, file, packageName } = order;
+  let name = "";
+  await tell({ kind: "loading" });
+  try {
+    const target = await loadClass(module);
+    const { methods } = reportOf(target);
+    const [described] = extractPackageMetadata(target).classes;
+    name = `${packageName}.${described?.name ?? target.name}`;
+    await tell({ kind: "loaded", name, methods });
+  } catch (cause: unknown) {
+    await tell({ kind: "refused", problem: faultOf(cause, file) });
+    process.exit(1);
+  }
+  await serveClass(module, { ...process.env, [FUNCTION_ENV.class]: name });
+}
+
+process.setSourceMapsEnabled(true);
+// The parent process has ended.
+process.on("disconnect", () => process.exit());
+process.on("message", (order: ClassOrder) => {
+  if (order.kind === "serve") void serve(order);
+  else if (order.port === undefined) close();
+  else open(order.port, "127.0.0.1");
+});

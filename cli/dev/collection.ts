@@ -1,0 +1,44 @@
+// The objects of a class as the grid keeps them in `oaas dev`: one partition, and methods that are
+// called as in the cluster.
+import { create } from "@bufbuild/protobuf";
+
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionFunctionSchema, CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import type { CodeMethod } from "#api/workload/code.ts";
+import { ODGM_SLOTS } from "#api/workload/odgm.ts";
+import { withMethods } from "#controllers/class-runtime/plan/methods.ts";
+
+/** What is served under the name of a class. */
+export interface ServedClass {
+  /** Wire id "package.Class". */
+  readonly name: string;
+  /** Where its methods are, http://host:port. */
+  readonly url: string;
+  readonly methods: readonly CodeMethod[];
+}
+
+/** The collection of a class; without methods for one whose file is gone. */
+export function collectionOf({ name, url, methods }: ServedClass): CollectionSpec {
+  return create(CollectionSpecSchema, {
+    collection: name,
+    package: name.slice(0, name.lastIndexOf(".")),
+    partitioning: "Hashed",
+    hashVersion: ODGM_SLOTS.hashVersion,
+    shardType: "Basic",
+    persistent: true,
+    disabled: methods.length === 0,
+    members: [{ id: 1n, ordinal: 0 }],
+    partitions: [{ partition: 0, members: [1n] }],
+    slots: [{ first: 0, last: ODGM_SLOTS.count - 1, partition: 0 }],
+    functions: withMethods([], "code", methods).map((binding) =>
+      create(CollectionFunctionSchema, {
+        name: binding.name,
+        url,
+        stateless: binding.stateless ?? false,
+        immutable: binding.immutable ?? false,
+        access: "Public",
+        concurrency: binding.concurrency ?? "Shared",
+      }),
+    ),
+  });
+}

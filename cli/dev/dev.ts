@@ -1,0 +1,193 @@
+// `oaas dev`: the classes of a folder at the addresses that they have in a cluster, served anew
+// when a file is saved.
+import type { ChildProcess } from "node:child_process";
+import { watch } from "node:fs";
+import { mkdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+
+import { errorMessage, errorReasons } from "#api/base/index.ts";
+import { createLogger } from "#workloads/platform/log/index.ts";
+import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
+
+import { command } from "../command.ts";
+import type { Project } from "../project.ts";
+import { classFiles } from "../project.ts";
+import type { ClassHostOptions } from "./class-process.ts";
+import { startHost } from "./class-process.ts";
+import { shownLine } from "./output.ts";
+import { startPlatform } from "./platform.ts";
+import type { FileHost } from "./served-file.ts";
+import { ServedFile } from "./served-file.ts";
+import { STATE_FOLDER, stateFile } from "./state.ts";
+
+/** An editor may write a file in several steps. */
+const SETTLE_MS = 25;
+const SHUTDOWN_MS = 10_000;
+
+/** How to serve a project. */
+export interface DevOptions {
+  readonly port: number;
+  /** First port for debuggers; each further class has the next one. */
+  readonly inspectPort: number | undefined;
+  /** The program cli/dev/class/main. */
+  readonly classProgram: string;
+}
+
+/** Serves the project until a signal. */
+export async function runDev(project: Project, options: DevOptions): Promise<void> {
+  const state = join(project.folder, STATE_FOLDER);
+  const modules = join(state, "modules");
+  await mkdir(state, { recursive: true });
+  const log = createLogger({ service: "oaas", level: "warn", format: "plain" });
+  const platform = await startPlatform({
+    dataDir: join(state, "data"),
+    port: options.port,
+    log,
+    onStoreFailure: (cause) => {
+      log.error("the state cannot be written; oaas dev ends", { error: errorReasons(cause) });
+      process.exit(4);
+    },
+  });
+  await rm(modules, { recursive: true, force: true });
+  const url = `http://localhost:${platform.port}`;
+  const { packageName, folder } = project;
+  const hosts = new SpareHost({
+    program: options.classProgram,
+    compileCache: join(state, "compiled"),
+    dataService: platform.dataService,
+    gateway: `127.0.0.1:${platform.port}`,
+  });
+  const files = new Files(options.inspectPort, {
+    ...{ folder, packageName, modules },
+    takeHost: () => hosts.take(),
+    prepareHost: () => hosts.prepare(),
+    serve: (served) => platform.serve(served),
+    owners: new Map(),
+    tell,
+    print: (name, line) => tell(`[${name}] ${shownLine(line, folder)}`),
+    restart: (file) => files.restart(file),
+  });
+  const watcher = watch(folder, () => files.look());
+  const ending = [
+    { name: "watching", run: () => watcher.close() },
+    { name: "classes", run: () => files.stop() },
+    { name: "spare process", run: () => hosts.close() },
+    { name: "address", run: () => rm(stateFile(folder), { force: true }) },
+  ];
+  exitOnSignal({
+    steps: Promise.resolve([...ending, ...platform.shutdown]),
+    boundMs: SHUTDOWN_MS,
+    log,
+  });
+  await writeFile(stateFile(folder), JSON.stringify({ url, pid: process.pid }));
+  tell(`oaas dev: package ${packageName} at ${url}, objects in ${STATE_FOLDER}/data`);
+  await files.update();
+  const [first] = files.names;
+  if (first !== undefined)
+    tell(`call a method: curl -d '{}' ${url}/api/class/${first}/objects/ID/invokes/METHOD`);
+  else if (files.isEmpty) tell(`there is no class yet: write one with "${command("init NAME")}"`);
+}
+
+function tell(line: string): void {
+  process.stdout.write(`${line}\n`);
+}
+
+/** One process that waits for the next save. */
+class SpareHost {
+  readonly #options: ClassHostOptions;
+  #spare: ChildProcess | undefined;
+  #isClosed = false;
+
+  constructor(options: ClassHostOptions) {
+    this.#options = options;
+  }
+
+  /** The one that waits, or a new one. */
+  take(): ChildProcess {
+    const spare = this.#spare;
+    this.#spare = undefined;
+    return spare?.connected === true ? spare : startHost(this.#options);
+  }
+
+  /** Has one ready for next time. */
+  prepare(): void {
+    if (!this.#isClosed) this.#spare ??= startHost(this.#options);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#spare?.kill("SIGKILL");
+  }
+}
+
+/** The files of the project by name, with what was last seen in them. */
+class Files {
+  readonly #host: FileHost;
+  readonly #inspectPort: number | undefined;
+  readonly #served = new Map<string, ServedFile>();
+  readonly #sources = new Map<string, string>();
+  #timer: NodeJS.Timeout | undefined;
+  #count = 0;
+
+  constructor(inspectPort: number | undefined, host: FileHost) {
+    this.#host = host;
+    this.#inspectPort = inspectPort;
+  }
+
+  get names(): readonly string[] {
+    return [...this.#served.values()].flatMap(({ name }) => name ?? []);
+  }
+
+  get isEmpty(): boolean {
+    return this.#served.size === 0;
+  }
+
+  /** Something in the folder has changed. */
+  look(): void {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => {
+      this.update().catch((cause: unknown) => tell(`the folder: ${errorMessage(cause)}`));
+    }, SETTLE_MS);
+  }
+
+  /** Serves what has changed. */
+  async update(): Promise<void> {
+    const found = new Map(
+      (await classFiles(this.#host.folder)).map(({ file, source }) => [file, source]),
+    );
+    const gone = [...this.#served].filter(([file]) => !found.has(file));
+    const changed = [...found].filter(([file, source]) => this.#sources.get(file) !== source);
+    await Promise.all([
+      ...gone.map(async ([file, served]) => {
+        this.#served.delete(file);
+        this.#sources.delete(file);
+        await served.remove();
+      }),
+      ...changed.map(async ([file, source]) => {
+        this.#sources.set(file, source);
+        await this.#servedFile(file).update(source);
+      }),
+    ]);
+  }
+
+  restart(file: string): void {
+    this.#sources.delete(file);
+    this.look();
+  }
+
+  async stop(): Promise<void> {
+    clearTimeout(this.#timer);
+    await Promise.all([...this.#served.values()].map((served) => served.stop()));
+  }
+
+  #servedFile(file: string): ServedFile {
+    const known = this.#served.get(file);
+    if (known !== undefined) return known;
+    const inspectPort =
+      this.#inspectPort === undefined ? undefined : this.#inspectPort + this.#count;
+    this.#count += 1;
+    const served = new ServedFile(this.#host, file, inspectPort);
+    this.#served.set(file, served);
+    return served;
+  }
+}

@@ -1,0 +1,26 @@
+import { expect, it } from "@jest/globals";
+
+import { shownLine } from "./output.ts";
+
+it.each([
+  ["plain text", "plain text"],
+  ['{"a":1}', '{"a":1}'],
+  ["{no json", "{no json"],
+  ['{"level":"info","time":"t","service":"class","message":"hi","object":"a"}', "hi object=a"],
+  ['{"level":"warn","message":"hi"}', "warn: hi"],
+])("%s is shown as %s", (line, want) => {
+  expect(shownLine(line, "/shop")).toBe(want);
+});
+
+it("shows an error with the frames of the project, and no others", () => {
+  const stack = [
+    "Error: broken",
+    "    at Cart.add (/shop/cart.ts:6:28)",
+    "    at run (file:///shop/node_modules/oaas/dist/main.js:7:1)",
+    "    at node:internal/process:1:1",
+  ].join("\n");
+  const line = JSON.stringify({ level: "error", message: "function failed", error: { stack } });
+  expect(shownLine(line, "/shop")).toBe(
+    "error: function failed\n  Error: broken\n  at Cart.add (cart.ts:6:28)",
+  );
+});

@@ -1,0 +1,46 @@
+// Log lines of classes for people: time and level go, what the author said and where stays.
+
+const KNOWN = new Set(["level", "time", "service", "message", "error"]);
+
+/**
+ * A line of a class's process as it is shown: its JSON log for people, anything else as it is. Of
+ * an error the frames in `folder` are shown.
+ */
+export function shownLine(line: string, folder: string): string {
+  const entry = parsed(line);
+  if (entry === undefined) return line;
+  const { level, message, error } = entry;
+  const fields = Object.entries(entry)
+    .filter(([name]) => !KNOWN.has(name))
+    .map(
+      ([name, value]) => ` ${name}=${typeof value === "string" ? value : JSON.stringify(value)}`,
+    );
+  const prefix = level === "info" ? "" : `${String(level)}: `;
+  const first = `${prefix}${String(message)}${fields.join("")}`;
+  return [first, ...errorLines(error, folder)].join("\n  ");
+}
+
+function parsed(line: string): Readonly<Record<string, unknown>> | undefined {
+  if (!line.startsWith("{")) return undefined;
+  try {
+    const entry = JSON.parse(line) as Readonly<Record<string, unknown>>;
+    return typeof entry["message"] === "string" ? entry : undefined;
+  } catch {
+    // An author's own line that only begins like one.
+    return undefined;
+  }
+}
+
+function errorLines(error: unknown, folder: string): readonly string[] {
+  if (error === undefined) return [];
+  const { stack } = error as { readonly stack?: unknown };
+  if (typeof stack !== "string") return [typeof error === "string" ? error : JSON.stringify(error)];
+  const lines = stack.split("\n").map((text) => text.trim());
+  return lines
+    .filter((text) => !text.startsWith("at ") || isOwnFrame(text, folder))
+    .map((text) => text.replace(`${folder}/`, ""));
+}
+
+function isOwnFrame(text: string, folder: string): boolean {
+  return text.includes(`${folder}/`) && !text.includes("/node_modules/");
+}

@@ -1,0 +1,189 @@
+// A file with a class while it is edited: each save is compiled and started beside the version that
+// serves, and takes its place when it can be called. A broken one replaces nothing.
+import type { ChildProcess } from "node:child_process";
+import { createHash } from "node:crypto";
+import { mkdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+
+import { errorMessage } from "#api/base/index.ts";
+import { compileClass } from "#workloads/runner/compile.ts";
+
+import type { ClassFile } from "../project.ts";
+import { lengthProblem } from "../project.ts";
+import type { ClassProcess } from "./class-process.ts";
+import { startClass } from "./class-process.ts";
+import type { ServedClass } from "./collection.ts";
+
+/** A version that ends by itself sooner than that after its start is not started again. */
+const SETTLED_MS = 2000;
+const PROBLEMS_SHOWN = 5;
+
+/** What all files of a project have in common. */
+export interface FileHost {
+  readonly packageName: string;
+  /** A process for a class; the next one is started when `prepareHost` is called. */
+  readonly takeHost: () => ChildProcess;
+  readonly prepareHost: () => void;
+  /** Folder of the project. */
+  readonly folder: string;
+  /** Folder for compiled modules. */
+  readonly modules: string;
+  /** Serves a class; throws if it cannot be. */
+  readonly serve: (served: ServedClass) => Promise<void>;
+  /** File by class, of those that serve. */
+  readonly owners: Map<string, string>;
+  /** Tells of what the project's author has to know. */
+  readonly tell: (line: string) => void;
+  readonly print: (name: string, line: string) => void;
+  /** Reads the file again and serves it. */
+  readonly restart: (file: string) => void;
+}
+
+/** See the top of the file. */
+export class ServedFile {
+  readonly #host: FileHost;
+  readonly #file: string;
+  readonly #inspectPort: number | undefined;
+  #current: ClassProcess | undefined;
+  #loading = new AbortController();
+  #turn: Promise<void> = Promise.resolve();
+
+  constructor(host: FileHost, file: string, inspectPort: number | undefined) {
+    this.#host = host;
+    this.#file = file;
+    this.#inspectPort = inspectPort;
+  }
+
+  /** The class that is served now. */
+  get name(): string | undefined {
+    return this.#current?.name;
+  }
+
+  /** Serves this source. Returns when it is served or refused; the newest call wins. */
+  update(source: string): Promise<void> {
+    this.#loading.abort();
+    const loading = (this.#loading = new AbortController());
+    this.#turn = this.#turn.then(async () => {
+      if (loading.signal.aborted) return;
+      const startedAt = performance.now();
+      const problem = await this.#replace({ file: this.#file, source }, loading.signal);
+      if (loading.signal.aborted && problem !== undefined) return;
+      const seconds = `${((performance.now() - startedAt) / 1000).toFixed(2)} s`;
+      if (problem === undefined) this.#tellServed(seconds);
+      else this.#tellRefused(problem);
+    });
+    return this.#turn;
+  }
+
+  /** Ends what serves. */
+  async stop(): Promise<void> {
+    this.#loading.abort();
+    await this.#turn;
+    const last = this.#current;
+    this.#current = undefined;
+    await last?.stop();
+  }
+
+  /** The file is gone: its class is not served any more. */
+  async remove(): Promise<void> {
+    const { name } = this;
+    await this.stop();
+    if (name === undefined) return;
+    this.#host.owners.delete(name);
+    await this.#host.serve({ name, url: "", methods: [] });
+    this.#host.tell(`${this.#file}: removed; ${name} is not served any more, its objects are kept`);
+  }
+
+  /** What keeps the source from being served; undefined if it is. */
+  async #replace(file: ClassFile, signal: AbortSignal): Promise<string | undefined> {
+    const { host, name: fileName } = { host: this.#host, name: this.#file };
+    const tooLong = lengthProblem(file);
+    if (tooLong !== undefined) return tooLong;
+    const compiled = await compileClass(file.source, fileName);
+    if (compiled.kind === "invalid") return compiled.problems.slice(0, PROBLEMS_SHOWN).join("\n");
+    const digest = createHash("sha256").update(file.source).digest("hex").slice(0, 12);
+    await mkdir(host.modules, { recursive: true });
+    const module = join(host.modules, `${fileName.slice(0, -3)}-${digest}.mjs`);
+    await writeFile(module, withSourceRoot(compiled.code, host.folder));
+    const print = (line: string): void => host.print(this.name ?? fileName, line);
+    const { packageName } = host;
+    const started = await startClass(host.takeHost(), {
+      ...{ module, file: fileName, packageName, print, signal },
+    });
+    host.prepareHost();
+    await rm(module, { force: true });
+    if (started.kind === "refused") return started.problem;
+    return await this.#takeOver(started.process);
+  }
+
+  async #takeOver(next: ClassProcess): Promise<string | undefined> {
+    const { owners, serve } = this.#host;
+    const { name, url, methods } = next;
+    const owner = owners.get(name) ?? this.#file;
+    if (owner !== this.#file) {
+      await next.stop();
+      return `${this.#file}: ${owner} has a class ${name}, too: give one another name`;
+    }
+    try {
+      await serve({ name, url, methods });
+    } catch (cause: unknown) {
+      await next.stop();
+      return `${this.#file}: ${errorMessage(cause)}`;
+    }
+    const last = this.#current;
+    this.#current = next;
+    owners.set(name, this.#file);
+    if (last !== undefined && last.name !== name) {
+      owners.delete(last.name);
+      await serve({ name: last.name, url: "", methods: [] });
+    }
+    this.#restartAfter(next);
+    this.#replaceDebugger(last, next);
+    return undefined;
+  }
+
+  /** The port goes from one version to the next, so that a debugger attaches to the same one. */
+  #replaceDebugger(last: ClassProcess | undefined, next: ClassProcess): void {
+    last?.inspect(undefined);
+    const ended = last?.stop() ?? Promise.resolve();
+    if (this.#inspectPort === undefined) return;
+    void ended.then(() => next.inspect(this.#inspectPort));
+  }
+
+  /** Author's code may end its process; the class goes on in a new one. */
+  #restartAfter(process: ClassProcess): void {
+    const startedAt = performance.now();
+    void process.ended.then((by) => {
+      if (this.#current !== process) return;
+      this.#current = undefined;
+      const isSettled = performance.now() - startedAt > SETTLED_MS;
+      const next = isSettled ? "it starts again" : "it starts again when the file is saved";
+      this.#host.tell(`${this.#file}: the process of ${process.name} has ended (${by}); ${next}`);
+      if (isSettled) this.#host.restart(this.#file);
+    });
+  }
+
+  #tellServed(seconds: string): void {
+    const { name = "", methods = [] } = this.#current ?? {};
+    const list = methods.map((method) => method.name).join(", ");
+    this.#host.tell(`${this.#file}: ${name} is live after ${seconds}: ${list}`);
+  }
+
+  #tellRefused(problem: string): void {
+    const rest = this.name === undefined ? "" : `\n  ${this.name} goes on with the last version`;
+    this.#host.tell(`${problem}${rest}`);
+  }
+}
+
+const MAP = /\/\/# sourceMappingURL=data:application\/json;base64,(\S+)\s*$/;
+
+/** Names the folder of the source in the map, so that a debugger finds the file that is edited. */
+function withSourceRoot(code: string, folder: string): string {
+  return code.replace(MAP, (_all, encoded: string) => {
+    const map = JSON.parse(Buffer.from(encoded, "base64").toString("utf8")) as object;
+    const rooted = JSON.stringify({ ...map, sourceRoot: `${pathToFileURL(folder).href}/` });
+    const text = Buffer.from(rooted).toString("base64");
+    return `//# sourceMappingURL=data:application/json;base64,${text}`;
+  });
+}

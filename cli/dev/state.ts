@@ -1,0 +1,25 @@
+// Where `oaas dev` keeps what belongs to a project, and how other commands find it.
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+
+/** Folder in the project; can be removed when `oaas dev` does not run. */
+export const STATE_FOLDER = ".oaas";
+
+/** The file that tells where `oaas dev` serves; it is there while it runs. */
+export function stateFile(folder: string): string {
+  return join(folder, STATE_FOLDER, "dev.json");
+}
+
+/** Address of the `oaas dev` that serves this folder; undefined if none runs. */
+export async function runningDev(folder: string): Promise<string | undefined> {
+  const text = await readFile(stateFile(folder), "utf8").catch(() => undefined);
+  if (text === undefined) return undefined;
+  const { url, pid } = JSON.parse(text) as { readonly url: string; readonly pid: number };
+  try {
+    process.kill(pid, 0);
+    return url;
+  } catch {
+    // It was killed and could not remove the file.
+    return undefined;
+  }
+}

@@ -1,0 +1,70 @@
+// The program `oaas`, also as `kubectl oaas`: what an author of classes does, from the first file
+// to calls in a cluster. Each command loads what it needs and no more.
+import { Command, InvalidArgumentError } from "commander";
+
+import { addCallCommands } from "./calls/commands.ts";
+import type { ProgramOf } from "./command.ts";
+import { addClusterCommands } from "./cluster/commands.ts";
+import { Problem } from "./problem.ts";
+
+/** Runs a command line, without node and script; ends the process with code 1 if it fails. */
+export async function runOaas(args: readonly string[], programOf: ProgramOf): Promise<void> {
+  try {
+    await commands(programOf).parseAsync(args, { from: "user" });
+  } catch (cause: unknown) {
+    if (!(cause instanceof Problem)) throw cause;
+    process.stderr.write(`error: ${cause.message}\n  ${cause.advice}\n`);
+    process.exit(1);
+  }
+}
+
+function say(lines: readonly string[]): void {
+  process.stdout.write(lines.map((line) => `${line}\n`).join(""));
+}
+
+function commands(programOf: ProgramOf): Command {
+  const program = new Command("oaas")
+    .description("Classes in TypeScript whose fields are durable state.")
+    .showHelpAfterError("(--help shows what can be given)");
+  program
+    .command("init <name>")
+    .description('adds a class to this folder: "cart", or "shop.Cart" with the name of the package')
+    .action(async (name: string) => {
+      const { initClass } = await import("./init.ts");
+      say(await initClass(process.cwd(), name));
+    });
+  program
+    .command("dev")
+    .description("serves the classes of this folder, and serves them anew when a file is saved")
+    .option("-p, --port <port>", "port on this machine", portOf, 8080)
+    .option(
+      "--inspect [port]",
+      "a debugger can be attached; further classes have the next ports",
+      portOf,
+    )
+    .action(
+      async ({ port, inspect }: { readonly port: number; readonly inspect?: number | true }) => {
+        const [{ openProject }, { runDev }] = await Promise.all([
+          import("./project.ts"),
+          import("./dev/dev.ts"),
+        ]);
+        await runDev(await openProject(process.cwd()), {
+          port,
+          inspectPort: inspect === true ? INSPECT_PORT : inspect,
+          classProgram: programOf("cli/dev/class/main"),
+        });
+      },
+    );
+  addClusterCommands(program, programOf);
+  addCallCommands(program);
+  return program;
+}
+
+/** Where debuggers look. */
+const INSPECT_PORT = 9229;
+
+function portOf(text: string): number {
+  const port = /^\d{1,5}$/.test(text) ? Number(text) : 0;
+  if (port >= 1 && port <= 65_535) return port;
+  throw new InvalidArgumentError("a port is a number from 1 to 65535.");
+}

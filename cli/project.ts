@@ -1,0 +1,97 @@
+// A project is a folder: package.json names the package, and each TypeScript file whose default
+// export is a class is a class of it. Nothing else has to be written down.
+import { readdir, readFile, stat } from "node:fs/promises";
+import { join } from "node:path";
+
+import { errorMessage } from "#api/base/index.ts";
+
+import { command } from "./command.ts";
+import { Problem } from "./problem.ts";
+
+/** Most characters of a source, as in `spec.classes[].code.source`. */
+const SOURCE_CHARACTERS_MAX = 131_072;
+const PACKAGE_NAME = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
+
+/** What the files of a folder say. */
+export interface Project {
+  readonly folder: string;
+  /** First part of every class's address. */
+  readonly packageName: string;
+}
+
+/** A file with a class. */
+export interface ClassFile {
+  /** Name in the folder. */
+  readonly file: string;
+  readonly source: string;
+}
+
+/** Whether a text can name a package. */
+export function isPackageName(text: string): boolean {
+  return PACKAGE_NAME.test(text);
+}
+
+/** The manifest of the folder; undefined if there is none. Throws Problem if it cannot be read. */
+export async function readManifest(
+  folder: string,
+): Promise<Readonly<Record<string, unknown>> | undefined> {
+  const path = join(folder, "package.json");
+  try {
+    // JSON without a type; every field is checked where it is used.
+    return JSON.parse(await readFile(path, "utf8")) as Readonly<Record<string, unknown>>;
+  } catch (cause: unknown) {
+    if ((cause as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    throw new Problem(`${path}: ${errorMessage(cause)}`, "correct the file", { cause });
+  }
+}
+
+/** The package that the manifest of a folder names, without npm's scope; undefined if none. */
+export async function packageNameOf(folder: string): Promise<string | undefined> {
+  const name = (await readManifest(folder))?.["name"];
+  if (typeof name !== "string" || name === "") return undefined;
+  return name.slice(name.lastIndexOf("/") + 1);
+}
+
+/** The project in a folder. Throws Problem if it is none. */
+export async function openProject(folder: string): Promise<Project> {
+  const packageName = await packageNameOf(folder);
+  if (packageName === undefined) {
+    throw new Problem(
+      `${folder} is no project: package.json gives no name`,
+      `make one with "${command("init NAME")}", or change to the folder of one`,
+    );
+  }
+  if (!isPackageName(packageName)) {
+    throw new Problem(
+      `package.json: name "${packageName}" cannot name a package of classes`,
+      "use at most 63 lower case letters, digits and -",
+    );
+  }
+  return { folder, packageName };
+}
+
+/** The files of a folder that have a class, by name. */
+export async function classFiles(folder: string): Promise<readonly ClassFile[]> {
+  const names = (await readdir(folder)).filter(
+    (name) => name.endsWith(".ts") && !/\.(d|test|spec|config)\.ts$/.test(name),
+  );
+  const files = await Promise.all(
+    names.sort().map(async (file) => ({ file, source: await readSource(join(folder, file)) })),
+  );
+  return files.filter(({ source }) =>
+    /^\s*export\s+(default\b|\{[^}]*\bas\s+default\b)/m.test(source),
+  );
+}
+
+async function readSource(path: string): Promise<string> {
+  const found = await stat(path).catch(() => undefined);
+  // A folder, or a file that an editor is just replacing.
+  if (found?.isFile() !== true) return "";
+  return await readFile(path, "utf8").catch(() => "");
+}
+
+/** What is wrong with the length of a source; undefined if nothing is. */
+export function lengthProblem({ file, source }: ClassFile): string | undefined {
+  if (source.length <= SOURCE_CHARACTERS_MAX) return undefined;
+  return `${file}: ${source.length} characters; a class has at most ${SOURCE_CHARACTERS_MAX}`;
+}

@@ -1,0 +1,32 @@
+-- Health of an object of this project: what its conditions say about its newest spec.
+local health = { status = "Progressing", message = "waiting for the operator" }
+local status = obj.status
+if status == nil or (status.observedGeneration or -1) < (obj.metadata.generation or 0) then
+  return health
+end
+local conditions = {}
+for _, condition in ipairs(status.conditions or {}) do
+  conditions[condition.type] = condition
+end
+local function is(name)
+  return conditions[name] ~= nil and conditions[name].status == "True"
+end
+-- Reasons of work that goes on by itself.
+local waits = { Deleting = true, Pending = true, WaitingForDependency = true }
+local ready = conditions.Ready
+if ready == nil then
+  return health
+end
+health.message = ready.reason .. ": " .. (ready.message or "")
+if is("Ready") then
+  health.status = "Healthy"
+elseif is("Stalled") then
+  health.status = "Degraded"
+elseif ready.reason == "Suspended" then
+  health.status = "Suspended"
+elseif is("Reconciling") or waits[ready.reason] then
+  health.status = "Progressing"
+else
+  health.status = "Degraded"
+end
+return health

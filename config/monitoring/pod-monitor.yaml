@@ -1,0 +1,19 @@
+# Every program of ours answers /metrics on its port `health`, those in tenants' namespaces included.
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: oaas-operator
+spec:
+  namespaceSelector:
+    any: true
+  selector:
+    matchExpressions:
+      - key: app.kubernetes.io/name
+        operator: In
+        values: [gateway, oaas-operator, odgm, ost, rawstor-mds, rawstor-operator]
+  podMetricsEndpoints:
+    # Figures about a tenant's class or object have its namespace, not that of the pod that tells.
+    - honorLabels: true
+      port: health
+      path: /metrics
+      interval: 30s

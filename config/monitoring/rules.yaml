@@ -1,0 +1,197 @@
+# Goals, and what an operator of the system must hear of. Latency goals are those of the packages: 95 of
+# 100 calls within `latencyMs`. Of all calls 999 in 1000 shall not fail for a reason of ours.
+# Short windows end an alert soon after its cause, long ones keep a moment from raising it.
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: oaas-operator
+spec:
+  groups:
+    - name: oaas-functions
+      rules:
+        - record: oaas:function_calls:rate5m
+          expr: sum by (namespace, class, function, outcome) (rate(oaas_function_calls_total[5m]))
+        - record: oaas:function_slow:ratio_rate5m
+          expr: |
+            sum by (namespace, class, function) (rate(oaas_function_over_goal_total[5m]))
+            /
+            sum by (namespace, class, function) (rate(oaas_function_calls_total{outcome!="function_error"}[5m]))
+        - record: oaas:function_slow:ratio_rate30m
+          expr: |
+            sum by (namespace, class, function) (rate(oaas_function_over_goal_total[30m]))
+            /
+            sum by (namespace, class, function) (rate(oaas_function_calls_total{outcome!="function_error"}[30m]))
+        - record: oaas:function_slow:ratio_rate1h
+          expr: |
+            sum by (namespace, class, function) (rate(oaas_function_over_goal_total[1h]))
+            /
+            sum by (namespace, class, function) (rate(oaas_function_calls_total{outcome!="function_error"}[1h]))
+        - record: oaas:function_slow:ratio_rate6h
+          expr: |
+            sum by (namespace, class, function) (rate(oaas_function_over_goal_total[6h]))
+            /
+            sum by (namespace, class, function) (rate(oaas_function_calls_total{outcome!="function_error"}[6h]))
+        - record: oaas:function_failed:ratio_rate5m
+          expr: |
+            sum by (namespace, class, function) (rate(oaas_function_calls_total{outcome="system_error"}[5m]))
+            /
+            sum by (namespace, class, function) (rate(oaas_function_calls_total{outcome!="function_error"}[5m]))
+        - record: oaas:function_failed:ratio_rate30m
+          expr: |
+            sum by (namespace, class, function) (rate(oaas_function_calls_total{outcome="system_error"}[30m]))
+            /
+            sum by (namespace, class, function) (rate(oaas_function_calls_total{outcome!="function_error"}[30m]))
+        - record: oaas:function_failed:ratio_rate1h
+          expr: |
+            sum by (namespace, class, function) (rate(oaas_function_calls_total{outcome="system_error"}[1h]))
+            /
+            sum by (namespace, class, function) (rate(oaas_function_calls_total{outcome!="function_error"}[1h]))
+        - record: oaas:function_failed:ratio_rate6h
+          expr: |
+            sum by (namespace, class, function) (rate(oaas_function_calls_total{outcome="system_error"}[6h]))
+            /
+            sum by (namespace, class, function) (rate(oaas_function_calls_total{outcome!="function_error"}[6h]))
+
+    - name: oaas-goals
+      rules:
+        - alert: OaasLatencyGoalMissedBadly
+          expr: |
+            oaas:function_slow:ratio_rate1h > 0.3
+            and oaas:function_slow:ratio_rate5m > 0.3
+            and on (namespace, class, function)
+            sum by (namespace, class, function) (increase(oaas_function_calls_total[1h])) > 20
+          for: 2m
+          labels:
+            severity: critical
+          annotations:
+            summary: "{{ $labels.class }}/{{ $labels.function }} in {{ $labels.namespace }} is much slower than its goal"
+            description: "{{ $value | humanizePercentage }} of its calls took longer than their latency goal within an hour."
+            runbook_url: docs/runbooks/slow-or-failing-calls.md
+        - alert: OaasLatencyGoalMissed
+          expr: |
+            oaas:function_slow:ratio_rate6h > 0.05
+            and oaas:function_slow:ratio_rate30m > 0.05
+            and on (namespace, class, function)
+            sum by (namespace, class, function) (increase(oaas_function_calls_total[6h])) > 20
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.class }}/{{ $labels.function }} in {{ $labels.namespace }} is slower than its goal"
+            description: "{{ $value | humanizePercentage }} of its calls took longer than their latency goal within six hours; 5% may."
+            runbook_url: docs/runbooks/slow-or-failing-calls.md
+        - alert: OaasCallsFailOften
+          expr: |
+            oaas:function_failed:ratio_rate1h > 0.0144
+            and oaas:function_failed:ratio_rate5m > 0.0144
+            and on (namespace, class, function)
+            sum by (namespace, class, function) (increase(oaas_function_calls_total[1h])) > 20
+          for: 2m
+          labels:
+            severity: critical
+          annotations:
+            summary: "calls of {{ $labels.class }}/{{ $labels.function }} in {{ $labels.namespace }} fail"
+            description: "{{ $value | humanizePercentage }} of its calls were not answered within an hour: no member, a timeout, an overload or a broken connection."
+            runbook_url: docs/runbooks/slow-or-failing-calls.md
+        - alert: OaasCallsFail
+          expr: |
+            oaas:function_failed:ratio_rate6h > 0.006
+            and oaas:function_failed:ratio_rate30m > 0.006
+            and on (namespace, class, function)
+            sum by (namespace, class, function) (increase(oaas_function_calls_total[6h])) > 20
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "some calls of {{ $labels.class }}/{{ $labels.function }} in {{ $labels.namespace }} fail"
+            description: "{{ $value | humanizePercentage }} of its calls were not answered within six hours."
+            runbook_url: docs/runbooks/slow-or-failing-calls.md
+
+    - name: oaas-objects
+      rules:
+        - alert: OaasNotReady
+          expr: |
+            max by (kind, namespace, name) (oaas_condition{type="Ready"} or rawstor_condition{type="Ready"}) == 0
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} is not Ready"
+            description: "Its condition Ready has not been True for 15 minutes; its message says why."
+            runbook_url: docs/runbooks/not-ready.md
+        - alert: OaasRedundancyDegraded
+          expr: |
+            max by (kind, namespace, name) (oaas_condition{type="FullyReplicated"} or rawstor_condition{type="Redundant"}) == 0
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} has fewer copies than it should"
+            description: "Another disk or node that fails may make data unavailable, or lose it."
+            runbook_url: docs/runbooks/degraded-redundancy.md
+        - alert: OaasReplicaLags
+          expr: |
+            max by (namespace, collection, partition) (odgm_replica_lag_entries) > 10000
+            or max by (namespace, collection, partition) (odgm_replica_lag_seconds) > 60
+          for: 10m
+          labels:
+            severity: warning
+          annotations:
+            summary: "a replica of partition {{ $labels.partition }} of {{ $labels.collection }} in {{ $labels.namespace }} is behind"
+            description: "It lacks {{ $value | humanize }} entries (Raft), or has not heard from the others for that many seconds (Mst)."
+            runbook_url: docs/runbooks/replica-lag.md
+
+    - name: oaas-system
+      rules:
+        - alert: OaasStorageFillsUp
+          expr: |
+            max by (namespace, pod) (odgm_storage_used_bytes / odgm_storage_capacity_bytes) > 0.75
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "the volume of {{ $labels.namespace }}/{{ $labels.pod }} is {{ $value | humanizePercentage }} full"
+            description: "From 85% on the pod takes no new data."
+            runbook_url: docs/runbooks/storage-full.md
+        - alert: OaasStorageFull
+          expr: |
+            max by (namespace, pod) (odgm_storage_full) == 1
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: "{{ $labels.namespace }}/{{ $labels.pod }} takes no new data"
+            description: "Its volume is full; reads and deletes go on."
+            runbook_url: docs/runbooks/storage-full.md
+        - alert: RawstorTargetFillsUp
+          expr: |
+            max by (namespace, pod) (rawstor_ost_used_bytes / rawstor_ost_capacity_bytes) > 0.9
+            or max by (namespace, pod) (1 - rawstor_ost_available_bytes / rawstor_ost_capacity_bytes) > 0.9
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "the disk of storage target {{ $labels.pod }} is {{ $value | humanizePercentage }} full"
+            description: "Volumes that grow on it will get ENOSPC."
+            runbook_url: docs/runbooks/storage-full.md
+        - alert: OaasCertificateExpires
+          expr: |
+            min by (namespace, pod, secret) (oaas_certificate_expiry_timestamp_seconds) - time() < 5 * 86400
+          for: 1h
+          labels:
+            severity: warning
+          annotations:
+            summary: "a certificate of {{ $labels.namespace }}/{{ $labels.pod }} ends in {{ $value | humanizeDuration }}"
+            description: "Operators renew certificates long before; without a new one connections will be refused."
+            runbook_url: docs/runbooks/certificates.md
+        - alert: OaasOperatorAway
+          expr: |
+            max by (name) (leader_election_master_status{name=~"oaas-operator|rawstor-operator"}) == 0
+            or max(oaas_gateway_operator_present) == 0
+          for: 10m
+          labels:
+            severity: critical
+          annotations:
+            summary: "no operator is at work"
+            description: "What runs goes on; no change of a custom resource is carried out."
+            runbook_url: docs/runbooks/operator-away.md

@@ -1,0 +1,29 @@
+# A class in TypeScript: its fields are its durable state, and its decorated methods can be called.
+#
+#   kubectl apply --server-side -f config/samples/cart.yaml
+#   curl -d '{"sku":"tea"}' http://GATEWAY/api/class/shop.Cart/objects/anna/invokes/add
+#   curl -X POST http://GATEWAY/api/class/shop.Cart/objects/anna/invokes/list
+apiVersion: oaas.io/v1alpha1
+kind: OPackage
+metadata:
+  name: shop
+spec:
+  classes:
+    - name: Cart
+      code:
+        source: |
+          import { method, OaaSObject } from "oaas";
+
+          export default class Cart extends OaaSObject {
+            items: Record<string, number> = {};
+
+            @method()
+            add({ sku, count = 1 }: { sku: string; count?: number }) {
+              return (this.items[sku] = (this.items[sku] ?? 0) + count);
+            }
+
+            @method({ readonly: true })
+            list() {
+              return this.items;
+            }
+          }

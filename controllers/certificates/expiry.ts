@@ -1,0 +1,20 @@
+// When the certificates that an operator keeps end, as a gauge; each program tells its own in the
+// same metric.
+import type { Registry } from "prom-client";
+import { Gauge } from "prom-client";
+
+import type { CertificateKeeper } from "./keeper.ts";
+
+/** Adds the gauge to a registry. */
+export function exposeExpiry(registry: Registry, keeper: Pick<CertificateKeeper, "expiry">): void {
+  new Gauge({
+    name: "oaas_certificate_expiry_timestamp_seconds",
+    help: "When the certificate in this Secret ends",
+    labelNames: ["secret"],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const [secret, endsAtMs] of keeper.expiry) this.set({ secret }, endsAtMs / 1000);
+    },
+  });
+}

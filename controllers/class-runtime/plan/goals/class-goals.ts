@@ -1,0 +1,269 @@
+// The goals of one class: for each function what was seen, what is wanted, how many pods follow;
+// for the data what would suit it. A decision is recorded in status first and carried out by the
+// next pass, so that a pass that is broken off repeats it instead of losing it.
+
+import type { Deployment } from "kubernetes-types/apps/v1.js";
+import type { Pod } from "kubernetes-types/core/v1.js";
+
+import { conditions as types, LABELS, labelValue } from "#api/meta/index.ts";
+import type {
+  ClassRuntimeSpec,
+  Enforcement,
+  EnforcementMode,
+  FunctionRequirements,
+  FunctionSpec,
+  OdgmCollection,
+} from "#api/oaas/v1alpha1/index.ts";
+import {
+  ASSUMED_AVAILABILITY,
+  effectiveEnforcement,
+  effectiveOdgmCollection,
+} from "#api/oaas/v1alpha1/index.ts";
+import { collectionNames } from "#api/workload/odgm-names.ts";
+
+import { functionChildName } from "../../render/names.ts";
+import { judgeWorkload } from "../../status/workload.ts";
+import type { FunctionPlan, ObservedRuntime } from "../observed.ts";
+import type { ScalePlan } from "../scale.ts";
+import { boundsOfScale } from "../scale.ts";
+import type { CallFigures, ClassFigures, PodFigures } from "./figures.ts";
+import { freshFigures, sumCalls, sumPods } from "./figures.ts";
+import type { Goals, Verdict } from "./judge.ts";
+import { hasGoals, judgeGoals } from "./judge.ts";
+import { readMemory } from "./memory.ts";
+import type { Recommendation } from "./recommend.ts";
+import { recommendData, recommendRequests } from "./recommend.ts";
+import type { Pace, PodState, ReplicaDecision } from "./replicas.ts";
+import { decideReplicas } from "./replicas.ts";
+
+/** One function, or the data. */
+export interface Measurement {
+  readonly name: string;
+  readonly goals: Goals;
+  /** Undefined: unknown. */
+  readonly seen: CallFigures | undefined;
+  readonly usage: PodFigures;
+  /** On each goal, the worst first. */
+  readonly verdicts: readonly Verdict[];
+  readonly recommendations: readonly Recommendation[];
+  /** Undefined where no pods of ours run it. */
+  readonly decision?: ReplicaDecision;
+  /** The decision is carried out. */
+  readonly isEnforced: boolean;
+}
+
+/** What a pass knows and decides about goals. */
+export interface ClassGoals {
+  readonly mode: EnforcementMode;
+  readonly figures: ClassFigures | undefined;
+  readonly functions: readonly Measurement[];
+  readonly data: Measurement | undefined;
+}
+
+/** Name of the data among functions. */
+export const DATA_NAME = "collection";
+
+/** What a function shall reach: the stricter goal of its own and that of its class. */
+export function goalsOf(
+  fn: FunctionSpec | undefined,
+  requirements: FunctionRequirements | undefined,
+): Goals {
+  const all = [fn?.requirements, requirements];
+  const latencies = all.flatMap((asked) => asked?.latencyMs ?? []).filter((goal) => goal > 0);
+  const rates = all.flatMap((asked) => asked?.throughputRps ?? []).filter((goal) => goal > 0);
+  const shares = all.flatMap((asked) => asked?.availability ?? []).map(Number);
+  const known = shares.filter((goal) => goal > 0);
+  return {
+    latencyMs: latencies.length === 0 ? undefined : Math.min(...latencies),
+    throughputRps: rates.length === 0 ? undefined : Math.max(...rates),
+    availability: known.length === 0 ? undefined : Math.max(...known),
+  };
+}
+
+/** True if the pods of this function follow its goals. */
+export function isEnforced(spec: ClassRuntimeSpec, fn: FunctionSpec): boolean {
+  const { mode, dimensions } = effectiveEnforcement(spec.enforcement);
+  if (mode !== "Enforce" || !dimensions.includes("FunctionReplicas")) return false;
+  return hasGoals(goalsOf(fn, spec.requirements));
+}
+
+/** Decides; `functions` have the scale that is in force. */
+export function planGoals(
+  observed: ObservedRuntime,
+  functions: readonly FunctionPlan[],
+  bindings: ReadonlyMap<string, readonly string[]>,
+  now: Date,
+): ClassGoals {
+  const { runtime, measured } = observed;
+  const { mode } = effectiveEnforcement(runtime.spec.enforcement);
+  const figures = mode === "Disabled" ? undefined : freshFigures(measured, now.getTime());
+  return {
+    mode,
+    figures,
+    functions: functions
+      .filter((fn) => fn.served)
+      .map((fn) => {
+        const names = bindings.get(fn.spec.name) ?? [];
+        return measureFunction(observed, fn, { figures, names, nowMs: now.getTime() });
+      }),
+    data: measureData(observed, figures),
+  };
+}
+
+/** True if a decision was made that the pods do not follow yet. */
+export function isDecided({
+  goals,
+  functions,
+}: {
+  readonly goals: ClassGoals;
+  readonly functions: readonly FunctionPlan[];
+}): boolean {
+  const inForce = new Map(functions.map((fn) => [fn.spec.name, fn.scale]));
+  return goals.functions.some(({ name, decision, isEnforced: follows }) => {
+    const scale = inForce.get(name);
+    if (!follows || decision === undefined || scale === undefined) return false;
+    return decision.memory.target !== minOf(scale);
+  });
+}
+
+interface Given {
+  readonly figures: ClassFigures | undefined;
+  /** Under which names the function is called. */
+  readonly names: readonly string[];
+  readonly nowMs: number;
+}
+
+function measureFunction(observed: ObservedRuntime, fn: FunctionPlan, given: Given): Measurement {
+  const { figures, names, nowMs } = given;
+  const { runtime } = observed;
+  const { name } = fn.spec;
+  const goals = goalsOf(fn.spec, runtime.spec.requirements);
+  const calls = names.flatMap((binding) => figures?.calls.get(binding) ?? []);
+  const seen = calls.length === 0 ? undefined : sumCalls(calls);
+  const isOurs = isEnforced(runtime.spec, fn.spec);
+  if (fn.scale === undefined) {
+    const verdicts = seen === undefined ? [] : judgeGoals(goals, seen, 1);
+    return { name, goals, seen, usage: {}, verdicts, recommendations: [], isEnforced: false };
+  }
+  const deploymentName = functionChildName(runtime, "Deployment", name);
+  const deployment = observed.deployments.get(deploymentName);
+  const pods = observed.pods.filter(
+    (pod) => pod.metadata?.labels?.[LABELS.function] === labelValue(name),
+  );
+  const count = deployment?.spec?.replicas ?? 0;
+  const usage = figures === undefined ? {} : sumPods(readyNames(pods), figures.pods);
+  const memory = isOurs ? readMemory(runtime.status?.nfr, name) : { target: undefined };
+  const bounds = fn.bounds ?? boundsOfScale(fn.scale, fn.spec, runtime.spec.constraints);
+  const decision = decideReplicas(
+    { ...memory, target: memory.target ?? (isOurs ? minOf(fn.scale) : count) },
+    {
+      nowMs,
+      goals,
+      seen,
+      pods: count,
+      state: podState(observed, deployment, pods),
+      ...bounds,
+      ...pacesOf(runtime.spec.enforcement),
+    },
+  );
+  return {
+    name,
+    goals,
+    seen,
+    usage,
+    verdicts: seen === undefined ? [] : judgeGoals(goals, seen, count),
+    recommendations: recommendRequests(usage, readyNames(pods).length),
+    decision,
+    isEnforced: isOurs && !observed.foreignAutoscaled?.has(deploymentName),
+  };
+}
+
+function minOf(scale: ScalePlan): number {
+  return scale.kind === "fixed" ? scale.replicas : scale.min;
+}
+
+/** The defaults are about scaling down; what the user says is about both directions. */
+export function pacesOf(given: Enforcement | undefined): {
+  readonly up: Pace;
+  readonly down: Pace;
+} {
+  const down = effectiveEnforcement(given);
+  return {
+    up: {
+      standMs: (given?.stabilitySeconds ?? 30) * 1_000,
+      restMs: (given?.cooldownSeconds ?? 0) * 1_000,
+      deltaPercent: given?.maxDeltaPercent ?? 100,
+    },
+    down: {
+      standMs: down.stabilitySeconds * 1_000,
+      restMs: down.cooldownSeconds * 1_000,
+      deltaPercent: down.maxDeltaPercent,
+    },
+  };
+}
+
+function podState(
+  { collection }: ObservedRuntime,
+  deployment: Deployment | undefined,
+  pods: readonly Pod[],
+): PodState {
+  if (deployment === undefined) return { kind: "Frozen", why: "its pods are not created yet" };
+  const { status = {}, metadata } = deployment;
+  const isSeen = (status.observedGeneration ?? 0) >= (metadata?.generation ?? 0);
+  if (isSeen && (status.updatedReplicas ?? 0) < (status.replicas ?? 0)) {
+    return { kind: "Frozen", why: "another version is being rolled out" };
+  }
+  if (!judgeWorkload(deployment, pods).settled) return { kind: "Starting" };
+  const busy = collection?.status?.conditions?.find(({ type }) => type === types.RECONCILING);
+  if (busy?.status === "True") return { kind: "Frozen", why: "data pods are changing" };
+  const times = pods.flatMap((pod) => readySinceMs(pod) ?? []);
+  return { kind: "Steady", sinceMs: Math.max(0, ...times) };
+}
+
+function readySinceMs({ status }: Pod): number | undefined {
+  const ready = status?.conditions?.find(({ type }) => type === "Ready");
+  const time = ready?.lastTransitionTime;
+  return time === undefined ? undefined : Date.parse(String(time));
+}
+
+function readyNames(pods: readonly Pod[]): readonly string[] {
+  return pods.flatMap(({ metadata, status }) => {
+    const isReady = status?.conditions?.some((c) => c.type === "Ready" && c.status === "True");
+    const isLeaving = metadata?.deletionTimestamp !== undefined;
+    return isReady === true && !isLeaving && metadata?.name !== undefined ? [metadata.name] : [];
+  });
+}
+
+function measureData(
+  { runtime, collection, environment }: ObservedRuntime,
+  figures: ClassFigures | undefined,
+): Measurement | undefined {
+  if (collection === undefined) return undefined;
+  const goals = goalsOf(undefined, runtime.spec.requirements);
+  const calls = figures?.calls.get("");
+  // Only functions have their late calls counted.
+  const { slowRps: _slowRps, ...seen } = calls ?? {};
+  const { nodes, replicas, partitions, shardType } = effectiveOdgmCollection(collection.spec);
+  const usage = figures === undefined ? {} : sumPods(dataPods(collection, nodes), figures.pods);
+  const declared =
+    environment.kind === "found" ? environment.environment.status?.availability : undefined;
+  return {
+    name: DATA_NAME,
+    goals,
+    seen: calls === undefined ? undefined : seen,
+    usage,
+    verdicts: calls === undefined ? [] : judgeGoals(goals, seen, nodes),
+    recommendations: recommendData({
+      ...{ nodes, replicas, partitions, isReplicated: shardType !== "Basic" },
+      availability: goals.availability,
+      nodeAvailability: Number(declared ?? ASSUMED_AVAILABILITY),
+      pods: usage,
+    }),
+    isEnforced: false,
+  };
+}
+
+function dataPods({ metadata }: OdgmCollection, nodes: number): readonly string[] {
+  const { statefulSet } = collectionNames(metadata.namespace ?? "", metadata.name ?? "");
+  return Array.from({ length: nodes }, (_, ordinal) => `${statefulSet}-${ordinal}`);
+}

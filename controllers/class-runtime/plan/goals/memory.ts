@@ -1,0 +1,83 @@
+// What enforcement remembers, in the words of status and back. Times there have whole seconds.
+
+import type { NfrDecision, NfrMark, NfrMemory, NfrStatus } from "#api/oaas/v1alpha1/index.ts";
+
+import type { Mark, ReplicaMemory } from "./replicas.ts";
+
+/** What status says of a function's replicas. */
+export function readMemory(status: NfrStatus | undefined, name: string): ReplicaMemory {
+  const applied = status?.applied?.find(
+    (one) => one.name === name && one.dimension === "FunctionReplicas",
+  );
+  const kept = status?.memory?.find((one) => one.name === name);
+  const changedMs = applied?.time === undefined ? undefined : parseTime(applied.time);
+  return {
+    target: applied?.target,
+    ...(changedMs === undefined ? {} : { changedMs }),
+    ...readMark("wish", kept?.wish),
+    ...readMark("trial", kept?.trial),
+    ...readMark("limit", kept?.limit),
+    ...readMark("futile", kept?.futile),
+  };
+}
+
+/** The replicas in force, for status. */
+export function writeApplied(
+  name: string,
+  { target, changedMs }: ReplicaMemory & { readonly target: number },
+  basis: string,
+): NfrDecision {
+  const time = changedMs === undefined ? {} : { time: formatTime(changedMs) };
+  return { name, dimension: "FunctionReplicas", target, basis, ...time };
+}
+
+/** The rest of the memory, for status; undefined if there is nothing to remember. */
+export function writeMemory(
+  name: string,
+  { wish, trial, limit, futile }: ReplicaMemory,
+): NfrMemory | undefined {
+  if ([wish, trial, limit, futile].every((mark) => mark === undefined)) return undefined;
+  return {
+    name,
+    ...(wish === undefined ? {} : { wish: writeMark(wish) }),
+    ...(trial === undefined ? {} : { trial: writeMark(trial) }),
+    ...(limit === undefined ? {} : { limit: writeMark(limit) }),
+    ...(futile === undefined ? {} : { futile: writeMark(futile) }),
+  };
+}
+
+function readMark<K extends string>(key: K, mark: NfrMark | undefined): { [key in K]?: Mark } {
+  if (mark === undefined) return {};
+  const read: Mark = {
+    pods: mark.pods,
+    sinceMs: parseTime(mark.time),
+    ...(mark.throughputRps === undefined ? {} : { okRps: Number(mark.throughputRps) }),
+    ...(mark.latencyMs === undefined ? {} : { latencyMs: Number(mark.latencyMs) }),
+  };
+  return { [key]: read } as { [key in K]?: Mark }; // one key, of this name
+}
+
+function writeMark({ pods, sinceMs, okRps, latencyMs }: Mark): NfrMark {
+  return {
+    pods,
+    time: formatTime(sinceMs),
+    ...(okRps === undefined ? {} : { throughputRps: decimal(okRps) }),
+    ...(latencyMs === undefined ? {} : { latencyMs: decimal(latencyMs) }),
+  };
+}
+
+/** A figure as status has it: three significant digits, never an exponent. */
+export function decimal(value: number): string {
+  if (value >= 100) return String(Math.round(value));
+  const rounded = Number(value.toPrecision(3));
+  return rounded.toFixed(6).replace(/\.?0+$/, "");
+}
+
+/** RFC 3339 with whole seconds. */
+export function formatTime(ms: number): string {
+  return `${new Date(ms).toISOString().slice(0, 19)}Z`;
+}
+
+function parseTime(time: string): number {
+  return Date.parse(time);
+}

@@ -1,0 +1,69 @@
+// Methods of a class that runs from its source. Each pod reports those of its own revision when it
+// starts; a method is called once every pod that serves has it, so that no call meets a pod without
+// it while new code rolls out.
+import type { Pod } from "kubernetes-types/core/v1.js";
+
+import { LABELS, labelValue } from "#api/meta/index.ts";
+import type { ClassRuntime, FunctionBinding, MethodStatus } from "#api/oaas/v1alpha1/index.ts";
+import { parseCodeReport } from "#api/workload/code.ts";
+import type { CodeMethod } from "#api/workload/code.ts";
+import { present } from "#controllers/objects/index.ts";
+
+/** Name of the init container that reports. */
+export const CHECK_CONTAINER = "check";
+
+/** The methods that can be called; those of the last status while no pod serves. */
+export function methodsOf(runtime: ClassRuntime, pods: readonly Pod[]): readonly MethodStatus[] {
+  const { spec, status } = runtime;
+  const code = (spec.functions ?? []).find((fn) => fn.provision?.code !== undefined);
+  if (code === undefined) return [];
+  const reports = pods
+    .filter((pod) => pod.metadata?.labels?.[LABELS.function] === labelValue(code.name))
+    .filter(isReady)
+    .flatMap((pod) => reportOf(pod) ?? []);
+  const [first, ...others] = reports;
+  if (first === undefined) return status?.methods ?? [];
+  return first
+    .filter(({ name }) => others.every((report) => report.some((method) => method.name === name)))
+    .map(({ name, stateless, readonly }) =>
+      present({ name, stateless: stateless || undefined, readonly: readonly || undefined }),
+    )
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** The bindings as written, and one for each method that none of them names. */
+export function withMethods(
+  written: readonly FunctionBinding[],
+  functionName: string,
+  methods: readonly MethodStatus[],
+): readonly FunctionBinding[] {
+  const byName = new Map(methods.map((method) => [method.name, method]));
+  const named = new Set(written.map(({ name }) => name));
+  const own = methods.filter(({ name }) => !named.has(name)).map(({ name }) => ({ name }));
+  return [...written, ...own].map((binding: FunctionBinding): FunctionBinding => {
+    const method = byName.get(binding.name);
+    const isOurs = binding.function === undefined || binding.function === functionName;
+    if (method === undefined || !isOurs) return binding;
+    const { stateless, readonly } = method;
+    return present({
+      // Methods that read, change and write would lose a change if they ran side by side.
+      concurrency: readonly === true || stateless === true ? undefined : ("Exclusive" as const),
+      immutable: readonly,
+      stateless,
+      ...binding,
+      function: functionName,
+    });
+  });
+}
+
+function isReady(pod: Pod): boolean {
+  const { deletionTimestamp } = pod.metadata ?? {};
+  const ready = pod.status?.conditions?.find(({ type }) => type === "Ready");
+  return deletionTimestamp === undefined && ready?.status === "True";
+}
+
+function reportOf(pod: Pod): readonly (readonly CodeMethod[])[] | undefined {
+  const check = pod.status?.initContainerStatuses?.find(({ name }) => name === CHECK_CONTAINER);
+  const report = parseCodeReport(check?.state?.terminated?.message ?? "");
+  return report === undefined ? undefined : [report.methods];
+}

@@ -1,0 +1,72 @@
+// What a pass over a ClassRuntime reads, and what it decides for each function.
+
+import type { Deployment, ReplicaSet } from "kubernetes-types/apps/v1.js";
+import type { Pod } from "kubernetes-types/core/v1.js";
+
+import type {
+  ClassRuntime,
+  Environment,
+  FunctionProtocol,
+  FunctionSpec,
+  OdgmCollection,
+} from "#api/oaas/v1alpha1/index.ts";
+import type { ClassAddress } from "#api/workload/class-address.ts";
+
+import type { Measured } from "./goals/figures.ts";
+import type { RollbackPlan } from "./rollback.ts";
+import type { ScaleBounds, ScalePlan } from "./scale.ts";
+
+/** Where the runtime is placed, as seen. Implied: `default` without an object of that name. */
+export type ObservedEnvironment =
+  | { readonly kind: "found"; readonly environment: Environment }
+  | { readonly kind: "implied" }
+  | { readonly kind: "missing" };
+
+/** All reads of one pass. */
+export interface ObservedRuntime {
+  readonly runtime: ClassRuntime;
+  readonly environment: ObservedEnvironment;
+  /** `namespace/name` of the runtime that claimed the class before this one, if any. */
+  readonly claimedBy: string | undefined;
+  /** The owner of the short address of the class; undefined until it is on record. */
+  readonly address?: ClassAddress | undefined;
+  /** Deployments of ours, by name. */
+  readonly deployments: ReadonlyMap<string, Deployment>;
+  /** Pods of our functions, in any order. */
+  readonly pods: readonly Pod[];
+  /** Versions of its Deployments, in any order. */
+  readonly replicaSets?: readonly ReplicaSet[];
+  /** Names of Deployments in the namespace that an autoscaler, ours or not, is pointed at. */
+  readonly autoscaled: ReadonlySet<string>;
+  readonly collection: OdgmCollection | undefined;
+  /** Sources of its code that lie in ConfigMaps, as {@link sourceKey} names them. */
+  readonly sources?: ReadonlyMap<string, string>;
+  /** Those of `autoscaled` with an autoscaler that is not ours. */
+  readonly foreignAutoscaled?: ReadonlySet<string>;
+  /** Figures of its calls and pods; undefined: nothing is measured here. */
+  readonly measured?: Measured | undefined;
+  /** False: autoscalers cannot see the cpu of pods in this cluster. */
+  readonly hasMetricsApi?: boolean;
+}
+
+/** One function: where it is called, and what runs it. */
+export interface FunctionPlan {
+  readonly spec: FunctionSpec;
+  /** False: no pods, and its routes are disabled. */
+  readonly served: boolean;
+  /** Only one replica of a partition calls it at a time. */
+  readonly standby: boolean;
+  /** Undefined for a function without a workload and without an address. */
+  readonly url: string | undefined;
+  /** Undefined: nothing of ours runs it. */
+  readonly scale: ScalePlan | undefined;
+  /** Between which counts goals move its pods; undefined: they do not. */
+  readonly bounds?: ScaleBounds | undefined;
+  /** Instead of the present version. */
+  readonly rollback?: RollbackPlan | undefined;
+  /** Time for one call, within the hard limits. */
+  readonly timeoutMs: number;
+  /** Calls at the same time from one caller; 0: no limit. */
+  readonly maxConcurrency: number;
+  readonly protocol: FunctionProtocol;
+}

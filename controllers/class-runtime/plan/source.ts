@@ -1,0 +1,48 @@
+// Where the source of a class is: in the runtime itself, or in a ConfigMap beside it.
+import { LABELS } from "#api/meta/index.ts";
+import type { ClassCode, FunctionSpec, SourceSelector } from "#api/oaas/v1alpha1/index.ts";
+import type { Problem } from "#controllers/objects/index.ts";
+import { invalid } from "#controllers/objects/index.ts";
+
+/** As inline: it goes into an annotation of the pods, which have room for twice as much. */
+const SOURCE_LENGTH_MAX = 131_072;
+
+/** Sources in ConfigMaps, as {@link sourceKey} names them. */
+export type Sources = ReadonlyMap<string, string> | undefined;
+
+/** Names a key of a ConfigMap. */
+export function sourceKey({ name, key }: SourceSelector): string {
+  return `${name}/${key}`;
+}
+
+/** The source; undefined if its ConfigMap has none. */
+export function sourceOf(code: ClassCode | undefined, sources: Sources): string | undefined {
+  const { source, configMapKeyRef } = code ?? {};
+  return configMapKeyRef === undefined ? source : sources?.get(sourceKey(configMapKeyRef));
+}
+
+/** Why what runs stays: the source of a function is not there. */
+export function missingSource(
+  functions: readonly FunctionSpec[],
+  sources: Sources,
+): string | undefined {
+  const at = functions.findIndex(({ provision }) => {
+    return provision?.code !== undefined && sourceOf(provision.code, sources) === undefined;
+  });
+  const ref = functions[at]?.provision?.code?.configMapKeyRef;
+  if (ref === undefined) return undefined;
+  const where = `ConfigMap ${ref.name} with the label ${LABELS.classSource} and the key ${ref.key}`;
+  return `spec.functions[${at}].provision.code.configMapKeyRef: there is no ${where}`;
+}
+
+/** What is wrong with the source in a ConfigMap. */
+export function sourceProblems(
+  { provision }: FunctionSpec,
+  sources: Sources,
+  path: string,
+): readonly Problem[] {
+  const length = sourceOf(provision?.code, sources)?.length ?? 1;
+  if (length > 0 && length <= SOURCE_LENGTH_MAX) return [];
+  const message = `the source has ${length} characters, not 1 to ${SOURCE_LENGTH_MAX}`;
+  return [invalid(`${path}.provision.code.configMapKeyRef`, message)];
+}

@@ -1,0 +1,78 @@
+// Pods that run a class from its source. The source lies in an annotation of their template, so
+// that each revision keeps its own: a pod that starts again after an edit runs what it ran before.
+import type { Container, Volume } from "kubernetes-types/core/v1.js";
+
+import { ANNOTATIONS } from "#api/meta/index.ts";
+import type { ClassCode, ContainerParts } from "#api/oaas/v1alpha1/index.ts";
+import { RUNNER_ENV, RUNNER_PATHS, runnerArgs } from "#api/workload/runner.ts";
+import type { PodInput } from "#controllers/objects/index.ts";
+import { container, present } from "#controllers/objects/index.ts";
+
+import type { ClassRuntimeDefaults } from "../plan.ts";
+import { CHECK_CONTAINER } from "../plan/methods.ts";
+
+const SOURCE_VOLUME = "oaas-source";
+const COMPILED_VOLUME = "oaas-compiled";
+const SOURCE_FILE = "class.ts";
+const GATEWAY_PORT = 80;
+
+type RunnerDefaults = Pick<ClassRuntimeDefaults, "runnerImage" | "imagePullSecrets">;
+
+/** The serving container of a class's code; undefined without an image for it. */
+export function codeParts(
+  code: ClassCode,
+  { runnerImage, imagePullSecrets = [] }: RunnerDefaults,
+): ContainerParts | undefined {
+  if (runnerImage === undefined) return undefined;
+  const { source: _inTemplate, configMapKeyRef: __, volumes = [], ...rest } = code;
+  const compiled = { name: COMPILED_VOLUME, mountPath: RUNNER_PATHS.compiled, emptyDir: {} };
+  return {
+    ...rest,
+    image: runnerImage,
+    args: runnerArgs("serve", SOURCE_FILE),
+    ...(imagePullSecrets.length === 0
+      ? {}
+      : { imagePullSecrets: imagePullSecrets.map((name) => ({ name })) }),
+    volumes: [...volumes, compiled],
+  };
+}
+
+/** What the runner is told beside the environment of every function. */
+export function runnerEnv(
+  namespace: string,
+  systemNamespace: string,
+): Readonly<Record<string, string>> {
+  return {
+    [RUNNER_ENV.gateway]: `gateway.${systemNamespace}.svc:${GATEWAY_PORT}`,
+    [RUNNER_ENV.namespace]: namespace,
+  };
+}
+
+/**
+ * Containers and volumes of a function's pod: as given, or with a source, which an init container
+ * compiles with the environment and mounts that the class will have.
+ */
+export function withSource(
+  source: string | undefined,
+  serving: Container,
+  volumes: readonly Volume[],
+): Pick<PodInput, "annotations" | "containers" | "initContainers" | "volumes"> {
+  if (source === undefined) return { containers: [serving], volumes };
+  const fieldPath = `metadata.annotations['${ANNOTATIONS.classSource}']`;
+  const file = { path: SOURCE_FILE, fieldRef: { apiVersion: "v1", fieldPath } };
+  const { image = "", env, envFrom, resources, volumeMounts } = serving;
+  const mount = { name: SOURCE_VOLUME, mountPath: RUNNER_PATHS.source, readOnly: true };
+  const check = container({
+    name: CHECK_CONTAINER,
+    image,
+    args: runnerArgs("check", SOURCE_FILE),
+    ...present({ env, envFrom, resources }),
+    volumeMounts: [...(volumeMounts ?? []), mount],
+  });
+  return {
+    annotations: { [ANNOTATIONS.classSource]: source },
+    initContainers: [check],
+    containers: [serving],
+    volumes: [...volumes, { name: SOURCE_VOLUME, downwardAPI: { items: [file] } }],
+  };
+}

@@ -1,0 +1,27 @@
+// Where the gateway serves a class: by the short address, or with its namespace if another one had
+// a class of this name first.
+import { classPath } from "#api/workload/class-address.ts";
+
+import type { ObservedRuntime } from "../plan.ts";
+
+/** The address; undefined until its owner is on record. */
+export function addressOf({ runtime, address }: ObservedRuntime):
+  | {
+      readonly path: string;
+      /** Namespace that is reached by the short address, if it is another one. */
+      readonly shortOf?: string;
+    }
+  | undefined {
+  if (address === undefined) return undefined;
+  const { namespace } = runtime.metadata;
+  if (address.owner === namespace) return { path: classPath(address.cls) };
+  return { path: classPath(address.cls, namespace), shortOf: address.owner };
+}
+
+/** For the message of a class that is not reached by its short address; else empty. */
+export function elsewhere(observed: ObservedRuntime): string {
+  const { path, shortOf } = addressOf(observed) ?? {};
+  if (path === undefined || shortOf === undefined) return "";
+  const short = classPath(observed.runtime.spec.class);
+  return ` at ${path}; ${short} and its Zenoh keys belong to namespace ${shortOf}`;
+}

@@ -1,0 +1,246 @@
+// Goals in status: what was seen beside what is wanted, what follows, and what enforcement has to
+// remember. Figures change with every measurement, so they are written anew only from time to
+// time, or when they change what is said of a goal.
+
+import { conditions as types, REASONS } from "#api/meta/index.ts";
+import type { Condition, ConditionDraft } from "#api/meta/index.ts";
+import type { NfrDecision, NfrObservation, NfrStatus } from "#api/oaas/v1alpha1/index.ts";
+import { compareText, nonEmpty, present } from "#controllers/objects/index.ts";
+
+import type { ObservedRuntime, RuntimePlan } from "../plan.ts";
+import type { ClassGoals, Measurement } from "../plan/goals/class-goals.ts";
+import { hasGoals } from "../plan/goals/judge.ts";
+import type { Verdict } from "../plan/goals/judge.ts";
+import { decimal, formatTime, writeApplied, writeMemory } from "../plan/goals/memory.ts";
+
+/** What status says of goals. */
+export interface GoalsStatus {
+  readonly nfr: NfrStatus | undefined;
+  readonly conditions: readonly ConditionDraft[];
+}
+
+/** Figures of a class with goals are at most so old in status. */
+const REFRESH_MS = 60_000;
+/** Those of a class without. */
+const REFRESH_IDLE_MS = 300_000;
+const SUMMARY_MAX = 256;
+const MESSAGE_MAX = 2_000;
+
+/** Computes it; see the head of this file. */
+export function goalsStatus(observed: ObservedRuntime, plan: RuntimePlan): GoalsStatus {
+  const { goals } = plan;
+  const before = observed.runtime.status;
+  const next = { nfr: nfrOf(goals, before?.nfr), conditions: conditionsOf(observed, goals) };
+  return isStillTold(next, before, goals) ? lastTold(next, before) : next;
+}
+
+type Before = ObservedRuntime["runtime"]["status"];
+
+function lastTold(next: GoalsStatus, before: Before): GoalsStatus {
+  const conditions = next.conditions.map((draft) => {
+    const told = conditionBefore(before, draft.type);
+    return told === undefined ? draft : { ...draft, message: told.message };
+  });
+  return { nfr: before?.nfr, conditions };
+}
+
+function isStillTold(next: GoalsStatus, before: Before, { figures, functions }: ClassGoals) {
+  const [told] = before?.nfr?.observed ?? [];
+  if (figures === undefined || told?.time === undefined) return false;
+  const isWatched = functions.some((fn) => hasGoals(fn.goals));
+  const ageMs = figures.atMs - Date.parse(told.time);
+  if (ageMs < 0 || ageMs >= (isWatched ? REFRESH_MS : REFRESH_IDLE_MS)) return false;
+  return (
+    textOf(next.nfr?.applied) === textOf(before?.nfr?.applied) &&
+    textOf(next.nfr?.memory) === textOf(before?.nfr?.memory) &&
+    textOf(namesOf(next.nfr)) === textOf(namesOf(before?.nfr)) &&
+    next.conditions.every((draft) => {
+      const condition = conditionBefore(before, draft.type);
+      return condition?.status === draft.status && condition.reason === draft.reason;
+    })
+  );
+}
+
+/** The same text for the same value: the API server sorts keys. */
+function textOf(value: unknown): string {
+  return JSON.stringify(value ?? null, (_key, part: unknown) =>
+    typeof part === "object" && part !== null && !Array.isArray(part)
+      ? Object.fromEntries(Object.entries(part).toSorted(([a], [b]) => compareText(a, b)))
+      : part,
+  );
+}
+
+function namesOf(nfr: NfrStatus | undefined): readonly string[] {
+  return (nfr?.observed ?? []).map(({ name }) => name);
+}
+
+function conditionBefore(before: Before, type: string): Condition | undefined {
+  return before?.conditions?.find((condition) => condition.type === type);
+}
+
+function nfrOf(goals: ClassGoals, before: NfrStatus | undefined): NfrStatus | undefined {
+  const measured = [...goals.functions, ...(goals.data === undefined ? [] : [goals.data])];
+  const enforced = goals.functions.filter((fn) => fn.isEnforced);
+  const nfr = present({
+    // Without figures the last ones stay, with their time.
+    observed:
+      goals.figures === undefined && goals.mode !== "Disabled"
+        ? nonEmpty(before?.observed)
+        : nonEmpty(measured.flatMap((one) => observationOf(one, goals))),
+    recommended:
+      goals.figures === undefined
+        ? undefined
+        : nonEmpty(measured.flatMap((one) => recommendationsOf(one, goals, before))),
+    applied: nonEmpty(enforced.flatMap((one) => appliedOf(one, before))),
+    memory: nonEmpty(
+      enforced.flatMap(({ name, decision }) =>
+        decision === undefined ? [] : (writeMemory(name, decision.memory) ?? []),
+      ),
+    ),
+    summary: summaryOf(goals),
+  });
+  return Object.keys(nfr).length === 0 ? undefined : nfr;
+}
+
+function observationOf(
+  { name, seen, usage }: Measurement,
+  { figures }: ClassGoals,
+): readonly NfrObservation[] {
+  const { okRps, refusedRps = 0, latencyMs, availability } = seen ?? {};
+  const known = present({
+    throughputRps: okRps === undefined ? undefined : decimal(okRps + refusedRps),
+    latencyMs: latencyMs === undefined ? undefined : decimal(latencyMs),
+    availability: availability === undefined ? undefined : share(availability),
+    cpuMillicores: usage.cpuMillicores === undefined ? undefined : Math.round(usage.cpuMillicores),
+    memoryBytes: usage.memoryBytes === undefined ? undefined : Math.round(usage.memoryBytes),
+  });
+  if (figures === undefined || Object.keys(known).length === 0) return [];
+  return [{ name, ...known, time: formatTime(figures.atMs) }];
+}
+
+function share(value: number): string {
+  return value.toFixed(6).replace(/\.?0+$/, "");
+}
+
+function recommendationsOf(
+  { name, decision, recommendations, goals }: Measurement,
+  { figures }: ClassGoals,
+  before: NfrStatus | undefined,
+): readonly NfrDecision[] {
+  const replicas =
+    decision === undefined || !hasGoals(goals)
+      ? []
+      : [
+          {
+            dimension: "FunctionReplicas" as const,
+            target: decision.wanted,
+            basis: decision.why,
+          },
+        ];
+  return [...replicas, ...recommendations].map((one) => {
+    const told = before?.recommended?.find(
+      (other) => other.name === name && other.dimension === one.dimension,
+    );
+    const isSame = told?.target === one.target && told.time !== undefined;
+    const time = isSame ? told.time : formatTime(figures?.atMs ?? 0);
+    return {
+      name,
+      ...one,
+      basis: one.basis.slice(0, 512),
+      ...(time === undefined ? {} : { time }),
+    };
+  });
+}
+
+/** What is in force keeps its reason until it changes. */
+function appliedOf(
+  { name, decision }: Measurement,
+  before: NfrStatus | undefined,
+): readonly NfrDecision[] {
+  if (decision === undefined) return [];
+  const next = writeApplied(name, decision.memory, decision.why.slice(0, 512));
+  const told = before?.applied?.find((one) => one.name === name);
+  return [told?.target === next.target && told.time === next.time ? told : next];
+}
+
+/** The verdict that matters most, with the function that it is about. */
+function worstOf({
+  functions,
+  data,
+}: ClassGoals): (Verdict & { readonly name: string }) | undefined {
+  const rank = { Missed: 0, Unknown: 1, Met: 2, Easy: 3 };
+  const [worst] = [...functions, ...(data === undefined ? [] : [data])]
+    .flatMap(({ name, verdicts }) => verdicts.map((verdict) => ({ ...verdict, name })))
+    .toSorted((a, b) => rank[a.kind] - rank[b.kind] || b.factor - a.factor);
+  return worst;
+}
+
+function summaryOf(goals: ClassGoals): string | undefined {
+  if (goals.mode === "Disabled" || !goals.functions.some((fn) => hasGoals(fn.goals))) {
+    return undefined;
+  }
+  const worst = worstOf(goals);
+  return worst === undefined ? "unknown" : `${worst.name}: ${worst.words}`.slice(0, SUMMARY_MAX);
+}
+
+function conditionsOf(observed: ObservedRuntime, goals: ClassGoals): readonly ConditionDraft[] {
+  const draft = (
+    type: string,
+    status: ConditionDraft["status"],
+    reason: string,
+    message: string,
+  ): ConditionDraft => ({ type, status, reason, message: message.slice(0, MESSAGE_MAX) });
+  const seen = observedCondition(observed, goals);
+  const isSeen = seen.status === "True";
+  const measured = [...goals.functions, ...(goals.data === undefined ? [] : [goals.data])];
+  const isWatched = measured.some((one) => hasGoals(one.goals));
+  const missed = measured.filter(({ verdicts }) => verdicts[0]?.kind === "Missed");
+  const observedDraft = draft(types.NFR_OBSERVED, seen.status, seen.reason, seen.message);
+  const met = (status: ConditionDraft["status"], reason: string, message: string) => [
+    observedDraft,
+    draft(types.NFR_MET, status, reason, message),
+  ];
+  if (!isWatched) return met("Unknown", REASONS.NoData, "no goals: spec.requirements has none");
+  if (!isSeen) return met("Unknown", seen.reason, seen.message);
+  if (missed.length > 0) {
+    return met("False", REASONS.NotMet, missed.map((one) => wordsOf(one)).join("; "));
+  }
+  const worst = worstOf(goals);
+  if (worst === undefined || worst.kind === "Unknown") {
+    const message =
+      worst === undefined ? "no calls were measured" : `${worst.name}: ${worst.words}`;
+    return met("Unknown", REASONS.NoData, message);
+  }
+  return met("True", REASONS.Met, `${worst.name}: ${worst.words}`);
+}
+
+/** What is missed, and what is done about it. */
+function wordsOf({ name, verdicts, decision, isEnforced }: Measurement): string {
+  const [worst] = verdicts;
+  const told = isEnforced ? decision?.why : undefined;
+  return `${name}: ${told ?? worst?.words ?? ""}`;
+}
+
+function observedCondition(
+  { measured, runtime }: ObservedRuntime,
+  { mode, figures }: ClassGoals,
+): Omit<ConditionDraft, "type"> {
+  if (mode === "Disabled") {
+    const message = "spec.enforcement.mode is Disabled";
+    return { status: "Unknown", reason: REASONS.Disabled, message };
+  }
+  if (measured?.source === undefined) {
+    const environment = runtime.spec.environment ?? "default";
+    const message = `no Prometheus: name it in spec.prometheusUrl of Environment ${environment}`;
+    return { status: "Unknown", reason: REASONS.NoData, message };
+  }
+  if (figures !== undefined) {
+    const message = `measured by ${measured.source}`;
+    return { status: "True", reason: REASONS.Observed, message };
+  }
+  if (measured.problem !== undefined) {
+    return { status: "False", reason: REASONS.Unreachable, message: measured.problem };
+  }
+  const message = `${measured.source} has not been asked yet`;
+  return { status: "Unknown", reason: REASONS.NoData, message };
+}

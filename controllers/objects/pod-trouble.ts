@@ -1,0 +1,93 @@
+// Why a pod does not run, in the words of kubelet, scheduler and the program itself.
+import type { ContainerStatus, Pod } from "kubernetes-types/core/v1.js";
+
+import { REASONS } from "#api/meta/index.ts";
+import type { Reason } from "#api/meta/index.ts";
+
+import { lastWords, oneLine, TOLD_MAX } from "./one-line.ts";
+
+/** One reason and one sentence for people. */
+export interface PodTrouble {
+  readonly reason: Reason;
+  readonly message: string;
+}
+
+const REASONS_OF_WAITING: ReadonlyMap<string, Reason> = new Map([
+  ["ErrImagePull", REASONS.ImagePullFailed],
+  ["ImagePullBackOff", REASONS.ImagePullFailed],
+  ["InvalidImageName", REASONS.ImagePullFailed],
+  ["ErrImageNeverPull", REASONS.ImagePullFailed],
+  ["ImageInspectError", REASONS.ImagePullFailed],
+  ["RegistryUnavailable", REASONS.ImagePullFailed],
+  ["SignatureValidationFailed", REASONS.ImagePullFailed],
+  ["CreateContainerConfigError", REASONS.ConfigError],
+  ["CreateContainerError", REASONS.ConfigError],
+  ["CreatePodSandboxError", REASONS.ConfigError],
+  ["RunContainerError", REASONS.ConfigError],
+  ["PostStartHookError", REASONS.ConfigError],
+  ["PreCreateHookError", REASONS.ConfigError],
+]);
+
+/**
+ * What is wrong with a pod; undefined if it runs or is merely starting. A container that has died
+ * and is not ready again is in trouble, unless `matters` says no to it.
+ */
+export function podTrouble(
+  pod: Pod,
+  matters: (container: ContainerStatus) => boolean = () => true,
+): PodTrouble | undefined {
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const unfinished = initContainerStatuses.filter((one) => one.state?.terminated?.exitCode !== 0);
+  for (const container of [...unfinished, ...containerStatuses].filter(matters)) {
+    const trouble = containerTrouble(container);
+    if (trouble !== undefined) return trouble;
+  }
+  const scheduled = pod.status?.conditions?.find((c) => c.type === "PodScheduled");
+  if (scheduled?.status === "False" && scheduled.reason === "Unschedulable") {
+    return { reason: REASONS.Unschedulable, message: oneLine(scheduled.message ?? "no node fits") };
+  }
+  if (pod.status?.phase !== "Failed") return undefined;
+  const why = [pod.status.reason, pod.status.message].filter((x) => x !== undefined).join(": ");
+  return { reason: REASONS.PodsRejected, message: oneLine(why === "" ? "the pod failed" : why) };
+}
+
+function containerTrouble(container: ContainerStatus): PodTrouble | undefined {
+  const waiting = container.state?.waiting;
+  const why = waiting?.reason ?? "";
+  const reason = REASONS_OF_WAITING.get(why);
+  if (reason === REASONS.ImagePullFailed) {
+    return { reason, message: oneLine(`image ${container.image}: ${waiting?.message ?? why}`) };
+  }
+  if (reason !== undefined) {
+    return { reason, message: oneLine(`${why}: ${waiting?.message ?? "no detail"}`) };
+  }
+  const ended = container.state?.terminated ?? container.lastState?.terminated;
+  const crashes =
+    why === "CrashLoopBackOff" ||
+    container.state?.terminated !== undefined ||
+    (ended !== undefined && ended.exitCode !== 0 && !container.ready);
+  return crashes ? crashTrouble(container, ended) : undefined;
+}
+
+type Ended = NonNullable<NonNullable<ContainerStatus["state"]>["terminated"]>;
+
+function crashTrouble(container: ContainerStatus, ended: Ended | undefined): PodTrouble {
+  const detail = ended?.reason === undefined ? "" : ` (${ended.reason})`;
+  const how = ended === undefined ? "ended" : `ended with code ${ended.exitCode}${detail}`;
+  const head = `container ${container.name} ${how}, ${container.restartCount} restarts`;
+  // From its log where the program left no message: our pods ask for that.
+  const last = lastWords(ended?.message ?? "", TOLD_MAX - head.length - 2);
+  return { reason: REASONS.CrashLooping, message: last === "" ? head : `${head}: ${last}` };
+}
+
+/** Why there are no pods, from what the API server told the controller that wanted to make them. */
+export function refusedPods(answer: string): PodTrouble {
+  const message = oneLine(answer);
+  if (message.includes("exceeded quota") || message.includes("failed quota")) {
+    return { reason: REASONS.QuotaExceeded, message };
+  }
+  if (message.includes("violates PodSecurity")) {
+    return { reason: REASONS.PodSecurityViolation, message };
+  }
+  return { reason: REASONS.PodsRejected, message };
+}

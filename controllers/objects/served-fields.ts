@@ -1,0 +1,57 @@
+// Fields of classes and functions that every kind serves that has them, in its own place.
+
+/** Served fields of a class, alphabetical; an entry serves everything below it. */
+const CLASS_FIELDS: readonly string[] = [
+  "consistency",
+  "description",
+  "events",
+  "functions[].access",
+  "functions[].concurrency",
+  "functions[].condition",
+  "functions[].defaultArgs",
+  "functions[].defaultRoute",
+  "functions[].function",
+  "functions[].immutable",
+  "functions[].name",
+  "functions[].stateless",
+  "keys",
+  "partitioning",
+  "persistent",
+  "stalenessBoundSeconds",
+  "stateType",
+  "storage",
+  "timers",
+  "triggers",
+  "ttlSeconds",
+];
+
+/** Served fields of a function, likewise. */
+const FUNCTION_FIELDS: readonly string[] = [
+  "asyncResultTtlSeconds",
+  "constraints",
+  "description",
+  "immutable",
+  "macro",
+  "name",
+  "provision.deployment",
+  "provision.staticProtocol",
+  "provision.staticUrl",
+  "requirements",
+  "scale.max",
+  "scale.min",
+  "scale.targetCpuUtilization",
+  "state",
+  "timeoutMs",
+  "type",
+  "variables",
+];
+
+/** The served fields of the class at `path`. */
+export function servedClassFields(path: string): readonly string[] {
+  return CLASS_FIELDS.map((field) => `${path}.${field}`);
+}
+
+/** The served fields of the function at `path`. */
+export function servedFunctionFields(path: string): readonly string[] {
+  return FUNCTION_FIELDS.map((field) => `${path}.${field}`);
+}

@@ -1,0 +1,16 @@
+// What these controllers may do beside what follows from their declarations, as data.
+
+/** The rules. */
+export const permissions: readonly {
+  readonly apiGroups: readonly string[];
+  readonly resources: readonly string[];
+  readonly verbs: readonly string[];
+  readonly reason: string;
+}[] = [
+  {
+    apiGroups: ["batch"],
+    resources: ["jobs"],
+    verbs: ["create", "delete"],
+    reason: "each run of a backup or restore is a Job",
+  },
+];

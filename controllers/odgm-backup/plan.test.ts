@@ -1,0 +1,248 @@
+import { describe, expect, it } from "@jest/globals";
+
+import type { OdgmBackupSpec, OdgmRestoreSpec } from "#api/oaas/v1alpha1/index.ts";
+import type { JobReport } from "#api/workload/backup.ts";
+import { parseJob } from "#api/workload/backup.ts";
+
+import type { Observed, ObservedRun } from "./plan.ts";
+import { plan } from "./plan.ts";
+import { renderJob } from "./render.ts";
+import { computeStatus } from "./status.ts";
+
+const NOW = new Date("2026-03-01T12:00:00Z");
+const DEFAULTS = { image: "example/odgm:1", clusterUid: "c" };
+const CLAIM = { claim: { name: "backups" } };
+const DONE = {
+  kind: "done",
+  ...{ backup: "20260301T030000Z", at: "2026-03-01T03:00:00.000Z", objects: 12, bytes: 345 },
+} as const satisfies JobReport;
+
+function backup(
+  spec: Partial<OdgmBackupSpec> = {},
+  runs: readonly ObservedRun[] = [],
+  status: Observed["owner"]["status"] = {},
+): Observed {
+  const whole: OdgmBackupSpec = { collections: ["cart"], target: CLAIM, ...spec };
+  return {
+    owner: {
+      ...{ apiVersion: "oaas.io/v1alpha1", kind: "OdgmBackup", status },
+      metadata: {
+        ...{ name: "nightly", namespace: "shop", uid: "u", generation: 2 },
+        creationTimestamp: "2026-02-27T00:00:00Z",
+      },
+    },
+    task: { kind: "backup", spec: whole, target: whole.target, folder: "nightly" },
+    collections: [{ name: "cart", collection: "shop.Cart", nodes: 2 }],
+    runs,
+  };
+}
+
+function restore(spec: Partial<OdgmRestoreSpec>, target = true): Observed {
+  const whole = { backup: "nightly", ...spec };
+  const { owner, ...rest } = backup();
+  return {
+    ...rest,
+    owner: { ...owner, kind: "OdgmRestore" },
+    task: { kind: "restore", spec: whole, target: target ? CLAIM : undefined, folder: "nightly" },
+  };
+}
+
+function run(dueAt: string, change: Partial<ObservedRun> = {}): ObservedRun {
+  return {
+    ...{ name: `run-${dueAt}`, uid: dueAt, generation: 2, dueMs: Date.parse(dueAt) },
+    ...{ state: "succeeded", endedAt: dueAt, report: DONE, trouble: undefined },
+    ...change,
+  };
+}
+
+const FAILED = {
+  state: "failed",
+  report: { kind: "failed", message: "the disk is full" },
+} as const;
+
+describe("a backup without a schedule", () => {
+  it("is made once for each generation of its spec", () => {
+    expect(plan(backup(), NOW).start).toEqual({ dueMs: NOW.getTime() });
+    const older = run("2026-03-01T03:00:00Z", { generation: 1 });
+    expect(plan(backup({}, [older]), NOW).start).toBeDefined();
+    expect(plan(backup({}, [run("2026-03-01T03:00:00Z")]), NOW).start).toBeUndefined();
+  });
+
+  it("needs nothing any more once it was made", () => {
+    const gone = [{ name: "cart", collection: undefined, nodes: 0 }];
+    const observed = { ...backup({}, [run("2026-03-01T03:00:00Z")]), collections: gone };
+    expect(plan(observed, NOW).held).toBeUndefined();
+  });
+
+  it("is not made again when its Job was deleted", () => {
+    expect(plan(backup({}, [], { acceptedGeneration: 2 }), NOW).start).toBeUndefined();
+  });
+});
+
+describe("a backup with a schedule", () => {
+  const schedule = "0 3 * * *";
+
+  it("is made when it is due, the last one of several", () => {
+    const { start, nextMs } = plan(backup({ schedule }), NOW);
+    expect(start).toEqual({ dueMs: Date.parse("2026-03-01T03:00:00Z") });
+    expect(nextMs).toBe(Date.parse("2026-03-02T03:00:00Z"));
+  });
+
+  it("is not made twice, also when its Job is gone", () => {
+    const last = "2026-03-01T03:00:00Z";
+    expect(plan(backup({ schedule }, [run(last)]), NOW).start).toBeUndefined();
+    expect(plan(backup({ schedule }, [], { lastDueAt: last }), NOW).start).toBeUndefined();
+  });
+
+  it("waits for the one that runs", () => {
+    const running = run("2026-02-28T03:00:00Z", { state: "running", report: undefined });
+    expect(plan(backup({ schedule }, [running]), NOW).start).toBeUndefined();
+  });
+
+  it("that is none is refused by name", () => {
+    expect(plan(backup({ schedule: "0 3 31 2 *" }), NOW)).toMatchObject({
+      start: undefined,
+      refused: { reason: "Invalid", message: expect.stringContaining("spec.schedule") },
+    });
+  });
+});
+
+describe("nothing begins", () => {
+  it.each([
+    ["it is suspended", backup({ suspend: true }), "spec.suspend is true"],
+    [
+      "a collection is missing",
+      { ...backup(), collections: [{ name: "cart", collection: undefined, nodes: 0 }] },
+      "spec.collections: there is no OdgmCollection cart in this namespace",
+    ],
+    [
+      "the backup is missing",
+      restore({}, false),
+      "spec.backup: there is no OdgmBackup nightly in this namespace",
+    ],
+  ])("while %s", (_why, observed, message) => {
+    expect(plan(observed, NOW)).toMatchObject({ start: undefined, held: { message } });
+  });
+});
+
+it("old Jobs go, but never that of the last good backup", () => {
+  const good = run("2026-02-20T03:00:00Z");
+  const bad = [21, 22, 23, 24].map((day) => run(`2026-02-${day}T03:00:00Z`, FAILED));
+  const { outdated } = plan(backup({}, [run("2026-02-19T03:00:00Z"), good, ...bad]), NOW);
+  expect(outdated.map(({ uid }) => uid)).toEqual(["2026-02-19T03:00:00Z", "2026-02-21T03:00:00Z"]);
+});
+
+describe("the Job", () => {
+  const jobOf = (observed: Observed) => {
+    const { spec } = renderJob(observed, NOW.getTime(), DEFAULTS);
+    const [container] = spec?.template.spec?.containers ?? [];
+    const env = container?.env ?? [];
+    const parsed = parseJob(env.find(({ name }) => name === "ODGM_JOB")?.value);
+    if (parsed.kind === "invalid") throw new Error(parsed.problem);
+    return { job: parsed.job, env, volumes: spec?.template.spec?.volumes ?? [] };
+  };
+
+  it("reaches members by the certificate of their collection and writes to the claim", () => {
+    const { job, volumes } = jobOf(backup());
+    expect(job).toMatchObject({
+      ...{ kind: "backup", keep: 7, target: { kind: "folder", path: "/backup/nightly" } },
+      collections: [
+        {
+          collection: "shop.Cart",
+          tls: { folder: "/tls/cart", identity: "spiffe://c/ns/shop/odgm/cart" },
+        },
+      ],
+    });
+    expect(job.collections[0]?.members).toHaveLength(2);
+    expect(volumes).toEqual([
+      { name: "target", persistentVolumeClaim: { claimName: "backups" } },
+      { name: "tls-0", secret: { secretName: "cart-tls" } },
+    ]);
+  });
+
+  it("has the credentials of S3 from the Secret and nowhere else", () => {
+    const s3 = { bucket: "b-1", secretRef: { name: "keys" }, endpoint: "http://s3:9000" };
+    const { job, env, volumes } = jobOf(backup({ target: { s3 } }));
+    expect(job.target).toEqual({
+      ...{ kind: "s3", bucket: "b-1", prefix: "nightly", region: "us-east-1" },
+      endpoint: "http://s3:9000",
+    });
+    expect(env.slice(1)).toEqual(
+      ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"].map((key) => {
+        return { name: key, valueFrom: { secretKeyRef: { name: "keys", key } } };
+      }),
+    );
+    expect(volumes.map(({ name }) => name)).toEqual(["tls-0"]);
+  });
+
+  it("names the restore alike until its spec changes", () => {
+    const number = (observed: Observed): unknown => {
+      const { job } = jobOf(observed);
+      return job.kind === "restore" ? job.restore : undefined;
+    };
+    const first = restore({});
+    const { metadata } = first.owner;
+    const edited = {
+      ...first,
+      owner: { ...first.owner, metadata: { ...metadata, generation: 3 } },
+    };
+    expect(number(first)).toBe(number(restore({ at: "2026-03-01T00:00:00Z" })));
+    expect(number(first)).not.toBe(number(edited));
+    expect(number(first)).toBeLessThan(2 ** 48);
+  });
+});
+
+describe("status", () => {
+  const schedule = "0 3 * * *";
+  const statusOf = (observed: Observed) =>
+    computeStatus(observed, plan(observed, NOW), { kind: "applied" });
+
+  it("tells the last good backup, also once its Job is gone", () => {
+    const finished = {
+      ...{ name: DONE.backup, startedAt: DONE.at, objects: 12, bytes: 345 },
+    };
+    const { fields, conditions } = statusOf(backup({}, [run("2026-03-01T03:00:00Z")]));
+    expect(fields).toMatchObject({ finished, acceptedGeneration: 2 });
+    expect(conditions).toEqual([
+      {
+        ...{ type: "Ready", status: "True", reason: "Succeeded" },
+        message: "backup 20260301T030000Z has 12 objects",
+      },
+    ]);
+    expect(statusOf(backup({}, [], { finished, acceptedGeneration: 2 })).fields).toMatchObject({
+      finished,
+    });
+  });
+
+  it("tells why the last one failed, and keeps the last good one", () => {
+    const runs = [run("2026-02-28T03:00:00Z"), run("2026-03-01T03:00:00Z", FAILED)];
+    const { fields, conditions } = statusOf(backup({ schedule }, runs));
+    expect(fields).toMatchObject({
+      finished: { name: DONE.backup },
+      lastFailure: { time: "2026-03-01T03:00:00Z", message: "the disk is full" },
+    });
+    expect(conditions).toEqual([
+      {
+        ...{ type: "Ready", status: "False", reason: "RunFailed" },
+        message: "the last backup failed: the disk is full",
+      },
+    ]);
+    const [, stalled] = statusOf(backup({}, runs)).conditions;
+    expect(stalled).toMatchObject({ type: "Stalled", status: "True", reason: "RunFailed" });
+  });
+
+  it("is well while the next one of a schedule runs, and tells what holds it up", () => {
+    const good = run("2026-02-28T03:00:00Z");
+    const running = { state: "running", report: undefined } as const;
+    const next = run("2026-03-01T03:00:00Z", running);
+    expect(statusOf(backup({ schedule }, [good, next])).conditions).toMatchObject([
+      { type: "Ready", status: "True" },
+    ]);
+    const trouble = 'persistentvolumeclaim "backups" not found';
+    const stuck = run("2026-03-01T03:00:00Z", { ...running, trouble });
+    expect(statusOf(backup({ schedule }, [good, stuck])).conditions).toMatchObject([
+      { type: "Ready", status: "False", message: `the backup: ${trouble}` },
+      { type: "Reconciling", status: "True" },
+    ]);
+  });
+});

@@ -1,0 +1,155 @@
+// Which run is due, and which Jobs are no longer needed. One run at a time; of several that were
+// due meanwhile the last one is made.
+import type { OdgmBackupSpec, OdgmRestoreSpec } from "#api/oaas/v1alpha1/index.ts";
+import { latestDue, nextDue, parseSchedule } from "#api/oaas/v1alpha1/index.ts";
+import type { BackupTarget, FailedRun, FinishedBackup } from "#api/oaas/v1alpha1/index.ts";
+import type { JobReport } from "#api/workload/backup.ts";
+
+/** What an object of either kind asks for. */
+export type Task =
+  | {
+      readonly kind: "backup";
+      readonly spec: OdgmBackupSpec;
+      readonly target: BackupTarget;
+      /** Where the target names none. */
+      readonly folder: string;
+    }
+  | {
+      readonly kind: "restore";
+      readonly spec: OdgmRestoreSpec;
+      /** Undefined: the OdgmBackup that it names is not there. */
+      readonly target: BackupTarget | undefined;
+      readonly folder: string;
+    };
+
+/** The object itself. */
+export interface Owner {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace: string;
+    readonly uid: string;
+    readonly generation: number;
+    readonly creationTimestamp: string;
+  };
+  readonly status: {
+    readonly acceptedGeneration?: number | undefined;
+    readonly lastDueAt?: string | undefined;
+    readonly finished?: FinishedBackup | undefined;
+    readonly lastFailure?: FailedRun | undefined;
+  };
+}
+
+/** A collection that takes part. */
+export interface ObservedCollection {
+  readonly name: string;
+  /** Undefined: it is not there. */
+  readonly collection: string | undefined;
+  /** Data pods. */
+  readonly nodes: number;
+}
+
+/** One Job. */
+export interface ObservedRun {
+  readonly name: string;
+  readonly uid: string;
+  /** Generation of spec for which it was made. */
+  readonly generation: number;
+  /** Milliseconds since the epoch. */
+  readonly dueMs: number;
+  readonly state: "running" | "succeeded" | "failed";
+  readonly endedAt: string | undefined;
+  /** What its newest pod has told. */
+  readonly report: JobReport | undefined;
+  /** Why its newest pod does not run, or why the last one ended. */
+  readonly trouble: string | undefined;
+}
+
+/** All reads of one pass. */
+export interface Observed {
+  readonly owner: Owner;
+  readonly task: Task;
+  readonly collections: readonly ObservedCollection[];
+  /** From the oldest to the newest. */
+  readonly runs: readonly ObservedRun[];
+}
+
+/** What happens next. */
+export interface RunPlan {
+  readonly refused: { readonly reason: string; readonly message: string } | undefined;
+  readonly held: { readonly reason: string; readonly message: string } | undefined;
+  /** The run to begin now. */
+  readonly start: { readonly dueMs: number } | undefined;
+  /** Jobs that go. */
+  readonly outdated: readonly Pick<ObservedRun, "name" | "uid">[];
+  readonly nextMs: number | undefined;
+}
+
+/** Ended Jobs that stay beside the last good one, with their pods and logs. */
+const KEPT = 3;
+
+/** Decides. */
+export function plan(observed: Observed, now: Date): RunPlan {
+  const { runs } = observed;
+  const due = dueOf(observed, now.getTime());
+  const idle = { start: undefined, nextMs: due.nextMs, refused: due.refused, held: undefined };
+  const outdated = outdatedRuns(runs);
+  if (due.refused !== undefined) return { ...idle, outdated };
+  // What was made already needs nothing any more.
+  const isOver = due.dueMs === undefined && due.nextMs === undefined;
+  const held = isOver ? undefined : heldBy(observed);
+  if (held !== undefined) return { ...idle, outdated, held };
+  const isRunning = runs.some(({ state }) => state === "running");
+  const start = isRunning || due.dueMs === undefined ? undefined : { dueMs: due.dueMs };
+  return { ...idle, outdated, start };
+}
+
+interface Due {
+  readonly dueMs: number | undefined;
+  readonly nextMs: number | undefined;
+  readonly refused?: { readonly reason: string; readonly message: string } | undefined;
+}
+
+function dueOf({ owner, task, runs }: Observed, nowMs: number): Due {
+  const { generation, creationTimestamp } = owner.metadata;
+  const schedule = task.kind === "backup" ? task.spec.schedule : undefined;
+  if (schedule === undefined) {
+    const wasMade =
+      owner.status.acceptedGeneration === generation ||
+      runs.some((run) => run.generation === generation);
+    return { dueMs: wasMade ? undefined : nowMs, nextMs: undefined };
+  }
+  const parsed = parseSchedule(schedule);
+  if (parsed === undefined) {
+    const message = `spec.schedule: "${schedule}" is no schedule of cron, or one that is never due`;
+    return { dueMs: undefined, nextMs: undefined, refused: { reason: "Invalid", message } };
+  }
+  const times = [creationTimestamp, owner.status.lastDueAt ?? creationTimestamp];
+  const lastMs = Math.max(...times.map(Date.parse), ...runs.map(({ dueMs }) => dueMs));
+  return { dueMs: latestDue(parsed, lastMs, nowMs), nextMs: nextDue(parsed, nowMs) };
+}
+
+function heldBy({ task, collections }: Observed): RunPlan["held"] {
+  if (task.kind === "backup" && task.spec.suspend === true) {
+    return { reason: "Suspended", message: "spec.suspend is true" };
+  }
+  const reason = "WaitingForDependency";
+  if (task.target === undefined) {
+    const name = task.kind === "restore" ? task.spec.backup : "";
+    return { reason, message: `spec.backup: there is no OdgmBackup ${name} in this namespace` };
+  }
+  const missing = collections.find(({ collection }) => collection === undefined);
+  if (missing === undefined) return undefined;
+  const what = `there is no OdgmCollection ${missing.name} in this namespace`;
+  return { reason, message: `spec.collections: ${what}` };
+}
+
+function outdatedRuns(runs: readonly ObservedRun[]): RunPlan["outdated"] {
+  const ended = runs.filter(({ state }) => state !== "running");
+  const lastGood = ended.findLast(({ state }) => state === "succeeded");
+  return ended
+    .slice(0, -KEPT)
+    .filter((run) => run !== lastGood)
+    .map(({ name, uid }) => ({ name, uid }));
+}

@@ -1,0 +1,177 @@
+// Declarations of the OdgmBackup and OdgmRestore controllers for the framework.
+import type { Job } from "kubernetes-types/batch/v1.js";
+import type { Pod } from "kubernetes-types/core/v1.js";
+
+import { assertNever } from "#api/base/index.ts";
+import { FIELD_MANAGERS } from "#api/meta/index.ts";
+import type {
+  OdgmBackup,
+  OdgmBackupStatus,
+  OdgmRestore,
+  OdgmRestoreStatus,
+} from "#api/oaas/v1alpha1/index.ts";
+import type { AnyController, Kind } from "#controllers/runtime/index.ts";
+import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
+
+import { BACKUP_SERVED, RESTORE_SERVED } from "./fields.ts";
+import {
+  BACKUPS,
+  COLLECTIONS,
+  observeBackup,
+  observeRestore,
+  ownersOf,
+  RESTORES,
+  RUN_SELECTOR,
+} from "./observe.ts";
+import { permissions } from "./permissions.ts";
+import type { Observed, RunPlan } from "./plan.ts";
+import { plan } from "./plan.ts";
+import type { RunCall, RunPort } from "./port.ts";
+import type { BackupDefaults } from "./render.ts";
+import { renderJob } from "./render.ts";
+import type { RunStatus } from "./status.ts";
+import { computeStatus } from "./status.ts";
+
+type PlanWithCalls = RunPlan & { readonly calls: readonly RunCall[] };
+type Fields<Status> = Omit<Status, "conditions" | "observedGeneration">;
+
+/** Timers of the process go no further than some weeks. */
+const LOOK_MS_MAX = 6 * 3_600_000;
+
+/** What both have in common. */
+function common<T extends OdgmBackup | OdgmRestore>(kind: Kind<T>, defaults: BackupDefaults) {
+  return {
+    kind,
+    children: [],
+    permissions,
+    unserved: [],
+    defaults,
+    plan: (observed: Observed, now: Date): PlanWithCalls => {
+      const next = plan(observed, now);
+      return { ...next, calls: callsOf(observed, next, defaults) };
+    },
+    render: (_observed: Observed, { refused, held }: PlanWithCalls) => {
+      if (refused !== undefined) return { refused };
+      return held === undefined ? [] : { held };
+    },
+    calls: ({ calls }: PlanWithCalls) => calls,
+    act,
+    requeueAfterMs: (_observed: Observed, { nextMs }: PlanWithCalls, now: Date) =>
+      nextMs === undefined ? undefined : Math.min(LOOK_MS_MAX, nextMs - now.getTime()),
+  };
+}
+
+function watches<T extends OdgmBackup | OdgmRestore>(kind: Kind<T>) {
+  return [
+    watch<Job>({ kind: KINDS.Job, labelSelector: RUN_SELECTOR, wakes: ownersOf(kind) }),
+    watch<Pod>({ kind: KINDS.Pod, labelSelector: RUN_SELECTOR, wakes: ownersOf(kind) }),
+    // Those that wait for it.
+    watch({
+      kind: COLLECTIONS,
+      wakes: ({ metadata: { namespace = "" } }, reader) =>
+        reader.list(kind, { namespace }).map(({ metadata: { name } }) => ({ namespace, name })),
+      matters: () => false,
+    }),
+  ];
+}
+
+function callsOf(
+  observed: Observed,
+  { start, outdated }: RunPlan,
+  defaults: BackupDefaults,
+): readonly RunCall[] {
+  const { namespace } = observed.owner.metadata;
+  const removed = outdated.map((job) => ({ kind: "remove" as const, job: { namespace, ...job } }));
+  if (start === undefined) return removed;
+  return [...removed, { kind: "start", job: renderJob(observed, start.dueMs, defaults) }];
+}
+
+async function act(calls: readonly RunCall[], port: RunPort): Promise<void> {
+  for (const call of calls) {
+    switch (call.kind) {
+      case "start":
+        await port.start(call.job);
+        break;
+      case "remove":
+        await port.remove(call.job);
+        break;
+      default:
+        assertNever(call);
+    }
+  }
+}
+
+/** The controller of OdgmBackup. */
+export function odgmBackupController(defaults: BackupDefaults, port: RunPort): AnyController {
+  return defineController<
+    OdgmBackup,
+    Observed,
+    PlanWithCalls,
+    Fields<OdgmBackupStatus>,
+    RunCall,
+    RunPort,
+    BackupDefaults
+  >({
+    ...common(BACKUPS, defaults),
+    name: "odgm-backup",
+    fieldManager: FIELD_MANAGERS.odgmBackup,
+    watches: watches(BACKUPS),
+    served: BACKUP_SERVED,
+    port,
+    observe: observeBackup,
+    computeStatus: (observed, next, outcome) => {
+      const { fields, conditions } = computeStatus(observed, next, outcome);
+      const { finished, ...others } = fields;
+      const last = finished === undefined ? {} : { lastBackup: finished };
+      return { fields: { ...others, ...last }, conditions };
+    },
+  });
+}
+
+/** The controller of OdgmRestore. */
+export function odgmRestoreController(defaults: BackupDefaults, port: RunPort): AnyController {
+  return defineController<
+    OdgmRestore,
+    Observed,
+    PlanWithCalls,
+    Fields<OdgmRestoreStatus>,
+    RunCall,
+    RunPort,
+    BackupDefaults
+  >({
+    ...common(RESTORES, defaults),
+    name: "odgm-restore",
+    fieldManager: FIELD_MANAGERS.odgmRestore,
+    watches: [
+      ...watches(RESTORES),
+      watch<OdgmBackup>({
+        kind: BACKUPS,
+        wakes: ({ metadata: { namespace = "", name } }, reader) =>
+          reader
+            .list(RESTORES, { namespace })
+            .filter(({ spec }) => spec.backup === name)
+            .map(({ metadata }) => ({ namespace, name: metadata.name })),
+        matters: () => false,
+      }),
+    ],
+    served: RESTORE_SERVED,
+    port,
+    observe: observeRestore,
+    computeStatus: (observed, next, outcome) => {
+      const { fields, conditions } = computeStatus(observed, next, outcome);
+      return { fields: restoreFields(fields), conditions };
+    },
+  });
+}
+
+function restoreFields({
+  acceptedGeneration,
+  finished,
+  lastFailure,
+}: RunStatus): Fields<OdgmRestoreStatus> {
+  return {
+    ...(acceptedGeneration === undefined ? {} : { acceptedGeneration }),
+    ...(finished === undefined ? {} : { restored: finished }),
+    ...(lastFailure === undefined ? {} : { lastFailure }),
+  };
+}

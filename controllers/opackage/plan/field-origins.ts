@@ -1,0 +1,61 @@
+// Where the fields of a ClassRuntime come from in the package that it was rendered from.
+import type { FieldOrigin } from "#controllers/objects/index.ts";
+import { tellOrigins } from "#controllers/objects/index.ts";
+
+import type { DeploymentPlan, RuntimeTarget } from "./deployments.ts";
+
+/** `message` about a runtime with the paths of the package. */
+export function tellRuntimeOrigins(
+  message: string,
+  plan: DeploymentPlan,
+  target: RuntimeTarget,
+): string {
+  return tellOrigins(message, originsOf(plan, target));
+}
+
+/** A refusal of a runtime with the paths of the package; of anything else as it is. */
+export function explainRefusal<
+  T extends { readonly message: string; readonly child?: { readonly name: string } },
+>(deployments: readonly DeploymentPlan[], refusal: T): T {
+  for (const plan of deployments) {
+    const target = plan.runtimes.find((one) => one.name === refusal.child?.name);
+    if (target === undefined) continue;
+    return { ...refusal, message: tellRuntimeOrigins(refusal.message, plan, target) };
+  }
+  return refusal;
+}
+
+function originsOf(plan: DeploymentPlan, target: RuntimeTarget): readonly FieldOrigin[] {
+  const member =
+    target.memberIndex === undefined ? plan.path : `${plan.path}.members[${target.memberIndex}]`;
+  const environment =
+    target.memberIndex === undefined ? `${plan.path}.environments` : `${member}.environment`;
+  const origins: readonly (readonly [string, string])[] = [
+    ["spec.class", `${plan.path}.class`],
+    ["spec.environment", environment],
+    ["spec.templateHint", `${member}.template`],
+    ["spec.disabledFunctions", `${member}.disabledFunctions`],
+    ["spec.standbyFunctions", `${member}.standbyFunctions`],
+    ["spec.collection", plan.path],
+    ["spec.requirements", `${plan.path}.requirements`],
+    ["spec.constraints", `${plan.path}.constraints`],
+    ["spec.deletionPolicy", `${plan.path}.deletionPolicy`],
+    ...plan.functions.map(
+      (fn, i) => [`spec.functions[${i}]`, fn.path ?? `${plan.path}.class`] as const,
+    ),
+    ...(plan.resolution?.paths ?? []).map(
+      ([below, path]) => [`spec.resolvedClass.${below}`, path] as const,
+    ),
+    // Partitioning and storage are the class's, wherever a child repeats them.
+    ...(plan.resolution?.paths ?? []).flatMap(([below, path]) =>
+      below === "partitioning" || below === "storage"
+        ? [[`spec.collection.${below}`, path] as const]
+        : [],
+    ),
+  ];
+  return origins.map(([from, to]) => ({
+    ...{ from, to },
+    // What another package declared has no place in this document but the field that brought it in.
+    isWhole: /\.(parents|class)$/.test(to),
+  }));
+}

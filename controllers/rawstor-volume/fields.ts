@@ -1,0 +1,17 @@
+// The fields of a RawstorVolume that are served; others are refused.
+
+/** Paths below `spec`; anything else that is set is refused as Unsupported. */
+export const served: readonly string[] = [
+  "deletionPolicy",
+  "mode",
+  "policy.checksum",
+  "policy.chunkSize",
+  "policy.compression",
+  "policy.distribution.targets",
+  "policy.failureDomain",
+  "policy.redundancy.copies",
+  "policy.redundancy.minCopies",
+  "policy.selector",
+  "size",
+  "volumeId",
+];

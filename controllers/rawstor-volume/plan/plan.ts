@@ -1,0 +1,292 @@
+// What happens next to one RawstorVolume. Pure.
+//
+// The operator says where copies shall be and how large they are; the objects are made, filled and
+// released by mds or by the client that uses the volume, which say in the map what is so.
+import { ANNOTATIONS, REASONS } from "#api/meta/index.ts";
+import type {
+  EffectiveRawstorVolume,
+  MapCopy,
+  MapPolicy,
+  MapVolume,
+  RawstorMapSpec,
+  RawstorMapStatus,
+  RawstorVolume,
+} from "#api/rawstor/v1alpha1/index.ts";
+import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
+import type { MakingChange, WantedChange } from "#api/workload/volume-map.ts";
+import { copiesIn, newMap } from "#api/workload/volume-map.ts";
+import { parseQuantity } from "#controllers/objects/index.ts";
+
+import type { Place } from "./placement.ts";
+import { place, sizeText } from "./placement.ts";
+
+/** The volume with what the API server filled in. */
+export type ObservedVolume = RawstorVolume & {
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace?: string;
+    readonly uid: string;
+    readonly annotations?: Readonly<Record<string, string>>;
+    readonly deletionTimestamp?: string;
+  };
+};
+
+/** The map of the volume. */
+export interface ObservedMap {
+  readonly spec: RawstorMapSpec;
+  readonly status?: RawstorMapStatus;
+  /** It has been deleted and waits for its objects to go. */
+  readonly isGoing: boolean;
+}
+
+/** Everything that was seen in one pass. */
+export interface Observed {
+  readonly volume: ObservedVolume;
+  readonly map?: ObservedMap;
+  /** Every target. */
+  readonly places: readonly Place[];
+}
+
+/** One call outside of server-side apply. */
+export type VolumeCall =
+  | { readonly kind: "create-map"; readonly id: string; readonly spec: RawstorMapSpec }
+  | {
+      readonly kind: "change-map";
+      readonly id: string;
+      readonly change: WantedChange | MakingChange;
+    }
+  /** Its objects are released on all targets. */
+  | { readonly kind: "delete-map"; readonly id: string };
+
+type Problem = { readonly reason: string; readonly message: string; readonly path?: string };
+
+/** The plan. */
+export interface VolumePlan {
+  readonly refusal?: Problem;
+  readonly calls: readonly VolumeCall[];
+  /** Why it is not as it shall be, though nothing needs to be edited. */
+  readonly trouble?: Problem;
+  /** Why there is no place for a copy that is missing. */
+  readonly shortage?: string;
+}
+
+/** Settings of the operator. */
+export interface VolumeDefaults {
+  /** A target that does not serve for so long is replaced. */
+  readonly replaceAfterMs: number;
+}
+
+/** No data is lost with a target of a volume that no client has had, and its claim waits. */
+const REPLACE_NEW_AFTER_MS = 60_000;
+
+/** Sizes of objects are multiples of this. */
+const BLOCK_BYTES = 4096;
+
+/** Id of the volume: that which it adopts, else its own uid, so that it is never drawn twice. */
+export function volumeIdOf({ spec, metadata }: ObservedVolume): string {
+  return spec.volumeId ?? metadata.uid;
+}
+
+/** Bytes of the volume: what the user wants, rounded up to whole blocks. */
+export function wantedBytes({ spec }: RawstorVolume): number {
+  const nano = parseQuantity(spec.size)?.nano ?? 0n;
+  const bytes = Number((nano + 999_999_999n) / 1_000_000_000n);
+  return Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
+}
+
+/** Decides what happens next. */
+export function plan(observed: Observed, now: Date, defaults: VolumeDefaults): VolumePlan {
+  const { volume, map } = observed;
+  const effective = effectiveRawstorVolume(volume.spec);
+  const refusal = invalid(volume, effective) ?? foreign(volume, map);
+  if (refusal !== undefined) return { refusal, calls: [] };
+  if (volume.metadata.deletionTimestamp !== undefined) return { calls: [] };
+  if (map === undefined) return make(observed, effective);
+  if (map.isGoing) {
+    const message = "its map was deleted, and its data with it; make another RawstorVolume";
+    return { calls: [], trouble: { reason: REASONS.Lost, message } };
+  }
+  const id = volumeIdOf(volume);
+  const promoted = promotions(observed, map);
+  if (promoted.length > 0) {
+    return { calls: promoted.map((change) => ({ kind: "change-map", id, change })) };
+  }
+  const moves = copiesWanted(observed, map, { now, ...defaults });
+  const changes = [...changesOf(observed, map, effective), ...moves.changes];
+  const calls = changes.map((change): VolumeCall => ({ kind: "change-map", id, change }));
+  return { calls, ...(moves.shortage === undefined ? {} : { shortage: moves.shortage }) };
+}
+
+/** Current copies on targets that serve. */
+export function servedCopies(
+  { places }: Pick<Observed, "places">,
+  { spec }: Pick<ObservedMap, "spec">,
+): readonly MapCopy[] {
+  return copiesIn(spec, "Current").filter(({ target }) => {
+    const found = places.find((one) => one.target === target);
+    return found !== undefined && found.downSinceMs === undefined;
+  });
+}
+
+/**
+ * A user takes a copy, by name, for a volume whose current ones are all gone, or whose clients
+ * cannot go on because the copy lacks writes that another one had, which is gone.
+ */
+function promotions(observed: Observed, map: ObservedMap): readonly WantedChange[] {
+  const target = observed.volume.metadata.annotations?.[ANNOTATIONS.promoteCopy];
+  const copy = map.spec.copies.find((one) => one.target === target);
+  if (copy === undefined) return [];
+  const current = copiesIn(map.spec, "Current").length;
+  const served = servedCopies(observed, map).length;
+  const isStuck = map.status?.work?.trouble !== undefined && served < current;
+  const mayCount = copy.state === "Current" ? isStuck : served === 0;
+  return mayCount ? [{ kind: "promote", target: copy.target }] : [];
+}
+
+/** The volume as the map names it. */
+export function mapVolumeOf({ metadata }: ObservedVolume): MapVolume {
+  return { namespace: metadata.namespace ?? "", name: metadata.name, uid: metadata.uid };
+}
+
+function make(observed: Observed, effective: EffectiveRawstorVolume): VolumePlan {
+  const { volume, places } = observed;
+  const id = volumeIdOf(volume);
+  if (volume.spec.volumeId !== undefined) {
+    const message = `there is no RawstorMap ${id}`;
+    const trouble = { reason: REASONS.NotFound, path: "spec.volumeId", message };
+    return { calls: [], trouble };
+  }
+  const policy = policyOf(effective);
+  const sizeBytes = wantedBytes(volume);
+  const { selector } = volume.spec.policy ?? {};
+  const { copies: count, failureDomain } = policy;
+  const found = place(
+    { volumeId: id, sizeBytes, count, failureDomain, selector, taken: [] },
+    places,
+  );
+  if (found.kind === "short") {
+    return { calls: [], trouble: { reason: REASONS.Unschedulable, message: found.message } };
+  }
+  const copies = found.places.map(({ target, address = "" }) => ({ target, address }));
+  const spec = newMap({ sizeBytes, policy, copies, volume: mapVolumeOf(volume) });
+  return { calls: [{ kind: "create-map", id, spec }] };
+}
+
+function changesOf(
+  { volume, places }: Observed,
+  { spec }: ObservedMap,
+  effective: EffectiveRawstorVolume,
+): readonly WantedChange[] {
+  const wanted: WantedChange[] = [];
+  if (spec.volume === undefined) wanted.push({ kind: "own", volume: mapVolumeOf(volume) });
+  const policy = policyOf(effective);
+  const isSame =
+    policy.copies === spec.policy.copies &&
+    policy.minCopies === spec.policy.minCopies &&
+    policy.failureDomain === spec.policy.failureDomain;
+  if (!isSame) wanted.push({ kind: "policy", policy });
+  const toBytes = wantedBytes(volume);
+  if (toBytes !== (spec.growToBytes ?? spec.sizeBytes)) wanted.push({ kind: "grow", toBytes });
+  for (const { target, address } of spec.copies) {
+    const now = places.find((one) => one.target === target)?.address;
+    if (now !== undefined && now !== address) {
+      wanted.push({ kind: "move", copy: { target, address: now } });
+    }
+  }
+  return wanted;
+}
+
+/**
+ * Another copy for each that is lost, on a target that is drained, or wanted since the policy has
+ * changed; and once all of those are current, what is too many goes.
+ */
+function copiesWanted(
+  { volume, places }: Observed,
+  { spec }: ObservedMap,
+  { now, replaceAfterMs }: { readonly now: Date; readonly replaceAfterMs: number },
+): {
+  readonly changes: readonly (WantedChange | MakingChange)[];
+  readonly shortage?: string;
+} {
+  const placeOf = (target: string): Place | undefined =>
+    places.find((one) => one.target === target);
+  const isNew = spec.epoch === 0;
+  const lostAfterMs = isNew ? Math.min(REPLACE_NEW_AFTER_MS, replaceAfterMs) : replaceAfterMs;
+  const stays = spec.copies.filter(({ target, retiring }) => {
+    const found = placeOf(target);
+    const isLost = now.getTime() - (found?.downSinceMs ?? Infinity) >= lostAfterMs;
+    return retiring !== true && found !== undefined && found.isLeaving !== true && !isLost;
+  });
+  const isLeft = ({ target }: Place): boolean =>
+    spec.copies.some((one) => one.target === target && !stays.includes(one));
+  const { copies, failureDomain } = spec.policy;
+  const count = copies - stays.length;
+  if (count > 0) {
+    const found = place(
+      {
+        ...{ volumeId: volumeIdOf(volume), sizeBytes: spec.sizeBytes, count, failureDomain },
+        selector: volume.spec.policy?.selector,
+        taken: stays.map(({ target }) => target),
+      },
+      places.map((one) => (isLeft(one) ? { closed: "has a retiring copy", ...one } : one)),
+    );
+    if (found.kind === "short") return { changes: [], shortage: found.message };
+    const fresh = found.places.map(({ target, address = "" }) => ({ target, address }));
+    if (isNew) {
+      const kept = stays.map(({ target, address }) => ({ target, address }));
+      return { changes: [{ kind: "place", copies: [...kept, ...fresh] }] };
+    }
+    return { changes: fresh.map((copy) => ({ kind: "add", copy })) };
+  }
+  const current = stays.filter(({ state }) => state === "Current");
+  if (isNew || current.length < copies) return { changes: [] };
+  const surplus = current.slice(copies);
+  const going = spec.copies.filter((one) => !stays.includes(one) || surplus.includes(one));
+  return {
+    changes: going
+      .filter(({ retiring }) => retiring !== true)
+      .map(({ target }): WantedChange => ({ kind: "retire", target })),
+  };
+}
+
+function policyOf({ policy }: EffectiveRawstorVolume): MapPolicy {
+  const { redundancy, failureDomain } = policy;
+  // Anything else was refused.
+  const { copies, minCopies } =
+    redundancy.kind === "copies" ? redundancy : { copies: 1, minCopies: 1 };
+  return { copies, minCopies, failureDomain };
+}
+
+/** Values that are valid and not served. */
+function invalid(volume: ObservedVolume, effective: EffectiveRawstorVolume): Problem | undefined {
+  const { mode, policy } = effective;
+  const unserved: readonly (readonly [boolean, string, string])[] = [
+    [mode === "Mutable", "mode", "Mutable"],
+    [policy.chunkSize === "Whole", "policy.chunkSize", "Whole"],
+    [policy.checksum === "Xxh3", "policy.checksum", "Xxh3"],
+    [policy.compression === "None", "policy.compression", "None"],
+    [policy.targets <= 1, "policy.distribution.targets", "0 and 1"],
+  ];
+  for (const [isServed, field, values] of unserved) {
+    if (isServed) continue;
+    const message = `this value is not served yet; served: ${values}`;
+    return { reason: REASONS.Unsupported, path: `spec.${field}`, message };
+  }
+  const bytes = wantedBytes(volume);
+  if (bytes > 0 && Number.isSafeInteger(bytes)) return undefined;
+  const message = `${volume.spec.size} is no size of a volume`;
+  return { reason: REASONS.Invalid, path: "spec.size", message };
+}
+
+/** The volume to be adopted is another's, or larger. */
+function foreign(volume: ObservedVolume, map: ObservedMap | undefined): Problem | undefined {
+  if (map === undefined) return undefined;
+  const { volume: owner, sizeBytes } = map.spec;
+  if (owner !== undefined && owner.uid !== volume.metadata.uid) {
+    const message = `it is used by RawstorVolume ${owner.namespace}/${owner.name}`;
+    return { reason: REASONS.InUse, path: "spec.volumeId", message };
+  }
+  if (wantedBytes(volume) >= sizeBytes) return undefined;
+  const message = `the volume has ${sizeText(sizeBytes)}, and volumes only grow`;
+  return { reason: REASONS.Invalid, path: "spec.size", message };
+}

@@ -1,0 +1,157 @@
+// Status of a volume from its map.
+import { ANNOTATIONS, conditions, REASONS } from "#api/meta/index.ts";
+import type { ConditionDraft } from "#api/meta/index.ts";
+import type { RawstorMapSpec, RawstorVolumeStatus } from "#api/rawstor/v1alpha1/index.ts";
+import { copiesIn } from "#api/workload/volume-map.ts";
+import { present } from "#controllers/objects/index.ts";
+
+import type { Observed, ObservedMap, VolumePlan } from "./plan/plan.ts";
+import { servedCopies, volumeIdOf } from "./plan/plan.ts";
+
+/** Everything in status but what the framework adds. */
+export type VolumeFields = Omit<RawstorVolumeStatus, "conditions" | "observedGeneration">;
+
+type Word = Omit<ConditionDraft, "type">;
+
+/** Fields and conditions. Refusal of the spec, failure and deletion are added by the framework. */
+export function computeStatus(
+  observed: Observed,
+  plan: VolumePlan,
+): { readonly fields: VolumeFields; readonly conditions: readonly ConditionDraft[] } {
+  const { map } = observed;
+  const allocated = allocatedWord(map, plan);
+  const redundant = redundantWord(map, plan.shortage);
+  const ready = readyWord(observed, allocated);
+  return {
+    fields: fieldsOf(observed),
+    conditions: [
+      { type: conditions.READY, ...ready },
+      { type: conditions.ALLOCATED, ...allocated },
+      { type: conditions.REDUNDANT, ...redundant },
+      ...progress(map, ready, redundant),
+    ],
+  };
+}
+
+function fieldsOf({ volume, map }: Observed): VolumeFields {
+  if (map === undefined) return {};
+  const { copies, sizeBytes, lease, policy, epoch } = map.spec;
+  const { totalBytes, doneBytes } = map.status?.work ?? {};
+  const current = epoch === 0 ? 0 : copiesIn(map.spec, "Current").length;
+  const isWhole = current >= policy.copies;
+  return present({
+    volumeId: volumeIdOf(volume),
+    sizeBytes: epoch === 0 ? undefined : sizeBytes,
+    chunks: 1,
+    targets: copies.length,
+    copies: epoch === 0 ? undefined : copies.map(({ target, state }) => ({ target, state })),
+    redundancy: {
+      whole: isWhole ? 1 : 0,
+      degraded: !isWhole && current > 0 ? 1 : 0,
+      lost: current === 0 && epoch > 0 ? 1 : 0,
+    },
+    node: lease?.background === true ? undefined : lease?.node,
+    rebuild:
+      totalBytes === undefined || isWhole
+        ? undefined
+        : { totalBytes, doneBytes: doneBytes ?? 0, ratio: ratioOf(doneBytes ?? 0, totalBytes) },
+  });
+}
+
+function ratioOf(done: number, total: number): string {
+  if (total === 0 || done >= total) return "1";
+  return (Math.floor((done / total) * 1000) / 1000).toString();
+}
+
+function allocatedWord(map: ObservedMap | undefined, { trouble }: VolumePlan): Word {
+  if (trouble !== undefined) {
+    const { path, message, reason } = trouble;
+    return {
+      status: "False",
+      reason,
+      message: path === undefined ? message : `${path}: ${message}`,
+    };
+  }
+  if (map === undefined) {
+    return { status: "False", reason: REASONS.Pending, message: "its map is being made" };
+  }
+  const targets = map.spec.copies.map(({ target }) => target).join(", ");
+  if (map.spec.epoch > 0) {
+    return { status: "True", reason: REASONS.Succeeded, message: `on ${targets}` };
+  }
+  const { trouble: why } = map.status?.work ?? {};
+  const message = `its objects are being made on ${targets}`;
+  return {
+    status: "False",
+    reason: REASONS.Progressing,
+    message: why === undefined ? message : `${message}: ${why}`,
+  };
+}
+
+function redundantWord(map: ObservedMap | undefined, shortage: string | undefined): Word {
+  if (map === undefined || map.spec.epoch === 0) {
+    return { status: "False", reason: REASONS.Pending, message: "it is not allocated yet" };
+  }
+  const { spec, status } = map;
+  const count = copiesIn(spec, "Current").length;
+  const message = `${count} of ${spec.policy.copies} copies are current`;
+  if (count >= spec.policy.copies) {
+    return { status: "True", reason: REASONS.Available, message };
+  }
+  const isSyncing = copiesIn(spec, "Syncing").length > 0;
+  const why = shortage ?? status?.work?.trouble ?? staleText(spec);
+  return {
+    status: "False",
+    reason: isSyncing ? REASONS.Resyncing : REASONS.Degraded,
+    message: why === "" ? message : `${message}; ${why}`,
+  };
+}
+
+function staleText({ copies }: RawstorMapSpec): string {
+  return copies
+    .filter(({ state }) => state !== "Current")
+    .map(({ target, state }) => `${target} ${state === "Out" ? "is out of date" : "is syncing"}`)
+    .join(", ");
+}
+
+function readyWord(observed: Observed, allocated: Word): Word {
+  const { map } = observed;
+  if (map === undefined || allocated.status !== "True") return allocated;
+  const { lease, policy, copies } = map.spec;
+  const served = servedCopies(observed, map);
+  if (served.length === 0) {
+    const away = copiesIn(map.spec, "Current").map(({ target }) => target);
+    const stale = copies.filter(({ state }) => state !== "Current").map(({ target }) => target);
+    const way = `annotation ${ANNOTATIONS.promoteCopy} takes a stale copy (${stale.join(", ")})`;
+    const message = `its current copies do not serve: ${away.join(", ")}`;
+    return {
+      status: "False",
+      reason: stale.length === 0 ? REASONS.Unreachable : REASONS.Lost,
+      message: stale.length === 0 ? message : `${message}; if they are lost, ${way}`,
+    };
+  }
+  const count = copiesIn(map.spec, "Current").length;
+  if (count < policy.minCopies) {
+    const message = `${count} copies are current, ${policy.minCopies} are needed to write`;
+    return { status: "False", reason: REASONS.Degraded, message };
+  }
+  const message =
+    lease === undefined || lease.background === true ? "not in use" : `node ${lease.node} uses it`;
+  return { status: "True", reason: REASONS.Available, message };
+}
+
+/** Everything that is not as it shall be mends itself, sooner or later. */
+function progress(
+  map: ObservedMap | undefined,
+  ready: Word,
+  redundant: Word,
+): readonly ConditionDraft[] {
+  const type = conditions.RECONCILING;
+  if (ready.status !== "True") return [{ type, ...ready, status: "True" }];
+  if (redundant.status !== "True") return [{ type, ...redundant, status: "True" }];
+  const { growToBytes } = map?.spec ?? {};
+  if (growToBytes === undefined) return [];
+  const why = map?.status?.work?.trouble;
+  const message = `it grows to ${growToBytes} bytes${why === undefined ? "" : `: ${why}`}`;
+  return [{ type, status: "True", reason: REASONS.Progressing, message }];
+}

@@ -1,0 +1,37 @@
+// What can be told of an object whose CRD is older than its controller: all but the fields of
+// status that the API server does not know, and that the CRD is to be brought up to date.
+
+import type { Condition } from "#api/meta/index.ts";
+import { REASONS } from "#api/meta/index.ts";
+
+import { ApiError, schemaRemedy } from "../client/errors.ts";
+import { computeConditions } from "./conditions.ts";
+import type { StatusDocument } from "./status-writer.ts";
+
+/** A status that was refused, with why. */
+export interface RefusedStatus {
+  readonly status: StatusDocument;
+  readonly cause: unknown;
+  readonly group: string;
+  readonly previous: readonly Condition[];
+  readonly now: Date;
+}
+
+/** The status without its unknown fields, and Stalled; undefined if it was refused otherwise. */
+export function withoutUnknown(refused: RefusedStatus): StatusDocument | undefined {
+  const { status, cause, group, previous, now } = refused;
+  if (!(cause instanceof ApiError)) return undefined;
+  const names = cause.unknownFields.flatMap((path) => /^status\.([^.[]+)/.exec(path)?.[1] ?? []);
+  if (names.length === 0 || names.includes("conditions")) return undefined;
+  const known = Object.entries(status).filter(([name]) => !names.includes(name));
+  const paths = cause.unknownFields.join(", ");
+  const message = `the API server does not know ${paths}: ${schemaRemedy(group)}`;
+  const conditions = computeConditions({
+    drafts: status.conditions,
+    outcome: { kind: "refused", refusal: { reason: REASONS.Unsupported, message } },
+    previous,
+    generation: status.observedGeneration,
+    now,
+  });
+  return { ...(Object.fromEntries(known) as unknown as StatusDocument), conditions };
+}

@@ -1,0 +1,69 @@
+// The image of an operator's own container, from which those of the programs that it runs follow:
+// all images of a release have one registry and one tag, so that what rewrites an operator's image
+// (kustomize, Helm, an admission policy) rewrites them all.
+import type { Pod } from "kubernetes-types/core/v1.js";
+
+import type { Client } from "../client/client.ts";
+import { KINDS } from "../kinds/builtin.ts";
+import type { ObjectKey } from "../kinds/kind.ts";
+
+/** Name of the container of an operator in its pod. */
+export const OPERATOR_CONTAINER = "operator";
+
+/**
+ * The image of the container `operator` of this pod, as its manifest names it. Throws if there is
+ * no such pod or container.
+ */
+export async function readOwnImage(client: Client, pod: ObjectKey): Promise<string> {
+  const found = await client.get<Pod>(KINDS.Pod, pod);
+  const containers = found?.spec?.containers ?? [];
+  const image = containers.find(({ name }) => name === OPERATOR_CONTAINER)?.image;
+  if (image !== undefined) return image;
+  throw new Error(
+    `pod ${pod.namespace}/${pod.name} has no container "${OPERATOR_CONTAINER}" with an image: ` +
+      "name the images of what the operator runs by its flags",
+  );
+}
+
+interface Reference {
+  /** Registry and folders with a slash at the end, or nothing. */
+  readonly prefix: string;
+  readonly tag: string | undefined;
+  readonly hasDigest: boolean;
+}
+
+function parseReference(image: string): Reference {
+  const [named = "", digest] = image.split("@");
+  const lastAt = named.lastIndexOf("/") + 1;
+  const colon = named.indexOf(":", lastAt);
+  return {
+    prefix: named.slice(0, lastAt),
+    tag: colon === -1 ? undefined : named.slice(colon + 1),
+    hasDigest: digest !== undefined,
+  };
+}
+
+/**
+ * The image `name` beside this one: `R/operator-oaas:V` -> `R/odgm:V`. A digest is left out where
+ * there is a tag too; undefined for a digest alone, which tells nothing of other images.
+ */
+export function imageBeside(own: string, name: string): string | undefined {
+  const { prefix, tag, hasDigest } = parseReference(own);
+  if (tag === undefined) return hasDigest ? undefined : `${prefix}${name}`;
+  return `${prefix}${name}:${tag}`;
+}
+
+/** {@link imageBeside}, or an error that names the flag to set. */
+export function requireImageBeside(own: string, name: string, flag: string): string {
+  const image = imageBeside(own, name);
+  if (image !== undefined) return image;
+  throw new Error(
+    `the operator's image ${own} has a digest and no tag, from which the image of ${name} does ` +
+      `not follow: set ${flag}=IMAGE`,
+  );
+}
+
+/** The version that the tag of an image names (`v1.2.3` -> `1.2.3`); undefined for other tags. */
+export function versionOfImage(image: string): string | undefined {
+  return /^v?(\d+\.\d+\.\d+(?:-[\w.-]+)?)$/.exec(parseReference(image).tag ?? "")?.[1];
+}

@@ -1,0 +1,281 @@
+# Generated from the types in api/ by `npm run gen`. Do not edit.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: odgmrestores.oaas.io
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+  labels:
+    app.kubernetes.io/part-of: oaas-operator
+spec:
+  group: oaas.io
+  scope: Namespaced
+  names:
+    kind: OdgmRestore
+    listKind: OdgmRestoreList
+    plural: odgmrestores
+    singular: odgmrestore
+    shortNames:
+      - ores
+    categories:
+      - oaas
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: One restore of a backup into collections without objects. A change begins another one.
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              description: Which backup, and into which collections.
+              type: object
+              properties:
+                at:
+                  description: "The newest backup that was begun by then. Default: the newest."
+                  type: string
+                  format: date-time
+                  maxLength: 64
+                backup:
+                  description: Name of the OdgmBackup of this namespace whose backup is restored.
+                  type: string
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                  minLength: 1
+                  maxLength: 253
+                collections:
+                  description: "Names of OdgmCollections of this namespace, which are the same in the backup. They
+                    must have no objects. Default: those of the OdgmBackup."
+                  type: array
+                  items:
+                    description: A DNS subdomain (RFC 1123), as most object names are.
+                    type: string
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    minLength: 1
+                    maxLength: 253
+                  minItems: 1
+                  maxItems: 32
+                  x-kubernetes-list-type: set
+                source:
+                  description: Where backups of another cluster or namespace are.
+                  type: object
+                  properties:
+                    claim:
+                      description: A PersistentVolumeClaim of this namespace.
+                      type: object
+                      properties:
+                        folder:
+                          description: "Folder in it, one for each OdgmBackup. Default: the name of the OdgmBackup."
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                        name:
+                          description: Name of the PersistentVolumeClaim.
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                      required:
+                        - name
+                    s3:
+                      description: A bucket of S3 or of a server that speaks its protocol.
+                      type: object
+                      properties:
+                        bucket:
+                          description: Name of the bucket; it must exist.
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                        endpoint:
+                          description: "Address of the server. Default: that of AWS for the region."
+                          type: string
+                          pattern: ^https?://[^\s?#@]+$
+                          maxLength: 1024
+                        folder:
+                          description: "First part of all keys, one for each OdgmBackup. Default: the name of the OdgmBackup."
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                        region:
+                          description: Region of the bucket. Default us-east-1.
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          minLength: 1
+                          maxLength: 63
+                        secretRef:
+                          description: Credentials.
+                          type: object
+                          properties:
+                            name:
+                              description: Name of the Secret.
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              minLength: 1
+                              maxLength: 253
+                          required:
+                            - name
+                      required:
+                        - bucket
+                        - secretRef
+                  x-kubernetes-validations:
+                    - rule: has(self.claim) != has(self.s3)
+                      message: set exactly one of claim, s3
+              x-kubernetes-validations:
+                - rule: has(self.backup) != has(self.source)
+                  message: set exactly one of backup, source
+                - rule: has(self.backup) || has(self.collections)
+                  message: collections is needed with source
+                  fieldPath: .collections
+                - rule: "!has(self.source) || (has(self.source.claim) ? has(self.source.claim.folder) :
+                    !has(self.source.s3) || has(self.source.s3.folder))"
+                  message: source needs the folder of the backups
+                  fieldPath: .source
+            status:
+              description: "Observed state. Conditions: Ready."
+              type: object
+              properties:
+                acceptedGeneration:
+                  description: The last generation that was valid and served; children follow this one.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                conditions:
+                  description: Ready is always there; Reconciling and Stalled only while they hold.
+                  type: array
+                  items:
+                    description: One observation about an object.
+                    type: object
+                    properties:
+                      lastTransitionTime:
+                        description: When status, reason or message last changed.
+                        type: string
+                        format: date-time
+                        maxLength: 64
+                      message:
+                        description: What a person should know, with the field path where a field is at fault.
+                        type: string
+                        maxLength: 4096
+                      observedGeneration:
+                        description: The generation of spec that this observation is about.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      reason:
+                        description: One CamelCase word for why.
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
+                        minLength: 1
+                        maxLength: 128
+                      status:
+                        description: Whether the condition holds.
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                      type:
+                        description: What is observed, as an adjective or past participle.
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
+                        maxLength: 63
+                    required:
+                      - lastTransitionTime
+                      - message
+                      - reason
+                      - status
+                      - type
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                lastFailure:
+                  description: The last run that failed.
+                  type: object
+                  properties:
+                    message:
+                      description: Why.
+                      type: string
+                      maxLength: 2048
+                    time:
+                      description: When it ended.
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                  required:
+                    - message
+                    - time
+                observedGeneration:
+                  description: The generation of spec that this status is about; -1 until a controller has seen the
+                    object.
+                  type: integer
+                  format: int64
+                  minimum: -1
+                  maximum: 9007199254740991
+                restored:
+                  description: The backup whose objects are in the collections.
+                  type: object
+                  properties:
+                    bytes:
+                      description: Bytes of its files.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    name:
+                      description: Its name, that of its folder.
+                      type: string
+                      pattern: ^[0-9]{8}T[0-9]{6}Z$
+                      maxLength: 16
+                    objects:
+                      description: Objects in it.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    startedAt:
+                      description: "When it was begun: every write that was answered before is in it."
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                  required:
+                    - bytes
+                    - name
+                    - objects
+                    - startedAt
+              default:
+                observedGeneration: -1
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Backup
+          type: string
+          jsonPath: .status.restored.name
+        - name: Objects
+          type: integer
+          jsonPath: .status.restored.objects
+        - name: Message
+          type: string
+          priority: 1
+          jsonPath: .status.conditions[?(@.type=="Ready")].message
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp

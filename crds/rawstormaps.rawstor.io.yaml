@@ -1,0 +1,299 @@
+# Generated from the types in api/ by `npm run gen`. Do not edit.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: rawstormaps.rawstor.io
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+  labels:
+    app.kubernetes.io/part-of: oaas-operator
+spec:
+  group: rawstor.io
+  scope: Cluster
+  names:
+    kind: RawstorMap
+    listKind: RawstorMapList
+    plural: rawstormaps
+    singular: rawstormap
+    shortNames:
+      - rmap
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: The map of one volume, written by the operator and mds. Do not edit it.
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              description: Size, copies and user of a volume.
+              type: object
+              properties:
+                copies:
+                  description: One per target.
+                  type: array
+                  items:
+                    description: A copy on one target.
+                    type: object
+                    properties:
+                      address:
+                        description: Where the target listens, host:port.
+                        type: string
+                        minLength: 1
+                        maxLength: 260
+                      retiring:
+                        description: "True: it is removed once there are enough others. Default false."
+                        type: boolean
+                      state:
+                        description: Whether it has every write.
+                        type: string
+                        enum:
+                          - Current
+                          - Syncing
+                          - Out
+                      target:
+                        description: The OstTarget.
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        minLength: 1
+                        maxLength: 253
+                    required:
+                      - address
+                      - state
+                      - target
+                  minItems: 1
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - target
+                epoch:
+                  description: "Rises with every new lease and every change of a copy's state. 0: its objects are
+                    being made."
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                growToBytes:
+                  description: "Desired size while the volume grows. Default: none."
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                lease:
+                  description: "The client that may write. Default: none."
+                  type: object
+                  properties:
+                    background:
+                      description: "True: it only repairs copies, and yields to a client that uses the volume. Default
+                        false."
+                      type: boolean
+                    epoch:
+                      description: Epoch that began with this lease.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    holder:
+                      description: Drawn by the client when it opens the volume.
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                    node:
+                      description: Node that it runs on.
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                  required:
+                    - epoch
+                    - holder
+                    - node
+                policy:
+                  description: Number of copies, and where they may be.
+                  type: object
+                  properties:
+                    copies:
+                      description: Copies.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 8
+                    failureDomain:
+                      description: Failure domain that no two copies share.
+                      type: string
+                      enum:
+                        - Target
+                        - Host
+                        - Rack
+                        - Zone
+                    minCopies:
+                      description: Fewest current copies with which it is served.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 8
+                  required:
+                    - copies
+                    - failureDomain
+                    - minCopies
+                sizeBytes:
+                  description: Size that clients see.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                volume:
+                  description: "The RawstorVolume that it belongs to. Default: none, its data is retained."
+                  type: object
+                  properties:
+                    name:
+                      description: Its name.
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    namespace:
+                      description: Its namespace.
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    uid:
+                      description: Its uid.
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                  required:
+                    - name
+                    - namespace
+                    - uid
+              required:
+                - copies
+                - epoch
+                - policy
+                - sizeBytes
+            status:
+              description: Work on the copies, reported by its client.
+              type: object
+              properties:
+                acceptedGeneration:
+                  description: The last generation that was valid and served; children follow this one.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                conditions:
+                  description: Ready is always there; Reconciling and Stalled only while they hold.
+                  type: array
+                  items:
+                    description: One observation about an object.
+                    type: object
+                    properties:
+                      lastTransitionTime:
+                        description: When status, reason or message last changed.
+                        type: string
+                        format: date-time
+                        maxLength: 64
+                      message:
+                        description: What a person should know, with the field path where a field is at fault.
+                        type: string
+                        maxLength: 4096
+                      observedGeneration:
+                        description: The generation of spec that this observation is about.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      reason:
+                        description: One CamelCase word for why.
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
+                        minLength: 1
+                        maxLength: 128
+                      status:
+                        description: Whether the condition holds.
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                      type:
+                        description: What is observed, as an adjective or past participle.
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
+                        maxLength: 63
+                    required:
+                      - lastTransitionTime
+                      - message
+                      - reason
+                      - status
+                      - type
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                observedGeneration:
+                  description: The generation of spec that this status is about; -1 until a controller has seen the
+                    object.
+                  type: integer
+                  format: int64
+                  minimum: -1
+                  maximum: 9007199254740991
+                work:
+                  description: Resynchronization of copies, and why it is blocked.
+                  type: object
+                  properties:
+                    doneBytes:
+                      description: Bytes copied.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    totalBytes:
+                      description: Total bytes to copy.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    trouble:
+                      description: Why the work is blocked.
+                      type: string
+                      maxLength: 1024
+              default:
+                observedGeneration: -1
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Namespace
+          type: string
+          jsonPath: .spec.volume.namespace
+        - name: Volume
+          type: string
+          jsonPath: .spec.volume.name
+        - name: Bytes
+          type: integer
+          jsonPath: .spec.sizeBytes
+        - name: Epoch
+          type: integer
+          jsonPath: .spec.epoch
+        - name: Target
+          type: string
+          jsonPath: .spec.copies[0].target
+        - name: Stale
+          type: string
+          jsonPath: .spec.copies[?(@.state!='Current')].target
+        - name: Node
+          type: string
+          jsonPath: .spec.lease.node
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp

@@ -1,0 +1,164 @@
+// Where ready-built programs of a recipe are published: files of the projects' own releases with
+// their checksums, and packages of conda-forge. Pure; ready-built.ts fetches them.
+import {
+  COREDNS_VERSION,
+  ETCD_VERSION,
+  HELM_VERSION,
+  KUBERNETES_VERSION,
+  PROMETHEUS_VERSION,
+} from "../versions.ts";
+import type { Recipe } from "./sources.ts";
+
+/** One file of a release. */
+export interface ReleaseFile {
+  readonly url: string;
+  /** Text file that has the SHA-256 of `url`'s file, alone or in a line that ends with its name. */
+  readonly checksumUrl: string;
+  /** Path of the program in a .tar.gz; absent if the file is the program itself. */
+  readonly member?: string;
+  readonly program: string;
+}
+
+/** How a program in PATH tells that it serves: arguments and what its answer must match. */
+export interface VersionCall {
+  readonly args: readonly string[];
+  readonly matches: RegExp;
+}
+
+/** The ready-built programs of one recipe. */
+export interface Release {
+  readonly programs: readonly string[];
+  readonly inPath: VersionCall;
+  /** Empty if this project takes none of them. */
+  readonly files: readonly ReleaseFile[];
+  /** `name=version` for micromamba; empty if conda-forge lacks the version. */
+  readonly condaPackages: readonly string[];
+}
+
+/** A program to fetch: one that a cluster needs or may have, or Helm for some tests and pages. */
+export type Published = Pick<Recipe, "version"> & {
+  readonly name: Recipe["name"] | "helm" | "prometheus";
+};
+
+/** The published programs of a recipe for `arch`, as Go names it (amd64, arm64). */
+export function releaseOf(name: Published["name"], arch: string): Release {
+  switch (name) {
+    case "kube":
+      return kubernetes(arch);
+    case "etcd":
+      return etcd(arch);
+    case "coredns":
+      return coredns(arch);
+    case "helm":
+      return helm();
+    case "prometheus":
+      return prometheus(arch);
+    case "metrics-server":
+      return metricsServer();
+  }
+}
+
+/** For tests and pages only: what PATH and conda-forge have is enough. */
+function helm(): Release {
+  return {
+    programs: ["helm"],
+    inPath: { args: ["version", "--short"], matches: /^v(3\.(1[4-9]|[2-9]\d)|[4-9])\./ },
+    files: [],
+    condaPackages: [`kubernetes-helm=${HELM_VERSION.slice(1)}`],
+  };
+}
+
+/** Debian's own build ("+ds") cannot discover the pods of a cluster. */
+function prometheus(arch: string): Release {
+  const version = PROMETHEUS_VERSION.slice(1);
+  const base = `https://github.com/prometheus/prometheus/releases/download/${PROMETHEUS_VERSION}`;
+  const folder = `prometheus-${version}.linux-${arch}`;
+  return {
+    programs: ["prometheus"],
+    inPath: { args: ["--version"], matches: /version (2\.(3[4-9]|[4-9]\d)|[3-9]\.\d+)\.\d+ \(/ },
+    files: [
+      {
+        url: `${base}/${folder}.tar.gz`,
+        checksumUrl: `${base}/sha256sums.txt`,
+        member: `${folder}/prometheus`,
+        program: "prometheus",
+      },
+    ],
+    condaPackages: [`prometheus=${version}`],
+  };
+}
+
+/** Published as an image only. */
+function metricsServer(): Release {
+  return {
+    programs: ["metrics-server"],
+    inPath: { args: ["--version"], matches: /v0\.([8-9]|\d\d)\./ },
+    files: [],
+    condaPackages: [],
+  };
+}
+
+function kubernetes(arch: string): Release {
+  const programs = [
+    "kube-apiserver",
+    "kube-controller-manager",
+    "kube-scheduler",
+    "kubelet",
+    "kube-proxy",
+    "kubectl",
+  ];
+  const base = `https://dl.k8s.io/release/${KUBERNETES_VERSION}/bin/linux/${arch}`;
+  const version = KUBERNETES_VERSION.slice(1);
+  const minor = KUBERNETES_VERSION.split(".").slice(0, 2).join("\\.");
+  return {
+    programs,
+    inPath: { args: ["--version"], matches: new RegExp(`${minor}\\.\\d+`) },
+    files: programs.map((program) => {
+      const url = `${base}/${program}`;
+      return { url, checksumUrl: `${url}.sha256`, program };
+    }),
+    condaPackages: ["kubernetes-server", "kubernetes-node", "kubernetes-client"].map(
+      (one) => `${one}=${version}`,
+    ),
+  };
+}
+
+function etcd(arch: string): Release {
+  const base = `https://github.com/etcd-io/etcd/releases/download/${ETCD_VERSION}`;
+  const folder = `etcd-${ETCD_VERSION}-linux-${arch}`;
+  return {
+    programs: ["etcd"],
+    inPath: { args: ["--version"], matches: /etcd Version: 3\.([6-9]|\d\d)\./ },
+    files: [
+      {
+        url: `${base}/${folder}.tar.gz`,
+        checksumUrl: `${base}/SHA256SUMS`,
+        member: `${folder}/etcd`,
+        program: "etcd",
+      },
+    ],
+    condaPackages: [],
+  };
+}
+
+function coredns(arch: string): Release {
+  const version = COREDNS_VERSION.slice(1);
+  const url =
+    `https://github.com/coredns/coredns/releases/download/${COREDNS_VERSION}/` +
+    `coredns_${version}_linux_${arch}.tgz`;
+  return {
+    programs: ["coredns"],
+    inPath: { args: ["-version"], matches: /CoreDNS-1\.(1[1-9]|[2-9]\d)\./ },
+    files: [{ url, checksumUrl: `${url}.sha256`, member: "coredns", program: "coredns" }],
+    condaPackages: [],
+  };
+}
+
+/** The SHA-256 that the text of a checksum file has for the file of this URL. */
+export function checksumIn(text: string, url: string): string | undefined {
+  const name = url.slice(url.lastIndexOf("/") + 1);
+  const lines = text.split(/\r?\n/).filter((line) => line.trim() !== "");
+  const only = lines.length === 1 ? lines[0] : undefined;
+  const line = lines.find((one) => one.trimEnd().endsWith(name)) ?? only;
+  return /^[0-9a-f]{64}(?=\s|$)/i.exec(line?.trim() ?? "")?.[0].toLowerCase();
+}

@@ -1,0 +1,96 @@
+// The sidecars of CSI drivers that Kubernetes publishes as images and as Go modules. A cluster on
+// this machine reaches no registry, so that they are compiled once and packed under the images' own
+// names: manifests are the same everywhere. Their go.mod files have replace lines, which count in
+// the module itself only: a copy of its source is built, not a program that requires it.
+import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { join } from "node:path";
+
+import { writeAtomic } from "#hack/images/base-layer.ts";
+
+import { archiveOf } from "../engines/local/base-images.ts";
+import { withLock } from "../lock.ts";
+import { check } from "../run.ts";
+import type { CommandRunner } from "../run.ts";
+import type { Say } from "./binaries.ts";
+import { cachesFolder } from "./binaries.ts";
+
+/** A program whose main package is `cmd/NAME` of a published Go module. */
+export interface PublishedProgram {
+  readonly name: string;
+  readonly module: string;
+  readonly version: string;
+}
+
+/** Those that `config/csi/controller.yaml` names, in these versions. */
+export const SIDECARS: readonly PublishedProgram[] = [
+  {
+    name: "csi-provisioner",
+    module: "github.com/kubernetes-csi/external-provisioner/v6",
+    version: "v6.4.1",
+  },
+  {
+    name: "csi-resizer",
+    module: "github.com/kubernetes-csi/external-resizer/v2",
+    version: "v2.3.1",
+  },
+];
+
+const BUILD_DEADLINE_MS = 40 * 60_000;
+
+/** The name under which Kubernetes publishes one. */
+export function sidecarImage({ name, version }: PublishedProgram): string {
+  return `registry.k8s.io/sig-storage/${name}:${version}`;
+}
+
+/** Path of an archive with all of them, as `ctr images import` takes it; made once. */
+export async function sidecarImages(runner: CommandRunner, say: Say): Promise<string> {
+  const versions = SIDECARS.map(({ name, version }) => `${name}-${version}`).join("-");
+  const archive = join(cachesFolder(), "images", `${versions}-${process.arch}.tar`);
+  if (existsSync(archive)) return archive;
+  const onWait = (): void => say("waiting for another process that builds the CSI sidecars");
+  await withLock(`build/${archive}`, { deadlineMs: BUILD_DEADLINE_MS, onWait }, async () => {
+    const images = [];
+    for (const sidecar of SIDECARS) {
+      const data = readFileSync(await buildPublished(runner, say, sidecar));
+      const files = [{ name: sidecar.name, data }];
+      const entrypoint = [`/${sidecar.name}`];
+      images.push({ reference: sidecarImage(sidecar), entrypoint, files, links: [] });
+    }
+    mkdirSync(join(cachesFolder(), "images"), { recursive: true });
+    await writeAtomic(archive, await archiveOf(images));
+  });
+  return archive;
+}
+
+/** Path of the program; built once. */
+export async function buildPublished(
+  runner: CommandRunner,
+  say: Say,
+  { name, module, version }: PublishedProgram,
+): Promise<string> {
+  const folder = join(cachesFolder(), "bin", `${name}-${version}-linux-${process.arch}`);
+  const program = join(folder, name);
+  if (existsSync(program)) return program;
+  say(`building ${name} ${version} (once; cold: about 2 minutes)`);
+  const wanted = ["go", "mod", "download", "-json", `${module}@${version}`];
+  const { stdout } = await check(runner, wanted, { env: { GOFLAGS: "" } });
+  const { Dir: published } = JSON.parse(stdout) as { readonly Dir: string };
+  const source = join(folder, "source.part");
+  rmSync(source, { recursive: true, force: true });
+  cpSync(published, source, { recursive: true });
+  await check(runner, ["chmod", "-R", "u+w", source]);
+  rmSync(join(source, "vendor"), { recursive: true, force: true });
+  const ldflags = `-s -w -X main.version=${version}`;
+  await check(
+    runner,
+    ["go", "build", "-ldflags", ldflags, "-o", `../${name}.part`, `./cmd/${name}`],
+    {
+      cwd: source,
+      env: { CGO_ENABLED: "0", GOFLAGS: "-mod=mod -trimpath -buildvcs=false", GOWORK: "off" },
+      timeoutMs: BUILD_DEADLINE_MS,
+    },
+  );
+  renameSync(`${program}.part`, program);
+  rmSync(source, { recursive: true, force: true });
+  return program;
+}

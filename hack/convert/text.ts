@@ -1,0 +1,36 @@
+// The text of a file in whatever form editors save one: UTF-8 with or without a mark at its begin,
+// or UTF-16 with one ("Unicode" on Windows). Anything else is told by name.
+import { readFile } from "node:fs/promises";
+
+/** Reads a document; `-` is standard input. Throws an Error whose message is for the user. */
+export async function readText(file: string): Promise<string> {
+  let bytes: Uint8Array;
+  try {
+    bytes = await readFile(file === "-" ? "/dev/stdin" : file);
+  } catch (cause: unknown) {
+    throw new Error(`${file}: ${reasonOf(cause)}`, { cause });
+  }
+  return decodeText(bytes, file);
+}
+
+/** The text of these bytes without its mark. Throws as {@link readText}. */
+export function decodeText(bytes: Uint8Array, file: string): string {
+  const encoding = encodingOf(bytes);
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  } catch (cause: unknown) {
+    throw new Error(`${file}: is not text in UTF-8: save it with this encoding`, { cause });
+  }
+}
+
+function encodingOf([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
+  if (first === 0xff && second === 0xfe) return "utf-16le";
+  return first === 0xfe && second === 0xff ? "utf-16be" : "utf-8";
+}
+
+function reasonOf(cause: unknown): string {
+  const { code, message } = cause as NodeJS.ErrnoException;
+  if (code === "ENOENT") return "there is no such file";
+  if (code === "EISDIR") return "is a folder: name the files in it";
+  return code === "EACCES" ? "may not be read by you" : message;
+}

@@ -1,0 +1,48 @@
+// Programs that an image takes from a Linux system, with the libraries that they need: what a
+// distribution's package would bring. The labels that name them stand in the image's Dockerfile.
+import { join } from "node:path";
+
+import { librariesOf } from "./base-layer.ts";
+import type { LayerEntry } from "./layer.ts";
+import { ImageError } from "./model.ts";
+import { findProgram, readFileOf, type System } from "./system.ts";
+
+/** Names, separated by blanks. */
+export const PROGRAMS_LABEL = "io.rawstor.programs";
+/** Debian packages that bring them, separated by blanks. */
+export const PACKAGES_LABEL = "io.rawstor.packages";
+
+/**
+ * The programs, under /usr/sbin, and every library of them that the system's Node does not need:
+ * its own are in the base layer.
+ */
+export async function hostProgramEntries(
+  names: readonly string[],
+  system: System,
+): Promise<readonly LayerEntry[]> {
+  if (names.length === 0) return [];
+  const files = new Map<string, string>();
+  const libraries = new Set<string>();
+  for (const name of names) {
+    const found = findProgram(system, name);
+    if (found === undefined) {
+      if (system.missingPrograms === "leave-out") continue;
+      throw new ImageError(
+        "IMAGE_BASE",
+        `${name} is in none of the Debian packages that LABEL ${PACKAGES_LABEL} names`,
+      );
+    }
+    files.set(`usr/sbin/${name}`, found);
+    for (const library of await librariesOf(join(system.root, found), system)) {
+      libraries.add(library);
+    }
+  }
+  for (const library of await librariesOf(system.nodePath, system)) libraries.delete(library);
+  for (const library of libraries) files.set(library.slice(1), library);
+  const entries = await Promise.all(
+    [...files].map(async ([path, source]): Promise<LayerEntry> => {
+      return { kind: "file", path, mode: 0o755, data: await readFileOf(system, source) };
+    }),
+  );
+  return [...entries, ...(await system.packagesOf([...files.values()]))];
+}

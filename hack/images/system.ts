@@ -1,0 +1,76 @@
+// A Linux system that images take files from: Node, the C and C++ libraries, and programs that a
+// label names. It is this machine, or Debian packages that were unpacked into a folder.
+import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
+import { readFile, readlink } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
+import { promisify } from "node:util";
+
+import type { LayerEntry } from "./layer.ts";
+import { ImageError } from "./model.ts";
+
+/** Paths of a system are absolute, as its own programs see them. */
+export interface System {
+  /** Its `/` on this machine. */
+  readonly root: string;
+  /** As in `process.arch`. */
+  readonly nodeArch: string;
+  /** Where the program `/node` of the images lies on this machine. */
+  readonly nodePath: string;
+  /** Whether a program that an image wants but the system lacks is left out, or an error. */
+  readonly missingPrograms: "leave-out" | "refuse";
+  /** What `ldd` prints for a program; its path is one of this machine. */
+  readonly ldd: (program: string) => Promise<string>;
+  /** Files that say which packages these files of the system are from; none if that is unknown. */
+  readonly packagesOf: (files: readonly string[]) => Promise<readonly LayerEntry[]>;
+}
+
+/** This machine, with the Node at `nodePath`. */
+export function thisMachine(nodePath: string): System {
+  return {
+    root: "/",
+    nodeArch: process.arch,
+    nodePath,
+    missingPrograms: "leave-out",
+    ldd: async (program) => {
+      try {
+        return (await promisify(execFile)("ldd", [program])).stdout;
+      } catch (cause) {
+        throw new ImageError("IMAGE_BASE", "ldd, part of the C library, did not run", cause);
+      }
+    },
+    packagesOf: () => Promise.resolve([]),
+  };
+}
+
+/** Links that are followed before they count as a circle, as in the kernel. */
+const LINKS_MAX = 40;
+
+/** The path on this machine of a file of the system; links lead to files of the same system. */
+export async function pathIn(system: System, path: string): Promise<string> {
+  let inside = path;
+  for (let links = 0; links < LINKS_MAX; links += 1) {
+    try {
+      inside = resolve(dirname(inside), await readlink(join(system.root, inside)));
+    } catch (cause) {
+      // EINVAL: it is no link.
+      if ((cause as NodeJS.ErrnoException).code !== "EINVAL") throw cause;
+      return join(system.root, inside);
+    }
+  }
+  throw new ImageError("IMAGE_BASE", `${path}: links lead in a circle`);
+}
+
+/** The bytes of a file of the system. */
+export async function readFileOf(system: System, path: string): Promise<Buffer> {
+  return readFile(await pathIn(system, path));
+}
+
+const PROGRAM_FOLDERS = ["/usr/sbin", "/usr/bin", "/sbin", "/bin"];
+
+/** The path of a program in the system, or undefined. */
+export function findProgram(system: System, name: string): string | undefined {
+  return PROGRAM_FOLDERS.map((folder) => join(folder, name)).find((path) =>
+    existsSync(join(system.root, path)),
+  );
+}

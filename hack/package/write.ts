@@ -1,0 +1,31 @@
+// Puts a built package into a folder, with what goes along as it is.
+
+import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+
+import { buildPackage } from "./build.ts";
+import type { BuildOptions, RootManifest } from "./build.ts";
+
+const COPIED = { "README.md": "hack/package/front-page.md", LICENSE: "LICENSE" } as const;
+const STARTERS = "bin";
+
+/** Writes the package of the repository in `root` into the folder. Throws PackageError. */
+export async function writePackage(
+  root: string,
+  folder: string,
+  options: BuildOptions = {},
+): Promise<void> {
+  // JSON without a type; our own package.json.
+  const manifest = JSON.parse(await readFile(join(root, "package.json"), "utf8")) as RootManifest;
+  const { files } = await buildPackage(root, manifest, options);
+  const starters = (await readdir(join(root, STARTERS))).map((name) => `${STARTERS}/${name}`);
+  const copied = [...Object.entries(COPIED), ...starters.map((path) => [path, path] as const)];
+  const copies = copied.map(
+    async ([to, from]) => [to, await readFile(join(root, from), "utf8")] as const,
+  );
+  for (const [path, text] of [...files, ...(await Promise.all(copies))]) {
+    await mkdir(dirname(join(folder, path)), { recursive: true });
+    const mode = path.startsWith(`${STARTERS}/`) ? 0o755 : 0o644;
+    await writeFile(join(folder, path), text, { mode });
+  }
+}

@@ -1,0 +1,42 @@
+// Kubernetes objects as config/ has them, as far as a chart looks into them.
+
+/** Any object. */
+export interface Manifest {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace?: string;
+    readonly labels?: Readonly<Record<string, string>>;
+    readonly annotations?: Readonly<Record<string, string>>;
+  };
+  readonly spec?: unknown;
+}
+
+/** A container, as far as values change it. */
+export interface ContainerPart {
+  readonly name: string;
+  readonly image: string;
+  readonly args?: readonly string[];
+  readonly imagePullPolicy?: string;
+  readonly resources?: object | undefined;
+}
+
+/** A Deployment or DaemonSet, as far as values change it. */
+export interface Workload extends Manifest {
+  readonly spec: {
+    readonly replicas?: number;
+    readonly template: {
+      readonly spec: {
+        readonly containers: readonly ContainerPart[];
+        readonly nodeSelector?: object;
+        readonly tolerations?: readonly object[];
+      };
+    };
+  };
+}
+
+/** Whether it runs pods that values say something about. */
+export function isWorkload(manifest: Manifest): manifest is Workload {
+  return manifest.kind === "Deployment" || manifest.kind === "DaemonSet";
+}

@@ -1,0 +1,141 @@
+// Service, Ingress, HTTPRoute, PodMonitor and StorageClass as templates. What they say beside their
+// values is in config/ alone.
+import type { Manifest } from "./manifest.ts";
+import type { TemplateText } from "./template-text.ts";
+
+type Spec = Readonly<Record<string, unknown>>;
+
+/** The object with marks, or as it is where no value says anything about it. */
+export function markOptional(text: TemplateText, manifest: Manifest): Manifest {
+  const { kind, metadata } = manifest;
+  const spec = (manifest.spec ?? {}) as Spec;
+  switch (`${kind} ${metadata.name}`) {
+    case "Service gateway":
+      return annotated(text, { ...manifest, spec: markService(text, spec) }, "gateway.service");
+    case "Ingress gateway":
+      return annotated(text, { ...manifest, spec: markIngress(text, spec) }, "gateway.ingress");
+    case "HTTPRoute gateway":
+      return annotated(text, { ...manifest, spec: markRoute(text, spec) }, "gateway.httpRoute");
+    case "PodMonitor oaas-operator":
+      return markMonitor(text, manifest, spec);
+    case "PrometheusRule oaas-operator":
+      return markRules(text, manifest, spec as unknown as RuleGroups);
+    case "StorageClass rawstor":
+      return markStorageClass(text, manifest as StorageClass);
+    default:
+      return manifest;
+  }
+}
+
+/** With the annotations of a value, if there are any. */
+function annotated(text: TemplateText, manifest: Manifest, at: string): Manifest {
+  const { metadata } = manifest;
+  const annotations = text.optional("annotations", `$.Values.${at}.annotations`);
+  return { ...manifest, metadata: { ...metadata, ...annotations } };
+}
+
+function markService(text: TemplateText, spec: Spec): Spec {
+  const at = "$.Values.gateway.service";
+  return {
+    ...spec,
+    type: text.value(`${at}.type`),
+    ...text.optionalText("loadBalancerClass", `${at}.loadBalancerClass`),
+  };
+}
+
+function markIngress(text: TemplateText, spec: Spec): Spec {
+  const [rule] = spec["rules"] as readonly object[];
+  const perHost = text.item(() => {
+    const item = listItem(text.write({ ...rule, host: text.value("$host | quote") }));
+    return `{{- range $host := $.Values.gateway.ingress.hosts }}\n${item}\n{{- end }}`;
+  });
+  return {
+    ...text.optionalText("ingressClassName", "$.Values.gateway.ingress.className"),
+    ...text.optional("tls", "$.Values.gateway.ingress.tls"),
+    rules: [perHost],
+  };
+}
+
+/** Lines of an object as those of an item of a list. */
+function listItem(lines: string): string {
+  return `- ${lines.replaceAll("\n", "\n  ")}`;
+}
+
+function markRoute(text: TemplateText, { rules }: Spec): Spec {
+  return {
+    ...text.always("parentRefs", "$.Values.gateway.httpRoute.parentRefs"),
+    ...text.optional("hostnames", "$.Values.gateway.httpRoute.hostnames"),
+    rules,
+  };
+}
+
+function markMonitor(text: TemplateText, manifest: Manifest, spec: Spec): Manifest {
+  const [endpoint] = spec["podMetricsEndpoints"] as readonly object[];
+  const interval = text.value("$.Values.monitoring.interval");
+  const { metadata } = manifest;
+  return {
+    ...manifest,
+    metadata: { ...metadata, ...markLabels(text, metadata.labels ?? {}) },
+    spec: { ...spec, podMetricsEndpoints: [{ ...endpoint, interval }] },
+  };
+}
+
+interface RuleGroups {
+  readonly groups: readonly {
+    readonly name: string;
+    readonly rules: readonly { readonly annotations?: Readonly<Record<string, string>> }[];
+  }[];
+}
+
+const RUNBOOKS = "docs/runbooks/";
+
+function markRules(text: TemplateText, manifest: Manifest, { groups }: RuleGroups): Manifest {
+  const folder = text.value("$.Values.monitoring.runbooks");
+  const { metadata } = manifest;
+  const marked = groups.map(({ name, rules }) => ({
+    name,
+    rules: rules.map(({ annotations, ...rule }) => {
+      const page = annotations?.["runbook_url"]?.replace(RUNBOOKS, folder);
+      return page === undefined
+        ? rule
+        : { ...rule, annotations: { ...annotations, runbook_url: page } };
+    }),
+  }));
+  return {
+    ...manifest,
+    metadata: { ...metadata, ...markLabels(text, metadata.labels ?? {}) },
+    spec: { groups: marked },
+  };
+}
+
+/** Own labels and those by which a Prometheus chooses its monitors. */
+function markLabels(
+  text: TemplateText,
+  labels: Readonly<Record<string, string>>,
+): Pick<Manifest["metadata"], "labels"> {
+  const more = text.block(
+    (column) =>
+      `{{- with $.Values.monitoring.labels }}\n{{- toYaml . | nindent ${column} }}\n{{- end }}`,
+  );
+  return { labels: { ...labels, ...more } as unknown as Readonly<Record<string, string>> };
+}
+
+interface StorageClass extends Manifest {
+  readonly parameters: Readonly<Record<string, string>>;
+}
+
+function markStorageClass(text: TemplateText, manifest: StorageClass): Manifest {
+  const value = (name: string): string => text.value(`$.Values.csi.storageClass.${name} | quote`);
+  const { metadata, parameters } = manifest;
+  const isDefault = { "storageclass.kubernetes.io/is-default-class": value("isDefault") };
+  const marked: StorageClass = {
+    ...manifest,
+    metadata: { ...metadata, annotations: isDefault },
+    parameters: {
+      ...parameters,
+      copies: value("copies"),
+      failureDomain: value("failureDomain"),
+    },
+  };
+  return marked;
+}

@@ -1,0 +1,98 @@
+// The words in which the chart's values are described: each value has a default, a sentence and a
+// JSON schema, from which values.yaml and values.schema.json are written.
+
+/** A JSON schema, draft 7. */
+export type Schema = Readonly<Record<string, unknown>>;
+
+/** One value. */
+export interface Value {
+  readonly describe: string;
+  readonly schema: Schema;
+  readonly default: unknown;
+}
+
+/** Values by name; a misspelt one is refused. */
+export interface Group {
+  readonly describe: string;
+  readonly values: Readonly<Record<string, Value | Group>>;
+}
+
+/** A value with a schema. */
+export function value(describe: string, schema: Schema, byDefault: unknown): Value {
+  return { describe, schema, default: byDefault };
+}
+
+/** Values under one name. */
+export function group(describe: string, values: Group["values"]): Group {
+  return { describe, values };
+}
+
+/** An object with these properties and no others. */
+export function closed(properties: Readonly<Record<string, Schema>>): Schema {
+  return { type: "object", additionalProperties: false, properties };
+}
+
+/** Any text. */
+export const TEXT: Schema = { type: "string" };
+/** Yes or no. */
+export const SWITCH: Schema = { type: "boolean" };
+/** Texts by name, such as labels. */
+export const TEXT_MAP: Schema = { type: "object", additionalProperties: TEXT };
+
+/** A list of such items. */
+export function listOf(items: Schema): Schema {
+  return { type: "array", items };
+}
+
+/** The name of a Kubernetes object. */
+export const NAME: Schema = {
+  type: "string",
+  maxLength: 253,
+  pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$",
+};
+
+/** One of these words. */
+export function oneOf(...words: readonly string[]): Schema {
+  return { type: "string", enum: words };
+}
+
+const QUANTITIES: Schema = {
+  type: "object",
+  additionalProperties: { type: ["string", "number"], pattern: "^[0-9.]+([a-zA-Z]+|e[0-9]+)?$" },
+};
+
+/** Resources of a container. */
+export const RESOURCES: Schema = closed({ requests: QUANTITIES, limits: QUANTITIES });
+
+/** Tolerations of pods. */
+export const TOLERATIONS: Schema = listOf(
+  closed({
+    key: TEXT,
+    operator: oneOf("Exists", "Equal"),
+    value: TEXT,
+    effect: oneOf("NoSchedule", "PreferNoSchedule", "NoExecute"),
+    tolerationSeconds: { type: "integer" },
+  }),
+);
+
+/** The JSON schema of a group. */
+export function schemaOf({ describe, values }: Group): Schema {
+  const properties = Object.entries(values).map(([name, one]) => [
+    name,
+    "values" in one ? schemaOf(one) : { description: one.describe, ...one.schema },
+  ]);
+  return {
+    description: describe,
+    ...closed(Object.fromEntries(properties) as Record<string, Schema>),
+  };
+}
+
+/** The defaults of a group. */
+export function defaultsOf({ values }: Group): Readonly<Record<string, unknown>> {
+  return Object.fromEntries(
+    Object.entries(values).map(([name, one]) => [
+      name,
+      "values" in one ? defaultsOf(one) : one.default,
+    ]),
+  );
+}

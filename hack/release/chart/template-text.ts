@@ -1,0 +1,89 @@
+// Manifests as templates of Helm: objects carry marks where values go, and marks become template
+// code when the object is written as YAML. What is not marked stays what it was, `{{` included.
+import { assert } from "#api/base/index.ts";
+import { yamlText } from "#hack/gen/yaml-text.ts";
+
+/** Template code for a place of its own lines, given the column at which these begin. */
+export type Block = (column: number) => string;
+
+/** Marks of one template and their meaning. */
+export class TemplateText {
+  readonly #marks: (string | Block)[] = [];
+
+  /** A mark for a scalar or a part of one: the value of an expression. */
+  value(expression: string): string {
+    return this.#add(`{{ ${expression} }}`);
+  }
+
+  /** An entry of an object, to be spread into it, or with {@link item} an item of a list. */
+  block(code: Block): Readonly<Record<string, null>> {
+    return { [this.#add(code)]: null };
+  }
+
+  /** Like {@link block}, among the items of a list. */
+  item(code: Block): string {
+    return this.#add(code);
+  }
+
+  /** Entry `key` with the YAML of a value, absent where that is empty. */
+  optional(key: string, value: string): Readonly<Record<string, null>> {
+    return this.block((column) =>
+      [
+        `{{- with ${value} }}`,
+        `${key}:`,
+        `  {{- toYaml . | nindent ${column + 2} }}`,
+        "{{- end }}",
+      ].join("\n"),
+    );
+  }
+
+  /** Entry `key` with a text, absent where that is empty. */
+  optionalText(key: string, value: string): Readonly<Record<string, null>> {
+    return this.block(() => `{{- with ${value} }}\n${key}: {{ . | quote }}\n{{- end }}`);
+  }
+
+  /** Entry `key` with a value that may be 0, absent where it is null. */
+  unlessNull(key: string, value: string): Readonly<Record<string, null>> {
+    return this.block(
+      () => `{{- if not (kindIs "invalid" ${value}) }}\n${key}: {{ ${value} }}\n{{- end }}`,
+    );
+  }
+
+  /** Entry `key` with the YAML of a value. */
+  always(key: string, value: string): Readonly<Record<string, null>> {
+    return this.block((column) => `${key}:\n  {{- toYaml ${value} | nindent ${column + 2} }}`);
+  }
+
+  /** The object as template code. */
+  write(object: unknown): string {
+    const lines = yamlText(object).trimEnd().split("\n");
+    return lines.map((line) => this.#line(line)).join("\n");
+  }
+
+  /** The object as lines of a block: indented by `column`, the first one as well. */
+  writeAt(column: number, object: unknown): string {
+    return indent(this.write(object), column);
+  }
+
+  #add(code: string | Block): string {
+    this.#marks.push(code);
+    return `mark-${this.#marks.length - 1}-`;
+  }
+
+  #line(line: string): string {
+    const [, spaces = "", index] = /^( *)(?:- )?mark-(\d+)-(?:: null)?$/.exec(line) ?? [];
+    const code = this.#marks[Number(index)];
+    if (typeof code === "function") return indent(code(spaces.length), spaces.length);
+    const escaped = line.replaceAll("{{", '{{ "{{" }}');
+    return escaped.replaceAll(/mark-(\d+)-/g, (_mark, number: string) => {
+      const value = this.#marks[Number(number)];
+      assert(typeof value === "string", "a block has its own line");
+      return value;
+    });
+  }
+}
+
+/** Lines of code that begin further right; empty ones stay empty. */
+function indent(text: string, column: number): string {
+  return text.replaceAll(/^(?=.)/gm, " ".repeat(column));
+}

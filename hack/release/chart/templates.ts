@@ -1,0 +1,141 @@
+// The folders of config/ as templates of the chart: which folder becomes which file, when it is
+// installed, and which of its objects say what values ask for.
+import type { Manifest } from "./manifest.ts";
+import { isWorkload } from "./manifest.ts";
+import { markOptional } from "./optional.ts";
+import { TemplateText } from "./template-text.ts";
+import type { WorkloadValues } from "./workload.ts";
+import { markWorkload } from "./workload.ts";
+
+/** One file of templates/. */
+interface Part {
+  /** Folders of config/, without the prefix. */
+  readonly folders: readonly string[];
+  /** Condition of the whole file. */
+  readonly when?: string;
+  /** A value without which it cannot work, and what to say where it is empty. */
+  readonly needs?: readonly [value: string, message: string];
+  /** Loop around the whole file; `$namespace` is the namespace of what is namespaced. */
+  readonly each?: string;
+}
+
+const RAWSTOR = "$.Values.rawstor.enabled";
+const WATCHED = "$.Values.watchNamespaces";
+
+/** File by file, in the order in which a reader wants them. */
+export const PARTS: Readonly<Record<string, Part>> = {
+  namespaces: { folders: ["namespaces"], when: "$.Values.namespaces.create" },
+  "aggregated-roles": { folders: ["aggregated-roles"] },
+  "oaas-operator": { folders: ["operators/oaas"] },
+  gateway: { folders: ["gateway"] },
+  "rawstor-operator": { folders: ["operators/rawstor"], when: RAWSTOR },
+  "rawstor-mds": { folders: ["mds"], when: RAWSTOR },
+  csi: {
+    folders: ["csi"],
+    when: "$.Values.csi.enabled",
+    needs: [RAWSTOR, "csi.enabled needs rawstor.enabled: its volumes are on Rawstor targets"],
+  },
+  "watched-oaas": { folders: ["watched-namespaces/oaas"], each: WATCHED },
+  "watched-rawstor": {
+    folders: ["watched-namespaces/rawstor"],
+    when: RAWSTOR,
+    each: WATCHED,
+  },
+  "watched-events": { folders: ["watched-namespaces/events"], when: WATCHED },
+  ingress: {
+    folders: ["optional/ingress"],
+    when: "$.Values.gateway.ingress.enabled",
+    needs: ["$.Values.gateway.ingress.hosts", "gateway.ingress.hosts: name at least one host"],
+  },
+  "http-route": {
+    folders: ["optional/gateway-api"],
+    when: "$.Values.gateway.httpRoute.enabled",
+    needs: [
+      "$.Values.gateway.httpRoute.parentRefs",
+      "gateway.httpRoute.parentRefs: name at least one Gateway",
+    ],
+  },
+  monitoring: { folders: ["optional/monitoring"], when: "$.Values.monitoring.enabled" },
+};
+
+/** Where the values of each workload are. */
+export const WORKLOAD_VALUES: Readonly<Record<string, WorkloadValues>> = {
+  "oaas-operator": { at: "$.Values.operator", hasResources: true },
+  gateway: { at: "$.Values.gateway", hasResources: true },
+  "rawstor-operator": { at: "$.Values.rawstor.operator", hasResources: true },
+  "rawstor-mds": { at: "$.Values.rawstor.mds", hasResources: true },
+  "csi-controller": { at: "$.Values.csi.controller", hasResources: true },
+  "csi-node": { at: "$.Values.csi.node", hasResources: true },
+  "csi-keeper": { at: "$.Values.csi.node", hasResources: false },
+};
+
+/** The text of one file of templates/ with these objects of config/. */
+export function templateOf(name: string, objects: readonly Manifest[]): string {
+  const { when, needs, each } = PARTS[name] ?? {};
+  const documents = objects.map((object) => documentOf(object, each !== undefined));
+  const body = documents.map((text) => `---\n${text}\n`).join("");
+  const looped =
+    each === undefined ? body : `{{- range $namespace := ${each} }}\n${body}{{- end }}\n`;
+  const [value, message] = needs ?? [];
+  const guard = needs && `{{- if not ${value} }}{{ fail ${JSON.stringify(message)} }}{{ end }}\n`;
+  return when === undefined ? looped : `{{- if ${when} }}\n${guard ?? ""}${looped}{{- end }}\n`;
+}
+
+/** A CRD, which an upgrade changes and an uninstall leaves: with it go all objects of its kind. */
+export function crdTemplate(crd: Manifest): string {
+  const kept = new TemplateText().write(withAnnotation(crd, KEEP));
+  return `{{- if $.Values.crds.install }}\n${kept}\n{{- end }}\n`;
+}
+
+const KEEP = { "helm.sh/resource-policy": "keep" };
+
+function documentOf(manifest: Manifest, isLooped: boolean): string {
+  const text = new TemplateText();
+  const labelled = markMetadata(text, manifest, isLooped);
+  const condition = conditionOf(manifest);
+  const object = text.write(markObject(text, labelled));
+  return condition === undefined ? object : `{{- if ${condition} }}\n${object}\n{{- end }}`;
+}
+
+function markMetadata(text: TemplateText, manifest: Manifest, isLooped: boolean): Manifest {
+  const { labels, ...metadata } = manifest.metadata;
+  const managedBy = { "app.kubernetes.io/managed-by": text.value("$.Release.Service") };
+  return {
+    ...manifest,
+    metadata: {
+      ...metadata,
+      ...(isLooped ? { namespace: text.value("$namespace") } : {}),
+      labels: { ...labels, "app.kubernetes.io/part-of": "oaas-operator", ...managedBy },
+    },
+  };
+}
+
+function markObject(text: TemplateText, manifest: Manifest): Manifest {
+  const { kind, metadata } = manifest;
+  const values = WORKLOAD_VALUES[metadata.name];
+  if (isWorkload(manifest) && values !== undefined) return markWorkload(text, manifest, values);
+  // With it go the CA, the data of targets and all that an admin has put there.
+  if (kind === "Namespace") return withAnnotation(manifest, KEEP);
+  return markOptional(text, manifest);
+}
+
+function withAnnotation(
+  manifest: Manifest,
+  annotation: Readonly<Record<string, string>>,
+): Manifest {
+  const { metadata } = manifest;
+  const annotations = { ...metadata.annotations, ...annotation };
+  return { ...manifest, metadata: { ...metadata, annotations } };
+}
+
+/** Rights in all namespaces; `-cluster` is for cluster-scoped kinds and stays. */
+const WIDE = ["oaas-operator", "rawstor-operator"];
+
+function conditionOf({ kind, metadata: { name } }: Manifest): string | undefined {
+  if (kind.startsWith("ClusterRole") && WIDE.includes(name)) return `not ${WATCHED}`;
+  if (name === "rawstor-operator-events") return RAWSTOR;
+  if (kind !== "Namespace") return undefined;
+  // Helm has made the namespace of the release, and refuses to make it again.
+  const isOther = `ne $.Release.Namespace "${name}"`;
+  return name === "rawstor-system" ? `and ${RAWSTOR} (${isOther})` : isOther;
+}

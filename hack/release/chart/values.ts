@@ -1,0 +1,191 @@
+// The values of the chart. Defaults of replicas, resources and placement are those of config/.
+import { assert } from "#api/base/index.ts";
+
+import type { Manifest, Workload } from "./manifest.ts";
+import { isWorkload } from "./manifest.ts";
+import type { Group, Value } from "./schema.ts";
+import {
+  closed,
+  group,
+  listOf,
+  NAME,
+  oneOf,
+  RESOURCES,
+  SWITCH,
+  TEXT,
+  TEXT_MAP,
+  TOLERATIONS,
+  value,
+} from "./schema.ts";
+
+/** Where the images are. */
+export interface ImageSource {
+  readonly registry: string;
+  readonly version: string;
+}
+
+/** Values of the pods of a workload, by its name. */
+type PodValues = (workload: string) => Readonly<Record<string, Value>>;
+
+/** All values, with defaults from these objects of config/. */
+export function valuesOf(source: ImageSource, config: readonly Manifest[]): Group {
+  const workload = (name: string): Workload => {
+    const found = config.filter(isWorkload).find(({ metadata }) => metadata.name === name);
+    assert(found !== undefined, `config/ has ${name}`);
+    return found;
+  };
+  const pods: PodValues = (name) => podValues(workload(name));
+  return group("Values of the chart oaas-operator.", {
+    ...common(source),
+    operator: group("The operator of packages, classes and objects.", {
+      logLevel: value("Of both operators.", oneOf("debug", "info", "warn", "error"), "info"),
+      ...pods("oaas-operator"),
+    }),
+    gateway: gateway(pods),
+    rawstor: group("Rawstor storage: targets on disks of nodes, and volumes on them.", {
+      enabled: value("Whether it is installed.", SWITCH, true),
+      operator: group("Its operator.", pods("rawstor-operator")),
+      mds: group("The service that tells clients where volumes are.", pods("rawstor-mds")),
+    }),
+    csi: csi(pods, sidecars(workload("csi-controller"))),
+    monitoring: group("Objects of the Prometheus operator, and dashboards for Grafana.", {
+      enabled: value("Whether a PodMonitor, rules, alerts and dashboards exist.", SWITCH, false),
+      labels: value("Labels by which Prometheus chooses monitors and rules.", TEXT_MAP, {}),
+      interval: value("Time between two readings.", TEXT, "30s"),
+      runbooks: value(
+        "Where the folder docs/runbooks is published, for links in alerts: https://.../runbooks/",
+        TEXT,
+        "docs/runbooks/",
+      ),
+    }),
+    global: value("Of a chart that has this one as a part; not used.", { type: "object" }, {}),
+  });
+}
+
+/** What is about all programs. */
+function common({ registry, version }: ImageSource): Group["values"] {
+  return {
+    image: group("Images: all have one registry and one tag.", {
+      registry: value("Registry and folder of the images.", TEXT, registry),
+      tag: value("Tag of all images.", TEXT, version),
+      pullPolicy: value("When nodes pull.", oneOf(...PULL_POLICIES), "IfNotPresent"),
+      references: value(
+        "Whole references of single images by name, for digests:\n" +
+          "{ odgm: REGISTRY/odgm@sha256:... }.",
+        closed(Object.fromEntries(IMAGES.map((name) => [name, TEXT]))),
+        {},
+      ),
+    }),
+    imagePullSecrets: value(
+      "Secrets for the registry, such as [{ name: registry }]. They must exist in oaas-system,\n" +
+        "rawstor-system, rawstor-csi and in each namespace with packages.",
+      listOf({ ...closed({ name: NAME }), required: ["name"] }),
+      [],
+    ),
+    watchNamespaces: value("Namespaces that are served; all if empty.", listOf(NAME), []),
+    storageClass: value(
+      "StorageClass of objects whose class names none; the cluster's default if empty.",
+      TEXT,
+      "",
+    ),
+    crds: group("Custom resource definitions. An uninstall keeps them.", {
+      install: value("False where crds.yaml is applied separately.", SWITCH, true),
+    }),
+    namespaces: group("The namespaces oaas-system and rawstor-system. An uninstall keeps them.", {
+      create: value("False where they exist already.", SWITCH, true),
+    }),
+  };
+}
+
+function gateway(pods: PodValues): Group {
+  return group("The gateway: REST and gRPC on one port.", {
+    ...pods("gateway"),
+    service: group("Its Service.", {
+      type: value("How it is reached.", oneOf(...SERVICE_TYPES), "ClusterIP"),
+      loadBalancerClass: value("Class of a LoadBalancer.", TEXT, ""),
+      annotations: value("Annotations of the Service.", TEXT_MAP, {}),
+    }),
+    ingress: group("An Ingress in front of it.", {
+      enabled: value("Whether there is one.", SWITCH, false),
+      className: value("IngressClass; the cluster's default if empty.", TEXT, ""),
+      hosts: value("Hosts that it answers for.", listOf(TEXT), []),
+      annotations: value("Annotations of the Ingress.", TEXT_MAP, {}),
+      tls: value(
+        "Certificates, such as [{ hosts: [oaas.example.com], secretName: oaas-tls }].",
+        listOf(closed({ hosts: listOf(TEXT), secretName: NAME })),
+        [],
+      ),
+    }),
+    httpRoute: group("An HTTPRoute of the Gateway API to it.", {
+      enabled: value("Whether there is one.", SWITCH, false),
+      parentRefs: value(
+        "Gateways, such as [{ name: public, namespace: gateways }].",
+        listOf({
+          ...closed({ name: NAME, namespace: NAME, sectionName: TEXT, port: { type: "integer" } }),
+          required: ["name"],
+        }),
+        [],
+      ),
+      hostnames: value("Hosts that it answers for; all if empty.", listOf(TEXT), []),
+      annotations: value("Annotations of the HTTPRoute.", TEXT_MAP, {}),
+    }),
+  });
+}
+
+function csi(pods: PodValues, images: Group["values"]): Group {
+  return group("Rawstor volumes in pods. Needs privileged pods in rawstor-csi.", {
+    enabled: value("Whether the driver is installed.", SWITCH, false),
+    controller: group("Makes volumes for claims.", pods("csi-controller")),
+    node: group("Mounts volumes; runs on every node.", pods("csi-node")),
+    sidecars: group("Images of the Kubernetes project.", images),
+    storageClass: group(
+      "StorageClass rawstor. Copies and failure domain cannot be changed later.",
+      {
+        isDefault: value("Whether claims without a class take it.", SWITCH, false),
+        copies: value("Copies of each volume.", { type: "integer", minimum: 1, maximum: 8 }, 2),
+        failureDomain: value("No two copies share one.", oneOf(...FAILURE_DOMAINS), "Host"),
+      },
+    ),
+  });
+}
+
+const PULL_POLICIES = ["Always", "IfNotPresent", "Never"] as const;
+const SERVICE_TYPES = ["ClusterIP", "NodePort", "LoadBalancer"] as const;
+const FAILURE_DOMAINS = ["Target", "Host", "Rack", "Zone"] as const;
+
+/** Names that `image.references` takes. */
+const IMAGES = [
+  "operator-oaas",
+  "operator-rawstor",
+  "gateway",
+  "odgm",
+  "runner",
+  "mds",
+  "ost",
+  "csi-driver",
+] as const;
+
+function podValues({ spec }: Workload): Readonly<Record<string, Value>> {
+  const { nodeSelector = {}, tolerations = [], containers } = spec.template.spec;
+  return {
+    ...(spec.replicas === undefined
+      ? {}
+      : {
+          replicas: value(
+            "Number of pods; null leaves it to an autoscaler.",
+            { type: "integer", minimum: 0 },
+            spec.replicas,
+          ),
+        }),
+    resources: value("Resources of each pod.", RESOURCES, containers[0]?.resources),
+    nodeSelector: value("Labels of nodes that may run them.", TEXT_MAP, nodeSelector),
+    tolerations: value("Taints that they tolerate.", TOLERATIONS, tolerations),
+  };
+}
+
+function sidecars({ spec }: Workload): Readonly<Record<string, Value>> {
+  const [, ...others] = spec.template.spec.containers;
+  return Object.fromEntries(
+    others.map(({ name, image }) => [name, value(`Image of the ${name}.`, TEXT, image)]),
+  );
+}

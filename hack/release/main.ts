@@ -1,0 +1,33 @@
+// `npm run release -- --version V --registry R --out DIR`: everything that installs this version.
+import { join, resolve } from "node:path";
+
+import { Command } from "commander";
+
+import { errorMessage } from "#api/base/index.ts";
+
+import type { ReleaseOptions } from "./options.ts";
+import { parseRegistry, parseVersion } from "./options.ts";
+import { writeRelease } from "./write.ts";
+
+const ROOT = join(import.meta.dirname, "..", "..");
+
+async function run(flags: ReleaseOptions): Promise<void> {
+  const out = resolve(process.env["INIT_CWD"] ?? process.cwd(), flags.out);
+  await writeRelease(ROOT, { ...flags, out });
+  console.log(out);
+}
+
+const command = new Command("npm run release --")
+  .description(
+    "Write the folder of a release: manifests, Helm chart, kustomize bases, checksums and SBOM.\n" +
+      "Its images are those of `npm run images -- push REGISTRY --tag VERSION`.",
+  )
+  .requiredOption("--version <version>", "tag of the images, such as 1.2.3", parseVersion)
+  .requiredOption("--registry <host/folder>", "where the images are", parseRegistry)
+  .requiredOption("--out <folder>", "a new folder")
+  .action(run);
+
+command.parseAsync().catch((cause: unknown) => {
+  console.error(`release: ${errorMessage(cause)}`);
+  process.exitCode = 1;
+});

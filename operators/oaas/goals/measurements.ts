@@ -1,0 +1,140 @@
+// Measures all classes again and again: asks each Prometheus that an environment names, keeps its
+// last answer, and wakes the runtimes that it is about. What fails is told in their status.
+
+import type { Logger } from "#api/base/index.ts";
+import { errorMessage } from "#api/base/index.ts";
+import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
+import { DEFAULT_ENVIRONMENT, effectiveEnforcement } from "#api/oaas/v1alpha1/index.ts";
+import { ENVIRONMENTS, RUNTIMES } from "#controllers/class-runtime/observe.ts";
+import type { Measured } from "#controllers/class-runtime/plan/goals/figures.ts";
+import type { GoalsPort, MeasuredClass } from "#controllers/class-runtime/port.ts";
+import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
+
+import type { Snapshot } from "./figures.ts";
+import { figuresOf, takeSnapshot } from "./figures.ts";
+import type { Query } from "./prometheus.ts";
+import { queryOf } from "./prometheus.ts";
+
+/** What {@link Measurements} needs. */
+export interface MeasurementsOptions {
+  /** Shows Environments and ClassRuntimes. */
+  readonly reader: Pick<Reader, "get" | "list">;
+  /** The Prometheus of environments that name none. */
+  readonly prometheusUrl: string | undefined;
+  /** Whether the cluster has a metrics API; asked with every round. */
+  readonly findMetricsApi: (signal: AbortSignal) => Promise<boolean>;
+  readonly nowMs: () => number;
+  readonly log: Logger;
+  readonly everyMs?: number;
+  readonly query?: (url: string) => Query;
+}
+
+const EVERY_MS = 15_000;
+
+interface Answer {
+  readonly snapshot: Snapshot | undefined;
+  readonly problem: string | undefined;
+}
+
+/** See the head of this file. */
+export class Measurements implements GoalsPort {
+  readonly #options: MeasurementsOptions;
+  readonly #answers = new Map<string, Answer>();
+  #hasMetricsApi = true;
+
+  constructor(options: MeasurementsOptions) {
+    this.#options = options;
+  }
+
+  measured(of: MeasuredClass): Measured {
+    const source = of.source ?? this.#options.prometheusUrl;
+    const answer = source === undefined ? undefined : this.#answers.get(source);
+    const snapshot = answer?.snapshot;
+    return {
+      source,
+      problem: answer?.problem,
+      figures: snapshot === undefined ? undefined : figuresOf(snapshot, of),
+    };
+  }
+
+  hasMetricsApi(): boolean {
+    return this.#hasMetricsApi;
+  }
+
+  start(wake: (key: ObjectKey) => void): () => void {
+    const stop = new AbortController();
+    const { everyMs = EVERY_MS, log } = this.#options;
+    let timer: NodeJS.Timeout | undefined;
+    const round = async (): Promise<void> => {
+      try {
+        for (const key of await this.#measure(stop.signal)) wake(key);
+      } catch (cause) {
+        if (!stop.signal.aborted) log.error("measuring failed", { cause: errorMessage(cause) });
+      }
+      if (!stop.signal.aborted) timer = setTimeout(() => void round(), everyMs);
+    };
+    void round();
+    return () => {
+      stop.abort();
+      clearTimeout(timer);
+    };
+  }
+
+  /** One round; the runtimes that have news. */
+  async #measure(signal: AbortSignal): Promise<readonly ObjectKey[]> {
+    const bySource = this.#runtimesBySource();
+    for (const source of this.#answers.keys()) {
+      if (!bySource.has(source)) this.#answers.delete(source);
+    }
+    await Promise.all([
+      this.#findMetricsApi(signal),
+      ...[...bySource.keys()].map((source) => this.#ask(source, signal)),
+    ]);
+    if (signal.aborted) return [];
+    return [...bySource.values()].flat().map(({ metadata }) => ({
+      namespace: metadata.namespace ?? "",
+      name: metadata.name,
+    }));
+  }
+
+  #runtimesBySource(): ReadonlyMap<string, readonly Live<ClassRuntime>[]> {
+    const { reader, prometheusUrl } = this.#options;
+    const bySource = new Map<string, Live<ClassRuntime>[]>();
+    for (const runtime of reader.list(RUNTIMES)) {
+      if (effectiveEnforcement(runtime.spec.enforcement).mode === "Disabled") continue;
+      const name = runtime.spec.environment ?? DEFAULT_ENVIRONMENT;
+      const environment = reader.get(ENVIRONMENTS, { namespace: "", name });
+      const source = environment?.spec.prometheusUrl ?? prometheusUrl;
+      if (source === undefined) continue;
+      const found = bySource.get(source) ?? [];
+      bySource.set(source, found);
+      found.push(runtime);
+    }
+    return bySource;
+  }
+
+  async #ask(source: string, signal: AbortSignal): Promise<void> {
+    const { query = queryOf, nowMs, log } = this.#options;
+    const before = this.#answers.get(source);
+    try {
+      const snapshot = await takeSnapshot(query(source), nowMs(), signal);
+      this.#answers.set(source, { snapshot, problem: undefined });
+      if (before?.problem !== undefined) log.info("Prometheus answers again", { source });
+    } catch (cause) {
+      if (signal.aborted) return;
+      const problem = errorMessage(cause);
+      if (before?.problem !== problem) log.warn("no measurements", { source, cause: problem });
+      this.#answers.set(source, { snapshot: before?.snapshot, problem });
+    }
+  }
+
+  /** Keeps what is known while the API server does not answer. */
+  async #findMetricsApi(signal: AbortSignal): Promise<void> {
+    try {
+      this.#hasMetricsApi = await this.#options.findMetricsApi(signal);
+    } catch (cause) {
+      if (signal.aborted) return;
+      this.#options.log.debug("metrics API unknown", { cause: errorMessage(cause) });
+    }
+  }
+}

@@ -1,0 +1,32 @@
+// Why pods of a StatefulSet are not made: only its Events say so.
+import type { Event } from "kubernetes-types/events/v1.js";
+
+import type { PodRefusal } from "#controllers/odgm-collection/port.ts";
+
+/** What stands between the controller's words and the API server's. */
+const HEAD = /^create (Pod|Claim) \S+ (for Pod \S+ )?in StatefulSet \S+ failed error: /;
+
+/** From all Events of one set: why it lacks pods, unless one was made since it was told. */
+export function lastRefusal(events: readonly Event[]): PodRefusal | undefined {
+  const refused = events.filter(({ reason }) => reason === "FailedCreate");
+  const made = events.filter(({ reason }) => reason === "SuccessfulCreate").map(lastMs);
+  const madeMs = Math.max(0, ...made);
+  const [newest] = refused.toSorted((a, b) => lastMs(b) - lastMs(a));
+  if (newest === undefined || lastMs(newest) < madeMs) return undefined;
+  const message = (newest.note ?? "").replace(HEAD, "");
+  return { message, sinceMs: Math.max(madeMs, firstMs(newest)) };
+}
+
+function lastMs(event: Event): number {
+  const { series, deprecatedLastTimestamp } = event;
+  return timeOf(series?.lastObservedTime ?? deprecatedLastTimestamp) ?? firstMs(event);
+}
+
+function firstMs({ eventTime, deprecatedFirstTimestamp, metadata }: Event): number {
+  return timeOf(deprecatedFirstTimestamp ?? eventTime ?? metadata?.creationTimestamp) ?? 0;
+}
+
+function timeOf(text: string | undefined): number | undefined {
+  const ms = Date.parse(text ?? "");
+  return Number.isNaN(ms) ? undefined : ms;
+}

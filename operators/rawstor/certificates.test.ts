@@ -1,0 +1,69 @@
+// Certificates of mds and its clients over an API server in the process.
+import { expect, it } from "@jest/globals";
+import type { Secret } from "kubernetes-types/core/v1.js";
+
+import { seededRng } from "#api/base/testing/seeded-rng.ts";
+import { mdsTls } from "#api/workload/mds.ts";
+import type { SecretStore } from "#controllers/certificates/keeper.ts";
+import { KINDS, Manager } from "#controllers/runtime/index.ts";
+import { FakeApiServer, fakeWorld, memoryLogger } from "#controllers/runtime/testing/index.ts";
+
+import { addCertificates, ClientCopy } from "./certificates.ts";
+import type { OperatorOptions } from "./options.ts";
+
+it("makes a CA and certificates that name the other side", async () => {
+  const { clock } = fakeWorld();
+  const server = new FakeApiServer({ clock, kinds: [KINDS.Secret, KINDS.Namespace] });
+  const log = memoryLogger();
+  const manager = new Manager({
+    ...{ name: "rawstor-operator", identity: "pod-0", cluster: server, logger: log, clock },
+    ...{ timers: clock, rng: seededRng(1) },
+  });
+  const stop = new AbortController();
+  const options = { namespace: "rawstor-system" } as OperatorOptions;
+  addCertificates({ manager, options, clusterUid: "u", log, signal: stop.signal });
+  const running = manager.run(stop.signal);
+  const found = (): readonly Secret[] => server.readAll(KINDS.Secret);
+  // Keys are made by the system in its own time.
+  for (let look = 0; look < 500 && found().length < 3; look += 1) {
+    await clock.advance(1_000);
+    await new Promise((resolve) => setTimeout(resolve, 10));
+  }
+  stop.abort();
+  await running;
+  const peers = found().map(({ metadata, data }) => [
+    metadata?.name,
+    Buffer.from(data?.[mdsTls.peer] ?? "", "base64").toString(),
+  ]);
+  expect(Object.fromEntries(peers)).toEqual({
+    "rawstor-ca": "",
+    "rawstor-mds-tls": "spiffe://u/ns/rawstor-csi/client",
+    "rawstor-mds-client-tls": "spiffe://u/ns/rawstor-system/mds",
+  });
+}, 60_000);
+
+it("copies the clients' certificate once, and again when it is renewed", async () => {
+  const written: string[] = [];
+  let renewAt = "2030-01-01T00:00:00Z";
+  let fails = true;
+  const store: SecretStore = {
+    get: (name) => {
+      const annotations = { "oaas.io/tls-renew-at": renewAt };
+      return { namespace: "rawstor-system", name, labels: {}, annotations, data: {} };
+    },
+    write: ({ namespace, name, annotations }) => {
+      if (fails) return Promise.reject(new Error("no namespace"));
+      written.push(`${namespace}/${name} ${annotations["oaas.io/tls-renew-at"] ?? ""}`);
+      return Promise.resolve();
+    },
+  };
+  const copy = new ClientCopy(store, () => Promise.resolve(true), memoryLogger());
+  await copy.bring();
+  fails = false;
+  await copy.bring();
+  await copy.bring();
+  renewAt = "2031-01-01T00:00:00Z";
+  await copy.bring();
+  const name = "rawstor-csi/rawstor-mds-client-tls";
+  expect(written).toEqual([`${name} 2030-01-01T00:00:00Z`, `${name} 2031-01-01T00:00:00Z`]);
+});

@@ -1,0 +1,25 @@
+// The key of all targets of the cluster. It is drawn once; the operator never reads it, pods mount
+// it.
+import { randomBytes } from "node:crypto";
+
+import { LABELS, MANAGED_BY } from "#api/meta/index.ts";
+import { rawstorKeySecret } from "#api/workload/mds.ts";
+import type { Client, KubeObject } from "#controllers/runtime/index.ts";
+import { isStatus, KINDS } from "#controllers/runtime/index.ts";
+
+/** Makes the Secret unless there is one. */
+export async function ensureKey(client: Client, namespace: string): Promise<void> {
+  const { name, entry, bytes } = rawstorKeySecret;
+  const secret: KubeObject & { readonly data: object } = {
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name, namespace, labels: { [LABELS.managedBy]: MANAGED_BY.rawstor } },
+    data: { [entry]: randomBytes(bytes).toString("base64") },
+  };
+  try {
+    // Every replica may: the first one counts.
+    await client.unfenced().create(KINDS.Secret, secret, { fieldManager: "rawstor-operator" });
+  } catch (cause: unknown) {
+    if (!isStatus(cause, 409)) throw cause;
+  }
+}

@@ -1,0 +1,75 @@
+// The RawstorVolume controller's port to its maps. mds changes them, too, so every change is made
+// on what is there and stored by compare-and-swap.
+import { PlatformError } from "#api/base/index.ts";
+import { FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
+import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
+import type { MapChange } from "#api/workload/volume-map.ts";
+import { changeMap, MAP_FINALIZER } from "#api/workload/volume-map.ts";
+import type { VolumeCall } from "#controllers/rawstor-volume/plan/plan.ts";
+import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
+import type { Client } from "#controllers/runtime/index.ts";
+import { defineKind, isStatus } from "#controllers/runtime/index.ts";
+
+const MAPS = defineKind<RawstorMap>(RAWSTOR_MAP);
+const fieldManager = FIELD_MANAGERS.rawstorVolume;
+/** Another writer was faster so often; the pass is made again later. */
+const ATTEMPTS = 5;
+
+/** The map does not allow the change. */
+class MapRefusedError extends PlatformError {
+  override readonly name = "MapRefusedError";
+  override readonly code = "MAP_REFUSED";
+}
+
+/** See the head of this file. */
+export class OperatorVolumePort implements VolumePort {
+  readonly #client: Client;
+
+  constructor(client: Client) {
+    this.#client = client;
+  }
+
+  async change(call: VolumeCall, signal: AbortSignal): Promise<void> {
+    switch (call.kind) {
+      case "create-map":
+        return this.#create(call, signal);
+      case "change-map":
+        return this.#update(call.id, call.change, signal);
+      case "delete-map":
+        await this.#client.delete(MAPS, { namespace: "", name: call.id }, { signal });
+    }
+  }
+
+  async #create(
+    { id, spec }: Extract<VolumeCall, { kind: "create-map" }>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const labels = { [LABELS.managedBy]: MANAGED_BY.rawstor };
+    const metadata = { name: id, labels, finalizers: [MAP_FINALIZER] };
+    const map = { apiVersion: "rawstor.io/v1alpha1", kind: "RawstorMap", metadata, spec };
+    try {
+      await this.#client.create(MAPS, map, { fieldManager, signal });
+    } catch (cause: unknown) {
+      // Made by an attempt whose answer was lost, or not in the caches yet.
+      if (!isStatus(cause, 409)) throw cause;
+    }
+  }
+
+  async #update(id: string, change: MapChange, signal: AbortSignal): Promise<void> {
+    for (let attempt = 1; ; attempt++) {
+      const map = await this.#client.get(MAPS, { namespace: "", name: id }, { signal });
+      if (map === undefined) return;
+      const outcome = changeMap(map.spec, change);
+      if (outcome.kind === "same") return;
+      if (outcome.kind === "refused") throw new MapRefusedError(outcome.message);
+      const next = { ...map, spec: outcome.spec };
+      try {
+        await this.#client.replace(MAPS, next, { fieldManager, signal });
+        return;
+      } catch (cause: unknown) {
+        if (!isStatus(cause, 409) || attempt === ATTEMPTS) throw cause;
+      }
+    }
+  }
+}

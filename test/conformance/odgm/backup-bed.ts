@@ -1,0 +1,139 @@
+// Members of a collection whose objects are backed up and restored by the real program.
+import { createHash } from "node:crypto";
+
+import { toJson } from "@bufbuild/protobuf";
+
+import { assert } from "#api/base/index.ts";
+import type { OdgmAdmin } from "#api/gen/oaas-admin_pb.ts";
+import { ObjDataSchema } from "#api/gen/oprc-data_pb.ts";
+import type { BackupJob, JobReport, JobTarget } from "#api/workload/backup.ts";
+import { BACKUP_JOB_ENV, parseReport } from "#api/workload/backup.ts";
+import { waitUntil } from "#test/support/wait.ts";
+import { runJob } from "#workloads/odgm/archive/job.ts";
+import type { GrpcClient } from "#workloads/platform/index.ts";
+import { silentLogger } from "#workloads/platform/index.ts";
+
+import { DataClient } from "./data-client.ts";
+import { COLLECTION, Grid, MEMBER, options } from "./members.ts";
+import type { Ended } from "./odgm-process.ts";
+import { launch } from "./odgm-process.ts";
+
+/** Name of the OdgmCollection. */
+export const NAME = "cart";
+
+/** What the collection is. */
+export interface BedShape {
+  readonly shardType: "Basic" | "Raft" | "Mst";
+  readonly members: number;
+  readonly partitions: number;
+  /** Replicas of each partition; default 1. */
+  readonly replicas?: number;
+}
+
+/** What differs from job to job. */
+export type RunOf = { readonly keep: number } | { readonly restore: number; readonly at?: string };
+
+/** See the top of the file. */
+export class BackupBed {
+  readonly grid: Grid;
+  readonly data: DataClient;
+
+  private constructor(grid: Grid) {
+    this.grid = grid;
+    this.data = new DataClient(grid.pod(0).odgm.at("grpc"), COLLECTION);
+  }
+
+  /** New members with certificates of a new authority, which serve an empty collection. */
+  static async start({
+    shardType,
+    members,
+    partitions,
+    replicas = 1,
+  }: BedShape): Promise<BackupBed> {
+    const grid = await Grid.make();
+    await Promise.all(Array.from({ length: members }, (_, ordinal) => grid.start(ordinal)));
+    const incarnations = await grid.format();
+    const plain = grid.spec(partitions);
+    const wanted = grid.spec(partitions, {
+      shardType,
+      members: plain.members.map((member) => {
+        return { ...member, incarnation: incarnations[member.ordinal] ?? "" };
+      }),
+      partitions: plain.partitions.map(({ partition }) => {
+        const ordinals = Array.from({ length: replicas }, (_, at) => (partition + at) % members);
+        const founders = ordinals.map((ordinal) => incarnations[ordinal] ?? "");
+        const ids = ordinals.map((ordinal) => BigInt(ordinal + 1));
+        return { partition, members: ids, founded: 1n, founders };
+      }),
+    });
+    await grid.rollOut(0n, wanted);
+    await waitUntil(async () => (await ready(grid.pods.map(({ admin }) => admin))) >= partitions, {
+      what: "every partition has a leader",
+      deadlineMs: 30_000,
+    });
+    return new BackupBed(grid);
+  }
+
+  /** Runs a job to its end, in this process. */
+  async run(target: JobTarget, job: RunOf): Promise<JobReport> {
+    return await runJob({
+      job: this.job(target, job),
+      version: "test",
+      log: silentLogger,
+      env: process.env,
+    });
+  }
+
+  /** Runs the program as a pod does. */
+  async runProgram(target: JobTarget, job: RunOf): Promise<Ended & { report?: JobReport }> {
+    const env = { [BACKUP_JOB_ENV]: JSON.stringify(this.job(target, job)) };
+    const ended = await launch({ args: ["job"], env }).ended;
+    const line = ended.log.split("\n").find((text) => text.startsWith("{"));
+    const report = parseReport(line ?? "");
+    return report === undefined ? ended : { ...ended, report };
+  }
+
+  /** What the operator would say. */
+  job(target: JobTarget, job: RunOf): BackupJob {
+    const collection = {
+      ...{ name: NAME, collection: COLLECTION },
+      members: this.grid.pods.map(({ odgm }) => odgm.at("link")),
+      tls: { folder: this.grid.tlsDir(MEMBER), identity: MEMBER },
+    };
+    const parts = { collections: [collection], target };
+    return "keep" in job
+      ? { kind: "backup", ...parts, ...job }
+      : { kind: "restore", ...parts, ...job };
+  }
+  /** Every object as readers see it, by id, with its version. */
+  async objects(): Promise<ReadonlyMap<string, string>> {
+    const found = new Map<string, string>();
+    for (let after: Uint8Array | undefined; ;) {
+      const cursor = after === undefined ? {} : { cursor: after };
+      const page = await this.data.listObjects({ limit: 500, ...cursor });
+      for (const { name, version } of page) found.set(name, `${version} ${await this.#read(name)}`);
+      after = page.at(-1)?.cursor;
+      if (after === undefined || after.byteLength === 0) return found;
+    }
+  }
+
+  close(): void {
+    this.data.close();
+    this.grid.close();
+  }
+
+  async #read(id: string): Promise<string> {
+    const { obj } = await this.data.raw.get(this.data.to(id), options);
+    if (obj === undefined) throw new Error(`object ${id} has gone`);
+    // Where it is may differ.
+    const { metadata, ...content } = toJson(ObjDataSchema, obj) as Record<string, unknown>;
+    assert(metadata !== undefined, "an object says where it is");
+    return createHash("sha256").update(JSON.stringify(content)).digest("hex");
+  }
+}
+
+async function ready(admins: readonly GrpcClient<typeof OdgmAdmin>[]): Promise<number> {
+  const statuses = await Promise.all(admins.map((admin) => admin.getStatus({}, options)));
+  const leading = statuses.flatMap(({ shards }) => shards.filter(({ leader }) => leader));
+  return new Set(leading.map(({ partition }) => partition)).size;
+}

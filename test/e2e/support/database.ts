@@ -1,0 +1,95 @@
+// PostgreSQL in a StatefulSet of one pod on a claim, from the programs of this machine.
+import { existsSync } from "node:fs";
+import { basename, dirname } from "node:path";
+
+import type { DatabaseAddress } from "#test/support/commits.ts";
+import { databasePrograms } from "#test/support/postgres.ts";
+
+import { loadToolImage } from "./tool-image.ts";
+import type { World } from "./world.ts";
+
+const NAME = "database";
+/** A pod that is replaced gets no time to end well: its successor recovers from the log. */
+const GRACE_SECONDS = 1;
+
+/** The volume is formatted once; a database that was not finished is begun anew. */
+const SCRIPT = `set -e
+if [ ! -e /data/main ]; then
+  rm -rf /data/new
+  BIN/initdb -D /data/new -U postgres --auth=trust --no-locale -E UTF8 -k --wal-segsize=1
+  echo 'host all all all trust' >> /data/new/pg_hba.conf
+  sync
+  mv /data/new /data/main
+fi
+rm -f /data/main/postmaster.pid
+exec BIN/postgres -D /data/main -c 'listen_addresses=*' -c unix_socket_directories=/tmp \\
+  -c shared_buffers=16MB -c max_wal_size=16MB -c min_wal_size=2MB -c checkpoint_timeout=30s \\
+  -c jit=off -c log_checkpoints=off`;
+
+/** The pod's name. */
+export const DATABASE_POD = `${NAME}-0`;
+/** Its claim. */
+export const DATABASE_CLAIM = `data-${NAME}-0`;
+
+/** Starts a database; answers how it is reached. */
+export async function startDatabase({ cluster, kube }: World): Promise<DatabaseAddress> {
+  const folder = dirname(await databasePrograms());
+  const version = basename(folder);
+  const library = (name: string): string => `${folder}/lib/${name}.so`;
+  const image = await loadToolImage(cluster, {
+    name: "postgres",
+    programs: [
+      ...["initdb", "postgres"].map((name) => `${folder}/bin/${name}`),
+      ...["dict_snowball", "plpgsql"].map(library),
+    ],
+    files: ["UTC", "GMT"].map((zone) => `/usr/share/zoneinfo/${zone}`).filter(existsSync),
+    folders: [`/usr/share/postgresql/${version}`],
+  });
+  await kube.apply(JSON.stringify(statefulSet(image, SCRIPT.replaceAll("BIN", `${folder}/bin`))));
+  return {
+    psql: `${folder}/bin/psql`,
+    host: async () => {
+      const address = (await kube.get("pod", DATABASE_POD))?.status?.["podIP"];
+      if (typeof address === "string") return address;
+      throw new Error(`${DATABASE_POD} has no address`);
+    },
+  };
+}
+
+function statefulSet(image: string, script: string): unknown {
+  const labels = { app: NAME };
+  const user = { runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532 };
+  const container = {
+    name: NAME,
+    image,
+    command: ["sh", "-c", script],
+    volumeMounts: [{ name: "data", mountPath: "/data" }],
+  };
+  const claim = {
+    metadata: { name: "data" },
+    spec: {
+      accessModes: ["ReadWriteOnce"],
+      storageClassName: "rawstor",
+      resources: { requests: { storage: "256Mi" } },
+    },
+  };
+  return {
+    apiVersion: "apps/v1",
+    kind: "StatefulSet",
+    metadata: { name: NAME },
+    spec: {
+      serviceName: NAME,
+      replicas: 1,
+      selector: { matchLabels: labels },
+      template: {
+        metadata: { labels },
+        spec: {
+          terminationGracePeriodSeconds: GRACE_SECONDS,
+          securityContext: user,
+          containers: [container],
+        },
+      },
+      volumeClaimTemplates: [claim],
+    },
+  };
+}

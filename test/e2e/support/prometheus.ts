@@ -1,0 +1,57 @@
+// A Prometheus beside the cluster: it scrapes the gateways at the addresses of their pods, and pods
+// reach it at this host's address in the nodes' network.
+import { createServer, connect } from "node:net";
+import type { AddressInfo, Socket } from "node:net";
+import { networkInterfaces } from "node:os";
+
+import { startService } from "../../support/services/index.ts";
+import type { World } from "./world.ts";
+
+const METRICS_PORT = 9090;
+
+/** Where pods find it, and how it ends. */
+export interface ClusterPrometheus {
+  readonly url: string;
+  stop(): Promise<void>;
+}
+
+/** Starts one that scrapes every gateway each five seconds. */
+export async function startClusterPrometheus(world: World): Promise<ClusterPrometheus> {
+  const gateways = await world.system.list("pods", "app.kubernetes.io/name=gateway");
+  const targets = gateways.map(({ status }) => `${String(status?.["podIP"])}:${METRICS_PORT}`);
+  const config = {
+    global: { scrape_interval: "5s" },
+    scrape_configs: [{ job_name: "gateway", static_configs: [{ targets }] }],
+  };
+  const service = await startService("prometheus", { config: JSON.stringify(config) });
+  const sockets = new Set<Socket>();
+  const relay = createServer((socket) => {
+    const { hostname, port } = new URL(service.url);
+    const onward = connect(Number(port), hostname);
+    for (const [from, to] of [[socket, onward] as const, [onward, socket] as const]) {
+      sockets.add(from);
+      from.pipe(to);
+      from.on("error", () => to.destroy()).on("close", () => sockets.delete(from));
+    }
+  });
+  const host = hostBeside([...world.gateways.values()]);
+  await new Promise<void>((resolve) => relay.listen(0, host, resolve));
+  const { port } = relay.address() as AddressInfo;
+  return {
+    url: `http://${host}:${port}`,
+    stop: async () => {
+      for (const socket of sockets) socket.destroy();
+      await new Promise((resolve) => relay.close(resolve));
+      await service.stop();
+    },
+  };
+}
+
+/** This host's address in the network of these `host:port`. */
+function hostBeside([node = ""]: readonly string[]): string {
+  const networkOf = (address: string): string => address.split(".").slice(0, 3).join(".");
+  const own = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+  const found = own.find(({ address }) => networkOf(address) === networkOf(node));
+  if (found === undefined) throw new Error(`this host has no address beside ${node}`);
+  return found.address;
+}

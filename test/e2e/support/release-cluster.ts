@@ -1,0 +1,112 @@
+// A cluster that knows nothing of this repository, a registry with the images of a release, and the
+// release's folder. What explains a failure is kept: the cluster goes with the file.
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import type { Cluster } from "#hack/cluster/index.ts";
+import { nameInCheckout, openCluster } from "#hack/cluster/index.ts";
+import { FAILURE_LOGS } from "#hack/doors/e2e-cluster.ts";
+import { pushImages } from "#hack/images/index.ts";
+import { writeRelease } from "#hack/release/write.ts";
+
+import { GatewayClient } from "./gateway.ts";
+import { eventually } from "./kube.ts";
+import type { NodeRegistry } from "./node-registry.ts";
+import { startNodeRegistry } from "./node-registry.ts";
+
+const ROOT = join(import.meta.dirname, "..", "..", "..");
+const NODE = "node-1";
+/** Of the release. */
+export const VERSION = "1.2.3";
+/** For kubectl. */
+export const SYSTEM = "--namespace=oaas-system";
+
+/** See the head of the file. */
+export class ReleaseCluster {
+  readonly cluster: Cluster;
+  /** Scratch folder; the release is in `release`. */
+  readonly folder: string;
+  /** The prefix of its images. */
+  readonly images: string;
+  readonly #name: string;
+  readonly #registry: NodeRegistry;
+
+  private constructor(options: {
+    readonly name: string;
+    readonly cluster: Cluster;
+    readonly folder: string;
+    readonly registry: NodeRegistry;
+  }) {
+    this.#name = options.name;
+    this.#registry = options.registry;
+    this.cluster = options.cluster;
+    this.folder = options.folder;
+    this.images = `${options.registry.onNode}/oaas`;
+  }
+
+  /** `name` has at most 13 characters. */
+  static async open(name: string): Promise<ReleaseCluster> {
+    const folder = await mkdtemp(join(tmpdir(), `${name}-`));
+    const cluster = await openCluster({ name: nameInCheckout(name), nodes: 1, fresh: true });
+    const registry = await startNodeRegistry(cluster, NODE);
+    const made = new ReleaseCluster({ name, cluster, folder, registry });
+    try {
+      await pushImages({
+        destination: `${registry.fromHost}/oaas`,
+        tag: VERSION,
+        architectures: [process.arch === "arm64" ? "arm64" : "amd64"],
+        plainHttp: true,
+      });
+      const out = made.path();
+      await writeRelease(ROOT, { version: VERSION, registry: made.images, out });
+    } catch (cause) {
+      await made.close();
+      throw cause;
+    }
+    return made;
+  }
+
+  /** A file of the release. */
+  path(...parts: readonly string[]): string {
+    return join(this.folder, "release", ...parts);
+  }
+
+  async kubectl(...args: readonly string[]): Promise<string> {
+    return (await this.cluster.kubectl(args, { timeoutMs: 310_000 })).stdout;
+  }
+
+  /** Keeps what explains a failure of this. */
+  async orLogs(act: () => Promise<void>): Promise<void> {
+    try {
+      await act();
+    } catch (cause) {
+      await this.cluster.logs(join(ROOT, FAILURE_LOGS, this.#name));
+      throw cause;
+    }
+  }
+
+  /** Waits until the gateway serves the quickstart, and then counts once. */
+  async count(amount: number): Promise<unknown> {
+    const address = await this.kubectl(
+      ...["get", "service", "gateway", SYSTEM, "-o", "jsonpath={.spec.clusterIP}"],
+    );
+    const gateway = new GatewayClient(`http://${address}`);
+    const cls = "quickstart.Counter";
+    await eventually("an echo", 120_000, async () => {
+      const path = `/api/class/${cls}/0/invokes/echo`;
+      const { status, text } = await gateway.request("POST", path, "hello");
+      if (status === 200) return text === "hello" || undefined;
+      throw new Error(`${status} ${text}`);
+    });
+    const body = JSON.stringify({ amount });
+    const { status, text } = await gateway.invokeOn(cls, "visits", "counter", body);
+    return { status, ...(JSON.parse(text) as object) };
+  }
+
+  async close(): Promise<void> {
+    await this.#registry.stop();
+    await this.cluster.down();
+    await rm(this.folder, { recursive: true, force: true });
+  }
+}

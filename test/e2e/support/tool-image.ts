@@ -1,0 +1,88 @@
+// Images for test pods: programs of this machine with their libraries and busybox, without a
+// distribution around them.
+import { existsSync } from "node:fs";
+import { mkdir, readdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+
+import type { Cluster } from "#hack/cluster/index.ts";
+import { check } from "#hack/cluster/run.ts";
+import { hostRunner } from "#hack/cluster/run-host.ts";
+import { parseLdd, writeAtomic } from "#hack/images/base-layer.ts";
+import type { LayerEntry } from "#hack/images/layer.ts";
+import { digestOf, packLayer } from "#hack/images/layer.ts";
+
+const FOLDER = join(import.meta.dirname, "..", "..", "..", ".build", "images");
+const BUSYBOX = "/usr/bin/busybox";
+/** The user of test pods needs a name. */
+const PASSWD = "root:x:0:0:root:/:/bin/sh\nuser:x:65532:65532:user:/tmp:/bin/sh\n";
+
+/** What an image holds besides busybox, each at its path on this machine. */
+export interface ToolImage {
+  readonly name: string;
+  /** Programs and libraries that others load by name. */
+  readonly programs: readonly string[];
+  /** What they read. */
+  readonly files?: readonly string[];
+  /** Folders with everything in them, likewise. */
+  readonly folders?: readonly string[];
+}
+
+/** Builds the image and loads it on every node; its reference. */
+export async function loadToolImage(cluster: Cluster, image: ToolImage): Promise<string> {
+  const files = new Set([BUSYBOX, ...image.programs, ...(image.files ?? [])]);
+  for (const program of image.programs) {
+    const { stdout } = await check(hostRunner, ["ldd", program]);
+    for (const library of parseLdd(stdout)) files.add(library);
+  }
+  for (const folder of image.folders ?? []) {
+    const inside = await readdir(folder, { recursive: true, withFileTypes: true });
+    for (const one of inside) if (one.isFile()) files.add(join(one.parentPath, one.name));
+  }
+  const entries = await Promise.all([...files].map(fileEntry));
+  const { stdout } = await check(hostRunner, [BUSYBOX, "--list"]);
+  const layer = await packLayer([
+    ...entries,
+    ...stdout.trim().split("\n").map(appletEntry),
+    { kind: "file", path: "etc/passwd", mode: 0o644, data: Buffer.from(PASSWD) },
+    { kind: "folder", path: "tmp", mode: 0o1777 },
+  ]);
+  const digest = digestOf(layer);
+  const reference = `oaas-operator.local/${image.name}:${digest.slice(7, 19)}`;
+  const path = join(FOLDER, `tool-${image.name}-${digest.slice(7, 19)}.tar`);
+  if (!existsSync(path)) {
+    await mkdir(FOLDER, { recursive: true });
+    await writeAtomic(path, await archiveOf(reference, layer, digest));
+  }
+  await cluster.loadImages([path]);
+  return reference;
+}
+
+async function fileEntry(path: string): Promise<LayerEntry> {
+  return { kind: "file", path: path.slice(1), mode: 0o755, data: await readFile(path) };
+}
+
+function appletEntry(name: string): LayerEntry {
+  return { kind: "link", path: `bin/${name}`, target: BUSYBOX };
+}
+
+/** A docker archive of one image with one layer. */
+async function archiveOf(reference: string, layer: Buffer, digest: string): Promise<Buffer> {
+  const config = Buffer.from(
+    JSON.stringify({
+      architecture: process.arch === "arm64" ? "arm64" : "amd64",
+      os: "linux",
+      config: { Env: ["PATH=/bin:/usr/bin"] },
+      rootfs: { type: "layers", diff_ids: [digest] },
+    }),
+  );
+  const [configName, layerName] = [`${digestOf(config).slice(7)}.json`, `${digest.slice(7)}.tar`];
+  const manifest = [{ Config: configName, RepoTags: [reference], Layers: [layerName] }];
+  const entry = (path: string, data: Buffer): LayerEntry => {
+    return { kind: "file", path, mode: 0o644, data };
+  };
+  return await packLayer([
+    entry(configName, config),
+    entry(layerName, layer),
+    entry("manifest.json", Buffer.from(JSON.stringify(manifest))),
+  ]);
+}

@@ -1,0 +1,110 @@
+// mds on a real API server, with a real target: maps are watched, changed by compare-and-swap, and
+// let go.
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
+
+import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { parseOstSettings } from "#api/workload/ost.ts";
+import { MAP_FINALIZER, newMap } from "#api/workload/volume-map.ts";
+import type { Cluster } from "#hack/cluster/index.ts";
+import { openControlPlane } from "#hack/cluster/index.ts";
+import { waitUntil } from "#test/support/wait.ts";
+import { parseObjectId } from "#workloads/core/ost/index.ts";
+import type { RunningMds } from "#workloads/mds/program.ts";
+import { startMds } from "#workloads/mds/program.ts";
+import type { RunningOst } from "#workloads/ost/ost.ts";
+import { startOst } from "#workloads/ost/ost.ts";
+import { silentLogger } from "#workloads/platform/log/index.ts";
+import { OstClient } from "#workloads/rawstor/index.ts";
+import { MdsClient } from "#workloads/rawstor/volume/mds-client.ts";
+
+jest.setTimeout(120_000);
+
+const ID = "0195f6c2-7a1e-7c3d-9b40-5e2f10a4c6d8";
+const SIZE_BYTES = 1 << 20;
+const loopback = { host: "127.0.0.1", port: 0 };
+
+let cluster: Cluster;
+let folder: string;
+let ost: RunningOst;
+let mds: RunningMds;
+let target: OstClient;
+
+async function apply(object: object): Promise<void> {
+  const input = JSON.stringify(object);
+  await cluster.kubectl(["apply", "--server-side", "-f", "-"], { input });
+}
+
+async function mapNow(): Promise<RawstorMap | undefined> {
+  const get = ["get", "rawstormap", ID, "-o", "json", "--ignore-not-found"];
+  const { stdout } = await cluster.kubectl(get);
+  return stdout === "" ? undefined : (JSON.parse(stdout) as RawstorMap);
+}
+
+beforeAll(async () => {
+  cluster = await openControlPlane("mds", false);
+  await cluster.kubectl(["apply", "--server-side", "-k", "crds"]);
+  await cluster.kubectl(["wait", "--for=condition=Established", "--timeout=30s", "crd", "--all"]);
+  folder = await mkdtemp(join(tmpdir(), "mds-"));
+  const keyFile = join(folder, "key");
+  const dataDir = join(folder, "disk");
+  await mkdir(dataDir);
+  await writeFile(keyFile, "k".repeat(32));
+  const listen = "127.0.0.1:0";
+  const settings = parseOstSettings({ listen, dataDir, keyFile, format: "IfBlank" });
+  if (settings.kind !== "ok") throw new Error(JSON.stringify(settings));
+  ost = await startOst(settings.config, silentLogger);
+  target = new OstClient({ address: { host: "127.0.0.1", port: ost.port } });
+  mds = await startMds(
+    {
+      ...{ listen: loopback, healthListen: loopback, kubeconfig: cluster.kubeconfigPath },
+      ...{ keyFile, node: "node-1", admit: [] },
+    },
+    silentLogger,
+  );
+});
+
+afterAll(async () => {
+  target?.close();
+  await mds?.close(100);
+  await ost?.close();
+  await cluster?.down();
+  if (folder !== undefined) await rm(folder, { recursive: true });
+});
+
+it("makes the object of a new map, gives a lease, and releases both in the end", async () => {
+  const nodeName = "node-1";
+  const head = { apiVersion: "rawstor.io/v1alpha1" };
+  const path = "/var/lib/rawstor/disks/a";
+  await apply({ ...head, kind: "OstTarget", metadata: { name: "a" }, spec: { nodeName, path } });
+  const spec = newMap({
+    sizeBytes: SIZE_BYTES,
+    policy: { copies: 1, minCopies: 1, failureDomain: "Host" },
+    copies: [{ target: "a", address: `127.0.0.1:${ost.port}` }],
+  });
+  const metadata = { name: ID, finalizers: [MAP_FINALIZER] };
+  await apply({ ...head, kind: "RawstorMap", metadata, spec });
+  const what = "its object to be made";
+  await waitUntil(async () => (await mapNow())?.spec.epoch === 1, { what, deadlineMs: 60_000 });
+  const id = parseObjectId(ID);
+  if (id === undefined) throw new Error("no id");
+  expect(await target.spec(id)).toBe(SIZE_BYTES);
+
+  const client = new MdsClient({
+    address: `127.0.0.1:${mds.port}`,
+    volumeId: ID,
+    holder: "holder",
+  });
+  const opened = await client.change({ kind: "open", holder: "holder", node: nodeName });
+  expect(opened).toMatchObject({ kind: "ok", view: { nodes: { a: nodeName } } });
+  expect((await mapNow())?.spec.lease).toMatchObject({ node: nodeName, epoch: 2 });
+  await client.report({ totalBytes: 2, doneBytes: 1 });
+  expect((await mapNow())?.status?.work).toEqual({ totalBytes: 2, doneBytes: 1 });
+  client.close();
+
+  await cluster.kubectl(["delete", "rawstormap", ID, "--timeout=60s"]);
+  expect(await target.spec(id)).toBeUndefined();
+});

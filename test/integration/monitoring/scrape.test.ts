@@ -1,0 +1,144 @@
+// Every metric that a rule, an alert or a dashboard of config/monitoring asks for is in what the real
+// programs answer: a gateway, members of a Raft and of an Mst class, a storage target, and both
+// operators on an API server.
+import { createServer } from "node:net";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+
+import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
+import { stringify } from "yaml";
+
+import { COLLECTION, GATEWAY, Grid } from "#test/conformance/odgm/members.ts";
+import { clearAll, scratch } from "#test/conformance/odgm/odgm-process.ts";
+import { Scratch, startOst, stopOst } from "#test/conformance/ost/ost-process.ts";
+import type { OstProcess } from "#test/conformance/ost/ost-process.ts";
+import type { GatewayProgram } from "#test/conformance/gateway/support/process.ts";
+import { startGatewayProgram } from "#test/conformance/gateway/support/process.ts";
+import { explicitClass, writeRoutes } from "#test/conformance/gateway/support/routes.ts";
+
+import { startPrometheus } from "#hack/cluster/index.ts";
+import { hostRunner } from "#hack/cluster/run-host.ts";
+
+import { packageOf } from "../rights/flows.ts";
+import type { Running } from "../rights/world.ts";
+import { eventually, World } from "../rights/world.ts";
+import { dashboardQueries, metricsIn, ruleFile } from "./queries.ts";
+
+jest.setTimeout(180_000);
+
+const folders = new Scratch();
+let world: World;
+let gateway: GatewayProgram;
+let ost: OstProcess;
+let grids: readonly Grid[] = [];
+let operators: readonly Running[] = [];
+/** Where /metrics is, by program. */
+const pages = new Map<string, string>();
+
+async function freePort(): Promise<number> {
+  const server = createServer();
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", () => resolve()));
+  const { port } = server.address() as AddressInfo;
+  await new Promise((resolve) => server.close(resolve));
+  return port;
+}
+
+/** Members with one partition that all of them hold. */
+async function startGrid(shardType: "Raft" | "Mst", count: number): Promise<Grid> {
+  const grid = await Grid.make();
+  for (let ordinal = 0; ordinal < count; ordinal += 1) await grid.start(ordinal);
+  const incarnations = await grid.format();
+  const { members } = grid.spec(1);
+  const named = members.map((one) => ({ ...one, incarnation: incarnations[one.ordinal] ?? "" }));
+  const ids = members.map(({ id }) => id);
+  const partitions = [{ partition: 0, members: ids, founded: 1n, founders: [...incarnations] }];
+  await grid.rollOut(0n, grid.spec(1, { members: named, shardType, partitions }));
+  return grid;
+}
+
+async function startOperator(name: "oaas" | "rawstor"): Promise<Running> {
+  const port = await freePort();
+  pages.set(`${name}-operator`, `http://127.0.0.1:${port}/metrics`);
+  return world.run(name, [`--health-listen=127.0.0.1:${port}`]);
+}
+
+beforeAll(async () => {
+  // One after the other: what is slow here is the processor.
+  world = await World.open("production");
+  grids = [await startGrid("Raft", 2), await startGrid("Mst", 1)];
+  operators = await Promise.all([startOperator("oaas"), startOperator("rawstor")]);
+  const shape = { name: "shop", functions: ["f"], template: "Dev", deployed: true } as const;
+  await world.apply(packageOf(shape, "default"), {
+    apiVersion: "rawstor.io/v1alpha1",
+    kind: "RawstorVolume",
+    metadata: { name: "v", namespace: "default" },
+    spec: { size: "1Gi", deletionPolicy: "Delete" },
+  });
+  const [raft, mst] = grids;
+  for (const { ordinal, odgm } of raft?.pods ?? []) {
+    pages.set(`raft-${ordinal}`, `http://${odgm.at("health")}/metrics`);
+  }
+  pages.set("mst", `http://${mst?.pod(0).odgm.at("health") ?? ""}/metrics`);
+  ost = await startOst({ dataDir: folders.folder(), args: ["--health-listen", "127.0.0.1:0"] });
+  pages.set("ost", `http://127.0.0.1:${ost.healthPort}/metrics`);
+  const routes = join(scratch(), "routes.json");
+  const functions = [{ name: "add", url: "http://127.0.0.1:9", latencyGoalMs: 50 }];
+  const member = raft?.pod(0).odgm.at("link") ?? "";
+  await writeRoutes(routes, [explicitClass(COLLECTION, member, { namespace: "shop", functions })]);
+  const tls = raft?.tlsDir(GATEWAY) ?? "";
+  gateway = await startGatewayProgram(["--routes", routes, "--tls-dir", tls]);
+  pages.set("gateway", `${gateway.healthUrl}/metrics`);
+});
+
+afterAll(async () => {
+  await gateway?.stop();
+  if (ost !== undefined) await stopOst(ost);
+  await folders.clear();
+  for (const grid of grids) grid.close();
+  await clearAll();
+  await Promise.all(operators.map((one) => one.stop()));
+  await world?.close();
+});
+
+/** Names of all metrics that have a value somewhere. */
+async function exported(): Promise<ReadonlySet<string>> {
+  const texts = await Promise.all(
+    [...pages.values()].map(async (url) => (await fetch(url)).text()),
+  );
+  const lines = texts.flatMap((text) => text.split("\n").filter((line) => /^[a-z]/.test(line)));
+  return new Set(lines.map((line) => line.replace(/[{ ].*/, "")));
+}
+
+it("real programs export all that is asked for", async () => {
+  const rules = ruleFile().groups.flatMap((group) => group.rules);
+  const recorded = new Set(rules.map(({ record }) => record));
+  const queries = [...rules.map(({ expr }) => expr), ...dashboardQueries().values()];
+  const wanted = [...new Set(queries.flatMap(metricsIn))].filter((name) => !recorded.has(name));
+  expect(wanted.length).toBeGreaterThan(20);
+  let missing: readonly string[] = wanted;
+  await eventually("everything is exported", async () => {
+    const found = await exported().catch(() => new Set<string>());
+    missing = wanted.filter((name) => !found.has(name));
+    return missing.length === 0;
+  }).catch((cause: unknown) => {
+    throw new Error(`no program exports ${missing.join(", ")}`, { cause });
+  });
+});
+
+interface RulesAnswer {
+  readonly data: {
+    readonly groups: readonly { readonly rules: readonly { readonly health: string }[] }[];
+  };
+}
+
+it("the Prometheus of a local cluster evaluates the rules", async () => {
+  const said: string[] = [];
+  const options = { runner: hostRunner, say: (line: string) => void said.push(line) };
+  const url = await startPrometheus(world.cluster, stringify(ruleFile()), options);
+  const count = ruleFile().groups.flatMap(({ rules }) => rules).length;
+  await eventually("all rules are well", async () => {
+    const { data } = (await (await fetch(`${url}/api/v1/rules`)).json()) as RulesAnswer;
+    const health = data.groups.flatMap(({ rules }) => rules.map((rule) => rule.health));
+    return health.length === count && health.every((one) => one === "ok");
+  });
+});

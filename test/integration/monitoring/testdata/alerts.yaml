@@ -1,0 +1,126 @@
+rule_files: [rules.yaml]
+evaluation_interval: 1m
+
+tests:
+  - name: a third of the calls is slow for an hour, then none
+    interval: 1m
+    input_series:
+      - series: oaas_function_calls_total{namespace="shop",class="shop.Cart",function="add",outcome="ok",pod="a"}
+        values: 0+100x150
+      - series: oaas_function_calls_total{namespace="shop",class="shop.Cart",function="add",outcome="function_error",pod="a"}
+        values: 0+900x150
+      - series: oaas_function_calls_total{namespace="shop",class="shop.Cart",function="add",outcome="system_error",pod="a"}
+        values: 0x150
+      - series: oaas_function_over_goal_total{namespace="shop",class="shop.Cart",function="add",pod="a"}
+        values: 0+40x80 3200x70
+    promql_expr_test:
+      - expr: round(100 * oaas:function_slow:ratio_rate1h)
+        eval_time: 70m
+        exp_samples:
+          - labels: '{namespace="shop",class="shop.Cart",function="add"}'
+            value: 40
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - labels: '{alertname="OaasLatencyGoalMissed"}'
+            value: 1
+          - labels: '{alertname="OaasLatencyGoalMissedBadly"}'
+            value: 1
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 95m
+        exp_samples:
+          - labels: '{alertname="OaasLatencyGoalMissed"}'
+            value: 1
+
+  - name: calls fail, but so few that nobody should be called
+    interval: 1m
+    input_series:
+      - series: oaas_function_calls_total{namespace="shop",class="shop.Cart",outcome="ok"}
+        values: 0x400
+      - series: oaas_function_calls_total{namespace="shop",class="shop.Cart",outcome="system_error"}
+        values: 0x100 1x100 2x100 3x100
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 101m
+
+  - name: calls fail
+    interval: 1m
+    input_series:
+      - series: oaas_function_calls_total{namespace="shop",class="shop.Cart",outcome="ok"}
+        values: 0+95x100
+      - series: oaas_function_calls_total{namespace="shop",class="shop.Cart",outcome="system_error"}
+        values: 0+5x100
+    promql_expr_test:
+      - expr: count by (alertname, class) (ALERTS{alertstate="firing"})
+        eval_time: 60m
+        exp_samples:
+          - labels: '{alertname="OaasCallsFail",class="shop.Cart"}'
+            value: 1
+          - labels: '{alertname="OaasCallsFailOften",class="shop.Cart"}'
+            value: 1
+
+  - name: not Ready for other reasons, while another replica of the operator takes over
+    interval: 1m
+    input_series:
+      - series: oaas_condition{kind="OPackage",namespace="shop",name="shop",type="Ready",reason="Progressing",pod="a"}
+        values: 0x10 _x30
+      - series: oaas_condition{kind="OPackage",namespace="shop",name="shop",type="Ready",reason="Progressing",pod="b"}
+        values: 0x12 _x30
+      - series: oaas_condition{kind="OPackage",namespace="shop",name="shop",type="Ready",reason="Degraded",pod="b"}
+        values: _x12 0x30
+      - series: oaas_condition{kind="OPackage",namespace="shop",name="well",type="Ready",reason="Available",pod="b"}
+        values: 1x50
+      - series: rawstor_condition{kind="RawstorVolume",namespace="shop",name="v",type="Redundant",reason="Degraded",pod="c"}
+        values: 0x50
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 14m
+      - expr: count by (alertname, kind, name) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - labels: '{alertname="OaasNotReady",kind="OPackage",name="shop"}'
+            value: 1
+          - labels: '{alertname="OaasRedundancyDegraded",kind="RawstorVolume",name="v"}'
+            value: 1
+
+  - name: disks, replicas, certificates and operators
+    interval: 1m
+    input_series:
+      - series: odgm_storage_used_bytes{namespace="shop",pod="a"}
+        values: 80x100
+      - series: odgm_storage_capacity_bytes{namespace="shop",pod="a"}
+        values: 100x100
+      - series: odgm_storage_full{namespace="shop",pod="b"}
+        values: 1x100
+      - series: rawstor_ost_used_bytes{namespace="rawstor-system",pod="o"}
+        values: 10x100
+      - series: rawstor_ost_available_bytes{namespace="rawstor-system",pod="o"}
+        values: 5x100
+      - series: rawstor_ost_capacity_bytes{namespace="rawstor-system",pod="o"}
+        values: 100x100
+      - series: odgm_replica_lag_entries{namespace="shop",collection="shop.Cart",partition="0"}
+        values: 20000x100
+      - series: odgm_replica_lag_seconds{namespace="shop",collection="shop.Log",partition="0"}
+        values: 90x100
+      - series: oaas_certificate_expiry_timestamp_seconds{namespace="shop",pod="a"}
+        values: 86400x100
+      - series: leader_election_master_status{name="oaas-operator",pod="x"}
+        values: 0x100
+      - series: leader_election_master_status{name="rawstor-operator",pod="y"}
+        values: 1x100
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 90m
+        exp_samples:
+          - labels: '{alertname="OaasCertificateExpires"}'
+            value: 1
+          - labels: '{alertname="OaasOperatorAway"}'
+            value: 1
+          - labels: '{alertname="OaasReplicaLags"}'
+            value: 2
+          - labels: '{alertname="OaasStorageFillsUp"}'
+            value: 1
+          - labels: '{alertname="OaasStorageFull"}'
+            value: 1
+          - labels: '{alertname="RawstorTargetFillsUp"}'
+            value: 1

@@ -1,0 +1,82 @@
+// The health script of config/argocd, run by Lua 5.1 as Argo CD does, on statuses that operators
+// have written (testdata/statuses.yaml).
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { beforeAll, describe, expect, it } from "@jest/globals";
+import { parse } from "yaml";
+
+import { check } from "#hack/cluster/run.ts";
+import { hostRunner } from "#hack/cluster/run-host.ts";
+import { kustomize, objectsOf } from "#hack/release/config.ts";
+
+import { ensureLua } from "./programs.ts";
+
+const ROOT = join(import.meta.dirname, "..", "..", "..");
+const PREFIX = "resource.customizations.health.";
+const STATUSES = join(import.meta.dirname, "testdata", "statuses.yaml");
+
+interface Recorded {
+  readonly name: string;
+  readonly health: string;
+  readonly object: { readonly apiVersion: string; readonly kind: string };
+}
+
+const recorded = parse(readFileSync(STATUSES, "utf8")) as readonly Recorded[];
+
+let lua: string;
+let scripts: Readonly<Record<string, string>>;
+
+beforeAll(async () => {
+  lua = await ensureLua();
+  const [config] = objectsOf(await kustomize(ROOT, "config/argocd/health"));
+  scripts = (config as unknown as { readonly data: typeof scripts }).data;
+}, 300_000);
+
+/** A value as Lua writes it. */
+function luaText(value: unknown): string {
+  if (Array.isArray(value)) return `{${value.map(luaText).join(", ")}}`;
+  if (typeof value !== "object" || value === null) return JSON.stringify(value);
+  const entries = Object.entries(value).map(([key, one]) => `["${key}"] = ${luaText(one)}`);
+  return `{${entries.join(", ")}}`;
+}
+
+/** The health that the script for the object's kind answers, as `STATUS MESSAGE`. */
+async function healthOf(object: Recorded["object"]): Promise<string> {
+  const [group = ""] = object.apiVersion.split("/");
+  const script = scripts[`${PREFIX}${group}_${object.kind}`];
+  const program = [
+    `obj = ${luaText(object)}`,
+    `local health = (function() ${script} end)()`,
+    'print(health.status .. " " .. health.message)',
+  ].join("\n");
+  const { stdout } = await check(hostRunner, [lua, "-"], { input: program });
+  return stdout.trim();
+}
+
+describe("health", () => {
+  it.each(recorded)("$name: $health", async ({ health, object }) => {
+    expect((await healthOf(object)).startsWith(`${health} `)).toBe(true);
+  });
+
+  it("is known for every kind with conditions", () => {
+    const folder = join(ROOT, "crds");
+    const kinds = readdirSync(folder)
+      .filter((file) => file.endsWith(".yaml"))
+      .flatMap((file) => objectsOf(readFileSync(join(folder, file), "utf8")))
+      .map(
+        ({ spec }) => spec as { readonly group: string; readonly names: { readonly kind: string } },
+      )
+      .map(({ group, names }) => `${PREFIX}${group}_${names.kind}`)
+      // Programs write it, and nothing waits for its Ready.
+      .filter((key) => !key.endsWith("_RawstorMap"));
+    expect(Object.keys(scripts)).toEqual(expect.arrayContaining(kinds));
+  });
+
+  it("of an Application is what Argo CD has found", async () => {
+    const application = { apiVersion: "argoproj.io/v1alpha1", kind: "Application" };
+    const status = { health: { status: "Degraded", message: "a pod fails" } };
+    expect(await healthOf(application)).toBe("Progressing");
+    expect(await healthOf({ ...application, ...{ status } })).toBe("Degraded a pod fails");
+  });
+});

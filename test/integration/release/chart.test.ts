@@ -1,0 +1,157 @@
+// The Helm chart of a release: the same objects as its manifests, and values that reach them.
+import { readFile } from "node:fs/promises";
+
+import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
+
+import type { Manifest } from "#hack/release/chart/manifest.ts";
+import { kustomize, objectsOf, withImages } from "#hack/release/config.ts";
+
+import { ROOT, SOURCE, UnpackedRelease, VALUES } from "./unpacked.ts";
+
+jest.setTimeout(300_000);
+
+let release: UnpackedRelease;
+
+beforeAll(async () => {
+  release = await UnpackedRelease.make();
+});
+
+afterAll(async () => await release?.remove());
+
+/** Objects by kind, namespace and name, without what differs between the forms by intent. */
+function comparable(text: string): Readonly<Record<string, object>> {
+  const found = objectsOf(text).map((object) => {
+    const { kind, metadata } = object;
+    const { labels: _, annotations: __, ...rest } = metadata;
+    return [`${kind} ${metadata.namespace ?? ""}/${metadata.name}`, { ...object, metadata: rest }];
+  });
+  return Object.fromEntries(found) as Readonly<Record<string, object>>;
+}
+
+describe("the chart", () => {
+  it("passes helm lint", async () => {
+    expect(await release.helm(["lint", "--strict", release.chart])).toContain("0 chart(s) failed");
+  });
+
+  it("is by default what install.yaml and crds.yaml are", async () => {
+    const read = (name: string): Promise<string> => readFile(release.path(name), "utf8");
+    const wanted = comparable(`${await read("install.yaml")}\n---\n${await read("crds.yaml")}`);
+    expect(comparable(await release.template())).toEqual(wanted);
+  });
+
+  it("with a watched namespace is what the overlay for it is", async () => {
+    const overlay = withImages(await kustomize(ROOT, "config/overlays/namespaced"), SOURCE);
+    const args = ["--set", "watchNamespaces={shop}", "--set", "crds.install=false"];
+    expect(comparable(await release.template(...args))).toEqual(comparable(overlay));
+  });
+
+  it("refuses a misspelt value by name", async () => {
+    for (const path of ["gatway.replicas", "gateway.replica", "operator.resources.request"]) {
+      const { code, stderr } = await release.tryHelm([
+        "template",
+        "oaas",
+        release.chart,
+        "--set",
+        `${path}=1`,
+      ]);
+      expect({ path, code }).not.toEqual({ path, code: 0 });
+      expect(stderr).toContain(`'${path.split(".").at(path.startsWith("gatway") ? 0 : -1)}'`);
+    }
+  });
+
+  it.each([
+    ["csi.enabled=true,rawstor.enabled=false", "csi.enabled needs rawstor.enabled"],
+    ["gateway.ingress.enabled=true", "gateway.ingress.hosts: name at least one host"],
+    ["gateway.httpRoute.enabled=true", "gateway.httpRoute.parentRefs: name at least one Gateway"],
+  ])("%s alone is refused", async (values, message) => {
+    const { code, stderr } = await release.tryHelm([
+      "template",
+      "oaas",
+      release.chart,
+      "--set",
+      values,
+    ]);
+    expect(code).not.toBe(0);
+    expect(stderr).toContain(message);
+  });
+});
+
+interface Pods {
+  readonly spec: {
+    readonly replicas?: number;
+    readonly template: {
+      readonly spec: { readonly containers: readonly Readonly<Record<string, unknown>>[] };
+    };
+  };
+}
+
+describe("values", () => {
+  let objects: readonly Manifest[];
+  const find = <T>(kind: string, name: string): T =>
+    objects.find((one) => one.kind === kind && one.metadata.name === name) as unknown as T;
+
+  beforeAll(async () => {
+    objects = objectsOf(await release.template("--values", await release.writeValues(VALUES)));
+  });
+
+  it("reach pods", () => {
+    const operator = find<Pods>("Deployment", "oaas-operator").spec;
+    expect(operator).toMatchObject({
+      replicas: 3,
+      template: {
+        spec: { nodeSelector: { pool: "system" }, imagePullSecrets: [{ name: "registry" }] },
+      },
+    });
+    expect(operator.template.spec.containers[0]?.["args"]).toEqual([
+      "--log-level=debug",
+      "--image-pull-secrets=registry",
+      "--storage-class=fast",
+      "--odgm-image=mirror.example/odgm@sha256:00",
+    ]);
+    const gateway = find<Pods>("Deployment", "gateway").spec;
+    expect(gateway.replicas).toBeUndefined();
+    expect(gateway.template.spec).toMatchObject({
+      tolerations: [{ key: "edge", operator: "Exists" }],
+      containers: [
+        { image: "registry.example/oaas/gateway:1.2.3", resources: { limits: { memory: "1Gi" } } },
+      ],
+    });
+  });
+
+  it("reach what is in front of the gateway, and monitoring", () => {
+    expect(find("Service", "gateway")).toMatchObject({
+      metadata: { annotations: { "example.com/a": "1" } },
+      spec: { type: "LoadBalancer", ports: [{ name: "http" }, { name: "http-80" }] },
+    });
+    const { service } = { service: { name: "gateway", port: { name: "http-80" } } };
+    expect(find("Ingress", "gateway")).toMatchObject({
+      spec: {
+        ingressClassName: "nginx",
+        rules: [
+          { host: "a.example.com", http: { paths: [{ backend: { service } }] } },
+          { host: "b.example.com", http: { paths: [{ backend: { service } }] } },
+        ],
+        tls: [{ secretName: "a-tls" }],
+      },
+    });
+    expect(find("HTTPRoute", "gateway")).toMatchObject({
+      spec: { parentRefs: [{ name: "public", namespace: "gateways" }], rules: [{}] },
+    });
+    expect(find("PodMonitor", "oaas-operator")).toMatchObject({
+      metadata: { labels: { release: "prometheus" } },
+    });
+    const { metadata, spec } = find<{ metadata: object; spec: object }>(
+      "PrometheusRule",
+      "oaas-operator",
+    );
+    expect(metadata).toMatchObject({ labels: { release: "prometheus" } });
+    const rules = JSON.stringify(spec);
+    expect(rules).toContain('"runbook_url":"https://docs.example/runbooks/storage-full.md"');
+    expect(rules).toContain("{{ $labels.pod }}");
+    expect(find("ConfigMap", "oaas-dashboards")).toMatchObject({
+      metadata: { labels: { grafana_dashboard: "1" } },
+      data: { "class.json": expect.stringContaining('"legendFormat": "{{function}}"') },
+    });
+    expect(find("StorageClass", "rawstor")).toMatchObject({ parameters: { copies: "3" } });
+  });
+});

@@ -1,0 +1,156 @@
+// The simulation of goals: `npm run sim -- goals`. The real decision over load that changes, with
+// measurements that come late, not at all or wrong.
+import { utf8Encode } from "#api/base/index.ts";
+import { sha256Hex } from "#api/meta/index.ts";
+import { pacesOf } from "#controllers/class-runtime/plan/goals/class-goals.ts";
+import type { ReplicaMemory } from "#controllers/class-runtime/plan/goals/replicas.ts";
+import { decideReplicas } from "#controllers/class-runtime/plan/goals/replicas.ts";
+import { Dice } from "#controllers/runtime/testing/index.ts";
+
+import type { SeedOptions, SeedReport, Suite } from "../run/suite.ts";
+import type { Faults, Shape } from "./world.ts";
+import { FunctionWorld } from "./world.ts";
+
+const PHASES = 4;
+const PHASE_SECONDS = 45 * 60;
+const MEASURE_SECONDS = 15;
+/** From one pod to the most in steps that double, each of which has to show its effect. */
+const CLIMB_SECONDS = 12 * 60;
+/** Pods that are taken away and given back while the load stays as it is: once is learning. */
+const TURNS_MAX = 2;
+
+interface Change {
+  readonly atMs: number;
+  readonly from: number;
+  readonly to: number;
+  readonly why: string;
+}
+
+/** Runs one seed. */
+export function simulate(options: SeedOptions): Promise<SeedReport> {
+  const { seed, steps = PHASES } = options;
+  if (options.bug !== undefined) throw new Error("this simulation has no bugs; see hack/mutants");
+  const dice = new Dice(seed);
+  const isHot = dice.chance(0.2);
+  const podRps = dice.int(20, 200);
+  const shape: Shape = {
+    podRps,
+    callMs: 50,
+    goalMs: dice.pick([110, 200, 500]),
+    hotRps: isHot ? podRps * 0.8 : undefined,
+    startSeconds: dice.int(2, 40),
+  };
+  const faults: Faults = {
+    missing: dice.pick([0, 0, 0.3]),
+    wrong: dice.pick([0, 0, 0.02]),
+    delaySeconds: dice.pick([0, 5, 15]),
+  };
+  const min = dice.int(1, 3);
+  const max = min + dice.int(1, 20);
+  const run = new Run(new FunctionWorld(shape, faults, dice.fork(), min), { min, max });
+  run.note(JSON.stringify({ shape, faults, min, max }));
+  for (let phase = 0; phase < steps; phase += 1) {
+    // Up to what the most pods carry with some room; a hot object gets more than it can serve.
+    const share = dice.int(2, 65) / 100;
+    run.phase(isHot ? podRps * 1.5 : share * max * podRps, { isHot, isHonest: faults.wrong === 0 });
+  }
+  const digest = sha256Hex(utf8Encode(run.lines.join("\n"))).slice(0, 16);
+  const injected = {
+    ...(isHot ? { "hot-object": 1 } : {}),
+    ...(faults.missing > 0 ? { "missing-samples": 1 } : {}),
+    ...(faults.wrong > 0 ? { "wrong-samples": 1 } : {}),
+    ...(faults.delaySeconds > 0 ? { "late-samples": 1 } : {}),
+  };
+  return Promise.resolve({
+    ...{ seed, digest, violations: run.violations, trace: run.lines, faults: injected },
+    writes: run.changes,
+  });
+}
+
+interface Bounds {
+  readonly min: number;
+  readonly max: number;
+}
+
+class Run {
+  readonly violations: string[] = [];
+  readonly lines: string[] = [];
+  changes = 0;
+  #memory: ReplicaMemory;
+  readonly #world: FunctionWorld;
+  readonly #bounds: Bounds;
+
+  constructor(world: FunctionWorld, bounds: Bounds) {
+    this.#world = world;
+    this.#bounds = bounds;
+    this.#memory = { target: bounds.min };
+  }
+
+  note(line: string): void {
+    this.lines.push(line);
+  }
+
+  /** The same load for a while. */
+  phase(rps: number, { isHot, isHonest }: { readonly isHot: boolean; readonly isHonest: boolean }) {
+    const world = this.#world;
+    const changes: Change[] = [];
+    let missed = 0;
+    this.note(`load ${Math.round(rps)}/s`);
+    for (let second = 1; second <= PHASE_SECONDS; second += 1) {
+      world.step(rps);
+      if (second % MEASURE_SECONDS === 0) changes.push(...this.#decide());
+      if (second > CLIMB_SECONDS && !world.isMet) missed += 1;
+    }
+    this.changes += changes.length;
+    const turns = changes.filter((change, i) => {
+      const before = changes[i - 1];
+      return before !== undefined && change.to > change.from !== before.to > before.from;
+    });
+    // Wrong measurements may cost a change each, but never a bound.
+    if (turns.length > TURNS_MAX && isHonest) this.#violate(`oscillation: ${turns.length} turns`);
+    const missedShare = missed / (PHASE_SECONDS - CLIMB_SECONDS);
+    if (!isHot && missedShare > 0.1) {
+      this.#violate(`goal: missed in ${Math.round(missedShare * 100)} % of the time`);
+    }
+    // Load that begins in the middle of a step makes it look useful, once.
+    const most = Math.max(this.#bounds.min, 1) * 2;
+    if (isHot && isHonest && world.pods > most) this.#violate(`hot: ${world.pods} pods stay`);
+  }
+
+  #decide(): readonly Change[] {
+    const world = this.#world;
+    const { min, max } = this.#bounds;
+    const from = this.#memory.target ?? min;
+    const { memory, why } = decideReplicas(this.#memory, {
+      goals: { latencyMs: world.goalMs, throughputRps: undefined, availability: undefined },
+      ...{ nowMs: world.nowMs, seen: world.measure(), pods: world.pods, state: world.state },
+      ...{ min, max },
+      ...pacesOf(undefined),
+    });
+    this.#memory = memory;
+    const to = memory.target;
+    if (to === from) return [];
+    this.note(`${world.nowMs / 1_000 - 1_000_000_000} ${from} -> ${to}: ${why}`);
+    if (to < min || to > max) this.#violate(`bounds: ${to} is not in ${min} to ${max}`);
+    if (to > from * 2) this.#violate(`pace: ${from} to ${to} at once`);
+    const isTakenBack = memory.futile?.sinceMs === world.nowMs;
+    if (to < from - Math.max(1, from * 0.3) && !isTakenBack) {
+      this.#violate(`pace: ${from} to ${to} at once`);
+    }
+    world.scale(to);
+    return [{ atMs: world.nowMs, from, to, why }];
+  }
+
+  #violate(what: string): void {
+    this.violations.push(what);
+    this.note(`VIOLATION ${what}`);
+  }
+}
+
+/** See {@link Suite}. */
+export const suite: Suite = {
+  faultsPerThousand: {
+    ...{ "hot-object": 150, "missing-samples": 250, "wrong-samples": 250, "late-samples": 500 },
+  },
+  runSeed: simulate,
+};

@@ -1,0 +1,189 @@
+// What goes wrong, one fault at a time. A loss of power, a lost disk and a failed sync strike only
+// while another copy has everything: data that all copies lose at once cannot be kept.
+import type { Dice } from "#controllers/runtime/testing/index.ts";
+
+import type { SimTarget } from "./sim-target.ts";
+import type { VolumeWorld } from "./world.ts";
+
+/** One kind of fault. */
+export interface Fault {
+  readonly name: string;
+  readonly weight?: number;
+  /** False: it cannot happen now. */
+  strike(world: VolumeWorld, dice: Dice): boolean;
+}
+
+/** Whether all targets serve. */
+function isQuiet({ targets, time: { nowMs } }: VolumeWorld): boolean {
+  return targets.every(
+    (one) =>
+      !one.isDown &&
+      !one.failsSync &&
+      !one.isFull &&
+      one.delayMs === 0 &&
+      one.cut.size === 0 &&
+      one.stalledUntilMs <= nowMs,
+  );
+}
+
+/** A target whose unflushed data others have, too, and can be asked for. */
+function spare(world: VolumeWorld, dice: Dice): SimTarget | undefined {
+  const { copies } = world.maps.spec;
+  const current = copies.filter(({ state }) => state === "Current");
+  if (current.length < 2 || !isQuiet(world) || world.time.nowMs < world.fragileUntilMs)
+    return undefined;
+  world.fragileUntilMs = world.time.nowMs + 60_000;
+  const name = dice.pick(current).target;
+  return world.targets.find((one) => one.name === name);
+}
+
+/** All of them. */
+export const FAULTS: readonly Fault[] = [
+  {
+    name: "crash",
+    weight: 3,
+    strike({ targets }, dice) {
+      const target = dice.pick(targets);
+      if (target.isDown || target.failsSync) return false;
+      target.crash(dice.int(10, 8_000), false);
+      return true;
+    },
+  },
+  {
+    name: "power-cut",
+    weight: 2,
+    strike(world, dice) {
+      const target = spare(world, dice);
+      target?.crash(dice.int(500, 12_000), true);
+      return target !== undefined;
+    },
+  },
+  {
+    name: "lost-disk",
+    strike(world, dice) {
+      const target = spare(world, dice);
+      if (target === undefined) return false;
+      target.disk.wipe();
+      target.crash(dice.int(500, 5_000), true);
+      return true;
+    },
+  },
+  {
+    name: "sync-fails",
+    strike(world, dice) {
+      const target = spare(world, dice);
+      if (target === undefined) return false;
+      target.failsSync = true;
+      world.time.after(dice.int(100, 5_000), () => target.crash(dice.int(100, 2_000), false));
+      return true;
+    },
+  },
+  {
+    name: "stall",
+    weight: 2,
+    strike({ targets, time }, dice) {
+      dice.pick(targets).stalledUntilMs = time.nowMs + dice.int(100, 10_000);
+      return true;
+    },
+  },
+  {
+    name: "slow",
+    strike({ targets, time }, dice) {
+      const target = dice.pick(targets);
+      target.delayMs = dice.int(5, 200);
+      time.after(dice.int(1_000, 10_000), () => (target.delayMs = 0));
+      return true;
+    },
+  },
+  {
+    name: "partition",
+    weight: 2,
+    strike({ targets, users, maps, time }, dice) {
+      if (users.length === 0) return false;
+      const { node } = dice.pick(users).client;
+      const cut = targets.filter(() => dice.chance(0.5)).map((target) => target.cut);
+      if (dice.chance(0.5)) cut.push(maps.cut);
+      for (const nodes of cut) nodes.add(node);
+      time.after(dice.int(500, 20_000), () => {
+        for (const nodes of cut) nodes.delete(node);
+      });
+      return cut.length > 0;
+    },
+  },
+  {
+    name: "bit-rot",
+    strike(world, dice) {
+      const target = spare(world, dice);
+      return target?.disk.rot(dice) ?? false;
+    },
+  },
+  {
+    name: "full-disk",
+    strike({ targets, time }, dice) {
+      const target = dice.pick(targets);
+      target.isFull = true;
+      time.after(dice.int(500, 5_000), () => (target.isFull = false));
+      return true;
+    },
+  },
+  {
+    name: "mds-away",
+    strike({ maps, time }, dice) {
+      maps.awayUntilMs = time.nowMs + dice.int(500, 10_000);
+      return true;
+    },
+  },
+  {
+    // While all targets serve, until the next client has asked them: one that is away may be the
+    // only one that knows the newest epoch. docs/runbooks/lost-maps.md has the way for that.
+    name: "old-map",
+    strike(world, dice) {
+      if (!isQuiet(world) || !world.maps.restore()) return false;
+      world.calmUntilMs = world.time.nowMs + 3_000;
+      void world.open(`node-${dice.pick(["a", "b", "c", "x"])}`);
+      return true;
+    },
+  },
+  {
+    // The node of the client seems lost; the client goes on all the same.
+    name: "lease-ended",
+    strike({ maps }) {
+      const { lease } = maps.spec;
+      if (lease !== undefined) maps.change({ kind: "close", holder: lease.holder });
+      return lease !== undefined;
+    },
+  },
+  {
+    name: "client-crash",
+    weight: 2,
+    strike(world, dice) {
+      if (world.users.length === 0) return false;
+      world.kill(dice.pick(world.users));
+      void world.open(`node-${dice.pick(["a", "b", "c", "x"])}`);
+      return true;
+    },
+  },
+  {
+    name: "fenced-writer",
+    strike(world, dice) {
+      if (world.users.length > 2) return false;
+      void world.open(`node-${dice.pick(["a", "b", "c", "x"])}`);
+      return true;
+    },
+  },
+  {
+    name: "map-change",
+    weight: 2,
+    strike({ maps, targets }, dice) {
+      const { copies } = maps.spec;
+      const free = targets.filter(({ name }) => !copies.some((one) => one.target === name));
+      const [fresh] = free;
+      if (fresh === undefined) return false;
+      fresh.disk.wipe();
+      maps.change({ kind: "add", copy: { target: fresh.name, address: fresh.name } });
+      const old = dice.pick(copies);
+      if (old.retiring !== true) maps.change({ kind: "retire", target: old.target });
+      return true;
+    },
+  },
+];

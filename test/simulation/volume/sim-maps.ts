@@ -1,0 +1,102 @@
+// The map of the volume and the service in front of it, which is slow, away, or loses its answers.
+import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { HolderChange, MapChange, MapOutcome } from "#api/workload/volume-map.ts";
+import { changeMap } from "#api/workload/volume-map.ts";
+import type { Dice } from "#controllers/runtime/testing/index.ts";
+import type { ChangeAnswer, MapService, VolumeView } from "#workloads/rawstor/volume/ports.ts";
+
+import type { SimClient } from "./sim-target.ts";
+import type { SimTime } from "./sim-time.ts";
+
+/** The one true map. */
+export class SimMaps {
+  spec: RawstorMapSpec;
+  /** No client hears the service before. */
+  awayUntilMs = 0;
+  readonly cut = new Set<string>();
+  readonly #time: SimTime;
+  readonly #dice: Dice;
+  /** Maps of the past, for backups. */
+  readonly #past: RawstorMapSpec[] = [];
+  readonly #watchers = new Set<() => void>();
+  readonly #nodes: Readonly<Record<string, string>>;
+
+  constructor(
+    spec: RawstorMapSpec,
+    nodes: Readonly<Record<string, string>>,
+    parts: { readonly time: SimTime; readonly dice: Dice },
+  ) {
+    this.spec = spec;
+    this.#nodes = nodes;
+    this.#time = parts.time;
+    this.#dice = parts.dice;
+  }
+
+  /** As the operator and mds change it. */
+  change(change: MapChange): MapOutcome {
+    const outcome = changeMap(this.spec, change);
+    if (outcome.kind === "changed") {
+      this.#past.push(this.spec);
+      this.spec = outcome.spec;
+      for (const tell of this.#watchers) this.#time.after(5, tell);
+    }
+    return outcome;
+  }
+
+  /** The cluster's store is restored from a backup; false if there is none. */
+  restore(): boolean {
+    const old = this.#dice.pick([...this.#past.slice(-8), this.spec]);
+    if (old === this.spec) return false;
+    this.spec = old;
+    return true;
+  }
+
+  /** The service as one client has it. */
+  serviceFor(client: SimClient): MapService {
+    const call = async <T>(act: () => T): Promise<T> => {
+      await this.#time.sleep(this.#dice.int(1, 5));
+      this.#assertHeard(client);
+      const answer = act();
+      await this.#time.sleep(this.#dice.int(1, 5));
+      if (client.isDead) return new Promise(() => undefined);
+      // It was done, and the answer is lost.
+      if (this.#dice.chance(0.02)) throw new Error("the answer was lost");
+      this.#assertHeard(client);
+      return answer;
+    };
+    return {
+      get: () => call(() => this.#view()),
+      change: (change) => call(() => this.#answer(change)),
+      report: () => call(() => undefined),
+      watch: (changed) => {
+        const tell = (): void => {
+          if (!client.isDead) changed();
+        };
+        this.#watchers.add(tell);
+        return () => this.#watchers.delete(tell);
+      },
+      close: () => undefined,
+    };
+  }
+
+  #assertHeard({ node }: SimClient): void {
+    if (this.#time.nowMs < this.awayUntilMs || this.cut.has(node)) throw new Error("mds is away");
+  }
+
+  #view(): VolumeView {
+    return { spec: this.spec, nodes: this.#nodes };
+  }
+
+  #answer(change: HolderChange): ChangeAnswer {
+    const outcome = this.change(change.kind === "correct" ? addressed(change) : change);
+    if (outcome.kind !== "refused") return { kind: "ok", view: this.#view() };
+    const { reason, message } = outcome;
+    return { kind: "refused", reason, message };
+  }
+}
+
+/** Targets store no addresses; here their names are that. */
+function addressed(change: Extract<HolderChange, { kind: "correct" }>): HolderChange {
+  const copies = change.copies.map((copy) => ({ ...copy, address: copy.target }));
+  return { ...change, copies };
+}

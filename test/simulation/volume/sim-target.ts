@@ -1,0 +1,355 @@
+// A target as the volume protocol describes it (workloads/core/ost/README.md), over a simulated
+// disk and a network that loses, delays and cuts.
+import type { Dice } from "#controllers/runtime/testing/index.ts";
+import type {
+  FillToken,
+  ObjectId,
+  TargetObject,
+  VolumeMapDocument,
+  VolumeTarget,
+} from "#workloads/core/ost/index.ts";
+import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/ost/index.ts";
+import type { RawstorErrorCode } from "#workloads/rawstor/index.ts";
+import { RawstorError } from "#workloads/rawstor/index.ts";
+
+import { SimDisk } from "./sim-disk.ts";
+import type { SimTime } from "./sim-time.ts";
+
+const REQUEST_MS = 2_000;
+
+/** One program with its disk. */
+export class SimTarget {
+  readonly name: string;
+  readonly disk = new SimDisk();
+  /** Clients that it does not hear, by node. */
+  readonly cut = new Set<string>();
+  /** Adds to the time of each request. */
+  delayMs = 0;
+  /** Nothing is done before. */
+  stalledUntilMs = 0;
+  isDown = false;
+  isFull = false;
+  failsSync = false;
+  boot = 1;
+  /** Of the program: connections of another run are broken. */
+  run = 1;
+  fill: { readonly token: FillToken; readonly written: Set<number> } | undefined;
+  #tokens = 1;
+  /** Changes that are being made, which an installation waits for. */
+  running = new Set<Promise<unknown>>();
+  readonly #time: SimTime;
+  readonly #dice: Dice;
+
+  constructor(name: string, time: SimTime, dice: Dice) {
+    this.name = name;
+    this.#time = time;
+    this.#dice = dice;
+  }
+
+  /** The program ends and begins again after so long. */
+  crash(downMs: number, losesPower: boolean): void {
+    this.run += 1;
+    this.isDown = true;
+    this.fill = undefined;
+    this.running = new Set();
+    if (losesPower) {
+      this.disk.losePower(this.#dice);
+      this.boot += 1;
+    }
+    if (this.failsSync) {
+      this.failsSync = false;
+      // The kernel has dropped what it could not write.
+      this.disk.losePower(this.#dice);
+      this.disk.failedSyncs += 1;
+    }
+    this.#time.after(downMs, () => (this.isDown = false));
+  }
+
+  nextToken(): FillToken {
+    this.#tokens += 1;
+    return this.#tokens as FillToken;
+  }
+
+  /** How long a message is under way. */
+  hopMs(): number {
+    return 0.05 + this.#dice.rng.next() * 0.5;
+  }
+
+  serviceMs(): number {
+    const waitMs = Math.max(0, this.stalledUntilMs - this.#time.nowMs);
+    return waitMs + this.delayMs * this.#dice.rng.next() + 0.05;
+  }
+}
+
+/** Whether the client is alive; one that is not hears nothing any more. */
+export interface SimClient {
+  readonly node: string;
+  isDead: boolean;
+}
+
+/** Opens a connection of a client. */
+export async function connectSim(
+  time: SimTime,
+  client: SimClient,
+  target: SimTarget,
+  epoch: number,
+): Promise<VolumeTarget> {
+  const connection = new SimConnection(time, client, target, epoch);
+  await connection.ask(() => undefined, { isFree: true });
+  return connection;
+}
+
+class SimConnection implements VolumeTarget {
+  readonly hello;
+  epoch: number;
+  readonly #time: SimTime;
+  readonly #client: SimClient;
+  readonly #target: SimTarget;
+  readonly #run: number;
+  #isClosed = false;
+
+  constructor(time: SimTime, client: SimClient, target: SimTarget, epoch: number) {
+    this.#time = time;
+    this.#client = client;
+    this.#target = target;
+    this.#run = target.run;
+    this.epoch = epoch;
+    const incarnation = { boot: String(target.boot), failedSyncs: target.disk.failedSyncs };
+    this.hello = { cluster: "c", target: target.name, incarnation };
+  }
+
+  get broken(): boolean {
+    return this.#isClosed || this.#run !== this.#target.run;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  /**
+   * Has the target do it and answers what came of it. Rejects as the real client does: at once if
+   * the connection is broken, after its time if there is no answer.
+   */
+  ask<T>(
+    act: (target: SimTarget) => T | Promise<T>,
+    options: { readonly isFree?: boolean } = {},
+  ): Promise<T> {
+    const target = this.#target;
+    const sentEpoch = this.epoch;
+    return new Promise<T>((resolve, reject) => {
+      const late = this.#time.after(REQUEST_MS, () => {
+        this.close();
+        end(() => reject(failure("RAWSTOR_TIMEOUT")));
+      });
+      const end = (tell: () => void): void => {
+        late();
+        // A client that has crashed hears nothing.
+        if (!this.#client.isDead) tell();
+      };
+      if (this.broken || target.isDown) {
+        this.#time.after(0.1, () => end(() => reject(failure("RAWSTOR_UNREACHABLE"))));
+        return;
+      }
+      this.#time.after(target.hopMs(), () => {
+        if (this.#isLost()) return;
+        if (options.isFree !== true && sentEpoch !== target.disk.epoch) {
+          const epoch = target.disk.epoch;
+          this.#time.after(target.hopMs(), () => {
+            end(() => reject(new RawstorError("RAWSTOR_FENCED", "stale epoch", { epoch })));
+          });
+          return;
+        }
+        const done = this.#time.sleep(target.serviceMs()).then(() => {
+          if (this.broken) throw failure("RAWSTOR_UNREACHABLE");
+          return act(target);
+        });
+        target.running.add(done);
+        const over = (): void => void target.running.delete(done);
+        done.then(over, over);
+        const back = (tell: () => void): void => {
+          this.#time.after(target.hopMs(), () => {
+            if (!this.#isLost()) end(tell);
+          });
+        };
+        done.then(
+          (value) => back(() => resolve(value)),
+          (cause: unknown) => back(() => reject(cause)),
+        );
+      });
+    });
+  }
+
+  #isLost(): boolean {
+    return this.broken || this.#target.cut.has(this.#client.node);
+  }
+
+  async install(epoch: number, map: VolumeMapDocument): Promise<void> {
+    this.epoch = epoch;
+    await this.ask(
+      async ({ disk, running }) => {
+        if (epoch < disk.epoch) {
+          throw new RawstorError("RAWSTOR_FENCED", "older epoch", { epoch: disk.epoch });
+        }
+        if (epoch === disk.epoch) {
+          if (JSON.stringify(map) === JSON.stringify(disk.map)) return;
+          throw failure("RAWSTOR_REFUSED");
+        }
+        disk.epoch = epoch;
+        disk.map = map;
+        await Promise.race([Promise.allSettled(running), this.#time.sleep(REQUEST_MS)]);
+      },
+      { isFree: true },
+    );
+  }
+
+  record() {
+    return this.ask(
+      ({ disk }) => {
+        if (disk.epoch < 0) return undefined;
+        const volume = "v" as ObjectId;
+        const { epoch, map, sizeBytes } = disk;
+        const objects = sizeBytes === undefined ? [] : [{ id: volume, sizeBytes }];
+        return { volume, epoch, map, objects };
+      },
+      { isFree: true },
+    );
+  }
+
+  space() {
+    return this.ask(() => ({ capacityBytes: 1 << 30, freeBytes: 1 << 30 }));
+  }
+
+  async allocate(_id: ObjectId, sizeBytes: number): Promise<void> {
+    await this.ask(({ disk }) => {
+      disk.sizeBytes ??= sizeBytes;
+    });
+  }
+
+  async resize(_id: ObjectId, sizeBytes: number): Promise<void> {
+    await this.ask(({ disk }) => {
+      disk.sizeBytes = Math.max(disk.sizeBytes ?? 0, sizeBytes);
+    });
+  }
+
+  release(): Promise<"released" | "missing"> {
+    return this.ask(({ disk }) => {
+      const was = disk.sizeBytes;
+      disk.wipe();
+      return was === undefined ? "missing" : "released";
+    });
+  }
+
+  open(id: ObjectId): Promise<TargetObject | undefined> {
+    return this.ask(({ disk }) =>
+      disk.sizeBytes === undefined ? undefined : new SimObject(this, id, disk.sizeBytes),
+    );
+  }
+}
+
+class SimObject implements TargetObject {
+  readonly id: ObjectId;
+  readonly sizeBytes: number;
+  readonly #connection: SimConnection;
+
+  constructor(connection: SimConnection, id: ObjectId, sizeBytes: number) {
+    this.#connection = connection;
+    this.id = id;
+    this.sizeBytes = sizeBytes;
+  }
+
+  read(offset: number, lengthBytes: number): Promise<Uint8Array> {
+    return this.#connection.ask(({ disk }) => {
+      const data = disk.read(offset, lengthBytes);
+      if (data === "damaged") throw failure("RAWSTOR_DAMAGED");
+      return data;
+    });
+  }
+
+  write(offset: number, payload: Uint8Array, options?: { readonly sync?: boolean }): Promise<void> {
+    const data = payload.slice();
+    return this.#change(offset, data.byteLength, options?.sync ?? false, (target) => {
+      if (target.isFull) throw failure("RAWSTOR_NO_SPACE");
+      target.disk.write(offset, data);
+    });
+  }
+
+  discard(
+    offset: number,
+    lengthBytes: number,
+    options?: { readonly sync?: boolean },
+  ): Promise<void> {
+    return this.#change(offset, lengthBytes, options?.sync ?? false, ({ disk }) =>
+      disk.discard(offset, lengthBytes),
+    );
+  }
+
+  flush(): Promise<void> {
+    return this.#connection.ask(sync);
+  }
+
+  checksums(offset: number, lengthBytes: number): Promise<BigUint64Array> {
+    return this.#connection.ask(({ disk }) => disk.checksums(offset, lengthBytes));
+  }
+
+  dirtyRegions(): Promise<readonly number[]> {
+    return this.#connection.ask(({ disk }) => [...disk.marks].sort((a, b) => a - b));
+  }
+
+  clean(regions: readonly number[]): Promise<void> {
+    return this.#connection.ask(({ disk }) => {
+      for (const region of regions) disk.marks.delete(region);
+    });
+  }
+
+  startFill(): Promise<FillToken> {
+    return this.#connection.ask((target) => {
+      const token = target.nextToken();
+      target.fill = { token, written: new Set() };
+      return token;
+    });
+  }
+
+  fill(token: FillToken, offset: number, payload: Uint8Array): Promise<void> {
+    const data = payload.slice();
+    return this.#connection.ask(({ disk, fill }) => {
+      if (fill?.token !== token) throw failure("RAWSTOR_FILL_ENDED");
+      for (let at = 0; at < data.byteLength; at += CHECKSUM_BLOCK_BYTES) {
+        const block = (offset + at) / CHECKSUM_BLOCK_BYTES;
+        if (fill.written.has(block)) continue;
+        disk.write(offset + at, data.subarray(at, at + CHECKSUM_BLOCK_BYTES));
+      }
+    });
+  }
+
+  endFill(token: FillToken): Promise<void> {
+    return this.#connection.ask((target) => {
+      if (target.fill?.token === token) target.fill = undefined;
+    });
+  }
+
+  #change(
+    offset: number,
+    lengthBytes: number,
+    isSync: boolean,
+    apply: (target: SimTarget) => void,
+  ): Promise<void> {
+    return this.#connection.ask((target) => {
+      if (target.failsSync) throw failure("RAWSTOR_IO");
+      target.disk.mark(offset, lengthBytes);
+      apply(target);
+      for (let at = offset; at < offset + lengthBytes; at += CHECKSUM_BLOCK_BYTES) {
+        target.fill?.written.add(at / CHECKSUM_BLOCK_BYTES);
+      }
+      if (isSync) sync(target);
+    });
+  }
+}
+
+function sync(target: SimTarget): void {
+  if (target.failsSync) throw failure("RAWSTOR_IO");
+  target.disk.flush();
+}
+
+function failure(code: RawstorErrorCode): RawstorError {
+  return new RawstorError(code, "simulated");
+}

@@ -1,0 +1,189 @@
+// Seeds replay exactly, and a few are well. Thousands: `npm run sim -- volume`.
+import { expect, it } from "@jest/globals";
+
+import { Dice } from "#controllers/runtime/testing/index.ts";
+
+import type { RedundantVolume } from "#workloads/rawstor/volume/redundant-volume.ts";
+
+import { simulate } from "./suite.ts";
+import { VolumeWorld } from "./world.ts";
+
+it("a seed replays exactly, and another one goes another way", async () => {
+  const first = await simulate({ seed: 1 });
+  expect(first.violations).toEqual([]);
+  expect(await simulate({ seed: 1 })).toEqual(first);
+  const other = await simulate({ seed: 2 });
+  expect(other.violations).toEqual([]);
+  expect(other.digest).not.toBe(first.digest);
+});
+
+it("keeps a silent copy in the map when the other one loses its disk meanwhile", async () => {
+  const world = worldWithCopies(2);
+  const { time, maps, targets } = world;
+  const [silent, lost] = targets;
+  void world.open("node-x");
+  await time.run(5_000);
+  const volume = world.users[0]?.volume;
+  const early = volume?.write(0, new Uint8Array(4096).fill(7));
+  await time.run(6_000);
+  await early;
+  // The client wants to go on without the silent copy, and cannot say so before the disk is lost.
+  for (const cut of [silent?.cut, maps.cut]) cut?.add("node-x");
+  const late = volume?.write(4096, new Uint8Array(4096).fill(8));
+  await time.run(12_000);
+  lost?.disk.wipe();
+  lost?.crash(1_000, true);
+  await time.run(16_000);
+  for (const cut of [silent?.cut, maps.cut]) cut?.delete("node-x");
+  await time.run(60_000);
+  expect(world.wholeness()).toEqual([]);
+  await late;
+  const read = volume?.read(0, 8192);
+  await time.run(61_000);
+  const data = await read;
+  expect([data?.[0], data?.[4096]]).toEqual([7, 8]);
+});
+
+it("does not go on with a copy that lost answered writes while the other one is cut off", async () => {
+  const world = worldWithCopies(2);
+  const { time, targets } = world;
+  const [lossy, cut] = targets;
+  const volume = await opened(world);
+  await soon(world, volume.write(0, page(7)));
+  cut?.cut.add("node-x");
+  lossy?.disk.wipeUnflushed();
+  lossy?.crash(500, true);
+  await expect(soon(world, volume.read(0, 4096))).rejects.toMatchObject({
+    code: "RAWSTOR_TIMEOUT",
+  });
+  // Nor does the next client.
+  world.kill(world.users[0] as (typeof world.users)[number]);
+  void world.open("node-x");
+  await time.run(time.nowMs + 60_000);
+  expect(world.lines.at(-1)).toContain("a was restarted and may lack writes");
+  cut?.cut.clear();
+  const next = await opened(world);
+  expect((await soon(world, next.read(0, 4096)))[0]).toBe(7);
+  await time.run(time.nowMs + 60_000);
+  expect(world.wholeness()).toEqual([]);
+});
+
+it("reads nothing from a last copy that lost writes until a flush has told so", async () => {
+  const world = worldWithCopies(1);
+  const [only] = world.targets;
+  const volume = await opened(world);
+  await soon(world, volume.write(0, page(7)));
+  only?.disk.wipeUnflushed();
+  only?.crash(500, true);
+  await soon(world, volume.write(4096, page(8)));
+  const inDoubt = { code: "RAWSTOR_IN_DOUBT" };
+  await expect(soon(world, volume.read(0, 4096))).rejects.toMatchObject(inDoubt);
+  await expect(soon(world, volume.flush())).rejects.toMatchObject(inDoubt);
+  expect((await soon(world, volume.read(0, 8192)))[4096]).toBe(8);
+});
+
+it("follows the targets when the map is an old backup's", async () => {
+  const world = worldWithCopies(2);
+  const { time, maps, targets } = world;
+  const [out] = targets;
+  const volume = await opened(world);
+  const old = maps.spec;
+  out?.crash(60_000, false);
+  await soon(world, volume.write(0, page(7)));
+  expect(maps.spec.copies.map(({ state }) => state)).toEqual(["Out", "Current"]);
+  await soon(world, volume.write(0, page(8)));
+  world.kill(world.users[0] as (typeof world.users)[number]);
+  await time.run(time.nowMs + 60_000);
+  maps.spec = old;
+  const next = await opened(world);
+  expect((await soon(world, next.read(0, 4096)))[0]).toBe(8);
+});
+
+it("fences off the client before, whose writes land nowhere", async () => {
+  const world = worldWithCopies(2);
+  const first = await opened(world);
+  // The targets alone tell it.
+  world.maps.cut.add("node-x");
+  const second = await opened(world, "node-y");
+  const fenced = { code: "RAWSTOR_FENCED" };
+  await expect(soon(world, first.write(0, page(7)))).rejects.toMatchObject(fenced);
+  expect((await soon(world, second.read(0, 4096)))[0]).toBe(0);
+});
+
+it("makes copies equal after a client that died in the middle of a write", async () => {
+  const world = worldWithCopies(2);
+  const { time, targets } = world;
+  const volume = await opened(world);
+  await soon(world, volume.write(0, page(7)));
+  targets[1]?.cut.add("node-x");
+  volume.write(0, page(8)).catch(() => undefined);
+  await time.run(time.nowMs + 100);
+  world.kill(world.users[0] as (typeof world.users)[number]);
+  targets[1]?.cut.clear();
+  await opened(world);
+  expect(world.wholeness()).toEqual([]);
+});
+
+it("fills a copy that was away, while it takes every new write", async () => {
+  const world = worldWithCopies(2);
+  const { time, maps, targets } = world;
+  const volume = await opened(world);
+  targets[0]?.crash(20_000, false);
+  await soon(world, volume.write(4096 * 9, page(7)));
+  expect(maps.spec.copies[0]?.state).toBe("Out");
+  for (let value = 1; value < 100; value += 1) {
+    await soon(world, volume.write(4096 * (value % 5), page(value)));
+    await time.run(time.nowMs + 500);
+  }
+  expect(maps.spec.copies[0]?.state).toBe("Current");
+  expect(world.wholeness()).toEqual([]);
+});
+
+it("goes on without a copy only when no client can read it any more", async () => {
+  const world = worldWithCopies(2);
+  const { time, maps, targets } = world;
+  const [left, right] = targets;
+  const first = await opened(world, "node-b");
+  await soon(world, first.write(0, page(7)));
+  maps.cut.add("node-b");
+  right?.cut.add("node-y");
+  const opening = world.open("node-y");
+  const epoch = left?.disk.epoch;
+  while (left?.disk.epoch === epoch) {
+    await soon(world, first.write(4096, page(1)));
+    await time.run(time.nowMs + 50);
+  }
+  // From now on each client reaches one copy.
+  left?.cut.add("node-b");
+  await soon(world, opening);
+  const second = world.users.at(-1)?.volume;
+  if (second !== undefined) await soon(world, second.write(0, page(8)));
+  expect(second).toBeDefined();
+  const read = soon(world, first.read(0, 4096)).then(([value]) => value);
+  await expect(read).rejects.toThrow();
+});
+
+const page = (value: number): Uint8Array => new Uint8Array(4096).fill(value);
+
+/** Lets time pass until it is over. */
+async function soon<T>(world: VolumeWorld, call: Promise<T>): Promise<T> {
+  let isOver = false;
+  const over = (): void => void (isOver = true);
+  call.then(over, over);
+  await world.time.run(world.time.nowMs + 120_000, () => isOver);
+  return call;
+}
+
+async function opened(world: VolumeWorld, node = "node-x"): Promise<RedundantVolume> {
+  await soon(world, world.open(node));
+  const volume = world.users.at(-1)?.volume;
+  if (volume === undefined) throw new Error(world.lines.at(-1));
+  return volume;
+}
+
+function worldWithCopies(count: number): VolumeWorld {
+  for (let seed = 1; ; seed += 1) {
+    const world = new VolumeWorld(new Dice(seed));
+    if (world.maps.spec.copies.length === count) return world;
+  }
+}

@@ -1,0 +1,29 @@
+// fio of this machine, installed as the cluster's own programs are if it is missing, and the load with
+// which it finds a block that is lost, old or torn.
+import { hostRunner } from "#hack/cluster/run-host.ts";
+import { ensureHostPrograms } from "#hack/doors/host-packages.ts";
+
+/** Where Debian and Ubuntu have it. */
+export const FIO = "/usr/bin/fio";
+
+/** Installs it unless it is there. */
+export async function ensureFio(purpose: string): Promise<void> {
+  const program = { program: "fio", places: [FIO], package: "fio", purpose };
+  await ensureHostPrograms(hostRunner, (line) => process.stderr.write(`${line}\n`), [program]);
+}
+
+/**
+ * Arguments for one pass over a block device: every block once, in random order and past the page
+ * cache, then all are read and compared with what was written. Exit code 0: nothing differs.
+ */
+export function verifyingPass(
+  device: string,
+  { mib, writesPerSecond }: { readonly mib: number; readonly writesPerSecond: number },
+): readonly string[] {
+  return [
+    ...["--name=verify", `--filename=${device}`, `--size=${String(mib)}M`, "--rw=randwrite"],
+    ...["--bs=4k", "--direct=1", "--ioengine=psync", `--rate_iops=,${String(writesPerSecond)}`],
+    ...["--fsync=64", "--verify=crc32c", "--verify_fatal=1", "--verify_dump=0"],
+    ...["--verify_state_save=0", "--do_verify=1", "--randseed=1"],
+  ];
+}

@@ -1,0 +1,25 @@
+// PostgreSQL of this machine, installed as the cluster's own programs are if it is missing.
+import { existsSync, readdirSync } from "node:fs";
+
+import { hostRunner } from "#hack/cluster/run-host.ts";
+import { ensureHostPrograms } from "#hack/doors/host-packages.ts";
+
+/** Where Debian and Ubuntu have it, a folder for each version. */
+const VERSIONS = "/usr/lib/postgresql";
+
+/** The folder of its programs, those of the newest version. */
+export async function databasePrograms(): Promise<string> {
+  const program = {
+    program: "postgres",
+    places: versions().map((version) => `${VERSIONS}/${version}/bin/postgres`),
+    package: "postgresql",
+    purpose: "is the database on a volume",
+  };
+  await ensureHostPrograms(hostRunner, (line) => process.stderr.write(`${line}\n`), [program]);
+  return `${VERSIONS}/${versions().at(-1) ?? ""}/bin`;
+}
+
+function versions(): readonly string[] {
+  if (!existsSync(VERSIONS)) return [];
+  return readdirSync(VERSIONS).sort((a, b) => Number(a) - Number(b));
+}

@@ -1,0 +1,73 @@
+// Another release of this repository: its files from the git history, its images built by its own
+// scripts. Both stay in .build, so that a second run begins at once.
+import { existsSync } from "node:fs";
+import { copyFile, mkdir, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
+
+import { hostRunner } from "#hack/cluster/run-host.ts";
+import { check } from "#hack/cluster/run.ts";
+import type { BuiltImage } from "#hack/images/index.ts";
+
+const ROOT = join(import.meta.dirname, "..", "..");
+/** Packages of a lock file may have to be installed first. */
+const BUILD_MS = 900_000;
+
+/** The release that tests of upgrades begin with: a revision of this repository. */
+export const UPGRADE_FROM =
+  process.env["OAAS_UPGRADE_FROM"] ?? "c029429ca5fe398d8d01dbb96f6f2963623b31f5";
+
+/** Files and images of one commit. */
+export interface ReleaseAt {
+  /** Its repository root. */
+  readonly root: string;
+  readonly images: readonly BuiltImage[];
+}
+
+/** The release at this revision, with images. Throws if the clone does not have it. */
+export async function releaseAt(revision: string): Promise<ReleaseAt> {
+  const root = await sourcesAt(revision);
+  const build = [process.execPath, "hack/bootstrap.mjs", "hack/images/main.ts", "--json"];
+  const { stdout } = await check(hostRunner, build, { cwd: root, timeoutMs: BUILD_MS });
+  return { root, images: JSON.parse(stdout) as readonly BuiltImage[] };
+}
+
+/** The repository root of this revision. Throws if the clone does not have it. */
+export async function sourcesAt(revision: string): Promise<string> {
+  const commit = await commitOf(revision);
+  const root = join(ROOT, ".build", "releases", commit.slice(0, 12));
+  if (!existsSync(root)) await checkOut(commit, root);
+  return root;
+}
+
+async function commitOf(revision: string): Promise<string> {
+  const name = ["git", "rev-parse", "--verify", "--quiet", `${revision}^{commit}`];
+  const { code, stdout } = await hostRunner.run(name, { cwd: ROOT });
+  if (code === 0) return stdout.trim();
+  const advice = "fetch the history (git fetch --unshallow), or name another in OAAS_UPGRADE_FROM";
+  throw new Error(`this clone has no commit ${revision}: ${advice}`);
+}
+
+/** Complete or not there. */
+async function checkOut(commit: string, root: string): Promise<void> {
+  const scratch = `${root}.part`;
+  await rm(scratch, { recursive: true, force: true });
+  await mkdir(scratch, { recursive: true });
+  const archive = `${scratch}.tar`;
+  await check(hostRunner, ["git", "archive", `--output=${archive}`, commit], { cwd: ROOT });
+  await check(hostRunner, ["tar", "-xf", archive, "-C", scratch]);
+  await rm(archive);
+  await lendPackages(scratch);
+  await rename(scratch, root);
+}
+
+/** Our packages as hard links: its own bootstrap replaces them if its lock file has others. */
+async function lendPackages(root: string): Promise<void> {
+  const packages = join(root, "node_modules");
+  await check(hostRunner, ["cp", "-al", join(ROOT, "node_modules"), packages]);
+  // These are written in place, which must not reach ours.
+  for (const name of [".oaas-stamp", ".package-lock.json"]) {
+    const path = join(packages, name);
+    await copyFile(path, `${path}.own`);
+    await rename(`${path}.own`, path);
+  }
+}

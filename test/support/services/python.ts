@@ -1,0 +1,38 @@
+// Python packages of others for tests, fetched once into the caches folder.
+import { createHash } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
+import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+
+import { cachesFolder } from "#hack/cluster/build/binaries.ts";
+import { check } from "#hack/cluster/run.ts";
+import { hostRunner } from "#hack/cluster/run-host.ts";
+import { ensureHostPrograms, PYTHON_PROGRAMS } from "#hack/doors/host-packages.ts";
+
+const FETCH_DEADLINE_MS = 180_000;
+
+/**
+ * Guarantees the packages of a requirements file, which names every one of them with its hashes;
+ * answers the folder they are in, for PYTHONPATH.
+ */
+export async function pythonPackages(requirements: string): Promise<string> {
+  const name = basename(dirname(requirements));
+  const say = (line: string): void => void process.stderr.write(`${name}: ${line}\n`);
+  await ensureHostPrograms(hostRunner, say, PYTHON_PROGRAMS);
+  const version = createHash("sha256").update(readFileSync(requirements)).digest("hex");
+  const folder = join(cachesFolder(), `python-${name}-${version.slice(0, 12)}-${process.arch}`);
+  if (existsSync(folder)) return folder;
+  say(`fetching the Python packages of ${basename(requirements)}`);
+  await mkdir(cachesFolder(), { recursive: true });
+  const scratch = await mkdtemp(`${folder}.part-`);
+  try {
+    const pinned = ["--require-hashes", "--no-deps", "--only-binary", ":all:", "-r", requirements];
+    const install = ["pip3", "install", "--quiet", "--target", scratch, ...pinned];
+    await check(hostRunner, install, { timeoutMs: FETCH_DEADLINE_MS });
+    // Another test may have been faster.
+    if (!existsSync(folder)) await rename(scratch, folder);
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+  }
+  return folder;
+}

@@ -1,0 +1,143 @@
+// The manifest of a backup: what is in it, and by which checksums its files are known.
+
+/** Version of the layout and of the files. A newer one is refused, an older one is read. */
+export const BACKUP_FORMAT = 1;
+
+/** Name of the manifest in the folder of a backup. */
+export const MANIFEST_NAME = "manifest.json";
+
+/** One partition. */
+export interface BackupFile {
+  readonly partition: number;
+  /** In the folder of the backup, with `/`. */
+  readonly path: string;
+  readonly bytes: number;
+  /** Hexadecimal. */
+  readonly sha256: string;
+  readonly records: number;
+  /** Objects that exist. */
+  readonly objects: number;
+  /** RFC 3339: every write that was answered before is in it. */
+  readonly at: string;
+}
+
+/** One collection. */
+export interface BackupCollection {
+  /** Of the OdgmCollection. */
+  readonly name: string;
+  /** Wire name. */
+  readonly collection: string;
+  readonly shardType: string;
+  readonly partitioning: string;
+  readonly partitions: number;
+  readonly files: readonly BackupFile[];
+}
+
+/** See the top of the file. */
+export interface BackupManifest {
+  readonly format: number;
+  readonly id: string;
+  /** RFC 3339. */
+  readonly startedAt: string;
+  readonly finishedAt: string;
+  /** Version of the program that wrote it. */
+  readonly program: string;
+  readonly collections: readonly BackupCollection[];
+}
+
+/** A manifest, or why there is none. */
+export type ManifestResult =
+  | { readonly kind: "ok"; readonly manifest: BackupManifest }
+  | { readonly kind: "invalid"; readonly problem: string };
+
+/** Text for people and programs. */
+export function encodeManifest(manifest: BackupManifest): string {
+  return `${JSON.stringify(manifest, undefined, 2)}\n`;
+}
+
+/** The inverse. Never throws. */
+export function parseManifest(text: string): ManifestResult {
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch {
+    return invalid("it is no JSON");
+  }
+  if (!isRecord(value)) return invalid("it is no JSON object");
+  const { format, id, startedAt, collections } = value;
+  if (typeof format !== "number") return invalid("it has no format");
+  if (format > BACKUP_FORMAT) {
+    return invalid(`format ${format} is of a newer release; this one reads up to ${BACKUP_FORMAT}`);
+  }
+  if (typeof id !== "string" || timeOfId(id) === undefined) return invalid("id is no name");
+  if (typeof startedAt !== "string" || Number.isNaN(Date.parse(startedAt))) {
+    return invalid("startedAt is no time");
+  }
+  if (!Array.isArray(collections) || !collections.every(isCollection)) {
+    return invalid("collections is incomplete");
+  }
+  return { kind: "ok", manifest: value as unknown as BackupManifest };
+}
+
+/** Name of a backup that was begun then: sorted by name they are sorted by time. */
+export function idOf(startedMs: number): string {
+  return new Date(startedMs).toISOString().replace(/[-:]|\.\d+/g, "");
+}
+
+/** When a backup of that name was begun, milliseconds since the epoch; undefined: it is none. */
+export function timeOfId(id: string): number | undefined {
+  const parts = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/.exec(id);
+  if (parts === null) return undefined;
+  const [, year, month, day, hour, minute, second] = parts;
+  const ms = Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}Z`);
+  return Number.isNaN(ms) ? undefined : ms;
+}
+
+/** Path of a partition's file in the folder of its backup. */
+export function partitionPath(name: string, partition: number): string {
+  return `${name}/partition-${String(partition).padStart(5, "0")}.gz`;
+}
+
+/** The newest of these backups that was begun by then; undefined: none. */
+export function chooseBackup(ids: readonly string[], atMs: number | undefined): string | undefined {
+  return ids
+    .filter((id) => (timeOfId(id) ?? Infinity) <= (atMs ?? Number.MAX_VALUE))
+    .toSorted()
+    .at(-1);
+}
+
+/** Which of these good backups go when so many stay. */
+export function outdatedBackups(ids: readonly string[], keep: number): readonly string[] {
+  return ids.toSorted().slice(0, -Math.max(1, keep));
+}
+
+function isCollection(value: unknown): boolean {
+  if (!isRecord(value) || !Array.isArray(value["files"])) return false;
+  const texts = ["name", "collection", "shardType", "partitioning"];
+  return (
+    texts.every((key) => typeof value[key] === "string") &&
+    typeof value["partitions"] === "number" &&
+    value["files"].every(isFile)
+  );
+}
+
+function isFile(value: unknown): boolean {
+  if (!isRecord(value)) return false;
+  const { path, sha256 } = value;
+  const isInside = typeof path === "string" && path.split("/").every((part) => !/^\.*$/.test(part));
+  const numbers = ["partition", "bytes", "records", "objects"];
+  return (
+    isInside &&
+    typeof sha256 === "string" &&
+    /^[0-9a-f]{64}$/.test(sha256) &&
+    numbers.every((key) => Number.isSafeInteger(value[key]))
+  );
+}
+
+function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+function invalid(problem: string): ManifestResult {
+  return { kind: "invalid", problem };
+}

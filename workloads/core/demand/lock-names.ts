@@ -1,0 +1,33 @@
+// Under which locks of objects a call is made. A function that has its object to itself gives
+// everything that it calls the name of its lock, so that a call that comes back to the object is
+// recognised. Names are secrets of the member that holds the lock; a made-up one does nothing.
+import { TraceMember } from "./trace-member.ts";
+
+/** What a value of tracestate has room for (W3C Trace Context 3.3.1.3.2: 256 characters). */
+export const LOCK_NAMES_MAX = 15;
+
+const LOCKS = new TraceMember("oaas-turns", "[\\w.-]*");
+
+/** Names of the locks that the call is made under, the newest first. */
+export function lockNames(headers: Readonly<Record<string, string>>): readonly string[] {
+  return LOCKS.read(headers)?.split(".") ?? [];
+}
+
+/**
+ * The headers of what is called under one lock more. The name has at most 16 characters, letters,
+ * digits, "-" and "_"; beyond {@link LOCK_NAMES_MAX} the oldest are left out.
+ */
+export function withLockName(
+  headers: Readonly<Record<string, string>>,
+  name: string,
+): Readonly<Record<string, string>> {
+  const names = [name, ...lockNames(headers)].slice(0, LOCK_NAMES_MAX);
+  return LOCKS.write(headers, names.join("."));
+}
+
+/** The headers without any names of locks. */
+export function withoutLockNames(
+  headers: Readonly<Record<string, string>>,
+): Readonly<Record<string, string>> {
+  return LOCKS.remove(headers);
+}

@@ -1,0 +1,38 @@
+// A member of the W3C header tracestate, which functions hand on with everything that they call.
+
+type Headers = Readonly<Record<string, string>>;
+
+/** See the top of the file. */
+export class TraceMember {
+  readonly #name: string;
+  readonly #pattern: RegExp;
+
+  /** `value`: regular expression of its values, without groups. */
+  constructor(name: string, value: string) {
+    this.#name = name;
+    this.#pattern = new RegExp(`(?:^|,)\\s*${name}=(${value})\\s*(?=,|$)`);
+  }
+
+  /** Its value; undefined if there is none. */
+  read(headers: Headers): string | undefined {
+    return this.#pattern.exec(headers["tracestate"] ?? "")?.[1];
+  }
+
+  /** The headers with this value, before all other members. */
+  write(headers: Headers, value: string): Headers {
+    const others = this.#others(headers);
+    const member = `${this.#name}=${value}`;
+    return { ...headers, tracestate: others === "" ? member : `${member},${others}` };
+  }
+
+  /** The headers without it. */
+  remove(headers: Headers): Headers {
+    const { tracestate: _, ...rest } = headers;
+    const others = this.#others(headers);
+    return others === "" ? rest : { ...rest, tracestate: others };
+  }
+
+  #others(headers: Headers): string {
+    return (headers["tracestate"] ?? "").replace(this.#pattern, "").replace(/^\s*,/, "");
+  }
+}

@@ -1,0 +1,166 @@
+// How far a flow has come: which calls are to be made now, and what it answers in the end. The data
+// pod makes the calls and reports their results. A flow that starts again under the same id makes
+// the same calls under the same keys.
+import type { Flow, FlowStep } from "#api/workload/flow/index.ts";
+import { evaluate } from "#api/workload/flow/index.ts";
+import { errorMessage } from "#api/base/index.ts";
+
+/** What a flow runs on. */
+export interface FlowStart {
+  /** Its id: keys of its calls begin with it. */
+  readonly id: string;
+  /** Wire id of its class. */
+  readonly cls: string;
+  readonly partition: number;
+  /** Undefined: it was called on the class. */
+  readonly object: string | undefined;
+  /** Payload of the call. */
+  readonly input: unknown;
+  /** Entries of the object; undefined if the flow does not look at them. */
+  readonly state: unknown;
+}
+
+/** A call that a step makes. */
+export interface FlowCall {
+  readonly step: string;
+  readonly cls: string;
+  readonly partition: number;
+  /** Undefined: of the class. */
+  readonly object: string | undefined;
+  readonly fn: string;
+  /** JSON; undefined: there is none. */
+  readonly payload: string | undefined;
+  /** By which the call is recognised when it is made again. */
+  readonly key: string;
+  readonly timeoutMs: number | undefined;
+  /** To be waited before. */
+  readonly delayMs: number;
+}
+
+/** How a call ended: with JSON, or with a refusal that may be tried again. */
+export type StepEnd =
+  | { readonly ok: true; readonly result: unknown }
+  | { readonly ok: false; readonly message: string };
+
+/** How a flow ended. */
+export type FlowEnd =
+  | { readonly kind: "done"; readonly output: unknown }
+  | { readonly kind: "failed"; readonly message: string };
+
+/** See the top of the file. */
+export class FlowProgress {
+  readonly #flow: Flow;
+  readonly #start: FlowStart;
+  readonly #results: Record<string, { readonly result: unknown }> = Object.create(null) as Record<
+    string,
+    { readonly result: unknown }
+  >;
+  readonly #attempts = new Map<string, number>();
+  #running = 0;
+  #fault: string | undefined;
+
+  constructor(flow: Flow, start: FlowStart) {
+    this.#flow = flow;
+    this.#start = start;
+  }
+
+  /** Calls that are to be made now; to be asked once at first, and after each end of a call. */
+  next(): readonly FlowCall[] {
+    if (this.#fault !== undefined) return [];
+    const ready = this.#flow.steps.filter(
+      ({ name, after }) =>
+        !this.#attempts.has(name) && after.every((before) => Object.hasOwn(this.#results, before)),
+    );
+    const calls: FlowCall[] = [];
+    for (const step of ready) {
+      const call = this.#begin(step);
+      if (call !== undefined) calls.push(call);
+    }
+    return this.#fault === undefined ? calls : this.#giveBack(calls);
+  }
+
+  /** Takes the end of a call; answers the same call if it is to be tried again. */
+  ended(call: FlowCall, end: StepEnd): FlowCall | undefined {
+    this.#running -= 1;
+    if (end.ok) {
+      this.#results[call.step] = { result: end.result };
+      return undefined;
+    }
+    const step = this.#flow.steps.find(({ name }) => name === call.step);
+    const attempt = this.#attempts.get(call.step) ?? 1;
+    if (this.#fault === undefined && step !== undefined && attempt < step.attemptsMax) {
+      this.#attempts.set(call.step, attempt + 1);
+      this.#running += 1;
+      const delayMs = Math.min(step.backoffMs * 2 ** (attempt - 1), BACKOFF_MAX_MS);
+      return { ...call, key: this.#keyOf(call.step, attempt + 1), delayMs };
+    }
+    this.#fault ??= `step ${call.step}: ${end.message}`;
+    return undefined;
+  }
+
+  /** How the flow ended; undefined while a call runs or one is to be made. */
+  get end(): FlowEnd | undefined {
+    if (this.#running > 0) return undefined;
+    if (this.#fault !== undefined) return { kind: "failed", message: this.#fault };
+    if (Object.keys(this.#results).length < this.#flow.steps.length) return undefined;
+    try {
+      return { kind: "done", output: evaluate(this.#flow.output, this.#scope()) ?? null };
+    } catch (cause: unknown) {
+      return { kind: "failed", message: `output: ${errorMessage(cause)}` };
+    }
+  }
+
+  #begin(step: FlowStep): FlowCall | undefined {
+    const { name, fn, timeoutMs } = step;
+    try {
+      const scope = this.#scope();
+      const place = this.#placeOf(step, scope);
+      const args = step.args.map(([key, template]) => [key, evaluate(template, scope)] as const);
+      const payload = args.length === 0 ? undefined : JSON.stringify(Object.fromEntries(args));
+      this.#attempts.set(name, 1);
+      this.#running += 1;
+      const key = this.#keyOf(name, 1);
+      return { step: name, ...place, fn, payload, key, timeoutMs, delayMs: 0 };
+    } catch (cause: unknown) {
+      this.#fault ??= `step ${name}: ${errorMessage(cause)}`;
+      return undefined;
+    }
+  }
+
+  /** A step beside them cannot begin, so these do not, either. */
+  #giveBack(calls: readonly FlowCall[]): readonly FlowCall[] {
+    this.#running -= calls.length;
+    return [];
+  }
+
+  #keyOf(step: string, attempt: number): string {
+    const key = `${this.#start.id}.${step}`;
+    return attempt === 1 ? key : `${key}~${attempt}`;
+  }
+
+  #scope(): unknown {
+    const { input, state, cls, partition, object } = this.#start;
+    const self = object === undefined ? undefined : `${cls}/${partition}/${object}`;
+    return { input, object: state, self, steps: this.#results };
+  }
+
+  #placeOf({ target }: FlowStep, scope: unknown): Pick<FlowCall, "cls" | "partition" | "object"> {
+    const { cls: own, partition } = this.#start;
+    if (target === undefined) return { cls: own, partition, object: undefined };
+    const value = evaluate(target, scope);
+    const parts =
+      typeof value === "string" || typeof value === "number" ? `${value}`.split("/") : [];
+    const [first = "", number, object] = parts;
+    if (parts.length === 1 && first !== "") return { cls: own, partition, object: first };
+    const isNumber = /^\d{1,10}$/.test(number ?? "") && Number(number) <= PARTITION_MAX;
+    if (first === "" || parts.length > 3 || !isNumber || object === "") {
+      const given = JSON.stringify(value) ?? "nothing";
+      throw new Error(`target is ${given.slice(0, 200)}, not an id or Class/partition/id`);
+    }
+    const cls = first.includes(".") ? first : `${own.slice(0, own.lastIndexOf("."))}.${first}`;
+    return { cls, partition: Number(number), object };
+  }
+}
+
+const BACKOFF_MAX_MS = 600_000;
+const PARTITION_MAX = 0xffff_ffff;

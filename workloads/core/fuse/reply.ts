@@ -1,0 +1,147 @@
+// Writes replies, and answers by itself what needs no device: the file's attributes and what the
+// two sides can do.
+import type { FuseRequest } from "./protocol.ts";
+import { fuseErrno, REPLY_HEAD_BYTES, TRANSFER_BYTES_MAX } from "./protocol.ts";
+
+const PROTOCOL_MAJOR = 7;
+/** The newest minor version whose layouts are the ones here. */
+const PROTOCOL_MINOR = 41;
+/** The oldest: Linux 5.4. */
+const PROTOCOL_MINOR_MIN = 31;
+
+const ASYNC_READ = 1n << 0n;
+const BIG_WRITES = 1n << 5n;
+const ASYNC_DIO = 1n << 15n;
+const MAX_PAGES = 1n << 22n;
+const INIT_EXT = 1n << 30n;
+const HAS_RESEND = 1n << 39n;
+const WANTED = ASYNC_READ | BIG_WRITES | ASYNC_DIO | MAX_PAGES | INIT_EXT | HAS_RESEND;
+
+/** Requests that the kernel sends without waiting for answers; it holds the rest back. */
+const BACKGROUND_MAX = 64;
+const REGULAR_FILE = 0o100600;
+const BLOCK_BYTES = 4096;
+
+/** What is served: one regular file. */
+export interface ServedFile {
+  readonly sizeBytes: number;
+}
+
+/** What the kernel can do, from its INIT. */
+export interface KernelFeatures {
+  /** Linux 6.9 and newer: open requests are sent again when a server takes over. */
+  readonly canResend: boolean;
+}
+
+/** What the kernel said about itself in INIT. */
+export function featuresOf(init: { readonly flags: bigint }): KernelFeatures {
+  return { canResend: (init.flags & HAS_RESEND) !== 0n };
+}
+
+/** The head of a reply with `payloadBytes` after it. `errno` 0 is success. */
+export function encodeHead(unique: bigint, errno: number, payloadBytes: number): Uint8Array {
+  const { bytes, view } = blank(REPLY_HEAD_BYTES);
+  writeHead(view, unique, errno, payloadBytes);
+  return bytes;
+}
+
+/** The reply to a WRITE that took `lengthBytes`. */
+export function encodeWritten(unique: bigint, lengthBytes: number): Uint8Array {
+  const { bytes, view } = blank(REPLY_HEAD_BYTES + 8);
+  writeHead(view, unique, 0, 8);
+  view.setUint32(REPLY_HEAD_BYTES, lengthBytes, true);
+  return bytes;
+}
+
+/** Asks the kernel to send every request again that was read and not answered. */
+export function encodeResend(): Uint8Array {
+  const { bytes, view } = blank(REPLY_HEAD_BYTES);
+  writeHead(view, 0n, 0, 0);
+  view.setInt32(4, NOTIFY_RESEND, true);
+  return bytes;
+}
+const NOTIFY_RESEND = 7;
+
+/**
+ * The reply to what needs no device; undefined for READ, WRITE, sync, zeros, and what is silent.
+ */
+export function replyAtOnce(request: FuseRequest, file: ServedFile): Uint8Array | undefined {
+  switch (request.kind) {
+    case "init":
+      return encodeInit(request);
+    case "attributes":
+      return encodeAttributes(request.unique, file);
+    case "open":
+      return encodeBody(request.unique, 16, () => undefined);
+    case "statfs":
+      return encodeStatfs(request.unique, file);
+    case "release":
+      return encodeHead(request.unique, 0, 0);
+    case "refused":
+      return encodeHead(request.unique, request.errno, 0);
+    default:
+      return undefined;
+  }
+}
+
+function encodeInit(init: Extract<FuseRequest, { readonly kind: "init" }>): Uint8Array {
+  if (init.major !== PROTOCOL_MAJOR || init.minor < PROTOCOL_MINOR_MIN) {
+    return encodeHead(init.unique, fuseErrno.EPROTO, 0);
+  }
+  const flags = init.flags & WANTED;
+  return encodeBody(init.unique, 64, (view, at) => {
+    view.setUint32(at, PROTOCOL_MAJOR, true);
+    view.setUint32(at + 4, Math.min(init.minor, PROTOCOL_MINOR), true);
+    view.setUint32(at + 8, TRANSFER_BYTES_MAX, true);
+    view.setUint32(at + 12, Number(flags & 0xffff_ffffn), true);
+    view.setUint16(at + 16, BACKGROUND_MAX, true);
+    view.setUint16(at + 18, (BACKGROUND_MAX * 3) / 4, true);
+    view.setUint32(at + 20, TRANSFER_BYTES_MAX, true);
+    view.setUint32(at + 24, 1, true);
+    view.setUint16(at + 28, TRANSFER_BYTES_MAX / BLOCK_BYTES, true);
+    view.setUint32(at + 32, Number(flags >> 32n), true);
+  });
+}
+
+/** The kernel asks again every time: the size may have grown. */
+function encodeAttributes(unique: bigint, { sizeBytes }: ServedFile): Uint8Array {
+  return encodeBody(unique, 104, (view, at) => {
+    view.setBigUint64(at + 16, 1n, true);
+    view.setBigUint64(at + 24, BigInt(sizeBytes), true);
+    view.setBigUint64(at + 32, BigInt(sizeBytes / 512), true);
+    view.setUint32(at + 76, REGULAR_FILE, true);
+    view.setUint32(at + 80, 1, true);
+    view.setUint32(at + 96, BLOCK_BYTES, true);
+  });
+}
+
+function encodeStatfs(unique: bigint, { sizeBytes }: ServedFile): Uint8Array {
+  return encodeBody(unique, 80, (view, at) => {
+    view.setBigUint64(at, BigInt(Math.floor(sizeBytes / BLOCK_BYTES)), true);
+    view.setUint32(at + 40, BLOCK_BYTES, true);
+    view.setUint32(at + 44, 255, true);
+    view.setUint32(at + 48, BLOCK_BYTES, true);
+  });
+}
+
+function encodeBody(
+  unique: bigint,
+  bodyBytes: number,
+  write: (view: DataView, at: number) => void,
+): Uint8Array {
+  const { bytes, view } = blank(REPLY_HEAD_BYTES + bodyBytes);
+  writeHead(view, unique, 0, bodyBytes);
+  write(view, REPLY_HEAD_BYTES);
+  return bytes;
+}
+
+function blank(lengthBytes: number): { readonly bytes: Uint8Array; readonly view: DataView } {
+  const bytes = new Uint8Array(lengthBytes);
+  return { bytes, view: new DataView(bytes.buffer) };
+}
+
+function writeHead(view: DataView, unique: bigint, errno: number, payloadBytes: number): void {
+  view.setUint32(0, REPLY_HEAD_BYTES + payloadBytes, true);
+  view.setInt32(4, -errno, true);
+  view.setBigUint64(8, unique, true);
+}

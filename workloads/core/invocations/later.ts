@@ -1,0 +1,29 @@
+// Calls that a write queues for later, in the same record as what it changes: to another object, or
+// to its own when a time has come. Each has a name in its object; a new one takes the place of that
+// with the same name.
+import type { RecordWriter } from "#workloads/core/moves/index.ts";
+import type { LaterCall } from "#workloads/core/store/index.ts";
+
+import { forgetQueued, putQueued } from "./book.ts";
+
+/** Name of the function that hands such a call to its target; no binding can have it. */
+export const SEND_FUNCTION = "~send";
+/** Its end is of no use to anybody. */
+const RESULT_MS = 1;
+
+/** Queues the calls of a write to this object, or takes them back. */
+export function queueLater(
+  calls: readonly LaterCall[],
+  of: { readonly object: string; readonly slot: number },
+  writer: RecordWriter,
+  nowMs: number,
+): void {
+  for (const { name, afterMs, request } of calls) {
+    // No idempotency key has a space.
+    const id = `later ${of.object} ${name}`;
+    forgetQueued(id, writer);
+    if (request === undefined) continue;
+    const head = { ...of, fingerprint: "", fn: SEND_FUNCTION, ttlMs: RESULT_MS };
+    putQueued(id, { ...head, work: { onObject: true, request } }, writer, nowMs + afterMs);
+  }
+}

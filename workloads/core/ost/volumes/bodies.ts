@@ -1,0 +1,136 @@
+// JSON payloads of the volume protocol, and its bitmaps.
+import { utf8Decode, utf8Encode } from "#api/base/index.ts";
+
+import type { ObjectId } from "../protocol.ts";
+import { parseObjectId } from "../protocol.ts";
+import type { Incarnation, VolumeId, VolumeMapDocument, VolumeRecord } from "./port.ts";
+
+/** Version of the protocol that HELLO names on both sides. */
+export const VOLUME_PROTOCOL_VERSION = 1;
+/** Longest JSON of a volume's map. */
+export const MAP_BYTES_MAX = 64 << 10;
+
+/** HELLO: which volume, by which client, and 16 random bytes or more as hex. */
+export interface HelloBody {
+  readonly version: number;
+  readonly volume: VolumeId;
+  /** Names the client for ALLOCATE; the same after its restart. */
+  readonly client: string;
+  readonly nonce: string;
+}
+
+/** HELLO's answer. */
+export interface HelloAnswer {
+  readonly version: number;
+  readonly cluster: string;
+  readonly target: string;
+  readonly incarnation: Incarnation;
+  readonly nonce: string;
+}
+
+/** AUTH and its answer: proof of the volume's key as hex. */
+export interface ProofBody {
+  readonly proof: string;
+}
+
+/** INSTALL; the epoch stands in the frame. */
+export interface InstallBody {
+  readonly map: VolumeMapDocument;
+}
+
+/** ALLOCATE, RESIZE, RELEASE and OPEN (without a size). OPEN answers `sizeBytes`. */
+export interface ObjectBody {
+  readonly id: ObjectId;
+  readonly sizeBytes: number;
+}
+
+/** VOLUMES, for administrators: ids above `after`. */
+export interface VolumesBody {
+  readonly after: VolumeId;
+}
+
+/** VOLUMES' answer; `next` is missing at the end. */
+export interface VolumesAnswer {
+  readonly volumes: readonly VolumeRecord[];
+  readonly next?: VolumeId;
+}
+
+/** Payload of a refusal: for people, and the installed epoch with -ESTALE. */
+export interface RefusalBody {
+  readonly message: string;
+  readonly epoch?: number;
+}
+
+/** A JSON payload. */
+export function encodeBody(body: object): Uint8Array {
+  return utf8Encode(JSON.stringify(body));
+}
+
+/** The fields of a JSON payload, none if it is not an object. */
+export function decodeBody(payload: Uint8Array): Readonly<Record<string, unknown>> {
+  try {
+    const value: unknown = JSON.parse(utf8Decode(payload) ?? "");
+    return isRecord(value) ? value : {};
+  } catch {
+    return {}; // The caller misses the fields that it needs and says so.
+  }
+}
+
+/** HELLO as it must be, else what is wrong with it. */
+export function parseHello(payload: Uint8Array): HelloBody | string {
+  const { version, volume, client, nonce } = decodeBody(payload);
+  const id = typeof volume === "string" ? parseObjectId(volume) : undefined;
+  if (version !== VOLUME_PROTOCOL_VERSION) {
+    return `version: this target speaks ${String(VOLUME_PROTOCOL_VERSION)}`;
+  }
+  if (id === undefined) return "volume: not a UUID";
+  if (typeof client !== "string" || client === "" || client.length > 256) {
+    return "client: 1 to 256 characters";
+  }
+  if (typeof nonce !== "string" || !/^[0-9a-f]{32,128}$/.test(nonce)) {
+    return "nonce: 32 to 128 hex digits";
+  }
+  return { version, volume: id, client, nonce };
+}
+
+/** ALLOCATE, RESIZE, RELEASE or OPEN as it must be, else what is wrong with it. */
+export function parseObjectBody(payload: Uint8Array): ObjectBody | string {
+  const { id, sizeBytes = 0 } = decodeBody(payload);
+  const object = typeof id === "string" ? parseObjectId(id) : undefined;
+  if (object === undefined) return "id: not a UUID";
+  if (typeof sizeBytes !== "number" || !Number.isSafeInteger(sizeBytes) || sizeBytes < 0) {
+    return "sizeBytes: not a size";
+  }
+  return { id: object, sizeBytes };
+}
+
+/** INSTALL as it must be, else what is wrong with it. */
+export function parseInstall(payload: Uint8Array): InstallBody | string {
+  const { map } = decodeBody(payload);
+  if (payload.byteLength > MAP_BYTES_MAX) return `map: above ${String(MAP_BYTES_MAX)} bytes`;
+  return isRecord(map) ? { map } : "map: not an object";
+}
+
+/** Whether it is a JSON object. */
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** A bitmap of regions, as short as the last of them allows. */
+export function encodeRegions(regions: readonly number[]): Uint8Array {
+  const last = regions.reduce((most, region) => Math.max(most, region), -1);
+  const bits = new Uint8Array(Math.ceil((last + 1) / 8));
+  for (const region of regions) bits[region >> 3] = (bits[region >> 3] ?? 0) | (1 << (region & 7));
+  return bits;
+}
+
+/** The regions in a bitmap, ascending. */
+export function decodeRegions(bits: Uint8Array): readonly number[] {
+  const regions: number[] = [];
+  bits.forEach((byte, index) => {
+    for (let bit = 0; byte !== 0 && bit < 8; bit++) {
+      if ((byte & (1 << bit)) !== 0) regions.push(index * 8 + bit);
+    }
+  });
+  return regions;
+}

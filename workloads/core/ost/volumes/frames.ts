@@ -1,0 +1,263 @@
+// Frames of the volume protocol, little-endian. The first byte tells it from the published one.
+//
+//   request, 56 bytes, then its payload        response, 32 bytes, then its payload
+//   0  magic "vrst"                            0  magic "vrst"
+//   4  command u16 | 6 sync u16                4  command u16 | 6 u16 0
+//   8  cid u32                                 8  cid u32
+//   12 object u32, as OPEN answered            12 result i32, negative: an errno
+//   16 epoch u64                               16 XXH3 of the payload u64
+//   24 offset u64                              24 payload length u32
+//   32 length u32                              28 u32 0
+//   36 fill token u32
+//   40 XXH3 of the payload u64
+//   48 payload length u32 | 52 u32 0
+//
+// READ, WRITE and FILL carry data, CHECKSUMS u64 values, DIRTY and CLEAN a bitmap (region r is bit
+// r % 8 of byte r / 8); every other payload, and that of a refusal, is JSON (bodies.ts).
+import { assert } from "#api/base/index.ts";
+
+import {
+  readI32,
+  readOffset,
+  readSize,
+  readU16,
+  readU32,
+  readU64,
+  writeSize,
+  writeU16,
+  writeU32,
+  writeU64,
+} from "../bytes.ts";
+import { PAYLOAD_BYTES_MAX } from "../protocol.ts";
+
+/** First four bytes of every frame, `76 72 73 74`. */
+export const VOLUME_MAGIC = 0x74737276;
+/** A request without its payload. */
+export const VOLUME_REQUEST_BYTES = 56;
+/** A response without its payload. */
+export const VOLUME_RESPONSE_BYTES = 32;
+
+/** Commands by their number on the wire. */
+export const volumeCommands = {
+  hello: 1,
+  auth: 2,
+  install: 3,
+  record: 4,
+  volumes: 5,
+  space: 6,
+  allocate: 7,
+  resize: 8,
+  release: 9,
+  open: 10,
+  read: 16,
+  write: 17,
+  discard: 18,
+  flush: 19,
+  checksums: 20,
+  dirty: 21,
+  clean: 22,
+  "fill-start": 23,
+  fill: 24,
+  "fill-end": 25,
+} as const;
+
+/** A command of the volume protocol. */
+export type VolumeCommand = keyof typeof volumeCommands;
+
+const names = new Map<number, VolumeCommand>(
+  Object.entries(volumeCommands).map(([name, number]) => [number, name as VolumeCommand]),
+);
+
+/** What a client asks for; fields that a command does not use are 0. */
+export interface VolumeRequest {
+  readonly command: VolumeCommand;
+  readonly cid: number;
+  readonly sync: boolean;
+  readonly object: number;
+  readonly epoch: number;
+  /** Negative if it is 2^63 or above. */
+  readonly offset: number;
+  readonly lengthBytes: number;
+  readonly token: number;
+  readonly hash: bigint;
+  readonly payload: Uint8Array;
+}
+
+/** The answer to the request with this cid. */
+export interface VolumeResponse {
+  readonly command: VolumeCommand;
+  readonly cid: number;
+  readonly result: number;
+  readonly hash: bigint;
+  readonly payload: Uint8Array;
+}
+
+/** The fixed part of a request; the payload follows it. */
+export function encodeVolumeRequest(request: VolumeRequest): Uint8Array {
+  const head = new Uint8Array(VOLUME_REQUEST_BYTES);
+  writeU32(head, 0, VOLUME_MAGIC);
+  writeU16(head, 4, volumeCommands[request.command]);
+  writeU16(head, 6, request.sync ? 1 : 0);
+  writeU32(head, 8, request.cid);
+  writeU32(head, 12, request.object);
+  writeSize(head, 16, request.epoch);
+  writeSize(head, 24, request.offset);
+  writeU32(head, 32, request.lengthBytes);
+  writeU32(head, 36, request.token);
+  writeU64(head, 40, request.hash);
+  writeU32(head, 48, request.payload.byteLength);
+  return head;
+}
+
+/** The fixed part of a response; the payload follows it. */
+export function encodeVolumeResponse(response: VolumeResponse): Uint8Array {
+  const head = new Uint8Array(VOLUME_RESPONSE_BYTES);
+  writeU32(head, 0, VOLUME_MAGIC);
+  writeU16(head, 4, volumeCommands[response.command]);
+  writeU32(head, 8, response.cid);
+  writeU32(head, 12, response.result);
+  writeU64(head, 16, response.hash);
+  writeU32(head, 24, response.payload.byteLength);
+  return head;
+}
+
+/** Why bytes are not this protocol. */
+export type VolumeReject = "bad-magic" | "unknown-command" | "frame-too-large";
+
+/** What a chunk of bytes completed. After a reject nothing more comes out of the decoder. */
+export interface DecodedVolumeFrames<Frame> {
+  readonly frames: readonly Frame[];
+  readonly reject?: VolumeReject;
+}
+
+/** Lends the memory for a payload that comes in several chunks; it need not be zeros. */
+type Take = (lengthBytes: number) => Uint8Array;
+
+const takeNew: Take = (lengthBytes) => new Uint8Array(lengthBytes);
+
+interface Shape<Frame extends { readonly payload: Uint8Array }> {
+  readonly headBytes: number;
+  /** Where the payload's length stands. */
+  readonly lengthAt: number;
+  readonly parse: (head: Uint8Array, command: VolumeCommand, payload: Uint8Array) => Frame;
+}
+
+/**
+ * Cuts a byte stream into frames, wherever the chunks are split. Takes ownership of the chunks: a
+ * payload within one chunk is a view of it.
+ */
+class FrameDecoder<Frame extends { readonly payload: Uint8Array }> {
+  readonly #shape: Shape<Frame>;
+  readonly #take: Take;
+  readonly #head: Uint8Array;
+  #headFill = 0;
+  #frame: Frame | undefined;
+  #payloadFill = 0;
+  #reject: VolumeReject | undefined;
+  #chunk: Uint8Array = empty;
+  #at = 0;
+
+  constructor(shape: Shape<Frame>, take: Take) {
+    this.#shape = shape;
+    this.#take = take;
+    this.#head = new Uint8Array(shape.headBytes);
+  }
+
+  /** Whether a frame has begun that is not complete. */
+  get isWithinFrame(): boolean {
+    return this.#headFill > 0 || this.#frame !== undefined;
+  }
+
+  /** The frames that this chunk completes, in order, and why the stream is no good if so. */
+  push(chunk: Uint8Array): DecodedVolumeFrames<Frame> {
+    const frames: Frame[] = [];
+    this.#chunk = chunk;
+    this.#at = 0;
+    while (this.#at < chunk.byteLength && this.#reject === undefined) {
+      const frame = this.#frame === undefined ? this.#takeHead() : this.#takePayload(this.#frame);
+      if (frame !== undefined) frames.push(frame);
+    }
+    this.#chunk = empty;
+    return this.#reject === undefined ? { frames } : { frames, reject: this.#reject };
+  }
+
+  #takeHead(): Frame | undefined {
+    const missing = this.#shape.headBytes - this.#headFill;
+    const part = this.#chunk.subarray(this.#at, this.#at + missing);
+    this.#head.set(part, this.#headFill);
+    this.#headFill += part.byteLength;
+    this.#at += part.byteLength;
+    if (part.byteLength < missing) return undefined;
+    this.#headFill = 0;
+    const command = names.get(readU16(this.#head, 4));
+    const due = readU32(this.#head, this.#shape.lengthAt);
+    if (readU32(this.#head, 0) !== VOLUME_MAGIC) this.#reject = "bad-magic";
+    else if (command === undefined) this.#reject = "unknown-command";
+    else if (due > PAYLOAD_BYTES_MAX) this.#reject = "frame-too-large";
+    if (command === undefined || this.#reject !== undefined) return undefined;
+    if (this.#chunk.byteLength - this.#at >= due) {
+      const payload = this.#chunk.subarray(this.#at, this.#at + due);
+      this.#at += due;
+      return this.#shape.parse(this.#head, command, payload);
+    }
+    this.#frame = this.#shape.parse(this.#head, command, this.#take(due));
+    this.#payloadFill = 0;
+    return undefined;
+  }
+
+  #takePayload(frame: Frame): Frame | undefined {
+    const { payload } = frame;
+    const missing = payload.byteLength - this.#payloadFill;
+    assert(missing > 0, "a frame without a missing payload is complete");
+    const part = this.#chunk.subarray(this.#at, this.#at + missing);
+    payload.set(part, this.#payloadFill);
+    this.#payloadFill += part.byteLength;
+    this.#at += part.byteLength;
+    if (part.byteLength < missing) return undefined;
+    this.#frame = undefined;
+    return frame;
+  }
+}
+
+const empty = new Uint8Array(0);
+
+/** What a server reads. */
+export class VolumeRequestDecoder extends FrameDecoder<VolumeRequest> {
+  constructor(take = takeNew) {
+    const shape: Shape<VolumeRequest> = {
+      headBytes: VOLUME_REQUEST_BYTES,
+      lengthAt: 48,
+      parse: (head, command, payload) => ({
+        command,
+        cid: readU32(head, 8),
+        sync: readU16(head, 6) !== 0,
+        object: readU32(head, 12),
+        epoch: readSize(head, 16),
+        offset: readOffset(head, 24),
+        lengthBytes: readU32(head, 32),
+        token: readU32(head, 36),
+        hash: readU64(head, 40),
+        payload,
+      }),
+    };
+    super(shape, take);
+  }
+}
+
+/** What a client reads. */
+export class VolumeResponseDecoder extends FrameDecoder<VolumeResponse> {
+  constructor(take = takeNew) {
+    const shape: Shape<VolumeResponse> = {
+      headBytes: VOLUME_RESPONSE_BYTES,
+      lengthAt: 24,
+      parse: (head, command, payload) => ({
+        command,
+        cid: readU32(head, 8),
+        result: readI32(head, 12),
+        hash: readU64(head, 16),
+        payload,
+      }),
+    };
+    super(shape, take);
+  }
+}

@@ -1,0 +1,108 @@
+// What the client library sees of one target that holds a copy of its volume. The contract stands
+// in ../README.md. An implementation over TCP lives in workloads/rawstor; simulations bring theirs.
+import type { Brand } from "#api/base/index.ts";
+
+import type { ObjectId } from "../protocol.ts";
+
+/** Id of a volume: a UUID, as that of an object. */
+export type VolumeId = ObjectId;
+
+/** Bytes under one dirty mark. */
+export const REGION_BYTES = 2 << 20;
+/** Bytes under one checksum. */
+export const CHECKSUM_BLOCK_BYTES = 4096;
+/** Data bytes whose checksums one request lists at most. */
+export const CHECKSUMS_RANGE_BYTES_MAX = 1 << 30;
+
+/** Names the time in which answered writes survive restarts of the target's process. */
+export interface Incarnation {
+  /** Kernel boot id. */
+  readonly boot: string;
+  readonly failedSyncs: number;
+}
+
+/** What a target says of itself when a connection opens. */
+export interface TargetHello {
+  readonly cluster: string;
+  readonly target: string;
+  readonly incarnation: Incarnation;
+}
+
+/** The volume's map as JSON; the target stores it with the epoch and never looks inside. */
+export type VolumeMapDocument = Readonly<Record<string, unknown>>;
+
+/** What a target knows of one volume. */
+export interface VolumeRecord {
+  readonly volume: VolumeId;
+  readonly epoch: number;
+  readonly map: VolumeMapDocument;
+  readonly objects: readonly { readonly id: ObjectId; readonly sizeBytes: number }[];
+}
+
+/** Room on a target. */
+export interface TargetSpace {
+  readonly capacityBytes: number;
+  /** The largest object that ALLOCATE takes now. */
+  readonly freeBytes: number;
+}
+
+/** Names a run of FILL_START. */
+export type FillToken = Brand<number, "FillToken">;
+
+/**
+ * One connection to one target for one volume. It lives once: after it broke, every call rejects
+ * with RAWSTOR_UNREACHABLE; open another and compare the incarnation. Nothing is repeated inside.
+ *
+ * Every call rejects with a RawstorError, by code: RAWSTOR_FENCED (another epoch is installed: see
+ * its `epoch`), RAWSTOR_DAMAGED, RAWSTOR_IO, RAWSTOR_NO_SPACE, RAWSTOR_NOT_FOUND, RAWSTOR_TIMEOUT,
+ * RAWSTOR_UNREACHABLE, RAWSTOR_REFUSED.
+ */
+export interface VolumeTarget {
+  readonly hello: TargetHello;
+  /** Whether every further call fails. */
+  readonly broken: boolean;
+  /** Sent with every call; `install` raises it. */
+  readonly epoch: number;
+  /** Durable on the target, and older epochs fenced, when it resolves. */
+  install(epoch: number, map: VolumeMapDocument): Promise<void>;
+  /** Undefined if the target knows nothing of the volume. */
+  record(): Promise<VolumeRecord | undefined>;
+  space(): Promise<TargetSpace>;
+  /** Makes an object of zeros, durably; harmless to repeat by the same client. */
+  allocate(id: ObjectId, sizeBytes: number): Promise<void>;
+  /** Grows an object, durably; harmless to repeat. */
+  resize(id: ObjectId, sizeBytes: number): Promise<void>;
+  /** Removes an object, durably. */
+  release(id: ObjectId): Promise<"released" | "missing">;
+  /** Undefined if there is no such object. */
+  open(id: ObjectId): Promise<TargetObject | undefined>;
+  close(): void;
+}
+
+/** An object opened on a {@link VolumeTarget}; it needs no closing. */
+export interface TargetObject {
+  readonly id: ObjectId;
+  readonly sizeBytes: number;
+  /** Fewer bytes than asked only at the end of the object. At most 64 MiB at a time. */
+  read(offset: number, lengthBytes: number): Promise<Uint8Array>;
+  /** All or nothing, at most 64 MiB; `payload` must not change until it resolves. */
+  write(offset: number, payload: Uint8Array, options?: { readonly sync?: boolean }): Promise<void>;
+  discard(
+    offset: number,
+    lengthBytes: number,
+    options?: { readonly sync?: boolean },
+  ): Promise<void>;
+  /** Everything answered before the call is durable when it resolves. */
+  flush(): Promise<void>;
+  /** XXH3 of each block of the range, whose borders are multiples of 4 KiB. */
+  checksums(offset: number, lengthBytes: number): Promise<BigUint64Array>;
+  /** Numbers of the regions that are marked, ascending. */
+  dirtyRegions(): Promise<readonly number[]>;
+  /** Unmarks regions: all copies are equal there. */
+  clean(regions: readonly number[]): Promise<void>;
+  startFill(): Promise<FillToken>;
+  /** Writes what was not written since `startFill`. Rejects with RAWSTOR_FILL_ENDED. */
+  fill(token: FillToken, offset: number, payload: Uint8Array): Promise<void>;
+  /** The copy is current: writes are not counted any more. */
+  endFill(token: FillToken): Promise<void>;
+}

@@ -1,0 +1,29 @@
+// One set of volumes out of two: parameters and ids tell which one is meant.
+import { csiParameters } from "#api/workload/csi.ts";
+
+import { invalid } from "../refusals.ts";
+import { parseTargetObject } from "../source.ts";
+import type { Volumes } from "./volumes.ts";
+
+/** `cluster` is undefined outside of one. */
+export function bothVolumes(published: Volumes, cluster: Volumes | undefined): Volumes {
+  const byParameters = (parameters: Readonly<Record<string, string>>): Volumes => {
+    if (csiParameters.location in parameters) return published;
+    if (cluster !== undefined) return cluster;
+    throw invalid(`parameters.${csiParameters.location} is missing: this is no pod of a cluster`);
+  };
+  const byId = (volumeId: string): Volumes =>
+    parseTargetObject(volumeId) === undefined ? (cluster ?? published) : published;
+  return {
+    canGrow: cluster !== undefined,
+    create: (wanted) => byParameters(wanted.parameters).create(wanted),
+    remove: (volumeId) => byId(volumeId).remove(volumeId),
+    get: (volumeId) => byId(volumeId).get(volumeId),
+    grow: (volumeId, sizeBytes) => byId(volumeId).grow(volumeId, sizeBytes),
+    list: () => (cluster ?? published).list(),
+    capacity: (parameters) =>
+      (csiParameters.location in parameters ? published : (cluster ?? published)).capacity(
+        parameters,
+      ),
+  };
+}

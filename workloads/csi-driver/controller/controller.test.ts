@@ -1,0 +1,219 @@
+// The controller's half on volumes in memory, and RawstorVolumes as the API server would have them.
+import { describe, expect, it } from "@jest/globals";
+
+import type { VolumeCapability } from "#api/gen/csi_pb.ts";
+import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
+import { CreateVolumeRequestSchema, ListVolumesRequestSchema } from "#api/gen/csi_pb.ts";
+import { CSI_TOPOLOGY } from "#api/workload/csi.ts";
+import { create } from "@bufbuild/protobuf";
+import type { KubeRequest } from "#workloads/platform/kube/index.ts";
+import { KubeError } from "#workloads/platform/kube/index.ts";
+
+import { parseLocation, parseTargetObject } from "../source.ts";
+import { SerialCalls } from "../serial-calls.ts";
+import { missingRoom, roomFor } from "./capacity.ts";
+import { parsePolicy } from "./parameters.ts";
+import { rawstorVolumes } from "./rawstor-volumes.ts";
+import { controllerService } from "./service.ts";
+import type { KnownVolume, Volumes } from "./volumes.ts";
+
+const MIB = 1 << 20;
+const context = {} as never;
+
+function memoryVolumes(): Volumes {
+  const all = new Map<string, KnownVolume>();
+  return {
+    canGrow: true,
+    create: ({ name, sizeBytes }) => {
+      const volume = { volumeId: name, sizeBytes, context: {} };
+      all.set(name, volume);
+      return Promise.resolve(volume);
+    },
+    remove: (id) => Promise.resolve(void all.delete(id)),
+    get: (id) => Promise.resolve(all.get(id)),
+    grow: (_, sizeBytes) => Promise.resolve(sizeBytes),
+    list: () => Promise.resolve([...all.values()]),
+    capacity: () => Promise.resolve({ totalBytes: 0, largestBytes: 0 }),
+  };
+}
+
+const capability = (mode: number, fsType = ""): VolumeCapability =>
+  ({ accessMode: { mode }, accessType: { case: "mount", value: { fsType } } }) as never;
+
+describe("CreateVolume", () => {
+  const call = (range: readonly [bigint, bigint], one = capability(1)) => {
+    const service = controllerService(memoryVolumes(), new SerialCalls());
+    const request = create(CreateVolumeRequestSchema, {
+      name: "a",
+      capacityRange: { requiredBytes: range[0], limitBytes: range[1] },
+      volumeCapabilities: [one],
+    });
+    return service.createVolume?.(request, context);
+  };
+
+  it.each([
+    [[1n, 0n], MIB],
+    [[0n, 0n], 1024 * MIB],
+    [[0n, BigInt(5 * MIB)], 5 * MIB],
+    [[BigInt(MIB) + 1n, 0n], 2 * MIB],
+  ] as const)("of %p has %d bytes", async (range, want) => {
+    expect((await call(range))?.volume?.capacityBytes).toBe(BigInt(want));
+  });
+
+  it("is reached from every node with the driver, and from no other", async () => {
+    const volume = (await call([1n, 0n]))?.volume;
+    expect(volume?.accessibleTopology).toMatchObject([{ segments: CSI_TOPOLOGY }]);
+  });
+
+  it("refuses what cannot be, naming the field", async () => {
+    await expect(call([2n, 5n])).rejects.toThrow("capacity_range");
+    await expect(call([0n, 0n], capability(5))).rejects.toThrow("want ReadWriteOnce");
+    await expect(call([0n, 0n], capability(1, "zfs"))).rejects.toThrow("ext4, xfs");
+  });
+});
+
+it("ListVolumes gives pages that end", async () => {
+  const volumes = memoryVolumes();
+  for (const name of ["a", "b", "c"]) {
+    await volumes.create({ name, sizeBytes: MIB, parameters: {} });
+  }
+  const service = controllerService(volumes, new SerialCalls());
+  const list = async (startingToken: string) =>
+    await service.listVolumes?.(
+      create(ListVolumesRequestSchema, { maxEntries: 2, startingToken }),
+      context,
+    );
+  expect((await list(""))?.nextToken).toBe("b");
+  const last = await list("b");
+  expect(last?.entries.map(({ volume }) => volume?.volumeId)).toEqual(["c"]);
+  expect(last?.nextToken).toBe("");
+  await expect(list("z")).rejects.toMatchObject({ code: "NO_TOKEN" });
+});
+
+describe("parameters of a StorageClass", () => {
+  it.each([
+    [{ copies: "9" }, "parameters.copies"],
+    [{ failureDomain: "Planet" }, "parameters.failureDomain"],
+    [{ replicas: "2" }, "parameters.replicas is unknown"],
+  ])("%p are refused", (parameters, want) => {
+    expect(() => parsePolicy(parameters)).toThrow(want);
+  });
+
+  it("become a policy", () => {
+    const metadata = { "csi.storage.k8s.io/pvc/name": "data" };
+    expect(parsePolicy({ copies: "3", failureDomain: "Zone", ...metadata })).toEqual({
+      copies: 3,
+      failureDomain: "Zone",
+    });
+  });
+});
+
+describe("room for volumes", () => {
+  const target = (name: string, free: number, spec: object = {}, zone = "a"): OstTarget =>
+    ({
+      metadata: { name },
+      spec: { nodeName: name.slice(0, 2), ...spec },
+      status: {
+        capacity: { availableBytes: free },
+        topology: { zone },
+        conditions: [{ type: "Ready", status: "True" }],
+      },
+    }) as never;
+  const targets = [
+    target("n1-a", 50),
+    target("n1-b", 80),
+    target("n2-a", 30, {}, "b"),
+    target("n3-a", 90, { maintenance: "Cordon" }),
+    target("n3-b", 90, { weight: 0 }),
+  ];
+
+  it.each([
+    [{}, 80, 30],
+    [{ copies: 1 }, 160, 80],
+    [{ copies: 3 }, 0, 0],
+    [{ failureDomain: "Target" }, 80, 50],
+    [{ failureDomain: "Zone" }, 80, 30],
+    [{ failureDomain: "Rack" }, 0, 0],
+  ] as const)("of %p is %d bytes, the largest has %d", (policy, totalBytes, largestBytes) => {
+    expect(roomFor(policy, targets)).toEqual({ totalBytes, largestBytes });
+  });
+
+  it.each([
+    [{}, 30, undefined],
+    [{}, 40, "2 hosts with 40 free wanted, there is 1: n1 has 80, n2 has 30"],
+    [{ copies: 1 }, 90, "1 host with 90 free wanted, there is none: n1 has 80, n2 has 30"],
+    [
+      { failureDomain: "Rack" },
+      1,
+      "2 racks with 1 free wanted; no rack has an OstTarget that takes volumes",
+    ],
+  ] as const)("of %p, %d bytes: %s", (policy, sizeBytes, want) => {
+    expect(missingRoom(policy, sizeBytes, targets)).toBe(want);
+  });
+});
+
+it("a claim becomes a RawstorVolume in its namespace, known when it is allocated", async () => {
+  const asked: KubeRequest[] = [];
+  let stored: Record<string, unknown> | undefined;
+  const kube = (request: KubeRequest): Promise<unknown> => {
+    asked.push(request);
+    if (request.method === "POST") {
+      if (stored !== undefined) return Promise.reject(new KubeError("KUBE_REFUSED", "there", 409));
+      const { metadata, spec } = request.body as Record<string, Record<string, unknown>>;
+      stored = { metadata: { ...metadata, namespace: "shop" }, spec };
+      return Promise.resolve(stored);
+    }
+    const conditions = [{ type: "Allocated", status: "True" }];
+    return Promise.resolve({ ...stored, status: { volumeId: "0190-id", conditions } });
+  };
+  const parameters = {
+    copies: "2",
+    "csi.storage.k8s.io/pvc/namespace": "shop",
+    "csi.storage.k8s.io/pvc/name": "data",
+  };
+  const volumes = rawstorVolumes(kube);
+  const wanted = { name: "pvc-1", sizeBytes: 64 * MIB, parameters };
+  const want = {
+    volumeId: "shop/pvc-1",
+    sizeBytes: 64 * MIB,
+    context: { volumeId: "0190-id" },
+  };
+  expect(await volumes.create(wanted)).toEqual(want);
+  expect(await volumes.create(wanted)).toEqual(want);
+  expect(asked[0]).toMatchObject({
+    path: "/apis/rawstor.io/v1alpha1/namespaces/shop/rawstorvolumes",
+    body: { spec: { size: "64Mi", policy: { redundancy: { copies: 2 } } } },
+  });
+  await expect(volumes.create({ ...wanted, sizeBytes: MIB })).rejects.toMatchObject({
+    code: "OTHER_SIZE",
+  });
+});
+
+it("objects of published targets are named as upstream names them", () => {
+  const id = "0190aaaa-bbbb-7ccc-8ddd-000000000001";
+  expect(parseTargetObject(`ost://10.0.0.1:7777/${id}`)).toMatchObject({
+    address: { host: "10.0.0.1", port: 7777 },
+    id,
+  });
+  for (const other of ["shop/pvc-1", `ost://10.0.0.1/${id}`, "ost://10.0.0.1:7777/x", ""]) {
+    expect(parseTargetObject(other)).toBeUndefined();
+  }
+  expect(parseLocation("ost://10.0.0.1:99999")).toBeUndefined();
+});
+
+it("calls for one volume take turns, those for others do not wait", async () => {
+  const serial = new SerialCalls();
+  const order: string[] = [];
+  let finish = (): void => undefined;
+  const first = serial.take("a", async () => {
+    await new Promise<void>((resolve) => (finish = resolve));
+    order.push("a1");
+    throw new Error("a1 failed");
+  });
+  const second = serial.take("a", () => Promise.resolve(order.push("a2")));
+  await serial.take("b", () => Promise.resolve(order.push("b")));
+  finish();
+  await expect(first).rejects.toThrow("a1 failed");
+  await second;
+  expect(order).toEqual(["b", "a1", "a2"]);
+});

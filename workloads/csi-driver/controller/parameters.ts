@@ -1,0 +1,42 @@
+// Parameters of a StorageClass as the policy of a RawstorVolume.
+import type { FailureDomain } from "#api/rawstor/v1alpha1/index.ts";
+import { csiParameters } from "#api/workload/csi.ts";
+
+import { invalid } from "../refusals.ts";
+
+/** Added by external-provisioner with --extra-create-metadata. */
+export const CLAIM_NAMESPACE = "csi.storage.k8s.io/pvc/namespace";
+/** The claim's name, likewise. */
+export const CLAIM_NAME = "csi.storage.k8s.io/pvc/name";
+
+const METADATA = "csi.storage.k8s.io/";
+const DOMAINS: readonly FailureDomain[] = ["Target", "Host", "Rack", "Zone"];
+
+/** What the parameters ask for. */
+export interface ClassPolicy {
+  readonly copies?: number;
+  readonly failureDomain?: FailureDomain;
+}
+
+/** The policy; throws INVALID_ARGUMENT that names the first bad parameter. */
+export function parsePolicy(parameters: Readonly<Record<string, string>>): ClassPolicy {
+  const known: readonly string[] = Object.values(csiParameters);
+  const other = Object.keys(parameters).find(
+    (name) => !known.includes(name) && !name.startsWith(METADATA),
+  );
+  if (other !== undefined) {
+    throw invalid(`parameters.${other} is unknown; there are ${known.join(", ")}`);
+  }
+  const { copies, failureDomain } = parameters;
+  const domain = DOMAINS.find((one) => one === failureDomain);
+  if (copies !== undefined && !/^[1-8]$/.test(copies)) {
+    throw invalid(`parameters.copies: "${copies}" is no number from 1 to 8`);
+  }
+  if (failureDomain !== undefined && domain === undefined) {
+    throw invalid(`parameters.failureDomain: "${failureDomain}" is none of ${DOMAINS.join(", ")}`);
+  }
+  return {
+    ...(copies === undefined ? {} : { copies: Number(copies) }),
+    ...(domain === undefined ? {} : { failureDomain: domain }),
+  };
+}

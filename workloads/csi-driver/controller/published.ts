@@ -1,0 +1,111 @@
+// Volumes as plain objects of one target, through the published protocol: for a rawstor-ost that
+// stands alone. One copy, a fixed size, and no owner in the cluster.
+import { createHash } from "node:crypto";
+
+import { csiParameters } from "#api/workload/csi.ts";
+import type { ObjectId } from "#workloads/core/ost/index.ts";
+import { parseObjectId } from "#workloads/core/ost/index.ts";
+import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
+import { OstClient, RawstorError } from "#workloads/rawstor/index.ts";
+
+import { invalid, notFound } from "../refusals.ts";
+import { parseLocation, parseTargetObject } from "../source.ts";
+import type { KnownVolume, Volumes, WantedVolume } from "./volumes.ts";
+
+/** The caller tries again, so that a target that is away is told soon. */
+const RETRY = { attempts: 3, delayMinMs: 50, delayMaxMs: 500 };
+
+/** Volumes of the targets that parameters and volume ids name; lists those that it has seen. */
+export function publishedVolumes(): Volumes {
+  const seen = new Set<string>();
+  const volumes: Volumes = {
+    canGrow: false,
+    create: async ({ name, sizeBytes, parameters }: WantedVolume) => {
+      const location = parameters[csiParameters.location] ?? "";
+      const id = idOf(name);
+      seen.add(location);
+      return await withTarget(location, async (client) => {
+        if ((await client.allocate(id, sizeBytes)) === "exists") {
+          const found = await client.spec(id);
+          if (found !== sizeBytes) throw alreadyExists(name, found ?? 0);
+        }
+        return { volumeId: `${location}/${id}`, sizeBytes, context: {} };
+      });
+    },
+    remove: async (volumeId) => {
+      const object = parseTargetObject(volumeId);
+      if (object === undefined) return;
+      await withTarget(object.location, async (client) => await client.release(object.id));
+    },
+    get: async (volumeId) => {
+      const object = parseTargetObject(volumeId);
+      if (object === undefined) return undefined;
+      const sizeBytes = await withTarget(object.location, (client) => client.spec(object.id));
+      return sizeBytes === undefined ? undefined : { volumeId, sizeBytes, context: {} };
+    },
+    grow: async (volumeId, sizeBytes) => {
+      const found = await volumes.get(volumeId);
+      if (found === undefined) throw notFound(`there is no volume ${volumeId}`);
+      if (found.sizeBytes >= sizeBytes) return found.sizeBytes;
+      const text = "objects of a published target cannot grow: use a StorageClass without location";
+      throw new GrpcFailure(status.OUT_OF_RANGE, "FIXED_SIZE", text);
+    },
+    list: async () => (await Promise.all([...seen].sort().map(volumesAt))).flat(),
+    capacity: async ({ [csiParameters.location]: location }) => {
+      if (location === undefined) return { totalBytes: 0, largestBytes: 0 };
+      return await withTarget(location, async (client) => {
+        const { usedBytes, totalBytes } = await client.info();
+        const free = Math.max(0, totalBytes - usedBytes);
+        return { totalBytes: free, largestBytes: free };
+      });
+    },
+  };
+  return volumes;
+}
+
+async function volumesAt(location: string): Promise<readonly KnownVolume[]> {
+  return await withTarget(location, async (client) => {
+    const volumes: KnownVolume[] = [];
+    for await (const id of client.listAll()) {
+      const sizeBytes = await client.spec(id);
+      if (sizeBytes === undefined) continue;
+      volumes.push({ volumeId: `${location}/${id}`, sizeBytes, context: {} });
+    }
+    return volumes;
+  });
+}
+
+async function withTarget<T>(location: string, use: (client: OstClient) => Promise<T>): Promise<T> {
+  const address = parseLocation(location);
+  if (address === undefined) {
+    throw invalid(`parameters.location: "${location}" is not ost://IP:PORT`);
+  }
+  const client = new OstClient({ address, retry: RETRY });
+  try {
+    return await use(client);
+  } catch (cause: unknown) {
+    throw cause instanceof RawstorError ? failureOf(cause) : cause;
+  } finally {
+    client.close();
+  }
+}
+
+function failureOf(cause: RawstorError): GrpcFailure {
+  const isFull = cause.code === "RAWSTOR_NO_SPACE";
+  const code = isFull ? status.RESOURCE_EXHAUSTED : status.UNAVAILABLE;
+  return new GrpcFailure(code, cause.code, cause.message, { cause });
+}
+
+/** The same name is always the same object. */
+function idOf(name: string): ObjectId {
+  const hex = createHash("sha256").update(name).digest("hex");
+  const parts = [0, 8, 12, 16, 20, 32].map((at, index, all) => hex.slice(at, all[index + 1]));
+  const id = parseObjectId(parts.slice(0, 5).join("-"));
+  if (id === undefined) throw new Error("a hash is an id");
+  return id;
+}
+
+function alreadyExists(name: string, sizeBytes: number): GrpcFailure {
+  const text = `${name} exists with ${String(sizeBytes)} bytes`;
+  return new GrpcFailure(status.ALREADY_EXISTS, "OTHER_SIZE", text);
+}

@@ -1,0 +1,137 @@
+// The Controller service of CSI: volumes are made, grown, listed and removed. Nothing is attached
+// to nodes here: a volume that is opened elsewhere is fenced off where it was, so that the
+// kubelet's calls are enough.
+import { create } from "@bufbuild/protobuf";
+
+import type { CapacityRange, Controller, CreateVolumeRequest } from "#api/gen/csi_pb.ts";
+import {
+  ControllerExpandVolumeResponseSchema,
+  ControllerGetCapabilitiesResponseSchema,
+  ControllerServiceCapability_RPC_Type as Capability,
+  CreateVolumeResponseSchema,
+  DeleteVolumeResponseSchema,
+  GetCapacityResponseSchema,
+  ListVolumesResponseSchema,
+  ValidateVolumeCapabilitiesResponseSchema,
+} from "#api/gen/csi_pb.ts";
+import { CSI_TOPOLOGY } from "#api/workload/csi.ts";
+import type { ServiceHandlers } from "#workloads/platform/grpc/index.ts";
+import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
+
+import { invalid, notFound, required, requiredUsage, usageOf } from "../refusals.ts";
+import type { SerialCalls } from "../serial-calls.ts";
+import type { KnownVolume, Volumes } from "./volumes.ts";
+
+const MIB = 1 << 20;
+const GIB = 1 << 30;
+
+const CAPABILITIES = [
+  Capability.CREATE_DELETE_VOLUME,
+  Capability.GET_CAPACITY,
+  Capability.LIST_VOLUMES,
+  Capability.SINGLE_NODE_MULTI_WRITER,
+];
+
+function capabilitiesOf({ canGrow }: Volumes): readonly Capability[] {
+  return canGrow ? [...CAPABILITIES, Capability.EXPAND_VOLUME] : CAPABILITIES;
+}
+
+/** The handlers of what is served. */
+export function controllerService(
+  volumes: Volumes,
+  serial: SerialCalls,
+): Partial<ServiceHandlers<typeof Controller>> {
+  return {
+    createVolume: async (request) => {
+      const name = required(request.name, "name");
+      const volume = await serial.take(name, () => createVolume(volumes, request));
+      return create(CreateVolumeResponseSchema, { volume: shown(volume) });
+    },
+    deleteVolume: async ({ volumeId }) => {
+      await serial.take(required(volumeId, "volume_id"), () => volumes.remove(volumeId));
+      return create(DeleteVolumeResponseSchema);
+    },
+    controllerExpandVolume: async ({ volumeId, capacityRange }) => {
+      required(volumeId, "volume_id");
+      const wanted = sizeOf(required(capacityRange, "capacity_range"));
+      const size = await serial.take(volumeId, () => volumes.grow(volumeId, wanted));
+      const grown = { capacityBytes: BigInt(size), nodeExpansionRequired: true };
+      return create(ControllerExpandVolumeResponseSchema, grown);
+    },
+    validateVolumeCapabilities: async (request) => {
+      const { volumeId, volumeCapabilities, volumeContext, parameters } = request;
+      required(volumeId, "volume_id");
+      if (volumeCapabilities.length === 0) throw invalid("volume_capabilities is missing");
+      if ((await volumes.get(volumeId)) === undefined) throw notFound(`no volume ${volumeId}`);
+      const message = volumeCapabilities.map(usageOf).find((usage) => typeof usage === "string");
+      const confirmed = { volumeContext, volumeCapabilities, parameters };
+      return create(
+        ValidateVolumeCapabilitiesResponseSchema,
+        message === undefined ? { confirmed } : { message },
+      );
+    },
+    listVolumes: async ({ maxEntries, startingToken }) =>
+      page(await volumes.list(), maxEntries, startingToken),
+    getCapacity: async ({ parameters }) => {
+      const { totalBytes, largestBytes } = await volumes.capacity(parameters);
+      return create(GetCapacityResponseSchema, {
+        availableCapacity: BigInt(totalBytes),
+        maximumVolumeSize: BigInt(largestBytes),
+      });
+    },
+    controllerGetCapabilities: () =>
+      Promise.resolve(
+        create(ControllerGetCapabilitiesResponseSchema, {
+          capabilities: capabilitiesOf(volumes).map((type) => ({
+            type: { case: "rpc" as const, value: { type } },
+          })),
+        }),
+      ),
+  };
+}
+
+async function createVolume(volumes: Volumes, request: CreateVolumeRequest): Promise<KnownVolume> {
+  const { name, parameters, volumeCapabilities, volumeContentSource } = request;
+  if (volumeCapabilities.length === 0) throw invalid("volume_capabilities is missing");
+  volumeCapabilities.forEach(requiredUsage);
+  if (volumeContentSource !== undefined) {
+    throw invalid(
+      "volume_content_source: volumes start blank, clones and snapshots are not served",
+    );
+  }
+  return await volumes.create({ name, sizeBytes: sizeOf(request.capacityRange), parameters });
+}
+
+/** Whole MiB; 1 GiB if nothing is said. */
+function sizeOf(range: CapacityRange | undefined): number {
+  const least = Number(range?.requiredBytes ?? 0n);
+  const most = Number(range?.limitBytes ?? 0n);
+  if (least < 0 || most < 0) throw invalid("capacity_range is negative");
+  const wanted = Math.ceil((least || Math.min(GIB, most || GIB)) / MIB) * MIB;
+  if (most === 0 || wanted <= most) return wanted;
+  const text = `capacity_range: sizes are whole MiB, and none is within the limit of ${most}`;
+  throw new GrpcFailure(status.OUT_OF_RANGE, "NO_SIZE", text);
+}
+
+/** Pods with the volume run only on nodes that have the driver. */
+function shown({ volumeId, sizeBytes, context }: KnownVolume) {
+  return {
+    ...{ volumeId, capacityBytes: BigInt(sizeBytes), volumeContext: { ...context } },
+    accessibleTopology: [{ segments: CSI_TOPOLOGY }],
+  };
+}
+
+/** The token is the id of the last volume before the page. */
+function page(all: readonly KnownVolume[], maxEntries: number, token: string) {
+  if (maxEntries < 0) throw invalid("max_entries is negative");
+  const at = token === "" ? 0 : all.findIndex(({ volumeId }) => volumeId === token) + 1;
+  if (token !== "" && at === 0) {
+    throw new GrpcFailure(status.ABORTED, "NO_TOKEN", `starting_token: no volume ${token}`);
+  }
+  const entries = all.slice(at, maxEntries === 0 ? undefined : at + maxEntries);
+  const isLast = at + entries.length >= all.length;
+  return create(ListVolumesResponseSchema, {
+    entries: entries.map((volume) => ({ volume: shown(volume) })),
+    nextToken: isLast ? "" : (entries.at(-1)?.volumeId ?? ""),
+  });
+}

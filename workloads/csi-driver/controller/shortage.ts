@@ -1,0 +1,145 @@
+// Tells the owner of a claim why there is no room for it. A pod whose claim waits for its first
+// consumer gets no node then, the driver is never asked for the volume, and the scheduler says only
+// that free storage is short. So the claims of pods that failed to be scheduled are looked at, and
+// each that is too large for its class gets an Event.
+import { createHash } from "node:crypto";
+
+import type { Logger } from "#api/base/index.ts";
+import { errorMessage } from "#api/base/index.ts";
+import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
+import { CSI_DRIVER_NAME, csiParameters } from "#api/workload/csi.ts";
+import type { KubeClient } from "#workloads/platform/kube/index.ts";
+import { KubeError } from "#workloads/platform/kube/index.ts";
+
+import { missingRoom } from "./capacity.ts";
+import { parsePolicy } from "./parameters.ts";
+import { bytesOf } from "./quantity.ts";
+
+const LOOK_MS = 20_000;
+/** Pods that are looked at each time, those that failed last. */
+const PODS_MAX = 50;
+const FAILED =
+  "/api/v1/events?fieldSelector=reason%3DFailedScheduling%2CinvolvedObject.kind%3DPod&limit=500";
+
+interface Named {
+  readonly metadata: { readonly name: string; readonly namespace: string; readonly uid: string };
+}
+
+interface Event {
+  readonly involvedObject: { readonly namespace?: string; readonly name?: string };
+}
+
+interface Pod extends Named {
+  readonly spec: {
+    readonly nodeName?: string;
+    readonly volumes?: readonly {
+      readonly name: string;
+      readonly persistentVolumeClaim?: { readonly claimName: string };
+      readonly ephemeral?: unknown;
+    }[];
+  };
+}
+
+interface Claim extends Named {
+  readonly spec: {
+    readonly storageClassName?: string;
+    readonly volumeName?: string;
+    readonly resources?: { readonly requests?: { readonly storage?: string } };
+  };
+}
+
+interface StorageClass {
+  readonly provisioner: string;
+  readonly parameters?: Readonly<Record<string, string>>;
+}
+
+/** Looks until the returned function is called. */
+export function watchShortages(kube: KubeClient, log: Logger): () => void {
+  let isLooking = false;
+  const look = async (): Promise<void> => {
+    if (isLooking) return;
+    isLooking = true;
+    try {
+      await tellShortages(kube, new Date());
+    } catch (cause: unknown) {
+      log.warn("claims without room were not looked at", { error: errorMessage(cause) });
+    }
+    isLooking = false;
+  };
+  const timer = setInterval(() => void look(), LOOK_MS).unref();
+  return () => clearInterval(timer);
+}
+
+/** One look. Replicas may do so at once: the same shortage is the same Event. */
+export async function tellShortages(kube: KubeClient, now: Date): Promise<void> {
+  const { items } = (await kube({ method: "GET", path: FAILED })) as {
+    readonly items: readonly Event[];
+  };
+  const pods = new Set(
+    items.map(({ involvedObject: { namespace = "", name = "" } }) => `${namespace}/pods/${name}`),
+  );
+  for (const path of [...pods].slice(-PODS_MAX)) {
+    const pod = (await found(kube, `/api/v1/namespaces/${path}`)) as Pod | undefined;
+    if (pod === undefined || pod.spec.nodeName !== undefined) continue;
+    for (const claim of await claimsOf(kube, pod)) await tell(kube, claim, now);
+  }
+}
+
+async function claimsOf(kube: KubeClient, { metadata, spec }: Pod): Promise<readonly Claim[]> {
+  const names = (spec.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }) => {
+    if (ephemeral !== undefined) return [`${metadata.name}-${name}`];
+    return persistentVolumeClaim === undefined ? [] : [persistentVolumeClaim.claimName];
+  });
+  const claims: Claim[] = [];
+  for (const name of names) {
+    const path = `/api/v1/namespaces/${metadata.namespace}/persistentvolumeclaims/${name}`;
+    const claim = (await found(kube, path)) as Claim | undefined;
+    if (claim !== undefined && claim.spec.volumeName === undefined) claims.push(claim);
+  }
+  return claims;
+}
+
+async function tell(kube: KubeClient, claim: Claim, now: Date): Promise<void> {
+  const { storageClassName = "", resources } = claim.spec;
+  if (storageClassName === "") return;
+  const path = `/apis/storage.k8s.io/v1/storageclasses/${storageClassName}`;
+  const one = (await found(kube, path)) as StorageClass | undefined;
+  const { provisioner, parameters = {} } = one ?? {};
+  if (provisioner !== CSI_DRIVER_NAME || csiParameters.location in parameters) return;
+  const { items } = (await kube({
+    method: "GET",
+    path: "/apis/rawstor.io/v1alpha1/osttargets",
+  })) as { readonly items: readonly OstTarget[] };
+  const sizeBytes = bytesOf(resources?.requests?.storage ?? "");
+  const message = missingRoom(parsePolicy(parameters), sizeBytes, items);
+  if (message !== undefined) await record(kube, claim, message, now);
+}
+
+async function record(kube: KubeClient, claim: Claim, message: string, now: Date): Promise<void> {
+  const { name, namespace, uid } = claim.metadata;
+  const digest = createHash("sha256").update(`${uid} ${message}`).digest("hex").slice(0, 16);
+  const body = {
+    apiVersion: "v1",
+    kind: "Event",
+    metadata: { name: `${name.slice(0, 200)}.${digest}`, namespace },
+    involvedObject: { apiVersion: "v1", kind: "PersistentVolumeClaim", name, namespace, uid },
+    ...{ type: "Warning", reason: "NoRoom", message: message.slice(0, 1024), count: 1 },
+    ...{ firstTimestamp: now.toISOString(), lastTimestamp: now.toISOString() },
+    source: { component: CSI_DRIVER_NAME },
+  };
+  try {
+    await kube({ method: "POST", path: `/api/v1/namespaces/${namespace}/events`, body });
+  } catch (cause: unknown) {
+    // It was told before, and is told again when the API server has forgotten it.
+    if (!(cause instanceof KubeError && cause.status === 409)) throw cause;
+  }
+}
+
+async function found(kube: KubeClient, path: string): Promise<unknown> {
+  try {
+    return await kube({ method: "GET", path });
+  } catch (cause: unknown) {
+    if (cause instanceof KubeError && cause.status === 404) return undefined;
+    throw cause;
+  }
+}

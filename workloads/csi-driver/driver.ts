@@ -1,0 +1,91 @@
+// The driver put together: CSI on a Unix socket, for the controller, for a node, or for both.
+import { rm } from "node:fs/promises";
+
+import type { Logger } from "#api/base/index.ts";
+import { Controller, Identity, Node } from "#api/gen/csi_pb.ts";
+import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
+import { podKubeClient } from "#workloads/platform/kube/index.ts";
+
+import { bothVolumes } from "./controller/both.ts";
+import { publishedVolumes } from "./controller/published.ts";
+import { rawstorVolumes } from "./controller/rawstor-volumes.ts";
+import { controllerService } from "./controller/service.ts";
+import { watchShortages } from "./controller/shortage.ts";
+import { identityService } from "./identity.ts";
+import { KeeperClient } from "./keeper/client.ts";
+import { startRegistration } from "./node/registration.ts";
+import { nodeService } from "./node/service.ts";
+import { NodeVolumes } from "./node/volumes.ts";
+import { addPart } from "./services.ts";
+import { openSource } from "./source.ts";
+import { SerialCalls } from "./serial-calls.ts";
+
+const CALLS_END_MS = 5000;
+
+/** What to serve, and where. */
+export interface DriverOptions {
+  readonly mode: "controller" | "node" | "all";
+  readonly socket: string;
+  readonly keeperSocket: string;
+  readonly node: string;
+  /** The kubelet's folder for sockets of plugins. Absent: it is told by another program. */
+  readonly registry?: string | undefined;
+  readonly log: Logger;
+  /** Of the process: names the API server. */
+  readonly env: Readonly<Record<string, string | undefined>>;
+}
+
+/** A driver that answers. */
+export interface RunningDriver {
+  /** Ends its calls and leaves volumes to the next process. */
+  close(): Promise<void>;
+}
+
+/** Takes over this node's volumes, then answers. Rejects without a keeper. */
+export async function startDriver(options: DriverOptions): Promise<RunningDriver> {
+  const { mode, log } = options;
+  const volumes = mode === "controller" ? undefined : await restoredVolumes(options);
+  const kube = podKubeClient(options.env);
+  const allVolumes = bothVolumes(publishedVolumes(), kube && rawstorVolumes(kube));
+  const serial = new SerialCalls();
+  const onFailure = (call: string, error: string): void => log.warn(`${call} failed`, { error });
+  await rm(options.socket, { force: true });
+  const server = await startGrpcServer({ listen: { path: options.socket } }, (services) => {
+    addPart(
+      services,
+      Identity,
+      identityService(() => true),
+      onFailure,
+    );
+    if (mode !== "node") {
+      addPart(services, Controller, controllerService(allVolumes, serial), onFailure);
+    }
+    if (volumes !== undefined) {
+      const handlers = nodeService({ nodeName: options.node, volumes, serial });
+      addPart(services, Node, handlers, onFailure);
+    }
+  });
+  const { registry: folder, socket: endpoint } = options;
+  const registration =
+    folder === undefined ? undefined : await startRegistration({ folder, endpoint, log });
+  const unwatch = mode === "node" || kube === undefined ? undefined : watchShortages(kube, log);
+  return {
+    close: async () => {
+      unwatch?.();
+      await registration?.close(CALLS_END_MS);
+      await server.close(CALLS_END_MS);
+      await volumes?.leave();
+    },
+  };
+}
+
+async function restoredVolumes({ keeperSocket, node, log }: DriverOptions): Promise<NodeVolumes> {
+  const keeper = new KeeperClient(keeperSocket);
+  const volumes = new NodeVolumes({
+    keeper,
+    open: (volumeId, context, isResumed) => openSource(volumeId, context, { node, isResumed }),
+    log,
+  });
+  await volumes.restore();
+  return volumes;
+}

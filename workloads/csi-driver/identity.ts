@@ -1,0 +1,39 @@
+// The Identity service of CSI.
+import { create } from "@bufbuild/protobuf";
+
+import type { Identity } from "#api/gen/csi_pb.ts";
+import {
+  GetPluginCapabilitiesResponseSchema,
+  GetPluginInfoResponseSchema,
+  PluginCapability_Service_Type as Service,
+  PluginCapability_VolumeExpansion_Type as Expansion,
+  ProbeResponseSchema,
+} from "#api/gen/csi_pb.ts";
+import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
+import type { ServiceHandlers } from "#workloads/platform/grpc/index.ts";
+
+/** Of the driver's answers; the image's tag tells which build it is. */
+const VERSION = "0.1.0";
+
+/** The handlers. `isReady`: calls can be served. */
+export function identityService(isReady: () => boolean): ServiceHandlers<typeof Identity> {
+  return {
+    getPluginInfo: () =>
+      Promise.resolve(
+        create(GetPluginInfoResponseSchema, { name: CSI_DRIVER_NAME, vendorVersion: VERSION }),
+      ),
+    getPluginCapabilities: () =>
+      Promise.resolve(
+        create(GetPluginCapabilitiesResponseSchema, {
+          capabilities: [
+            { type: { case: "service", value: { type: Service.CONTROLLER_SERVICE } } },
+            {
+              type: { case: "service", value: { type: Service.VOLUME_ACCESSIBILITY_CONSTRAINTS } },
+            },
+            { type: { case: "volumeExpansion", value: { type: Expansion.ONLINE } } },
+          ],
+        }),
+      ),
+    probe: () => Promise.resolve(create(ProbeResponseSchema, { ready: isReady() })),
+  };
+}

@@ -1,0 +1,51 @@
+// The driver's side of the keeper.
+import { request } from "node:http";
+
+import type { Held } from "./held.ts";
+import { HELD_PATH } from "./held.ts";
+
+const ANSWER_MS = 5000;
+
+/** Calls reject if the keeper is away or refuses. */
+export class KeeperClient {
+  readonly #socket: string;
+
+  constructor(socket: string) {
+    this.#socket = socket;
+  }
+
+  /** Everything that it holds. */
+  async list(): Promise<readonly Held[]> {
+    return JSON.parse(await this.#ask("GET", HELD_PATH)) as readonly Held[];
+  }
+
+  /** Gives it a copy of a descriptor of this process. */
+  async hold(held: Held): Promise<void> {
+    await this.#ask("PUT", HELD_PATH, JSON.stringify(held));
+  }
+
+  /** It closes its copy. */
+  async drop(name: string): Promise<void> {
+    await this.#ask("DELETE", `${HELD_PATH}?name=${encodeURIComponent(name)}`);
+  }
+
+  #ask(method: string, path: string, body?: string): Promise<string> {
+    return new Promise((resolve, reject) => {
+      const asked = request(
+        { socketPath: this.#socket, method, path, timeout: ANSWER_MS },
+        (response) => {
+          let text = "";
+          response.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
+          response.on("error", reject);
+          response.on("end", () => {
+            if ((response.statusCode ?? 500) < 300) resolve(text);
+            else reject(new Error(`keeper: ${text.trim()}`));
+          });
+        },
+      );
+      asked.on("timeout", () => asked.destroy(new Error("the keeper does not answer")));
+      asked.on("error", reject);
+      asked.end(body);
+    });
+  }
+}

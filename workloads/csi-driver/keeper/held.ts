@@ -1,0 +1,43 @@
+// What the keeper and the driver say to each other: JSON over HTTP on a Unix socket of the node.
+//
+// | request | answer |
+// |---|---|
+// | GET /held | 200, a list of Held |
+// | PUT /held, a Held | 204 once the keeper has its own copy of the descriptor |
+// | DELETE /held?name=NAME | 204 once it has closed it, or had none |
+
+/** A descriptor of /dev/fuse that carries a volume. */
+export interface Held {
+  /** What the kernel calls the loop device. */
+  readonly name: string;
+  /** Process that has the descriptor, and its number there. */
+  readonly pid: number;
+  readonly fd: number;
+  /** The block device, such as /dev/loop0. */
+  readonly path: string;
+  readonly volumeId: string;
+  /** Of the volume, as CSI has it: where its data is. */
+  readonly context: Readonly<Record<string, string>>;
+  /** The process had answered every request when it let the volume go. */
+  readonly isIdle?: boolean;
+}
+
+/** The only resource. */
+export const HELD_PATH = "/held";
+/** Far more than a context may have. */
+export const HELD_BYTES_MAX = 64 * 1024;
+
+/** The value in `text`; throws if it is none. */
+export function parseHeld(text: string): Held {
+  const value: unknown = JSON.parse(text);
+  if (!isHeld(value)) throw new Error("want name, pid, fd, path, volumeId and context");
+  return value;
+}
+
+function isHeld(value: unknown): value is Held {
+  if (typeof value !== "object" || value === null) return false;
+  const { name, pid, fd, path, volumeId, context } = value as Record<string, unknown>;
+  const texts = [name, path, volumeId].every((text) => typeof text === "string" && text !== "");
+  const numbers = [pid, fd].every((number) => Number.isSafeInteger(number));
+  return texts && numbers && typeof context === "object" && context !== null;
+}

@@ -1,0 +1,102 @@
+// The keeper: holds a copy of every descriptor that carries a volume of this node, so that neither
+// a crash nor an upgrade of the driver ends it. It knows nothing about volumes and changes seldom.
+import { closeSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { createServer } from "node:http";
+
+import type { Logger } from "#api/base/index.ts";
+import { errorMessage } from "#api/base/index.ts";
+import { takeDescriptor } from "#workloads/platform/kernel/index.ts";
+
+import type { Held } from "./held.ts";
+import { HELD_BYTES_MAX, HELD_PATH, parseHeld } from "./held.ts";
+
+/** Where to answer, and when to give up on the driver. */
+export interface KeeperOptions {
+  /** Path of the Unix socket; one that is left over is replaced. */
+  readonly socket: string;
+  /** Without a word from the driver for so long, every volume is let go. */
+  readonly absenceMs: number;
+  readonly log: Logger;
+}
+
+/** A keeper that answers. */
+export interface RunningKeeper {
+  /** Lets go of everything: volumes whose driver is away as well end with it. */
+  close(): Promise<void>;
+}
+
+/** Starts to answer. Throws what the system says if it cannot listen. */
+export async function startKeeper(options: KeeperOptions): Promise<RunningKeeper> {
+  const held = new Map<string, Held>();
+  const letGo = (name: string): void => {
+    const found = held.get(name);
+    if (found !== undefined) closeSync(found.fd);
+    held.delete(name);
+  };
+  const letAllGo = (): void => {
+    if (held.size === 0) return;
+    options.log.error("no driver returned: its volumes fail", { volumes: [...held.keys()] });
+    for (const name of [...held.keys()]) letGo(name);
+  };
+  const absence = setTimeout(letAllGo, options.absenceMs);
+  const server = createServer((request, response) => {
+    absence.refresh();
+    answer({ held, letGo }, request, response).catch((cause: unknown) => {
+      const message = errorMessage(cause);
+      options.log.warn("refused a request of the driver", { error: message });
+      response.writeHead(400, { "content-type": "text/plain" }).end(`${message}\n`);
+    });
+  });
+  await rm(options.socket, { force: true });
+  await new Promise<void>((resolve, reject) => {
+    server.once("error", reject);
+    server.listen(options.socket, resolve);
+  });
+  return {
+    close: async () => {
+      clearTimeout(absence);
+      server.closeAllConnections();
+      await new Promise((resolve) => server.close(resolve));
+      for (const name of [...held.keys()]) letGo(name);
+    },
+  };
+}
+
+async function answer(
+  state: { readonly held: Map<string, Held>; readonly letGo: (name: string) => void },
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const url = new URL(request.url ?? "", "http://keeper");
+  if (url.pathname !== HELD_PATH) throw new Error(`there is only ${HELD_PATH}`);
+  switch (request.method) {
+    case "GET":
+      response.writeHead(200, { "content-type": "application/json" });
+      response.end(JSON.stringify([...state.held.values()]));
+      return;
+    case "PUT": {
+      const wanted = parseHeld(await bodyOf(request));
+      const fd = takeDescriptor(wanted.pid, wanted.fd);
+      state.letGo(wanted.name);
+      state.held.set(wanted.name, { ...wanted, pid: process.pid, fd });
+      break;
+    }
+    case "DELETE":
+      state.letGo(url.searchParams.get("name") ?? "");
+      break;
+    default:
+      throw new Error("want GET, PUT or DELETE");
+  }
+  response.writeHead(204).end();
+}
+
+async function bodyOf(request: IncomingMessage): Promise<string> {
+  let text = "";
+  for await (const chunk of request.setEncoding("utf8")) {
+    text += String(chunk);
+    if (text.length > HELD_BYTES_MAX) throw new Error("the request is too long");
+  }
+  return text;
+}

@@ -1,0 +1,58 @@
+// Makes file systems as large as their devices. XFS grows only while it is mounted. ext4 does so
+// too, but a mounted one needs CAP_SYS_RESOURCE, which the containers of some hosts lack: there it
+// grows before it is mounted.
+import { mayUseReservedResources } from "#workloads/platform/kernel/index.ts";
+
+import { notNow } from "../refusals.ts";
+import type { FileSystem } from "./file-system.ts";
+import { firstBytes, run } from "./file-system.ts";
+
+/** Both leave a last group out that is too small for its own tables, which take less than this. */
+const REST_BYTES_MAX = 8 << 20;
+const SUPERBLOCK_AT = 1024;
+const HAS_64_BITS = 0x80;
+
+/** Bytes that a file system takes up, by the first bytes of its device. */
+export function fileSystemBytes(device: Buffer, type: FileSystem): number {
+  if (type === "xfs") return device.readUInt32BE(4) * Number(device.readBigUInt64BE(8));
+  const at = (offset: number): number => device.readUInt32LE(SUPERBLOCK_AT + offset);
+  const high = (at(0x60) & HAS_64_BITS) === 0 ? 0 : at(0x150);
+  return (high * 2 ** 32 + at(4)) * 2 ** (10 + at(24));
+}
+
+/** Whether a file system leaves out so much of its device that it can grow. */
+export async function canGrow(
+  device: string,
+  deviceBytes: number,
+  type: FileSystem,
+): Promise<boolean> {
+  return deviceBytes - fileSystemBytes(await firstBytes(device), type) > REST_BYTES_MAX;
+}
+
+/** Whether this process may grow a file system of this type while it is mounted. */
+export function growsMounted(type: FileSystem): boolean {
+  return type === "xfs" || mayUseReservedResources();
+}
+
+/** Grows an ext4 file system that is not mounted. */
+export async function growUnmounted(device: string): Promise<void> {
+  // resize2fs wants a full check just before.
+  await run("e2fsck", ["-f", "-p", device], [0, 1]);
+  await run("resize2fs", [device]);
+}
+
+/** Grows a mounted file system; throws FAILED_PRECONDITION where that is not allowed. */
+export async function growMounted(
+  device: string,
+  mountPoint: string,
+  type: FileSystem,
+): Promise<void> {
+  if (!growsMounted(type)) {
+    throw notNow(
+      "this node does not let containers grow a mounted ext4 (CAP_SYS_RESOURCE): " +
+        "it grows when the pods that use the volume are started again",
+    );
+  }
+  if (type === "xfs") await run("xfs_growfs", [mountPoint]);
+  else await run("resize2fs", [device]);
+}

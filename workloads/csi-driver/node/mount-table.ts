@@ -1,0 +1,52 @@
+// What is mounted where, from the kernel's table. Nothing here touches a file system, which could
+// hang.
+import { readFile } from "node:fs/promises";
+
+/** A mount point. */
+export interface MountPoint {
+  readonly path: string;
+  readonly type: string;
+  /** What was mounted, such as /dev/loop0. */
+  readonly source: string;
+  /** What of it is seen here: / or, of a bound file, its path there. */
+  readonly root: string;
+  readonly isReadOnly: boolean;
+}
+
+/** The topmost mount at a path, if there is one. */
+export async function mountAt(path: string): Promise<MountPoint | undefined> {
+  return parseMounts(await readFile("/proc/self/mountinfo", "utf8")).findLast(
+    (mount) => mount.path === path,
+  );
+}
+
+/** Where else than at these paths a block device is mounted, or itself bound to. */
+export async function otherMounts(
+  device: string,
+  paths: readonly string[],
+): Promise<readonly string[]> {
+  const node = device.slice("/dev".length);
+  return parseMounts(await readFile("/proc/self/mountinfo", "utf8"))
+    .filter(({ source, root, type }) => source === device || (type === "devtmpfs" && root === node))
+    .map(({ path }) => path)
+    .filter((path) => !paths.includes(path));
+}
+
+/** The lines of /proc/self/mountinfo (proc(5)), lowest mounts first. */
+export function parseMounts(text: string): readonly MountPoint[] {
+  return text.split("\n").flatMap((line) => {
+    const [left = "", right = ""] = line.split(" - ", 2);
+    const [, , , root = "", path, options = ""] = left.split(" ");
+    const [type = "", source = "", superOptions = ""] = right.split(" ");
+    if (path === undefined) return [];
+    const isReadOnly = [options, superOptions].some((one) => one.split(",").includes("ro"));
+    return [{ path: unescape(path), type, source: unescape(source), root, isReadOnly }];
+  });
+}
+
+/** Blanks and the like are written in octal. */
+function unescape(text: string): string {
+  return text.replace(/\\([0-7]{3})/g, (_, octal: string) =>
+    String.fromCharCode(Number.parseInt(octal, 8)),
+  );
+}

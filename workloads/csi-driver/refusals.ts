@@ -1,0 +1,65 @@
+// Failures of CSI calls in the words of the specification, and what every call checks.
+import type { VolumeCapability } from "#api/gen/csi_pb.ts";
+import { VolumeCapability_AccessMode_Mode as Mode } from "#api/gen/csi_pb.ts";
+import type { FileSystem } from "./node/file-system.ts";
+import { FILE_SYSTEMS } from "./node/file-system.ts";
+import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
+
+/** A request lacks something or has something impossible; names the field. */
+export function invalid(message: string): GrpcFailure {
+  return new GrpcFailure(status.INVALID_ARGUMENT, "INVALID", message);
+}
+
+/** There is no such volume, node or path. */
+export function notFound(message: string): GrpcFailure {
+  return new GrpcFailure(status.NOT_FOUND, "NOT_FOUND", message);
+}
+
+/** Something else has to change first. */
+export function notNow(message: string): GrpcFailure {
+  return new GrpcFailure(status.FAILED_PRECONDITION, "NOT_NOW", message);
+}
+
+/** The value of a field; throws INVALID_ARGUMENT if it is empty. */
+export function required<T>(value: T | undefined, field: string): T & {} {
+  if (value === undefined || value === null || value === "") throw invalid(`${field} is missing`);
+  return value;
+}
+
+/** How a volume is to be used. */
+export type Usage = {
+  /** By one pod only (ReadWriteOncePod). */
+  readonly isExclusive: boolean;
+} & (
+  | { readonly kind: "block" }
+  | { readonly kind: "mount"; readonly type: FileSystem; readonly flags: readonly string[] }
+);
+
+const MODES: readonly Mode[] = [
+  Mode.SINGLE_NODE_WRITER,
+  Mode.SINGLE_NODE_READER_ONLY,
+  Mode.SINGLE_NODE_SINGLE_WRITER,
+  Mode.SINGLE_NODE_MULTI_WRITER,
+];
+
+/** What a capability asks for, or why it cannot be. */
+export function usageOf(capability: VolumeCapability | undefined): Usage | string {
+  const mode = capability?.accessMode?.mode;
+  if (mode === undefined || mode === Mode.UNKNOWN) return "access_mode is missing";
+  if (!MODES.includes(mode)) return "a volume is used on one node at a time: want ReadWriteOnce";
+  const { accessType } = capability ?? {};
+  const isExclusive = mode === Mode.SINGLE_NODE_SINGLE_WRITER;
+  if (accessType?.case === "block") return { kind: "block", isExclusive };
+  if (accessType?.case !== "mount") return "access_type is missing";
+  const wanted = accessType.value.fsType || "ext4";
+  const type = FILE_SYSTEMS.find((one) => one === wanted);
+  if (type === undefined) return `fs_type ${wanted} is none of ${FILE_SYSTEMS.join(", ")}`;
+  return { kind: "mount", isExclusive, type, flags: accessType.value.mountFlags };
+}
+
+/** As {@link usageOf}; throws INVALID_ARGUMENT if it cannot be. */
+export function requiredUsage(capability: VolumeCapability | undefined): Usage {
+  const usage = usageOf(required(capability, "volume_capability"));
+  if (typeof usage === "string") throw invalid(`volume_capability: ${usage}`);
+  return usage;
+}

@@ -1,0 +1,38 @@
+// Registers CSI services of which this driver serves a part: the specification answers
+// UNIMPLEMENTED for the rest, and its capabilities say which.
+import type { DescService } from "@bufbuild/protobuf";
+
+import { errorMessage } from "#api/base/index.ts";
+import type { GrpcServices, ServiceHandlers } from "#workloads/platform/grpc/index.ts";
+import { addService, GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
+
+type AnyHandler = (request: unknown, context: unknown) => Promise<unknown>;
+
+/** Adds `service`; `onFailure` hears of every call that fails. */
+export function addPart<S extends DescService>(
+  services: GrpcServices,
+  service: S,
+  handlers: Partial<ServiceHandlers<S>>,
+  onFailure: (call: string, message: string) => void,
+): void {
+  const all = service.methods.map((method): readonly [string, AnyHandler] => {
+    const { localName, name } = method;
+    // The mapped type says what each one is; the loop over descriptors cannot.
+    const served = handlers[localName as keyof ServiceHandlers<S>] as AnyHandler | undefined;
+    if (served === undefined) return [localName, () => Promise.reject(unimplemented(name))];
+    const told: AnyHandler = async (request, context) => {
+      try {
+        return await served(request, context);
+      } catch (cause: unknown) {
+        onFailure(name, errorMessage(cause));
+        throw cause;
+      }
+    };
+    return [localName, told];
+  });
+  addService(services, service, Object.fromEntries(all) as ServiceHandlers<S>);
+}
+
+function unimplemented(name: string): GrpcFailure {
+  return new GrpcFailure(status.UNIMPLEMENTED, "UNIMPLEMENTED", `${name} is not served`);
+}

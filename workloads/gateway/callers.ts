@@ -1,0 +1,49 @@
+// Callers from inside. A class is vouched for by its own members, or by a gateway that called its
+// function; without certificates no caller is believed. Credentials of gateways name the namespace,
+// "NAMESPACE/package.Class", only where a package is in several ones: members that know no
+// namespaces read the others.
+import { namespaceOfMember } from "#api/workload/class-address.ts";
+import { systemClock } from "#workloads/platform/clock/index.ts";
+import { packageOf } from "#workloads/core/demand/index.ts";
+import type { SaidCaller, TlsFolder } from "#workloads/platform/tls/index.ts";
+import { CallerCredentials } from "#workloads/platform/tls/index.ts";
+
+import type { DispatcherOptions } from "./calls/options.ts";
+import type { Caller } from "./routing/find.ts";
+import type { RouteTable } from "./routing/table.ts";
+
+/** What the dispatcher needs to tell callers apart. */
+export function callersOf(
+  folder: TlsFolder | undefined,
+  table: RouteTable | undefined,
+): Pick<DispatcherOptions, "callerOf" | "credentialOf"> {
+  if (folder === undefined || table === undefined) return {};
+  const credentials = new CallerCredentials(folder, systemClock);
+  return {
+    credentialOf: (cls, namespace) => {
+      const isAlone = table.isInOneNamespace(packageOf(cls));
+      const isPlain = namespace === "" || (isAlone && table.find(cls)?.namespace === namespace);
+      return credentials.issue(isPlain ? cls : `${namespace}/${cls}`);
+    },
+    callerOf: (text) => {
+      const said = credentials.read(text);
+      return said && callerIn(said, table, credentials.names);
+    },
+  };
+}
+
+/** The class of the function that calls, by its credential and the signers of that. */
+export function callerIn(
+  said: SaidCaller,
+  table: Pick<RouteTable, "find">,
+  gateways: readonly string[],
+): Caller {
+  const [cls = "", given] = said.cls.split("/").reverse();
+  if (gateways.some((name) => said.signers.includes(name))) {
+    const namespace = given ?? table.find(cls)?.namespace ?? "";
+    return { cls, namespace, isTrusted: true };
+  }
+  const namespace = said.signers.map(namespaceOfMember).find((name) => name !== "") ?? "";
+  const own = table.find(cls, namespace === "" ? undefined : namespace);
+  return { cls, namespace, isTrusted: said.signers.includes(own?.linkIdentity ?? "") };
+}

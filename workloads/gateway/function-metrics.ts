@@ -1,0 +1,151 @@
+// What goals of functions are judged by: for each function of each class in the routing table how
+// its calls have ended, how long the good ones took, how many took longer than the goal, and how
+// many run. Series begin at 0 with their class and go with it. Calls of data have no function.
+import type { Registry } from "prom-client";
+
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import type { CallFault } from "#workloads/core/rest/index.ts";
+import type { Line } from "#workloads/platform/metrics/index.ts";
+import { addMeasured, Timing } from "#workloads/platform/metrics/index.ts";
+
+import type { Outcome } from "./outcome.ts";
+import { outcomeOfFault, outcomeOfResponse } from "./outcome.ts";
+import type { ClassRoute } from "./routing/class-route.ts";
+import type { CallSubject } from "./routing/resolve.ts";
+
+const OUTCOMES: readonly Outcome[] = ["ok", "function_error", "system_error"];
+
+/** One function of one class. */
+class FunctionSeries {
+  readonly counts: Record<Outcome, number> = { ok: 0, function_error: 0, system_error: 0 };
+  readonly seconds: Timing;
+  /** 0 = no goal. */
+  goalMs = 0;
+  overGoal = 0;
+  inFlight = 0;
+
+  constructor(route: ClassRoute, fn: string, buckets: readonly number[]) {
+    const labels = { namespace: route.namespace, class: route.cls, function: fn };
+    this.seconds = new Timing(labels, buckets);
+  }
+}
+
+/** A call that runs. Either `answered` or `left` is called, once. */
+export class RunningCall {
+  readonly #series: FunctionSeries;
+  readonly #isInvocation: boolean;
+
+  constructor(series: FunctionSeries, isInvocation: boolean) {
+    this.#series = series;
+    this.#isInvocation = isInvocation;
+    series.inFlight += 1;
+  }
+
+  /** It was answered: by a fault, or by a last response. */
+  answered(fault: CallFault | undefined, response: Uint8Array, seconds: number): void {
+    if (fault !== undefined) this.#end(outcomeOfFault(fault), seconds);
+    else this.#end(this.#isInvocation ? outcomeOfResponse(response) : "ok", seconds);
+  }
+
+  /** Its caller has gone. That is no outcome, unless the call was over its goal already. */
+  left(seconds: number): void {
+    if (this.#isOver(seconds)) this.#end("system_error", seconds);
+    else this.#series.inFlight -= 1;
+  }
+
+  #end(outcome: Outcome, seconds: number): void {
+    const series = this.#series;
+    series.inFlight -= 1;
+    series.counts[outcome] += 1;
+    if (outcome === "ok") series.seconds.observe(seconds);
+    if (outcome !== "function_error" && this.#isOver(seconds)) series.overGoal += 1;
+  }
+
+  #isOver(seconds: number): boolean {
+    const { goalMs } = this.#series;
+    return goalMs > 0 && seconds * 1000 > goalMs;
+  }
+}
+
+/** See the head of the file. */
+export class FunctionMetrics {
+  readonly #buckets: readonly number[];
+  /** By namespace and class, then by function. */
+  #classes = new Map<string, Map<string, FunctionSeries>>();
+  #routes: () => Iterable<ClassRoute> = () => [];
+
+  constructor(registry: Registry, buckets: readonly number[]) {
+    this.#buckets = buckets;
+    const add = (
+      name: string,
+      type: "counter" | "gauge" | "histogram",
+      help: string,
+      lines: (series: FunctionSeries) => readonly Line[],
+    ): void => addMeasured(registry, { name, type, help }, () => this.#all().flatMap(lines));
+    add(
+      "oaas_function_calls_total",
+      "counter",
+      "Calls by how they ended: ok, function_error (its own answer) or system_error",
+      ({ counts, seconds: { labels } }) =>
+        OUTCOMES.map((outcome) => ({ labels: { ...labels, outcome }, value: counts[outcome] })),
+    );
+    const duration = "oaas_function_duration_seconds";
+    add(duration, "histogram", "Time of the calls with outcome ok", ({ seconds }) =>
+      seconds.lines(duration),
+    );
+    add(
+      "oaas_function_over_goal_total",
+      "counter",
+      "Calls with outcome ok or system_error that took longer than the latency goal",
+      ({ goalMs, overGoal, seconds: { labels } }) =>
+        goalMs === 0 ? [] : [{ labels, value: overGoal }],
+    );
+    add("oaas_function_in_flight", "gauge", "Calls that run now", (series) => [
+      { labels: series.seconds.labels, value: series.inFlight },
+    ]);
+  }
+
+  /** Where the classes are that shall have series. */
+  watch(routes: () => Iterable<ClassRoute>): void {
+    this.#routes = routes;
+  }
+
+  /** A call of this class begins; undefined: the class has no such function. */
+  begin(route: ClassRoute, { method, fn }: CallSubject): RunningCall | undefined {
+    const isInvocation = method === Method.INVOKE_FN || method === Method.INVOKE_OBJ;
+    const name = isInvocation ? fn : "";
+    if (isInvocation && !route.functions.has(name)) return undefined;
+    return new RunningCall(this.#series(route, name), isInvocation);
+  }
+
+  #series(route: ClassRoute, fn: string): FunctionSeries {
+    const key = keyOf(route);
+    let functions = this.#classes.get(key);
+    if (functions === undefined) {
+      functions = new Map();
+      this.#classes.set(key, functions);
+    }
+    let series = functions.get(fn);
+    if (series === undefined) {
+      series = new FunctionSeries(route, fn, this.#buckets);
+      functions.set(fn, series);
+    }
+    series.goalMs = route.functions.get(fn)?.latencyGoalMs ?? 0;
+    return series;
+  }
+
+  /** The series of the table as it is now; what is no longer there is forgotten. */
+  #all(): readonly FunctionSeries[] {
+    const kept = new Map<string, Map<string, FunctionSeries>>();
+    for (const route of this.#routes()) {
+      const names = ["", ...route.functions.keys()];
+      kept.set(keyOf(route), new Map(names.map((fn) => [fn, this.#series(route, fn)])));
+    }
+    this.#classes = kept;
+    return [...kept.values()].flatMap((functions) => [...functions.values()]);
+  }
+}
+
+function keyOf({ namespace, cls }: ClassRoute): string {
+  return `${namespace}/${cls}`;
+}

@@ -1,0 +1,168 @@
+// One REST request over HTTP/1.1 and its response, on the two messages of node:http.
+import type { ServerResponse } from "node:http";
+
+import type { HeaderSource } from "#workloads/core/rest/index.ts";
+import type { BodyResult } from "#workloads/platform/bytes/index.ts";
+import { RequestBody } from "#workloads/platform/bytes/index.ts";
+
+import type { Exchange } from "./exchange.ts";
+import { splitTarget } from "./exchange.ts";
+import type { Http1Message } from "./http1-message.ts";
+
+/** Longer than what clients and proxies keep idle connections for, so that they close first. */
+export const KEEP_ALIVE_SECONDS = 75;
+const KEEP_ALIVE = `timeout=${KEEP_ALIVE_SECONDS}`;
+/** A client that takes nothing of its answer for so long is disconnected. */
+const UNREAD_MS_MAX = 300_000;
+/**
+ * How long the rest of a body is read that the answer did not need. A connection that is closed
+ * while its client still sends is reset, and the reset overtakes the answer.
+ */
+const LINGER_MS = 5_000;
+
+/** The connection's part. */
+export interface ExchangeHost {
+  /** The connection ends with the answer. */
+  readonly isClosing: boolean;
+  /** Told of what the handler did wrong; the client was answered 500. */
+  onFault(cause: unknown): void;
+}
+
+/** See the head of the file. */
+export class Http1Exchange implements Exchange {
+  readonly method: string;
+  readonly path: string;
+  readonly query: string;
+  readonly headers: HeaderSource;
+  readonly #request: Http1Message;
+  readonly #response: ServerResponse;
+  readonly #host: ExchangeHost;
+  readonly #hasBody: boolean;
+  readonly #body: RequestBody;
+  /** The client sends its body when it was asked for it. */
+  #expectsContinue: boolean;
+  #onGone: (() => void) | undefined;
+  #isAnswered = false;
+
+  constructor(
+    request: Http1Message,
+    response: ServerResponse,
+    about: { readonly host: ExchangeHost; readonly expectsContinue: boolean },
+  ) {
+    const { path, query } = splitTarget(request.url ?? "/");
+    const { headers } = request;
+    this.method = request.method ?? "GET";
+    this.path = path;
+    this.query = query;
+    this.headers = headers;
+    this.#request = request;
+    this.#response = response;
+    this.#host = about.host;
+    this.#expectsContinue = about.expectsContinue;
+    const length = headers["content-length"];
+    this.#hasBody = headers["transfer-encoding"] !== undefined || Number(length ?? 0) > 0;
+    this.#body = new RequestBody(length === undefined ? undefined : Number(length));
+  }
+
+  readBody(bytesMax: number, done: (result: BodyResult) => void): void {
+    const tell = (result: BodyResult): void => this.run(() => done(result));
+    if (this.#isAnswered) {
+      tell({ kind: "gone" });
+      return;
+    }
+    const body = this.#body;
+    if (!this.#hasBody) body.end();
+    body.read(bytesMax, tell);
+    if (!body.isAwaited) return;
+    if (this.#expectsContinue) this.#response.writeContinue();
+    this.#expectsContinue = false;
+    this.#request.readInto(body);
+  }
+
+  respond(
+    status: number,
+    headers: Readonly<Record<string, string>>,
+    body?: Uint8Array | string,
+  ): void {
+    if (this.#isAnswered) return;
+    const request = this.#request;
+    const response = this.#response;
+    const hasBody = status !== 204 && status !== 304;
+    // Names and values in turn, as Node writes them: an object would be taken apart again.
+    const fields: string[] = [];
+    for (const name in headers) fields.push(name, headers[name] ?? "");
+    if (hasBody) fields.push("content-length", String(sizeOf(body)));
+    const isUnread = this.#hasBody && !request.complete;
+    const isLast = this.#host.isClosing || (isUnread && (this.#expectsContinue || status === 413));
+    if (isLast) fields.push("connection", "close");
+    else if (response.shouldKeepAlive) fields.push("keep-alive", KEEP_ALIVE);
+    try {
+      response.writeHead(status, fields);
+    } catch (cause: unknown) {
+      this.#fail(cause);
+      return;
+    }
+    this.#isAnswered = true;
+    this.#body.drop();
+    const bytes = hasBody && this.method !== "HEAD" ? body : undefined;
+    if (isUnread) endAfterRequest(request, response, bytes);
+    else response.end(bytes);
+    const { socket } = request;
+    // For a socket that is written to this is the time in which nothing of it leaves.
+    if (socket.writableLength > 0) socket.setTimeout(UNREAD_MS_MAX);
+  }
+
+  onGone(listener: () => void): void {
+    const before = this.#onGone;
+    this.#onGone =
+      before === undefined
+        ? listener
+        : () => {
+            before();
+            listener();
+          };
+  }
+
+  /** For the connection: it is no more. */
+  gone(): void {
+    if (this.#isAnswered) return;
+    this.#isAnswered = true;
+    this.#body.gone();
+    this.run(() => this.#onGone?.());
+  }
+
+  /** Runs what belongs to the handler: its faults end neither the process nor the connection. */
+  run(work: () => void): void {
+    try {
+      work();
+    } catch (cause: unknown) {
+      this.#fail(cause);
+    }
+  }
+
+  #fail(cause: unknown): void {
+    this.#host.onFault(cause);
+    this.respond(500, {});
+  }
+}
+
+function sizeOf(body: Uint8Array | string | undefined): number {
+  return typeof body === "string" ? Buffer.byteLength(body) : (body?.byteLength ?? 0);
+}
+
+/** Answers, and ends the response when the request has been read, or after {@link LINGER_MS}. */
+function endAfterRequest(
+  request: Http1Message,
+  response: ServerResponse,
+  body: Uint8Array | string | undefined,
+): void {
+  if (body === undefined || body.length === 0) response.flushHeaders();
+  else response.write(body);
+  const cut = setTimeout(() => request.socket.destroy(), LINGER_MS);
+  cut.unref();
+  const end = (): void => {
+    clearTimeout(cut);
+    response.end();
+  };
+  request.readInto({ take: () => undefined, end });
+}

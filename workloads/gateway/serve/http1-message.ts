@@ -1,0 +1,38 @@
+// A request of node:http whose body goes straight to its reader. As a stream each body takes some
+// turns of the event loop, though most come with their headers and all are read whole.
+import { IncomingMessage } from "node:http";
+
+/** Takes the pieces of a body. */
+export interface BodyReader {
+  take(piece: Buffer): void;
+  end(): void;
+}
+
+/** See the head of the file. */
+export class Http1Message extends IncomingMessage {
+  #reader: BodyReader | undefined;
+
+  /** Gives all that has not come yet to `reader`; what was buffered before as well. */
+  readInto(reader: BodyReader): void {
+    if (this.readableLength === 0 && !this.complete) {
+      this.#reader = reader;
+      return;
+    }
+    this.on("data", (piece: Buffer) => reader.take(piece));
+    this.on("end", () => reader.end());
+  }
+
+  /** Called by Node with what comes. */
+  override push(piece: Buffer | null, encoding?: BufferEncoding): boolean {
+    const reader = this.#reader;
+    if (reader === undefined) return super.push(piece, encoding);
+    if (piece === null) reader.end();
+    else reader.take(piece);
+    return true;
+  }
+
+  /** Node's server calls it when the answer is out, to read what is left of the body. */
+  override resume(): this {
+    return this.#reader === undefined ? super.resume() : this;
+  }
+}

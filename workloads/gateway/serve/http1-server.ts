@@ -1,0 +1,184 @@
+// HTTP/1.1 by node:http, and what it leaves to its users: pipelined requests are carried out one
+// after the other, clients whose request cannot be read are told so in JSON, and an end lets every
+// answer out.
+import type { ServerResponse } from "node:http";
+import { Server, STATUS_CODES } from "node:http";
+import type { Socket } from "node:net";
+
+import { renderFault, restFault } from "#workloads/core/rest/index.ts";
+import type { Reader } from "#workloads/platform/http2/index.ts";
+
+import type { Exchange } from "./exchange.ts";
+import type { ExchangeHost } from "./http1-exchange.ts";
+import { Http1Exchange, KEEP_ALIVE_SECONDS } from "./http1-exchange.ts";
+import { Http1Message } from "./http1-message.ts";
+
+const HEAD_MS_MAX = 60_000;
+/** Head and body. */
+const REQUEST_MS_MAX = 300_000;
+const HEAD_BYTES_MAX = 16 * 1024;
+/** How often connections are looked at for what takes too long. */
+const SWEEP_MS = 1_000;
+/** How long idle connections outlive the end: a request may be on its way. */
+const LAST_REQUEST_MS = 500;
+/** A client that was refused may go on sending for so long; see http1-exchange.ts. */
+const LINGER_MS = 5_000;
+
+/** What a server does with its requests. */
+export interface Http1Options {
+  readonly handle: (exchange: Exchange) => void;
+  /** Told of what `handle` or one of its listeners threw; the client was answered 500. */
+  readonly onFault: (cause: unknown) => void;
+}
+
+type Accept = (this: Server, socket: Socket) => void;
+
+/** The requests of one connection that have no answer yet, in the order of their arrival. */
+interface Line {
+  readonly exchanges: Http1Exchange[];
+  /** Sweeps since there was one. */
+  idleSweeps: number;
+  readonly next: () => void;
+}
+
+/** See the head of the file. It listens itself; `serve` is told which sockets speak HTTP/1.1. */
+export class Http1Server extends Server<typeof Http1Message> {
+  /** A connection without a request is kept for so long. */
+  idleMsMax = KEEP_ALIVE_SECONDS * 1_000;
+  readonly #options: Http1Options;
+  readonly #host: ExchangeHost;
+  readonly #accept: readonly Accept[];
+  readonly #lines = new Map<Socket, Line>();
+  #isClosing = false;
+
+  constructor(options: Http1Options) {
+    super({
+      IncomingMessage: Http1Message,
+      // Also if Node was started with --insecure-http-parser.
+      insecureHTTPParser: false,
+      optimizeEmptyRequests: true,
+      noDelay: true,
+      // Node would set a timer anew for each request; see `idleMsMax`.
+      keepAliveTimeout: 0,
+      headersTimeout: HEAD_MS_MAX,
+      requestTimeout: REQUEST_MS_MAX,
+      connectionsCheckingInterval: SWEEP_MS,
+      maxHeaderSize: HEAD_BYTES_MAX,
+    });
+    // As many as fit into a head: Node drops those beyond the limit without a word.
+    this.maxHeadersCount = 0;
+    this.#options = options;
+    const isClosing = (): boolean => this.#isClosing;
+    this.#host = {
+      get isClosing() {
+        return isClosing();
+      },
+      onFault: options.onFault,
+    };
+    // Node's own listener takes every connection for HTTP/1.1.
+    this.#accept = this.listeners("connection") as Accept[];
+    this.removeAllListeners("connection");
+    this.on("request", (request, response) => this.#take(request, response, false));
+    this.on("checkContinue", (request, response) => this.#take(request, response, true));
+    this.on("clientError", refuse);
+    const sweeper = setInterval(() => this.#sweep(), SWEEP_MS).unref();
+    this.once("close", () => clearInterval(sweeper));
+  }
+
+  /** Connections that are open. */
+  get readers(): readonly Reader[] {
+    return Array.from(this.#lines.keys(), (socket) => ({
+      unsentBytes: socket.writableLength,
+      destroy: () => void socket.destroy(),
+    }));
+  }
+
+  /** Serves a connection on which nothing was read, or was put back. */
+  serve(socket: Socket): void {
+    const { exchanges } = this.#open(socket);
+    for (const accept of this.#accept) accept.call(this, socket);
+    // Node resumes it for every body and every end of a request.
+    socket.on("resume", () => {
+      if (exchanges.length > 1) socket.pause();
+    });
+  }
+
+  /** Called by `close`. Node's own would also cut answers that are on their way. */
+  override closeIdleConnections(): void {
+    this.#isClosing = true;
+    setTimeout(() => {
+      for (const [socket, { exchanges }] of this.#lines) {
+        if (exchanges.length === 0) socket.destroySoon();
+      }
+    }, LAST_REQUEST_MS);
+  }
+
+  /** Ends connections that have been idle for too long. */
+  #sweep(): void {
+    for (const [socket, line] of this.#lines) {
+      if (line.exchanges.length > 0) continue;
+      line.idleSweeps += 1;
+      if (line.idleSweeps * SWEEP_MS > this.idleMsMax) socket.destroySoon();
+    }
+  }
+
+  #open(socket: Socket): Line {
+    const exchanges: Http1Exchange[] = [];
+    const next = (): void => {
+      exchanges.shift();
+      line.idleSweeps = 0;
+      if (socket.timeout !== undefined && socket.timeout > 0) socket.setTimeout(0);
+      const [first] = exchanges;
+      if (first === undefined) {
+        // It was answered before the server began to close.
+        if (this.#isClosing) socket.destroySoon();
+        return;
+      }
+      if (exchanges.length === 1) socket.resume();
+      this.#begin(first);
+    };
+    const line: Line = { exchanges, idleSweeps: 0, next };
+    this.#lines.set(socket, line);
+    socket.on("close", () => {
+      this.#lines.delete(socket);
+      exchanges[0]?.gone();
+    });
+    return line;
+  }
+
+  #take(request: Http1Message, response: ServerResponse, expectsContinue: boolean): void {
+    const { socket } = request;
+    const line = this.#lines.get(socket);
+    if (line === undefined) return;
+    const exchange = new Http1Exchange(request, response, { host: this.#host, expectsContinue });
+    response.on("finish", line.next);
+    line.exchanges.push(exchange);
+    if (line.exchanges.length === 1) this.#begin(exchange);
+    else socket.pause();
+  }
+
+  #begin(exchange: Http1Exchange): void {
+    exchange.run(() => this.#options.handle(exchange));
+  }
+}
+
+const STATUS_BY_CODE: Readonly<Partial<Record<string, readonly [number, string, string]>>> = {
+  HPE_HEADER_OVERFLOW: [431, "HEADERS_TOO_LARGE", `the headers are over ${HEAD_BYTES_MAX} bytes`],
+  HPE_CHUNK_EXTENSIONS_OVERFLOW: [413, "PAYLOAD_TOO_LARGE", "the chunk extensions are too large"],
+  ERR_HTTP_REQUEST_TIMEOUT: [408, "REQUEST_TIMEOUT", "the request did not come in time"],
+};
+
+/** Tells a client that its request cannot be read, and reads no more of what it sends. */
+function refuse(error: NodeJS.ErrnoException, socket: Socket): void {
+  // Called again for everything that still comes.
+  if (!socket.writable) return;
+  const known = STATUS_BY_CODE[error.code ?? ""];
+  const [status, code, text] = known ?? [400, "MALFORMED_REQUEST", "this is no HTTP request"];
+  const body = renderFault(restFault(status, code, text));
+  socket.end(
+    `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\ncontent-type: application/json\r\n` +
+      `content-length: ${Buffer.byteLength(body)}\r\nconnection: close\r\n\r\n${body}`,
+  );
+  const cut = setTimeout(() => socket.destroy(), LINGER_MS);
+  socket.once("close", () => clearTimeout(cut));
+}

@@ -1,0 +1,118 @@
+// mds put together: the store of maps, the service, and the worker on volumes without a client.
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+
+import { ApiException, CoreV1Api, KubeConfig } from "@kubernetes/client-node";
+import { Registry } from "prom-client";
+
+import type { Logger } from "#api/base/index.ts";
+import { mdsTls } from "#api/workload/mds.ts";
+import type { GrpcServerOptions } from "#workloads/platform/grpc/index.ts";
+import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
+import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
+import { startHealthServer } from "#workloads/platform/http/index.ts";
+import { exposeExpiry, openTlsFolder } from "#workloads/platform/tls/index.ts";
+
+import { admitAccounts } from "./admission.ts";
+import type { FindNode } from "./lost-nodes.ts";
+import { LostNodes } from "./lost-nodes.ts";
+import { KubeMaps } from "./maps.ts";
+import { needsRepair, Repair } from "./repair.ts";
+import { addMds } from "./services.ts";
+import { targetObjects } from "./target-objects.ts";
+import { Worker } from "./worker.ts";
+
+/** Host and port. */
+export interface Endpoint {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** Settings of mds. */
+export interface MdsConfig {
+  readonly listen: Endpoint;
+  readonly healthListen: Endpoint;
+  /** Absent: the pod's ServiceAccount. */
+  readonly kubeconfig?: string;
+  /** Folder with its certificates and the identity of its clients; absent: clear text. */
+  readonly tlsFolder?: string;
+  /** Clients without a certificate are refused. */
+  readonly requireTls?: boolean;
+  /** File with the key of the cluster's targets. */
+  readonly keyFile: string;
+  /** Node that it runs on. */
+  readonly node: string;
+  /** ServiceAccounts that may call, as NAMESPACE/NAME; none: everybody may. */
+  readonly admit: readonly string[];
+}
+
+/** An mds that serves. */
+export interface RunningMds {
+  readonly port: number;
+  close(graceMs: number): Promise<void>;
+}
+
+/** Reads all maps, then serves. Throws if the API server or an address is not to be had. */
+export async function startMds(config: MdsConfig, log: Logger): Promise<RunningMds> {
+  const { kubeconfig, node, admit: accounts } = config;
+  const cluster = clusterOf(kubeconfig);
+  const key = await readFile(config.keyFile);
+  const keyOf = (volumeId: string): Uint8Array => volumeKeyOf(key, volumeId);
+  const maps = await KubeMaps.open(cluster, log);
+  const repair = new Repair(maps, { keyOf, node, log });
+  const repairs = { needs: needsRepair, run: (id: string) => repair.run(id) };
+  const worker = new Worker(maps, targetObjects(keyOf), repairs, log);
+  worker.start();
+  const lostNodes = new LostNodes(maps, findNodeIn(cluster), log);
+  lostNodes.start();
+  const admit = accounts.length === 0 ? {} : { admit: admitAccounts(cluster, accounts) };
+  const tls = await tlsOf(config, log);
+  const server = await startGrpcServer({ listen: config.listen, ...tls }, (services) =>
+    addMds(services, { maps, keyOf, ...admit }),
+  );
+  const registry = new Registry();
+  if (tls.tls !== undefined) exposeExpiry(registry, tls.tls.folder);
+  const health = await startHealthServer({ listen: config.healthListen, registry, log });
+  return {
+    port: server.port,
+    close: async (graceMs) => {
+      worker.stop();
+      lostNodes.stop();
+      repair.isStopped = true;
+      await server.close(graceMs);
+      tls.tls?.folder.close();
+      await maps.close();
+      await health.close();
+    },
+  };
+}
+
+async function tlsOf(
+  { tlsFolder, requireTls = false }: MdsConfig,
+  log: Logger,
+): Promise<Pick<GrpcServerOptions, "tls">> {
+  if (tlsFolder === undefined) return {};
+  const client = (await readFile(join(tlsFolder, mdsTls.peer), "utf8")).trim();
+  const folder = await openTlsFolder(tlsFolder, { log });
+  return { tls: { folder, admit: [client], allowsPlaintext: !requireTls } };
+}
+
+/** The cluster of a kubeconfig, or the one that the program runs in. */
+export function clusterOf(kubeconfig: string | undefined): KubeConfig {
+  const cluster = new KubeConfig();
+  if (kubeconfig === undefined) cluster.loadFromCluster();
+  else cluster.loadFromFile(kubeconfig);
+  return cluster;
+}
+
+function findNodeIn(cluster: KubeConfig): FindNode {
+  const api = cluster.makeApiClient(CoreV1Api);
+  return async (name) => {
+    try {
+      return await api.readNode({ name });
+    } catch (cause: unknown) {
+      if (cause instanceof ApiException && cause.code === 404) return undefined;
+      throw cause;
+    }
+  };
+}

@@ -1,0 +1,43 @@
+// `mds reconstruct`: lists the volumes that the targets have, and with --write stores their maps.
+import { errorMessage } from "#api/base/index.ts";
+
+import { clusterOf } from "../program.ts";
+import { findVolumes, ReconstructError, storeMap } from "./reconstruct.ts";
+import { volumeTable } from "./table.ts";
+
+/** Its flags, with those of the program. */
+export interface ReconstructFlags {
+  readonly keyFile: string;
+  readonly kubeconfig?: string;
+  readonly write?: boolean;
+  readonly without: readonly string[];
+  /** Empty: all. */
+  readonly volume: readonly string[];
+}
+
+/** Answers the exit code: 0 if every map is there, or would be after --write. */
+export async function reconstruct(
+  flags: ReconstructFlags,
+  print: (text: string) => void = (text) => process.stdout.write(`${text}\n`),
+): Promise<number> {
+  const { keyFile, without, volume: wanted, write: isWritten = false } = flags;
+  try {
+    const cluster = clusterOf(flags.kubeconfig);
+    const all = await findVolumes({ cluster, keyFile, without });
+    const unknown = wanted.filter((id) => all.every((one) => one.id !== id));
+    if (unknown.length > 0) {
+      throw new ReconstructError(`--volume: no target has ${unknown.join(", ")}`);
+    }
+    const volumes = wanted.length === 0 ? all : all.filter(({ id }) => wanted.includes(id));
+    print(volumeTable(volumes));
+    const due = volumes.filter(({ step }) => step.kind === "create" || step.kind === "correct");
+    const refused = volumes.filter(({ step }) => step.kind === "refuse").length;
+    if (isWritten) for (const volume of due) await storeMap(cluster, volume);
+    const done = isWritten ? "stored" : "to be stored: run it again with --write";
+    print(`\n${due.length} of ${volumes.length} maps ${done}`);
+    return refused === 0 ? 0 : 1;
+  } catch (cause: unknown) {
+    print(`error: ${errorMessage(cause)}`);
+    return 1;
+  }
+}

@@ -1,0 +1,76 @@
+// Which maps follow from what targets have stored.
+import { expect, it } from "@jest/globals";
+
+import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import type { ObjectId, VolumeRecord } from "#workloads/core/ost/index.ts";
+
+import type { TargetRecords } from "./plan.ts";
+import { planMaps } from "./plan.ts";
+import { volumeTable } from "./table.ts";
+
+const ID = "0195f6c2-7a1e-7c3d-9b40-5e2f10a4c6d8" as ObjectId;
+const policy = { copies: 2, minCopies: 1, failureDomain: "Rack" } as const;
+const states = (text: string) =>
+  text.split(" ").map((one) => {
+    const [target = "", state = ""] = one.split("=");
+    return { target, state };
+  });
+
+/** A target that knows this epoch with these copies. */
+function target(name: string, epoch: number, copies: string): TargetRecords {
+  const volume = { namespace: "shop", name: "db", uid: "u" };
+  const map = copies === "" ? {} : { sizeBytes: 8192, policy, copies: states(copies), volume };
+  const record: VolumeRecord = { volume: ID, epoch, map, objects: [{ id: ID, sizeBytes: 8192 }] };
+  return { target: name, address: `${name}:7777`, volumes: [record] };
+}
+
+function mapAt(epoch: number): RawstorMap {
+  const spec = { sizeBytes: 8192, policy, epoch, copies: [] };
+  return { apiVersion: "rawstor.io/v1alpha1", kind: "RawstorMap", metadata: { name: ID }, spec };
+}
+
+const old = target("a", 4, "a=Current b=Current");
+const newest = target("b", 7, "a=Out b=Current");
+
+it("the newest epoch wins, and a copy that was left out stays out", () => {
+  const [volume] = planMaps([old, newest], [], new Set());
+  expect(volume?.owner).toBe("shop/db");
+  expect(volume?.step).toEqual({
+    kind: "create",
+    spec: {
+      ...{ sizeBytes: 8192, policy, epoch: 8 },
+      copies: [
+        { target: "a", address: "a:7777", state: "Out" },
+        { target: "b", address: "b:7777", state: "Current" },
+      ],
+    },
+  });
+});
+
+it.each([
+  ["an older map follows the targets", mapAt(6), "correct"],
+  ["a map of the same epoch stays", mapAt(7), "keep: its map has epoch 7"],
+  ["a newer map stays", mapAt(9), "keep: its map has epoch 9"],
+])("%s", (_name, map, step) => {
+  expect(volumeTable(planMaps([old, newest], [map], new Set()))).toContain(step);
+});
+
+it("does not count copies on targets that are missing, unless they are given up", () => {
+  const both = target("a", 7, "a=Current b=Current");
+  const [refused] = planMaps([both], [], new Set());
+  expect(refused?.step).toEqual({
+    kind: "refuse",
+    why: "no OstTarget b: make it again, or give --without",
+  });
+  const [without] = planMaps([both], [], new Set(["b"]));
+  expect(without?.step).toMatchObject({ spec: { copies: [{ target: "a", state: "Current" }] } });
+  const [lost] = planMaps([old], [], new Set(["a", "b"]));
+  expect(lost?.step).toEqual({ kind: "refuse", why: "no current copy is left" });
+});
+
+it("takes a volume that no client has had from its objects", () => {
+  const [volume] = planMaps([target("a", 1, ""), target("b", 1, "")], [], new Set());
+  expect(volume?.step).toMatchObject({
+    spec: { sizeBytes: 8192, epoch: 2, policy: { copies: 2 }, copies: [{ target: "a" }, {}] },
+  });
+});

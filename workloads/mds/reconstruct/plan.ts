@@ -1,0 +1,127 @@
+// Maps made again from what targets have stored with their volumes. Pure. The newest epoch that any
+// target knows is the truth; a map that is as new stays as it is.
+import type {
+  CopyState,
+  MapPolicy,
+  RawstorMap,
+  RawstorMapSpec,
+} from "#api/rawstor/v1alpha1/index.ts";
+import type { NewerMap } from "#api/workload/volume-map.ts";
+import type { VolumeRecord } from "#workloads/core/ost/index.ts";
+import { isRecord } from "#workloads/core/ost/index.ts";
+
+import { RELEASED } from "../target-objects.ts";
+
+/** What one target has. */
+export interface TargetRecords {
+  readonly target: string;
+  readonly address: string;
+  readonly volumes: readonly VolumeRecord[];
+}
+
+/** What happens to the map of one volume. */
+export type MapStep =
+  | { readonly kind: "create"; readonly spec: RawstorMapSpec }
+  | { readonly kind: "correct"; readonly newer: NewerMap }
+  | { readonly kind: "keep"; readonly why: string }
+  /** A person has to do something first. */
+  | { readonly kind: "refuse"; readonly why: string };
+
+/** One volume that targets have. */
+export interface FoundVolume {
+  readonly id: string;
+  /** NAMESPACE/NAME of the RawstorVolume that it belonged to, if the targets know. */
+  readonly owner: string;
+  readonly newer: NewerMap;
+  readonly step: MapStep;
+}
+
+/** What a target stored beside the epoch, as far as it is well-formed. */
+interface Stored {
+  readonly sizeBytes: number;
+  readonly policy?: MapPolicy;
+  readonly copies: readonly { readonly target: string; readonly state: CopyState }[];
+  readonly owner: string;
+}
+
+/** `known` are the maps that exist; copies on targets in `without` are given up. */
+export function planMaps(
+  found: readonly TargetRecords[],
+  known: readonly RawstorMap[],
+  without: ReadonlySet<string>,
+): readonly FoundVolume[] {
+  const all = found
+    .flatMap((one) => one.volumes.map((record) => ({ ...one, record })))
+    .filter(({ record }) => record.map[RELEASED] !== true);
+  const volumes = Map.groupBy(all, ({ record }) => record.volume);
+  return [...volumes]
+    .map(([id, records]): FoundVolume => {
+      const [newest] = records.toSorted((a, b) => b.record.epoch - a.record.epoch);
+      const { epoch = 0, map = {} } = newest?.record ?? {};
+      const stored = storedOf(map) ?? neverOpened(records);
+      const copies = stored.copies.flatMap(({ target, state }) => {
+        const address = found.find((one) => one.target === target)?.address;
+        if (without.has(target)) return [];
+        return [{ target, state, ...(address === undefined ? {} : { address }) }];
+      });
+      const newer = { epoch, sizeBytes: stored.sizeBytes, copies };
+      const map_ = known.find(({ metadata }) => metadata.name === id);
+      return { id, owner: stored.owner, newer, step: stepOf(newer, stored.policy, map_) };
+    })
+    .sort((a, b) => (a.id < b.id ? -1 : 1));
+}
+
+function stepOf(
+  newer: NewerMap,
+  policy: MapPolicy | undefined,
+  known: RawstorMap | undefined,
+): MapStep {
+  if (known !== undefined && known.spec.epoch >= newer.epoch) {
+    return { kind: "keep", why: `its map has epoch ${known.spec.epoch}` };
+  }
+  const missing = newer.copies.filter(({ state, address }) => {
+    return state === "Current" && address === undefined;
+  });
+  if (missing.length > 0) {
+    const names = missing.map(({ target }) => target).join(", ");
+    return { kind: "refuse", why: `no OstTarget ${names}: make it again, or give --without` };
+  }
+  const copies = newer.copies.flatMap(({ address, ...copy }) => {
+    return address === undefined ? [] : [{ ...copy, address }];
+  });
+  const current = copies.filter(({ state }) => state === "Current").length;
+  if (current === 0) return { kind: "refuse", why: "no current copy is left" };
+  if (known !== undefined) return { kind: "correct", newer: { ...newer, copies } };
+  const { epoch, sizeBytes } = newer;
+  const usual: MapPolicy = { copies: current, minCopies: 1, failureDomain: "Host" };
+  return { kind: "create", spec: { sizeBytes, policy: policy ?? usual, epoch: epoch + 1, copies } };
+}
+
+const STATES: readonly unknown[] = ["Current", "Syncing", "Out"] satisfies CopyState[];
+
+/** Undefined if no client has had the volume yet. */
+function storedOf(map: VolumeRecord["map"]): Stored | undefined {
+  const { sizeBytes, policy, copies, volume } = map;
+  if (typeof sizeBytes !== "number" || !Array.isArray(copies)) return undefined;
+  const whole = copies.filter((one: unknown): one is Stored["copies"][number] => {
+    return isRecord(one) && typeof one["target"] === "string" && STATES.includes(one["state"]);
+  });
+  const { namespace, name } = isRecord(volume) ? volume : {};
+  const owner = typeof name === "string" ? `${String(namespace)}/${name}` : "";
+  const isPolicy = isRecord(policy) && typeof policy["copies"] === "number";
+  return {
+    ...{ sizeBytes, owner, copies: whole.map(({ target, state }) => ({ target, state })) },
+    ...(isPolicy ? { policy: policy as unknown as MapPolicy } : {}),
+  };
+}
+
+/** All its objects are equal: nothing was written. */
+function neverOpened(
+  records: readonly { readonly target: string; readonly record: VolumeRecord }[],
+): Stored {
+  const copies = records.flatMap(({ target, record }) => {
+    return record.objects.length > 0 ? [{ target, state: "Current" as const }] : [];
+  });
+  const sizes = records.flatMap(({ record }) => record.objects.map(({ sizeBytes }) => sizeBytes));
+  return { sizeBytes: Math.max(0, ...sizes), copies, owner: "" };
+}

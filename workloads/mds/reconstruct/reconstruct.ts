@@ -1,0 +1,104 @@
+// Makes RawstorMaps again from the targets alone, after the loss of the cluster's store or its
+// restoration from an old backup.
+import { readFile } from "node:fs/promises";
+
+import type { KubeConfig } from "@kubernetes/client-node";
+import { ApiException, CustomObjectsApi } from "@kubernetes/client-node";
+
+import { errorMessage, PlatformError } from "#api/base/index.ts";
+import type { KindId } from "#api/meta/index.ts";
+import type { OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { OST_TARGET, RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
+import { changeMap, MAP_FINALIZER } from "#api/workload/volume-map.ts";
+import { ID_ZERO } from "#workloads/core/ost/index.ts";
+import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
+import { listVolumes } from "#workloads/rawstor/index.ts";
+import { parseAddress } from "#workloads/rawstor/volume/open-volume.ts";
+
+import type { FoundVolume, TargetRecords } from "./plan.ts";
+import { planMaps } from "./plan.ts";
+
+/** Not all that is needed is there; the message names what is missing. */
+export class ReconstructError extends PlatformError {
+  override readonly name = "ReconstructError";
+  override readonly code = "RECONSTRUCT_REFUSED";
+}
+
+/** What to look at. */
+export interface ReconstructOptions {
+  readonly cluster: KubeConfig;
+  readonly keyFile: string;
+  /** Targets that are lost for good: their copies are given up. */
+  readonly without: readonly string[];
+}
+
+/** Asks every target, and compares with the maps that there are. Changes nothing. */
+export async function findVolumes(options: ReconstructOptions): Promise<readonly FoundVolume[]> {
+  const { cluster, keyFile } = options;
+  const api = cluster.makeApiClient(CustomObjectsApi);
+  const without = new Set(options.without);
+  const key = volumeKeyOf(await readFile(keyFile), ID_ZERO);
+  const targets = (await listAll<OstTarget>(api, OST_TARGET)).filter(
+    ({ metadata }) => !without.has(metadata.name ?? ""),
+  );
+  if (targets.length === 0) throw new ReconstructError("there is no OstTarget to ask");
+  const answers = await Promise.allSettled(targets.map((one) => recordsOf(one, key)));
+  const failed = answers.flatMap((one) => (one.status === "rejected" ? [one.reason] : []));
+  if (failed.length > 0) {
+    // One that is silent may be the only one that knows the newest epoch of a volume.
+    const why = failed.map(errorMessage).join("; ");
+    throw new ReconstructError(`${why}. Bring it back, or give --without if it is lost for good`);
+  }
+  const found = answers.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
+  return planMaps(found, await listAll<RawstorMap>(api, RAWSTOR_MAP), without);
+}
+
+async function recordsOf(target: OstTarget, key: Uint8Array): Promise<TargetRecords> {
+  const { metadata, status } = target;
+  const name = metadata.name ?? "";
+  const address = status?.address;
+  if (address === undefined) throw new ReconstructError(`target ${name} has no address yet`);
+  try {
+    const to = { address: parseAddress(address), key, client: "mds-reconstruct" };
+    return { target: name, address, volumes: await listVolumes(to) };
+  } catch (cause: unknown) {
+    throw new ReconstructError(`target ${name} was not read: ${errorMessage(cause)}`, { cause });
+  }
+}
+
+/** Stores one map. A map that has changed since {@link findVolumes} is left as it is. */
+export async function storeMap(cluster: KubeConfig, { id, step }: FoundVolume): Promise<void> {
+  const api = cluster.makeApiClient(CustomObjectsApi);
+  const { group, version, plural, kind } = RAWSTOR_MAP;
+  const place = { group, version, plural, fieldManager: "rawstor-mds" };
+  if (step.kind === "create") {
+    const metadata = { name: id, finalizers: [MAP_FINALIZER] };
+    const body = { apiVersion: `${group}/${version}`, kind, metadata, spec: step.spec };
+    await storing(id, () => api.createClusterCustomObject({ ...place, body }));
+  }
+  if (step.kind === "correct") {
+    const map = (await api.getClusterCustomObject({ ...place, name: id })) as RawstorMap;
+    const outcome = changeMap(map.spec, { kind: "restore", ...step.newer });
+    if (outcome.kind === "refused") throw new ReconstructError(`${id}: ${outcome.message}`);
+    if (outcome.kind === "same") return;
+    const body = { ...map, spec: outcome.spec };
+    await storing(id, () => api.replaceClusterCustomObject({ ...place, name: id, body }));
+  }
+}
+
+async function storing(id: string, store: () => Promise<unknown>): Promise<void> {
+  try {
+    await store();
+  } catch (cause: unknown) {
+    if (!(cause instanceof ApiException) || cause.code !== 409) throw cause;
+    throw new ReconstructError(`${id}: its map has changed meanwhile; run this again`, { cause });
+  }
+}
+
+async function listAll<T>(api: CustomObjectsApi, kind: KindId): Promise<readonly T[]> {
+  const { group, version, plural } = kind;
+  const list = (await api.listClusterCustomObject({ group, version, plural })) as {
+    readonly items: readonly T[];
+  };
+  return list.items;
+}

@@ -1,0 +1,18 @@
+// What a person reads before and after maps are made again.
+import type { FoundVolume } from "./plan.ts";
+
+const HEAD = ["VOLUME", "WAS", "BYTES", "EPOCH", "COPIES", "MAP"];
+
+/** One aligned line per volume under a heading. */
+export function volumeTable(volumes: readonly FoundVolume[]): string {
+  const rows = volumes.map(({ id, owner, newer, step }) => {
+    const copies = newer.copies.map(({ target, state }) => `${target} ${state}`).join(", ");
+    const what = "why" in step ? `${step.kind}: ${step.why}` : step.kind;
+    const size = String(newer.sizeBytes);
+    return [id, owner === "" ? "-" : owner, size, String(newer.epoch), copies, what];
+  });
+  const all = [HEAD, ...rows];
+  const widths = HEAD.map((_, column) => Math.max(...all.map((row) => row[column]?.length ?? 0)));
+  const lines = all.map((row) => row.map((cell, at) => cell.padEnd(widths[at] ?? 0)).join("  "));
+  return lines.map((line) => line.trimEnd()).join("\n");
+}

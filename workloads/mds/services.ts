@@ -1,0 +1,174 @@
+// rawstor.v1.Mds over the store of maps.
+import { create } from "@bufbuild/protobuf";
+
+import type { VolumeMap } from "#api/gen/rawstor-mds_pb.ts";
+import {
+  ListTargetsResponseSchema,
+  Mds,
+  RangeMapSchema,
+  ReportWorkResponseSchema,
+  VolumeMapSchema,
+} from "#api/gen/rawstor-mds_pb.ts";
+import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { HolderChange } from "#api/workload/volume-map.ts";
+import type {
+  GrpcServices,
+  ServerContext,
+  ServiceHandlers,
+} from "#workloads/platform/grpc/index.ts";
+import { addService, GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
+
+import type { Admission } from "./admission.ts";
+import type { MapStore } from "./maps.ts";
+import { MapRefusedError } from "./maps.ts";
+import { changeOf, copyMessages, mapMessage, targetMessage } from "./messages.ts";
+
+/** What the service answers with. */
+export interface MdsParts {
+  readonly maps: MapStore;
+  /** Absent: everybody is admitted. */
+  readonly admit?: Admission;
+  /** The key of a volume on its targets. */
+  readonly keyOf: (volumeId: string) => Uint8Array;
+}
+
+/** Registers the service. */
+export function addMds(services: GrpcServices, parts: MdsParts): void {
+  addService(services, Mds, new MdsHandlers(parts).handlers);
+}
+
+class MdsHandlers {
+  readonly #maps: MapStore;
+  readonly #parts: MdsParts;
+
+  constructor(parts: MdsParts) {
+    this.#maps = parts.maps;
+    this.#parts = parts;
+  }
+
+  readonly handlers: ServiceHandlers<typeof Mds> = {
+    getVolume: async (request, context) => {
+      await this.#admit(context);
+      return this.#message(request.volumeId);
+    },
+
+    watchVolume: (request, context) => this.#watch(request.volumeId, context),
+
+    getRange: async (request, context) => {
+      await this.#admit(context);
+      const spec = this.#spec(request.volumeId);
+      const size = BigInt(spec.sizeBytes);
+      const { offset, lengthBytes } = request;
+      const end = lengthBytes === 0n ? size : offset + lengthBytes;
+      if (offset > size || end > size) {
+        throw invalid(`the range ends at ${String(end)}, the volume at ${String(size)}`);
+      }
+      const copies = [...copyMessages(spec, this.#nodeOf)];
+      const whole = { offset: 0n, lengthBytes: size, objectId: request.volumeId, copies };
+      const epoch = BigInt(spec.epoch);
+      return create(RangeMapSchema, { epoch, chunks: [whole] });
+    },
+
+    openVolume: async ({ volumeId, holder, node, background: isBackground }, context) => {
+      await this.#admit(context);
+      if (holder === "" || node === "") throw invalid("holder and node are needed");
+      const map = await this.#change(volumeId, { kind: "open", holder, node, isBackground });
+      return { ...map, key: this.#parts.keyOf(volumeId) };
+    },
+
+    changeVolume: async (request, context) => {
+      await this.#admit(context);
+      const change = changeOf(request);
+      if (change === undefined) throw invalid("change is not set");
+      return this.#change(request.volumeId, change);
+    },
+
+    reportWork: async (request, context) => {
+      await this.#admit(context);
+      const { volumeId, holder, totalBytes, doneBytes, trouble } = request;
+      const { lease } = this.#spec(volumeId);
+      if (lease?.holder !== holder) throw refused("Fenced", "another client holds the volume");
+      const isOver = totalBytes === 0n && trouble === "";
+      await this.#maps.report(
+        volumeId,
+        isOver
+          ? undefined
+          : {
+              totalBytes: Number(totalBytes),
+              doneBytes: Number(doneBytes),
+              ...(trouble === "" ? {} : { trouble: trouble.slice(0, 1024) }),
+            },
+      );
+      return create(ReportWorkResponseSchema);
+    },
+
+    listTargets: async ({ freeBytesMin }, context) => {
+      await this.#admit(context);
+      const targets = this.#maps
+        .targets()
+        .map(targetMessage)
+        .filter(({ freeBytes = 0n }) => freeBytes >= freeBytesMin);
+      return create(ListTargetsResponseSchema, { targets });
+    },
+  };
+
+  async #admit({ header }: Pick<ServerContext, "header">): Promise<void> {
+    await this.#parts.admit?.(header("authorization"));
+  }
+
+  readonly #nodeOf = (name: string): string =>
+    this.#maps.targets().find(({ metadata }) => metadata.name === name)?.spec.nodeName ?? "";
+
+  #spec(id: string): RawstorMapSpec {
+    const map = this.#maps.get(id);
+    if (map !== undefined) return map.spec;
+    throw new GrpcFailure(status.NOT_FOUND, "Missing", `there is no volume ${id}`);
+  }
+
+  #message(id: string, spec = this.#spec(id)): VolumeMap {
+    return create(VolumeMapSchema, mapMessage(id, spec, this.#nodeOf));
+  }
+
+  async #change(id: string, change: HolderChange): Promise<VolumeMap> {
+    try {
+      return this.#message(id, await this.#maps.change(id, change));
+    } catch (cause: unknown) {
+      if (cause instanceof MapRefusedError) throw refused(cause.reason, cause.message);
+      throw new GrpcFailure(status.UNAVAILABLE, "Unavailable", "the map could not be stored", {
+        cause,
+      });
+    }
+  }
+
+  /** The newest map each time: those that a slow reader has missed are of no use to it. */
+  async *#watch(id: string, context: ServerContext): AsyncGenerator<VolumeMap> {
+    await this.#admit(context);
+    const { signal } = context;
+    let wake = (): void => undefined;
+    const stop = this.#maps.watch((changed) => {
+      if (changed === id) wake();
+    });
+    signal.addEventListener("abort", () => wake(), { once: true });
+    try {
+      let told: RawstorMapSpec | undefined;
+      while (!signal.aborted) {
+        const spec = this.#spec(id);
+        const changed = new Promise<void>((resolve) => (wake = resolve));
+        if (spec !== told) yield this.#message(id, spec);
+        told = spec;
+        if (this.#maps.get(id)?.spec === spec && !signal.aborted) await changed;
+      }
+    } finally {
+      stop();
+    }
+  }
+}
+
+function invalid(message: string): GrpcFailure {
+  return new GrpcFailure(status.INVALID_ARGUMENT, "Invalid", message);
+}
+
+function refused(reason: string, message: string): GrpcFailure {
+  const code = reason === "Missing" ? status.NOT_FOUND : status.FAILED_PRECONDITION;
+  return new GrpcFailure(code, reason, message);
+}

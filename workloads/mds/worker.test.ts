@@ -1,0 +1,93 @@
+// The worker over maps in memory: what it makes and releases, and what it says when it cannot.
+import { expect, it } from "@jest/globals";
+
+import type { MapWork, OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import type { MapChange } from "#api/workload/volume-map.ts";
+import { changeMap, newMap } from "#api/workload/volume-map.ts";
+import { silentLogger } from "#workloads/platform/log/index.ts";
+
+import type { MapStore } from "./maps.ts";
+import type { TargetObjects } from "./worker.ts";
+import { Worker } from "./worker.ts";
+
+const ID = "0195f6c2-7a1e-7c3d-9b40-5e2f10a4c6d8";
+
+function setUp(options: { readonly isDeleted?: boolean; readonly fails?: string }) {
+  const spec = newMap({
+    sizeBytes: 4096,
+    policy: { copies: 2, minCopies: 1, failureDomain: "Host" },
+    copies: ["a", "b"].map((target) => ({ target, address: `${target}:1` })),
+  });
+  const deletionTimestamp = options.isDeleted === true ? { deletionTimestamp: "now" } : {};
+  let map: RawstorMap | undefined = {
+    apiVersion: "rawstor.io/v1alpha1",
+    kind: "RawstorMap",
+    metadata: { name: ID, ...deletionTimestamp },
+    spec,
+  };
+  const log: string[] = [];
+  const ends: (() => void)[] = [];
+  const store: MapStore = {
+    get: () => map,
+    list: () => (map === undefined ? [] : [map]),
+    targets: () => [{ metadata: { name: "a" } } as OstTarget],
+    watch: () => () => undefined,
+    change: (_id, change: MapChange) => {
+      const outcome = changeMap(spec, change);
+      if (outcome.kind !== "changed" || map === undefined) throw new Error("not changed");
+      map = { ...map, spec: outcome.spec };
+      log.push(change.kind);
+      return Promise.resolve(outcome.spec);
+    },
+    report: (_id, work: MapWork | undefined) => {
+      log.push(work?.trouble ?? "well");
+      for (const end of ends) end();
+      return Promise.resolve();
+    },
+    finish: () => {
+      map = undefined;
+      log.push("finished");
+      for (const end of ends) end();
+      return Promise.resolve();
+    },
+  };
+  const objects: TargetObjects = {
+    make: ({ target }, volumeId, { sizeBytes }) => {
+      if (target === options.fails) return Promise.reject(new Error("no space"));
+      log.push(`make ${target} ${volumeId === ID ? sizeBytes : "?"}`);
+      return Promise.resolve();
+    },
+    release: ({ target }) => {
+      log.push(`release ${target}`);
+      return Promise.resolve();
+    },
+  };
+  const repairs = { needs: () => false, run: () => Promise.resolve() };
+  const worker = new Worker(store, objects, repairs, silentLogger);
+  const ended = new Promise<void>((resolve) => ends.push(resolve));
+  worker.start();
+  return { log, ended, stop: () => worker.stop(), map: () => map };
+}
+
+it("makes the objects of a new volume on all targets, then says so", async () => {
+  const { log, ended, stop, map } = setUp({});
+  await ended;
+  stop();
+  expect(log).toEqual(["make a 4096", "make b 4096", "made", "well"]);
+  expect(map()?.spec.epoch).toBe(1);
+});
+
+it("tells which target does not take it", async () => {
+  const { log, ended, stop, map } = setUp({ fails: "b" });
+  await ended;
+  stop();
+  expect(log).toEqual(["make a 4096", "b: no space"]);
+  expect(map()?.spec.epoch).toBe(0);
+});
+
+it("releases the objects of a deleted map where there still is a target", async () => {
+  const { log, ended, stop } = setUp({ isDeleted: true });
+  await ended;
+  stop();
+  expect(log).toEqual(["release a", "finished"]);
+});

@@ -1,0 +1,201 @@
+// Makes the objects of new volumes and releases those of deleted ones. Every replica of mds does
+// so: each step may be repeated, and done twice at once.
+import type { Logger } from "#api/base/index.ts";
+import { errorMessage } from "#api/base/index.ts";
+import type { MapCopy, RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { copiesIn } from "#api/workload/volume-map.ts";
+
+import type { MapStore } from "./maps.ts";
+
+/** What the worker does on a target. */
+export interface TargetObjects {
+  /** Makes the object of a volume, or finds it made. */
+  make(copy: MapCopy, volumeId: string, spec: RawstorMapSpec): Promise<void>;
+  /** Releases it, or finds it gone. */
+  release(copy: MapCopy, volumeId: string): Promise<void>;
+}
+
+/** Brings copies of a volume without a client in order. */
+export interface Repairs {
+  needs(spec: RawstorMapSpec): boolean;
+  run(volumeId: string): Promise<void>;
+}
+
+/** A volume is left to the client that may come back to it for so long. */
+const UNUSED_MS = 30_000;
+/** Another replica that works on a volume changes its map at least so often. */
+const OTHERS_MS = 60_000;
+const RETRY_MIN_MS = 500;
+const RETRY_MAX_MS = 30_000;
+
+/** Works on one map at a time per id, and on many ids side by side. */
+export class Worker {
+  readonly #maps: MapStore;
+  readonly #objects: TargetObjects;
+  readonly #repairs: Repairs;
+  readonly #log: Logger;
+  /** State of each map that may need a repair, and when it was first seen so. */
+  readonly #seen = new Map<string, { readonly version: string; readonly atMs: number }>();
+  readonly #running = new Set<string>();
+  readonly #again = new Set<string>();
+  readonly #failures = new Map<string, number>();
+  readonly #timers = new Set<NodeJS.Timeout>();
+  #unwatch: () => void = () => undefined;
+  #stopped = false;
+
+  constructor(maps: MapStore, objects: TargetObjects, repairs: Repairs, log: Logger) {
+    this.#maps = maps;
+    this.#objects = objects;
+    this.#repairs = repairs;
+    this.#log = log;
+  }
+
+  start(): void {
+    this.#unwatch = this.#maps.watch((id) => this.#wake(id));
+    for (const map of this.#maps.list()) this.#wake(nameOf(map));
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#unwatch();
+    for (const timer of this.#timers) clearTimeout(timer);
+  }
+
+  #wake(id: string): void {
+    if (this.#stopped) return;
+    if (this.#running.has(id)) {
+      this.#again.add(id);
+      return;
+    }
+    const map = this.#maps.get(id);
+    const step = map === undefined ? undefined : this.#stepOf(map);
+    if (step === undefined) {
+      this.#failures.delete(id);
+      return;
+    }
+    this.#running.add(id);
+    void this.#run(id, step);
+  }
+
+  /** What is to be done for a map. */
+  #stepOf(map: RawstorMap): (() => Promise<void>) | undefined {
+    if (isGoing(map)) return () => this.#release(map);
+    if (map.spec.epoch === 0) return () => this.#make(map);
+    const left = map.spec.copies.find((copy) => this.#mayForget(copy));
+    if (left !== undefined) return () => this.#forget(nameOf(map), left);
+    const isUsed = map.spec.lease !== undefined && map.spec.lease.background !== true;
+    if (isUsed || !this.#repairs.needs(map.spec)) {
+      this.#seen.delete(nameOf(map));
+      return undefined;
+    }
+    return this.#isQuiet(map) ? () => this.#repairs.run(nameOf(map)) : undefined;
+  }
+
+  /** Nothing has happened to the map for a while; else it is looked at again then. */
+  #isQuiet({ metadata, spec }: RawstorMap): boolean {
+    const { name: id = "", resourceVersion: version = "" } = metadata;
+    const nowMs = performance.now();
+    const known = this.#seen.get(id);
+    const since = known?.version === version ? known : { version, atMs: nowMs };
+    this.#seen.set(id, since);
+    const leftMs = since.atMs + (spec.lease === undefined ? UNUSED_MS : OTHERS_MS) - nowMs;
+    // Replicas do not begin together.
+    if (leftMs > 0) this.#later(id, leftMs + Math.random() * UNUSED_MS);
+    return leftMs <= 0;
+  }
+
+  async #run(id: string, step: () => Promise<void>): Promise<void> {
+    let delayMs: number | undefined;
+    try {
+      await step();
+      this.#failures.delete(id);
+    } catch (cause: unknown) {
+      const count = (this.#failures.get(id) ?? 0) + 1;
+      this.#failures.set(id, count);
+      delayMs = Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** (count - 1));
+      await this.#complain(id, errorMessage(cause));
+    }
+    this.#running.delete(id);
+    if (delayMs !== undefined) this.#later(id, delayMs);
+    else if (this.#again.delete(id)) this.#wake(id);
+  }
+
+  async #complain(id: string, trouble: string): Promise<void> {
+    this.#log.warn("work on a volume failed", { volume: id, error: trouble });
+    try {
+      await this.#maps.report(id, { trouble: trouble.slice(0, 1024) });
+    } catch (cause: unknown) {
+      this.#log.warn("failure not recorded", { volume: id, error: errorMessage(cause) });
+    }
+  }
+
+  #later(id: string, delayMs: number): void {
+    if (this.#stopped) return;
+    const timer = setTimeout(() => {
+      this.#timers.delete(timer);
+      this.#again.delete(id);
+      this.#wake(id);
+    }, delayMs);
+    this.#timers.add(timer);
+  }
+
+  async #make(map: RawstorMap): Promise<void> {
+    const id = nameOf(map);
+    const copies = copiesIn(map.spec, "Current");
+    await all(copies, (copy) => this.#objects.make(copy, id, map.spec));
+    await this.#maps.change(id, { kind: "made", sizeBytes: map.spec.sizeBytes });
+    await this.#maps.report(id, undefined);
+    this.#log.info("volume is made", { volume: id, targets: copies.map(({ target }) => target) });
+  }
+
+  /** It has gone from the volume, and its target can be asked or is gone itself. */
+  #mayForget({ target: name, state, retiring }: MapCopy): boolean {
+    if (retiring !== true || state !== "Out") return false;
+    const target = this.#maps.targets().find(({ metadata }) => metadata.name === name);
+    const ready = target?.status?.conditions?.find(({ type }) => type === "Ready");
+    return target === undefined || ready?.status === "True";
+  }
+
+  async #forget(id: string, copy: MapCopy): Promise<void> {
+    const isThere = this.#maps.targets().some(({ metadata }) => metadata.name === copy.target);
+    if (isThere) await this.#objects.release(copy, id);
+    await this.#maps.change(id, { kind: "forget", target: copy.target });
+    this.#log.info("a copy was removed from its target", { volume: id, target: copy.target });
+  }
+
+  async #release(map: RawstorMap): Promise<void> {
+    const id = nameOf(map);
+    const known = new Set(this.#maps.targets().map((target) => target.metadata.name));
+    // The disk of a target that is gone cannot be reached, and no program waits for it.
+    const copies = map.spec.copies.filter(({ target }) => known.has(target));
+    await all(copies, (copy) => this.#objects.release(copy, id));
+    await this.#maps.finish(id);
+    this.#log.info("volume is released", { volume: id });
+  }
+}
+
+/** All at once; every one is tried, then the first failure counts. */
+async function all(
+  copies: readonly MapCopy[],
+  run: (copy: MapCopy) => Promise<void>,
+): Promise<void> {
+  const results = await Promise.allSettled(
+    copies.map(async (copy) => {
+      try {
+        await run(copy);
+      } catch (cause: unknown) {
+        throw new Error(`${copy.target}: ${errorMessage(cause)}`, { cause });
+      }
+    }),
+  );
+  const failed = results.find((one) => one.status === "rejected");
+  if (failed !== undefined) throw failed.reason;
+}
+
+function nameOf({ metadata }: RawstorMap): string {
+  return metadata.name ?? "";
+}
+
+function isGoing({ metadata }: RawstorMap): boolean {
+  return (metadata as { readonly deletionTimestamp?: unknown }).deletionTimestamp !== undefined;
+}

@@ -1,0 +1,78 @@
+// The programs `odgm backup` and `odgm restore`: what the operator's Jobs run. How a run went is
+// written where the kubelet reads it.
+import { writeFileSync } from "node:fs";
+
+import type { Logger } from "#api/base/index.ts";
+import { errorMessage, errorReasons } from "#api/base/index.ts";
+import type { BackupJob, JobCollection, JobReport, JobTarget } from "#api/workload/backup.ts";
+import { BACKUP_REPORT_PATH, renderReport, S3_ENV } from "#api/workload/backup.ts";
+import { systemClock } from "#workloads/platform/clock/index.ts";
+import type { TlsFolder } from "#workloads/platform/index.ts";
+import { openTlsFolder } from "#workloads/platform/index.ts";
+
+import { FolderStore } from "./folder-store.ts";
+import { Members } from "./members.ts";
+import { runBackup } from "./run-backup.ts";
+import { runRestore } from "./run-restore.ts";
+import { S3Store } from "./s3-store.ts";
+import type { BackupStore } from "./store.ts";
+
+/** What a run needs of the process. */
+export interface JobOptions {
+  readonly job: BackupJob;
+  readonly version: string;
+  readonly log: Logger;
+  /** Variables of the process: keys of S3. */
+  readonly env: Readonly<Record<string, string | undefined>>;
+}
+
+/** Runs it to its end and answers how it went. Never throws. */
+export async function runJob(options: JobOptions): Promise<JobReport> {
+  const { job, log, version } = options;
+  const opened: (Members | TlsFolder)[] = [];
+  try {
+    const collections: Members[] = [];
+    for (const one of job.collections) {
+      const tls = await tlsOf(one, log);
+      if (tls !== undefined) opened.push(tls);
+      const members = new Members(one, tls, log);
+      opened.push(members);
+      collections.push(members);
+    }
+    const nowMs = (): number => systemClock.nowMs();
+    const parts = { store: openStore(job.target, options.env), collections, nowMs, log };
+    const report =
+      job.kind === "backup"
+        ? await runBackup({ ...parts, keep: job.keep, version })
+        : await runRestore({ ...parts, restore: job.restore, at: job.at });
+    log.info(`${job.kind} done`, { ...report });
+    return report;
+  } catch (cause: unknown) {
+    log.error(`${job.kind} failed`, { error: errorReasons(cause) });
+    return { kind: "failed", message: errorMessage(cause) };
+  } finally {
+    for (const one of opened) one.close();
+  }
+}
+
+/** Leaves the report for the kubelet; outside of a pod there is no such file. */
+export function leaveReport(report: JobReport, log: Logger): void {
+  try {
+    writeFileSync(BACKUP_REPORT_PATH, renderReport(report), { flag: "r+" });
+  } catch (cause: unknown) {
+    log.debug("no report was left", { path: BACKUP_REPORT_PATH, reason: errorMessage(cause) });
+  }
+}
+
+async function tlsOf({ tls }: JobCollection, log: Logger): Promise<TlsFolder | undefined> {
+  return tls && (await openTlsFolder(tls.folder, { log }));
+}
+
+function openStore(target: JobTarget, env: JobOptions["env"]): BackupStore {
+  if (target.kind === "folder") return new FolderStore(target.path);
+  const { [S3_ENV.accessKeyId]: accessKeyId, [S3_ENV.secretAccessKey]: secretAccessKey } = env;
+  if (!accessKeyId || !secretAccessKey) {
+    throw new Error(`${S3_ENV.accessKeyId} and ${S3_ENV.secretAccessKey} are needed for S3`);
+  }
+  return new S3Store(target, { accessKeyId, secretAccessKey });
+}

@@ -1,0 +1,135 @@
+// The members of a collection, as a backup or restore program reaches them: the leader of a
+// partition is found by asking, and asked again while members start, elect a leader or move slots.
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { Backup } from "#api/gen/oaas-backup_pb.ts";
+import type { Logger } from "#api/base/index.ts";
+import type { JobCollection } from "#api/workload/backup.ts";
+import { isNotDone } from "#api/workload/reasons.ts";
+import type { GrpcClient, TlsFolder } from "#workloads/platform/index.ts";
+import { createGrpcClient, GrpcFailure, status } from "#workloads/platform/index.ts";
+
+/** A client of one member. */
+export type BackupClient = GrpcClient<typeof Backup>;
+
+/** One short call. */
+export const CALL = { timeoutMs: 30_000 };
+/** So long it is tried again without any success. */
+const PATIENCE_MS = 120_000;
+const PAUSE_MS = 500;
+
+/** See the top of the file. */
+export class Members {
+  readonly name: string;
+  readonly collection: string;
+  readonly #job: JobCollection;
+  readonly #tls: TlsFolder | undefined;
+  readonly #log: Logger;
+  readonly #clients = new Map<string, BackupClient>();
+  /** Address of the member that answered last for a partition. */
+  readonly #leaders = new Map<number, string>();
+
+  constructor(job: JobCollection, tls: TlsFolder | undefined, log: Logger) {
+    this.name = job.name;
+    this.collection = job.collection;
+    this.#job = job;
+    this.#tls = tls;
+    this.#log = log.child({ collection: job.name });
+  }
+
+  /** The newest generation that a member serves whose slots lie still. */
+  async settled(): Promise<CollectionSpec> {
+    const { collection } = this;
+    return await this.#ask(
+      () => this.#job.members,
+      async (client) => {
+        const { spec } = await client.getCollection({ collection }, CALL);
+        if (spec === undefined) throw again("NO_GENERATION", "it serves no generation yet");
+        if (spec.moves.length > 0) throw again("SLOT_MOVING", "its slots are moving");
+        return spec;
+      },
+    );
+  }
+
+  /** Asks the replicas of the partition until the one that leads has answered. */
+  async lead<T>(
+    spec: CollectionSpec,
+    partition: number,
+    run: (client: BackupClient) => Promise<T>,
+  ): Promise<T> {
+    const ids = spec.partitions.find((one) => one.partition === partition)?.members ?? [];
+    const replicas = ids.flatMap((id) => {
+      return spec.members.filter((one) => one.id === id).map((one) => one.linkAddress);
+    });
+    const order = (): readonly string[] => {
+      const known = this.#leaders.get(partition);
+      if (known === undefined) return replicas;
+      return [known, ...replicas.filter((address) => address !== known)];
+    };
+    return await this.#ask(order, async (client, address) => {
+      const answer = await run(client);
+      this.#leaders.set(partition, address);
+      return answer;
+    });
+  }
+
+  close(): void {
+    for (const client of this.#clients.values()) client.close();
+  }
+
+  async #ask<T>(
+    addresses: () => readonly string[],
+    run: (client: BackupClient, address: string) => Promise<T>,
+  ): Promise<T> {
+    const endMs = performance.now() + PATIENCE_MS;
+    for (;;) {
+      let last: GrpcFailure | undefined;
+      for (const address of addresses()) {
+        const answer = await this.#tryAt(address, run);
+        if (!(answer instanceof GrpcFailure)) return answer;
+        last = moreTelling(last, answer);
+      }
+      if (performance.now() > endMs) {
+        const why = last?.message ?? "it has no members";
+        throw new Error(`collection ${this.name} does not answer: ${why}`, { cause: last });
+      }
+      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+    }
+  }
+
+  /** The answer, or a failure after which another member may give one. Throws any other. */
+  async #tryAt<T>(
+    address: string,
+    run: (client: BackupClient, address: string) => Promise<T>,
+  ): Promise<T | GrpcFailure> {
+    try {
+      return await run(this.#client(address), address);
+    } catch (cause: unknown) {
+      if (!(cause instanceof GrpcFailure) || !mayPass(cause)) throw cause;
+      this.#log.debug("asking again", { address, reason: cause.message });
+      return cause;
+    }
+  }
+
+  #client(address: string): BackupClient {
+    const known = this.#clients.get(address);
+    if (known !== undefined) return known;
+    const identity = this.#job.tls?.identity ?? "";
+    const tls = this.#tls && { folder: this.#tls, serverIdentity: identity };
+    const client = createGrpcClient(Backup, tls === undefined ? { address } : { address, tls });
+    this.#clients.set(address, client);
+    return client;
+  }
+}
+
+function again(reason: string, message: string): GrpcFailure {
+  return new GrpcFailure(status.UNAVAILABLE, reason, message);
+}
+
+function mayPass({ code, status: number }: GrpcFailure): boolean {
+  return isNotDone(code) || number === status.UNAVAILABLE || number === status.DEADLINE_EXCEEDED;
+}
+
+/** Whoever does not lead has nothing to say about why the one that does cannot. */
+function moreTelling(known: GrpcFailure | undefined, other: GrpcFailure): GrpcFailure {
+  return known === undefined || known.code === "NOT_LEADER" ? other : known;
+}

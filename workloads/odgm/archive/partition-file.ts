@@ -1,0 +1,97 @@
+// The file of one partition: parts as the member sent them, each with its length before it, in
+// gzip.
+import { createHash } from "node:crypto";
+import { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { createGunzip, createGzip } from "node:zlib";
+
+import { sizeDelimitedDecodeStream, sizeDelimitedEncode } from "@bufbuild/protobuf/wire";
+
+import type { ExportEnd, ExportPart } from "#api/gen/oaas-backup_pb.ts";
+import { ExportPartSchema } from "#api/gen/oaas-backup_pb.ts";
+import type { BackupFile } from "#workloads/core/backup/index.ts";
+
+import type { BackupStore } from "./store.ts";
+
+/** Fast: most of the time goes to the disk and the network. */
+const GZIP_LEVEL = 3;
+
+/** What is known of a file when it has been written. */
+export type WrittenFile = Pick<BackupFile, "bytes" | "sha256" | "records" | "objects">;
+
+/** A file whose content is not what its manifest says, or a stream that ended too early. */
+export class DamagedBackupError extends Error {
+  override readonly name = "DamagedBackupError";
+}
+
+/** Writes the parts, reads the file again, and answers what it is known by. */
+export async function writePartition(
+  store: BackupStore,
+  path: string,
+  parts: AsyncIterable<ExportPart>,
+): Promise<WrittenFile> {
+  const sum = new Sum();
+  let end: ExportEnd | undefined;
+  async function* encoded(): AsyncGenerator<Uint8Array> {
+    for await (const part of parts) {
+      end = part.end;
+      yield sizeDelimitedEncode(ExportPartSchema, part);
+    }
+    if (end === undefined) throw new DamagedBackupError(`${path}: the member ended too early`);
+  }
+  await pipeline(encoded, createGzip({ level: GZIP_LEVEL }), (chunks: AsyncIterable<Uint8Array>) =>
+    store.write(path, sum.of(chunks)),
+  );
+  const { bytes, sha256 } = sum.result();
+  const file = {
+    ...{ bytes, sha256 },
+    records: Number(end?.records ?? 0n),
+    objects: Number(end?.objects ?? 0n),
+  };
+  await checkFile(store, path, file);
+  return file;
+}
+
+/** Reads the file and throws {@link DamagedBackupError} unless it is as it was written. */
+export async function checkFile(
+  store: BackupStore,
+  path: string,
+  file: Pick<BackupFile, "bytes" | "sha256">,
+): Promise<void> {
+  const sum = new Sum();
+  for await (const chunk of sum.of(store.read(path))) void chunk;
+  const { bytes, sha256 } = sum.result();
+  if (bytes === file.bytes && sha256 === file.sha256) return;
+  const found = bytes === file.bytes ? "another checksum" : `${bytes} bytes of ${file.bytes}`;
+  throw new DamagedBackupError(`${store.place}: ${path} is damaged: it has ${found}`);
+}
+
+/** The parts of a file, in their order; the last one has `end`. */
+export async function* readPartition(store: BackupStore, path: string): AsyncGenerator<ExportPart> {
+  const source = Readable.from(store.read(path), { objectMode: false });
+  const gunzip = createGunzip();
+  source.once("error", (cause) => gunzip.destroy(cause));
+  let hasEnd = false;
+  for await (const part of sizeDelimitedDecodeStream(ExportPartSchema, source.pipe(gunzip))) {
+    hasEnd = part.end !== undefined;
+    yield part;
+  }
+  if (!hasEnd) throw new DamagedBackupError(`${store.place}: ${path} has no end`);
+}
+
+class Sum {
+  readonly #hash = createHash("sha256");
+  #bytes = 0;
+
+  async *of(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    for await (const chunk of chunks) {
+      this.#hash.update(chunk);
+      this.#bytes += chunk.byteLength;
+      yield chunk;
+    }
+  }
+
+  result(): { readonly bytes: number; readonly sha256: string } {
+    return { bytes: this.#bytes, sha256: this.#hash.digest("hex") };
+  }
+}

@@ -1,0 +1,134 @@
+// The partitions of a collection that is being restored: records are gathered for the partition
+// that owns their object, and sent in counted parts.
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import type { BackupRecord } from "#api/gen/oaas-backup_pb.ts";
+import { utf8Decode } from "#api/base/index.ts";
+import type { SlotTable } from "#workloads/core/slots/index.ts";
+import { makeSlotTable, slotOf } from "#workloads/core/slots/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
+
+import type { Members } from "./members.ts";
+import { CALL } from "./members.ts";
+
+/** A part is one command in the log of a partition, which takes 1 MiB. */
+const PART_BYTES = 256 * 1024;
+const PIECE_BYTES = 512 * 1024;
+
+type Piece = Pick<BackupRecord, "key" | "value" | "more">;
+
+interface Partition {
+  readonly number: number;
+  /** This restore has brought everything before. */
+  isDone: boolean;
+  parts: number;
+  gathered: Piece[];
+  bytes: number;
+  /** The part that is on its way. */
+  sending: Promise<void>;
+}
+
+/** What it is made of. */
+export interface RestoreTargetOptions {
+  readonly members: Members;
+  readonly spec: CollectionSpec;
+  readonly restore: number;
+  readonly attempt: number;
+}
+
+/** See the top of the file. */
+export class RestoreTarget {
+  readonly #options: RestoreTargetOptions;
+  readonly #slots: SlotTable | undefined;
+  readonly #partitions: readonly Partition[];
+
+  constructor(options: RestoreTargetOptions) {
+    const { spec } = options;
+    this.#options = options;
+    const made = makeSlotTable(spec.slots, spec.partitions.length);
+    this.#slots = spec.partitioning === "Hashed" && made.kind === "ok" ? made.table : undefined;
+    this.#partitions = spec.partitions
+      .toSorted((a, b) => a.partition - b.partition)
+      .map(({ partition: number }) => {
+        const nothing = { isDone: false, parts: 0, gathered: [], bytes: 0 };
+        return { number, ...nothing, sending: Promise.resolve() };
+      });
+  }
+
+  /** Takes every partition out of service. Throws if one has objects. */
+  async begin(): Promise<void> {
+    const { members, spec } = this.#options;
+    for (const partition of this.#partitions) {
+      const request = this.#at(partition);
+      const answer = await members.lead(spec, partition.number, (client) =>
+        client.beginImport(request, CALL),
+      );
+      partition.isDone = answer.done;
+      partition.parts = answer.parts;
+    }
+  }
+
+  /** `from`: the partition in which the backup has it. */
+  async add(record: BackupRecord, from: number): Promise<void> {
+    const partition = this.#partitions[this.#slots?.[slotOf(xxh3, idOf(record))] ?? from];
+    if (partition === undefined) throw new Error(`there is no partition ${from} any more`);
+    if (partition.isDone) return;
+    for (const piece of piecesOf(record)) {
+      const bytes = piece.key.byteLength + piece.value.byteLength;
+      if (partition.bytes > 0 && partition.bytes + bytes > PART_BYTES) await this.#flush(partition);
+      partition.gathered.push(piece);
+      partition.bytes += bytes;
+    }
+  }
+
+  /** Sends the rest and has the partitions serve. */
+  async finish(): Promise<void> {
+    for (const partition of this.#partitions) {
+      if (!partition.isDone) await this.#flush(partition);
+    }
+    for (const partition of this.#partitions) await partition.sending;
+    for (const partition of this.#partitions) {
+      if (!partition.isDone) await this.#send(partition, [], true);
+    }
+  }
+
+  /** Parts go one after the other; while one is on its way, the next is gathered. */
+  async #flush(partition: Partition): Promise<void> {
+    const { gathered } = partition;
+    await partition.sending;
+    if (gathered.length === 0) return;
+    partition.gathered = [];
+    partition.bytes = 0;
+    const sending = this.#send(partition, gathered, false);
+    // It is awaited before the next one.
+    sending.catch(() => undefined);
+    partition.sending = sending;
+  }
+
+  async #send(partition: Partition, records: readonly Piece[], last: boolean): Promise<void> {
+    const { members, spec } = this.#options;
+    partition.parts += 1;
+    const request = { ...this.#at(partition), part: partition.parts, records: [...records], last };
+    await members.lead(spec, partition.number, (client) => client.import(request, CALL));
+  }
+
+  #at({ number }: Partition) {
+    const { members, restore, attempt } = this.#options;
+    const place = { collection: members.collection, partition: number };
+    return { ...place, restore: BigInt(restore), attempt: BigInt(attempt) };
+  }
+}
+
+function idOf({ key }: BackupRecord): string {
+  const id = utf8Decode(key.subarray(0, key.indexOf(0)));
+  if (id === undefined || id === "") throw new Error("a record of the backup is of no object");
+  return id;
+}
+
+function piecesOf({ key, value }: BackupRecord): readonly Piece[] {
+  if (value.byteLength <= PIECE_BYTES) return [{ key, value, more: false }];
+  const pieces: Piece[] = [];
+  for (let at = 0; at < value.byteLength; at += PIECE_BYTES) {
+    pieces.push({ key, value: value.subarray(at, at + PIECE_BYTES), more: at > 0 });
+  }
+  return pieces;
+}

@@ -1,0 +1,21 @@
+// Where backups lie, as the programs use it: files in folders, one folder a backup.
+
+/** One target. Paths have `/` between their parts. */
+export interface BackupStore {
+  /** For people: where it is. */
+  readonly place: string;
+  /** Names of the folders. */
+  folders(): Promise<readonly string[]>;
+  /** The text of a small file; undefined if there is none. */
+  readText(path: string): Promise<string | undefined>;
+  read(path: string): AsyncIterable<Uint8Array>;
+  /** Durable when it resolves. The file is there whole or not at all. */
+  write(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void>;
+  /** Removes the folder; of a backup the manifest goes first. */
+  remove(folder: string): Promise<void>;
+}
+
+/** A text as the content of a file. */
+export async function* textChunks(text: string): AsyncGenerator<Uint8Array> {
+  yield await Promise.resolve(Buffer.from(text, "utf8"));
+}

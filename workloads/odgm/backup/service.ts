@@ -1,0 +1,41 @@
+// oaas.Backup: what backup and restore programs ask of this member.
+import { create } from "@bufbuild/protobuf";
+
+import {
+  Backup,
+  GetCollectionResponseSchema,
+  ImportResponseSchema,
+} from "#api/gen/oaas-backup_pb.ts";
+import type { GrpcServices } from "#workloads/platform/index.ts";
+import { addService } from "#workloads/platform/index.ts";
+
+import { toFailure } from "../base/errors.ts";
+import type { Member } from "../member/member.ts";
+import { exportPartition } from "./export.ts";
+import { beginImport, importPart } from "./import.ts";
+
+/** Adds the service. */
+export function addBackup(services: GrpcServices, member: Member): void {
+  addService(services, Backup, {
+    getCollection: async ({ collection }) =>
+      answer(() => {
+        const { spec } = member.collection(collection);
+        return Promise.resolve(create(GetCollectionResponseSchema, { spec }));
+      }),
+    export: (request) => exportPartition(member, request),
+    beginImport: (request) => answer(() => beginImport(member, request)),
+    import: (request) =>
+      answer(async () => {
+        await importPart(member, request);
+        return create(ImportResponseSchema);
+      }),
+  });
+}
+
+async function answer<T>(run: () => Promise<T>): Promise<T> {
+  try {
+    return await run();
+  } catch (cause: unknown) {
+    throw toFailure(cause);
+  }
+}

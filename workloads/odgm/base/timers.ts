@@ -1,0 +1,45 @@
+// Time as everything here sees it, so that a simulation can have its own; and the time of this
+// process, whose timers do not keep it alive.
+import type { Clock } from "#api/base/index.ts";
+import type { Now } from "#workloads/core/mst/index.ts";
+import { systemClock } from "#workloads/platform/clock/index.ts";
+
+/** Ends a timer; may be called again. */
+export type StopTimer = () => void;
+
+/** Time that passes. Callbacks never run inside the call that asked for them. */
+export interface Timers {
+  /** About every `ms`. */
+  every(ms: number, run: () => void): StopTimer;
+  /** Once, in about `ms`. */
+  after(ms: number, run: () => void): StopTimer;
+  /** Once, when the turn that is going on has taken in all that had arrived. */
+  endOfTurn(run: () => void): void;
+}
+
+/** Clocks and timers of whoever runs by itself. */
+export interface Time {
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+/** Real time; the end of a turn is after everything that has arrived was read. */
+export const nodeTimers: Timers = {
+  every: (ms, run) => {
+    const timer = setInterval(run, ms).unref();
+    return () => clearInterval(timer);
+  },
+  after: (ms, run) => {
+    const timer = setTimeout(run, ms).unref();
+    return () => clearTimeout(timer);
+  },
+  endOfTurn: (run) => void setImmediate(run),
+};
+
+/** The time of this process. */
+export const nodeTime: Time = { clock: systemClock, timers: nodeTimers };
+
+/** Both clocks now. */
+export function nowOf({ clock }: Pick<Time, "clock">): Now {
+  return { wallMs: clock.nowMs(), monotonicMs: clock.monotonicMs() };
+}

@@ -1,0 +1,47 @@
+// The timers of one class. The replica that hands out the events of the first partition looks
+// whether one is due, and puts an event into the outbox in the same record as the time. So each
+// time calls once, whichever member dies; times that no replica saw are made up for by one call.
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { timerDue } from "#api/oaas/v1alpha1/index.ts";
+import type { OutboxCommand } from "#workloads/core/events/index.ts";
+import { eventTarget, readTimers } from "#workloads/core/events/index.ts";
+
+import type { ClassEvents } from "../shards/class-events.ts";
+import type { ShardEvents } from "../shards/shard-events.ts";
+
+/** See the top of the file. */
+export class ClassTimers {
+  readonly #events: ShardEvents;
+  #looked: CollectionSpec | undefined;
+  #running = 0;
+
+  constructor(events: ShardEvents) {
+    this.#events = events;
+  }
+
+  /** Looks what is due. */
+  poll(spec: CollectionSpec, { timers }: Pick<ClassEvents, "timers">, nowMs: number): void {
+    if (this.#running > 0 || (timers.length === 0 && this.#looked === spec)) return;
+    this.#looked = spec;
+    const known = new Map(readTimers(this.#events.reader));
+    for (const timer of timers) {
+      const { name } = timer;
+      const last = known.get(name);
+      known.delete(name);
+      const dueMs = last === undefined ? nowMs : timerDue(timer, last, nowMs);
+      if (dueMs === undefined) continue;
+      // A timer that was never seen only begins to count.
+      const target = last === undefined ? undefined : eventTarget(spec.collection, timer.target);
+      this.#run({ kind: "timer", name, dueMs, target });
+    }
+    for (const name of known.keys()) this.#run({ kind: "no-timer", name });
+  }
+
+  /** What fails is due again at the next look. */
+  #run(command: OutboxCommand): void {
+    this.#running += 1;
+    this.#events.run(command, () => {
+      this.#running -= 1;
+    });
+  }
+}

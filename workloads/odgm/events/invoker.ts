@@ -1,0 +1,117 @@
+// Calls of functions that this member makes by itself, for an event, a timer or a caller who does
+// not wait. They take the way of every other call: to the owner of the object, with its limits, and
+// recognised by their id when they are made again.
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+
+import { errorMessage } from "#api/base/index.ts";
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
+import {
+  InvocationRequestSchema,
+  InvocationResponseSchema,
+  ObjectInvocationRequestSchema,
+} from "#api/gen/oprc-invoke_pb.ts";
+import { isNotDone } from "#api/workload/reasons.ts";
+import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
+
+import type { Cancel, DataCall } from "../base/call.ts";
+import { refuse } from "../base/errors.ts";
+
+/** What is called, and how it is recognised. */
+export interface OwnInvocation {
+  readonly cls: string;
+  /** Of a Hashed class 0: found by the object. */
+  readonly partition: number;
+  /** undefined: a function of the class. */
+  readonly object: string | undefined;
+  readonly fn: string;
+  readonly options: Readonly<Record<string, string>>;
+  readonly payload: Uint8Array;
+  /** Visible characters, at most 255: a second call with it is answered as the first. */
+  readonly id: string;
+  readonly timeoutMs: number;
+  /** Trace context, handed on to the function. */
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** How it ended. */
+export type OwnOutcome =
+  /** The function has answered; whether it liked the request is in the status of its answer. */
+  | { readonly kind: "answered"; readonly response: InvocationResponse }
+  /** `again`: the same call may well succeed later, and is safe under its id. */
+  | { readonly kind: "failed"; readonly failure: GrpcFailure; readonly again: boolean };
+
+/** Makes such calls. */
+export class Invoker {
+  readonly #handle: (call: DataCall, respond: Responder) => Cancel;
+  readonly #remembers: (cls: string) => boolean;
+
+  /**
+   * `handle` answers calls as {@link Calls.handle} does. Where a class does not remember
+   * invocations, the function is called again for the same id.
+   */
+  constructor(
+    handle: (call: DataCall, respond: Responder) => Cancel,
+    remembers: (cls: string) => boolean = () => false,
+  ) {
+    this.#handle = handle;
+    this.#remembers = remembers;
+  }
+
+  /** Calls `done` once, in this turn or later. */
+  invoke(invocation: OwnInvocation, done: (outcome: OwnOutcome) => void): void {
+    const { method, request } = requestOf(invocation);
+    const call: DataCall = {
+      method,
+      request,
+      timeoutMs: invocation.timeoutMs,
+      forwarded: false,
+      isFromMember: false,
+      isOwn: true,
+      headers: { ...invocation.headers },
+      identity: this.#remembers(invocation.cls) ? { kind: "key", key: invocation.id } : undefined,
+    };
+    this.#handle(call, {
+      ok: ([response]) => done(answered(response)),
+      fail: (failure) => done(failed(failure)),
+    });
+  }
+}
+
+function requestOf(invocation: OwnInvocation): Pick<DataCall, "method" | "request"> {
+  const { cls: clsId, partition: partitionId, fn: fnId, options, payload, object } = invocation;
+  const fields = { clsId, partitionId, fnId, options: { ...options }, payload };
+  if (object === undefined) {
+    const message = create(InvocationRequestSchema, fields);
+    return { method: Method.INVOKE_FN, request: toBinary(InvocationRequestSchema, message) };
+  }
+  const message = create(ObjectInvocationRequestSchema, { ...fields, objectId: object });
+  return { method: Method.INVOKE_OBJ, request: toBinary(ObjectInvocationRequestSchema, message) };
+}
+
+function answered(bytes: Uint8Array | undefined): OwnOutcome {
+  try {
+    const response = fromBinary(InvocationResponseSchema, bytes ?? new Uint8Array(0));
+    return { kind: "answered", response };
+  } catch (cause: unknown) {
+    const text = `the answer is no InvocationResponse: ${errorMessage(cause)}`;
+    return { kind: "failed", failure: refuse("INTERNAL", text, { cause }), again: false };
+  }
+}
+
+/** What may pass: nobody was there, nobody had time, or nobody knows. */
+const PASSING: ReadonlySet<string> = new Set([
+  "FUNCTION_BUSY",
+  "FUNCTION_UNAVAILABLE",
+  "DEADLINE_EXCEEDED",
+  "LINK_DOWN",
+  "LINK_LOST",
+  "OUTCOME_UNKNOWN",
+  "OVERLOADED",
+  "LINK_BUSY",
+]);
+
+function failed(failure: GrpcFailure): OwnOutcome {
+  const again = isNotDone(failure.code) || PASSING.has(failure.code);
+  return { kind: "failed", failure, again };
+}

@@ -1,0 +1,199 @@
+// One call of a function, counted, and made again where that is safe: if it surely did not arrive,
+// or changes nothing.
+import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import type { Condition } from "#api/workload/condition.ts";
+import { readCondition } from "#api/workload/condition.ts";
+import type { Reason } from "#api/workload/reasons.ts";
+import { isNotDone } from "#api/workload/reasons.ts";
+import { CALLER_HEADER } from "#workloads/core/demand/index.ts";
+import { encodeDefaultArgs, refusedBy, withDefaultArgs } from "#workloads/core/rest/index.ts";
+import type {
+  FunctionCall,
+  FunctionPool,
+  FunctionPoolLimits,
+} from "#workloads/platform/functions/index.ts";
+import { GrpcFailure, status } from "#workloads/platform/index.ts";
+
+import type { DataCall } from "../base/call.ts";
+import { refuse } from "../base/errors.ts";
+import type { Events } from "../events/events.ts";
+import type { Member } from "../member/member.ts";
+
+/** What calls of functions run on. */
+export interface CallingHost {
+  readonly member: Member;
+  readonly functions: FunctionPool;
+  /** Runs those that no workload serves. */
+  readonly inner: { readonly call: (job: Job, done: CallEnded) => () => void };
+  /** Hears of every call that has ended, before its caller does. */
+  readonly events: Pick<Events, "ended">;
+  /** Undefined without certificates: then nobody can be told apart. */
+  readonly callers: Callers | undefined;
+}
+
+/** Who calls, as credentials say it. */
+export interface Callers {
+  /** What functions of this class are given. */
+  issue(cls: string): string;
+  /** The class that a credential vouches for; undefined: it is worth nothing here. */
+  callerOf(credential: string): string | undefined;
+}
+
+/** The class whose function calls, as the headers of a call say; undefined: somebody outside. */
+export function callerIn(callers: Callers, headers: DataCall["headers"]): string | undefined {
+  const credential = headers[CALLER_HEADER];
+  return credential === undefined ? undefined : callers.callerOf(credential);
+}
+
+/** A call of a function that may run. */
+export interface Job {
+  readonly call: Pick<DataCall, "method" | "request" | "headers" | "timeoutMs">;
+  readonly fn: CollectionFunction;
+  /** Longest time of the call. */
+  readonly bound: number;
+  /** Its class: the options say how the function is reached. */
+  readonly spec: Pick<CollectionSpec, "collection" | "options">;
+}
+
+/** Whether members carry the function out by themselves. */
+export function isInner({
+  macro,
+  builtin,
+}: Pick<CollectionFunction, "macro" | "builtin">): boolean {
+  return macro !== "" || builtin !== "";
+}
+
+/** Whether calls of the function have their object to themselves. */
+export function needsObjectLock({ concurrency }: CollectionFunction): boolean {
+  return concurrency === "Exclusive" || concurrency === "Reentrant";
+}
+
+/** The function has decided; nobody knows what it did; or it surely was not called. */
+export type CallFate = "decided" | "unknown" | "undone";
+
+/** Hears of the end. */
+export type CallEnded = (result: Uint8Array | GrpcFailure, fate: CallFate) => void;
+
+const LOCK_CONFLICT: Reason = "LOCK_CONFLICT";
+const RETRIES_MAX = 2;
+const BACKOFF_MS = 50;
+
+/** Calls the function; returns what cancels it. */
+export function callFunction(host: CallingHost, job: Job, done: CallEnded): () => void {
+  const { member, functions } = host;
+  const { call, fn, bound, spec } = job;
+  const credential = host.callers?.issue(spec.collection);
+  const headers = credential ? { ...call.headers, [CALLER_HEADER]: credential } : call.headers;
+  const startedAt = performance.now();
+  const endsAt = startedAt + Math.min(call.timeoutMs, bound);
+  let cancel = (): void => undefined;
+  const request = withDefaultArgs(defaultArgsOf(fn), call.request);
+  if (isInner(fn)) {
+    return host.inner.call({ ...job, call: { ...call, request } }, (result, fate) => {
+      member.observeInvocation(fn.name, {
+        status: result instanceof GrpcFailure ? result.status : 0,
+        milliseconds: performance.now() - startedAt,
+      });
+      done(result, fate);
+    });
+  }
+  const attempt = (retries: number): void => {
+    const timeoutMs = Math.max(1, endsAt - performance.now());
+    const sent: FunctionCall = {
+      url: fn.url,
+      protocol: fn.protocol,
+      method: call.method === Method.INVOKE_OBJ ? "invokeObj" : "invokeFn",
+      request,
+      timeoutMs,
+      headers,
+      limits: limitsOf(spec.options),
+      concurrencyMax: fn.maxConcurrency,
+    };
+    cancel = functions.call(sent, (result, maybeSent) => {
+      const failure = result instanceof GrpcFailure ? result : undefined;
+      const isSafe = failure?.status === status.UNAVAILABLE && (!maybeSent || fn.immutable);
+      const delayMs = BACKOFF_MS * 2 ** retries;
+      if (isSafe && retries < RETRIES_MAX && performance.now() + delayMs < endsAt) {
+        const timer = setTimeout(() => attempt(retries + 1), delayMs);
+        cancel = () => clearTimeout(timer);
+        return;
+      }
+      member.observeInvocation(fn.name, {
+        status: failure?.status ?? 0,
+        milliseconds: performance.now() - startedAt,
+      });
+      const isUnknown = failure !== undefined && UNKNOWN.has(failure.status);
+      const told = failure === undefined ? result : ofFunction(failure, maybeSent);
+      const isUndone = !maybeSent || (told instanceof GrpcFailure && told.code === LOCK_CONFLICT);
+      done(told, isUndone ? "undone" : isUnknown ? "unknown" : "decided");
+    });
+  };
+  attempt(0);
+  return () => cancel();
+}
+
+/**
+ * A function may hand on the failure of a call that it made itself. That nothing was done there
+ * is not true of the function, which would be called again for it.
+ */
+function ofFunction(failure: GrpcFailure, maybeSent: boolean): GrpcFailure {
+  const { status: code, code: reason, message } = failure;
+  const isRepeated = isNotDone(reason) || reason === "LINK_LOST" || reason === "WRONG_PARTITION";
+  if (!maybeSent || !isRepeated) return failure;
+  const named = code === status.UNAVAILABLE ? "FUNCTION_UNAVAILABLE" : "FUNCTION_STATUS";
+  return new GrpcFailure(code, named, message, { cause: failure });
+}
+
+/** After these nobody knows what the function did. */
+const UNKNOWN: ReadonlySet<number> = new Set([
+  status.UNAVAILABLE,
+  status.DEADLINE_EXCEEDED,
+  status.CANCELLED,
+]);
+
+/** Throws CONDITION_FALSE if the binding of the function does not let this call pass. */
+export function refuseUnmet(fn: CollectionFunction, call: Pick<DataCall, "request">): void {
+  if (fn.condition === "") return;
+  let condition = conditions.get(fn);
+  if (condition === undefined) {
+    condition = readCondition(fn.condition);
+    conditions.set(fn, condition);
+  }
+  const message = refusedBy(condition, withDefaultArgs(defaultArgsOf(fn), call.request));
+  if (message !== undefined) throw refuse("CONDITION_FALSE", message);
+}
+
+/** Read once per generation. */
+const conditions = new WeakMap<CollectionFunction, Condition>();
+
+const defaults = new WeakMap<CollectionFunction, Uint8Array>();
+
+/** Encoded once per generation. */
+function defaultArgsOf(fn: CollectionFunction): Uint8Array {
+  const known = defaults.get(fn);
+  if (known !== undefined) return known;
+  const made = encodeDefaultArgs(fn.defaultArgs);
+  defaults.set(fn, made);
+  return made;
+}
+
+/** Upstream's names: connections to one URL, and milliseconds. */
+const LIMIT_OPTIONS = {
+  offload_max_pool_size: "connectionsMax",
+  pool_max_idle_lifetime: "idleMaxMs",
+  pool_max_lifetime: "ageMaxMs",
+} as const satisfies Readonly<Record<string, keyof FunctionPoolLimits>>;
+
+const known = new WeakMap<CollectionSpec["options"], Partial<FunctionPoolLimits> | undefined>();
+
+function limitsOf(options: CollectionSpec["options"]): Partial<FunctionPoolLimits> | undefined {
+  if (known.has(options)) return known.get(options);
+  const limits = Object.entries(LIMIT_OPTIONS).flatMap(([name, limit]) => {
+    const value = options[name];
+    return value === undefined ? [] : [[limit, Number(value)] as const];
+  });
+  const made = limits.length === 0 ? undefined : Object.fromEntries(limits);
+  known.set(options, made);
+  return made;
+}

@@ -1,0 +1,47 @@
+// Requests and answers of functions as JSON, where members carry them out.
+import { create, toBinary } from "@bufbuild/protobuf";
+
+import { utf8Decode, utf8Encode } from "#api/base/index.ts";
+import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+
+import { refuse } from "../../base/errors.ts";
+
+/** An answer with this value as JSON. */
+export function jsonResponse(value: unknown): Uint8Array {
+  const payload = utf8Encode(JSON.stringify(value ?? null));
+  const headers = { "content-type": "application/json" };
+  return toBinary(InvocationResponseSchema, create(InvocationResponseSchema, { payload, headers }));
+}
+
+/** An answer that says why the function could not. */
+export function refusalResponse(message: string): Uint8Array {
+  const fields = {
+    payload: utf8Encode(message),
+    status: ResponseStatus.APP_ERROR,
+    headers: { "content-type": "text/plain; charset=utf-8" },
+  };
+  return toBinary(InvocationResponseSchema, create(InvocationResponseSchema, fields));
+}
+
+/** A payload as JSON; nothing is undefined. Throws INVALID_REQUEST. */
+export function parsePayload(payload: Uint8Array): unknown {
+  if (payload.byteLength === 0) return undefined;
+  const value = jsonOrText(payload);
+  if (value.isJson) return value.value;
+  throw refuse("INVALID_REQUEST", "the payload is not JSON");
+}
+
+/** What a function has answered: JSON as its value, other text as text. */
+export function resultOf(payload: Uint8Array): unknown {
+  return payload.byteLength === 0 ? null : jsonOrText(payload).value;
+}
+
+function jsonOrText(payload: Uint8Array): { readonly isJson: boolean; readonly value: unknown } {
+  const text = utf8Decode(payload);
+  try {
+    if (text !== undefined) return { isJson: true, value: JSON.parse(text) as unknown };
+  } catch (cause: unknown) {
+    if (!(cause instanceof SyntaxError)) throw cause;
+  }
+  return { isJson: false, value: text ?? Buffer.from(payload).toString("base64") };
+}

@@ -1,0 +1,125 @@
+// The functions new, get, update and delete: JSON in place of the messages of the data service, for
+// callers and macros that know functions only.
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import type { DescMessage, MessageInitShape } from "@bufbuild/protobuf";
+
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import {
+  BatchSetValuesRequestSchema,
+  ObjectResponseSchema,
+  SetObjectRequestSchema,
+  SingleObjectRequestSchema,
+  ValType,
+} from "#api/gen/oprc-data_pb.ts";
+import { isNotDone } from "#api/workload/reasons.ts";
+import { EXCLUSIVE_HEADER, parseExclusiveToken } from "#workloads/core/demand/index.ts";
+import { entryOfJson, jsonOfEntry } from "#workloads/core/entries/index.ts";
+import { INVOCATION_HEADER } from "#workloads/core/rest/index.ts";
+import { xxh128Text } from "#workloads/platform/hash/index.ts";
+import { utf8Encode } from "#api/base/index.ts";
+
+import { refuse } from "../../base/errors.ts";
+import type { CallEnded } from "../function-call.ts";
+import { jsonResponse, parsePayload } from "./answer.ts";
+import { entryTypes } from "./entry-types.ts";
+import type { InnerHost, InnerJob } from "./inner-job.ts";
+
+/** Runs one. Throws the refusal. */
+export function runBuiltin(host: InnerHost, job: InnerJob, done: CallEnded): () => void {
+  const { fn, request } = job;
+  const { objectId: given = "" } = request;
+  if (fn.builtin !== "New" && given === "") {
+    const text = `function "${fn.name}" is called on an object, and the call names none`;
+    throw refuse("OBJECT_REQUIRED", text);
+  }
+  const objectId = given === "" ? newId(job) : given;
+  const place = { clsId: request.clsId, partitionId: request.partitionId, objectId };
+  switch (fn.builtin) {
+    case "New": {
+      const object = { entries: entriesOf(host, job) };
+      const asked = { ...place, object, expectedObjectVersion: 0n };
+      const ref = `${place.clsId}/${place.partitionId}/${objectId}`;
+      return ask(host, job, [Method.SET, SetObjectRequestSchema, asked], () => ref, done);
+    }
+    case "Update": {
+      const asked = { ...place, values: entriesOf(host, job) };
+      const called = [Method.BATCH_SET_VALUES, BatchSetValuesRequestSchema, asked] as const;
+      return ask(host, job, called, () => null, done);
+    }
+    case "Delete":
+      return ask(host, job, [Method.DELETE, SingleObjectRequestSchema, place], () => null, done);
+    default:
+      return ask(
+        host,
+        job,
+        [Method.GET, SingleObjectRequestSchema, place],
+        (response) => objectJson(host, request.clsId, response),
+        done,
+      );
+  }
+}
+
+/** The same one if the call is made again. */
+function newId({ call }: InnerJob): string {
+  const id = call.headers[INVOCATION_HEADER];
+  if (id === undefined) return crypto.randomUUID();
+  return Buffer.from(xxh128Text(utf8Encode(id)), "latin1").toString("hex");
+}
+
+function entriesOf({ collection }: InnerHost, { request }: InnerJob) {
+  const value = parsePayload(request.payload) ?? {};
+  if (typeof value !== "object" || value === null || Array.isArray(value)) {
+    throw refuse("INVALID_REQUEST", "the payload must be a JSON object: entries by name");
+  }
+  const types = entryTypes(collection(request.clsId).spec);
+  const entries = Object.entries(value).map(([key, entry]) => {
+    const type = types.get(key);
+    const data = entryOfJson(type, entry);
+    if (data !== undefined) return [key, { data }] as const;
+    throw refuse(
+      "INVALID_ENTRY",
+      `entry "${key}": ${JSON.stringify(entry)} is no ${type ?? "JSON"}`,
+    );
+  });
+  return Object.fromEntries(entries);
+}
+
+function objectJson({ collection }: InnerHost, cls: string, response: Uint8Array): unknown {
+  const types = entryTypes(collection(cls).spec);
+  const { obj } = fromBinary(ObjectResponseSchema, response);
+  const entries = Object.entries(obj?.entries ?? {})
+    // Of a document of the library only the library can tell.
+    .filter(([, { type }]) => type === ValType.BYTE)
+    .map(([key, { data }]) => [key, jsonOfEntry(types.get(key), data)]);
+  return Object.fromEntries(entries);
+}
+
+function ask<T extends DescMessage>(
+  { call }: InnerHost,
+  { call: given, bound }: InnerJob,
+  [method, schema, fields]: readonly [Method, T, MessageInitShape<T>],
+  answer: (response: Uint8Array) => unknown,
+  done: CallEnded,
+): () => void {
+  const { headers } = given;
+  const id = headers[INVOCATION_HEADER];
+  const token = headers[EXCLUSIVE_HEADER];
+  const cancel = call(
+    {
+      method,
+      request: toBinary(schema, create(schema, fields)),
+      timeoutMs: Math.min(given.timeoutMs, bound),
+      forwarded: false,
+      isFromMember: false,
+      isOwn: true,
+      headers,
+      identity: id === undefined || method === Method.GET ? undefined : { kind: "key", key: id },
+      token: token === undefined ? undefined : parseExclusiveToken(token),
+    },
+    {
+      ok: ([response]) => done(jsonResponse(answer(response ?? new Uint8Array(0))), "decided"),
+      fail: (failure) => done(failure, isNotDone(failure.code) ? "undone" : "decided"),
+    },
+  );
+  return () => cancel?.();
+}

@@ -1,0 +1,258 @@
+// Carries out the flow of a macro: its calls go through this member if it serves their class, else
+// through the gateway. A run is remembered by the partition with the flow as it was when the run
+// was accepted; the next leader begins it again from its start, and calls that have ended are
+// answered from memory.
+import { utf8Encode } from "#api/base/index.ts";
+import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import type { Macro } from "#api/oaas/v1alpha1/index.ts";
+import { readFlow } from "#api/workload/flow/index.ts";
+import { CALLER_HEADER, IDEMPOTENCY_KEY_BYTES_MAX } from "#workloads/core/demand/index.ts";
+import { jsonOfEntry } from "#workloads/core/entries/index.ts";
+import { eventDepth, eventTrace } from "#workloads/core/events/index.ts";
+import type { FlowCall, StepEnd } from "#workloads/core/flows/index.ts";
+import { FlowProgress } from "#workloads/core/flows/index.ts";
+import { encodeDefaultArgs, INVOCATION_HEADER } from "#workloads/core/rest/index.ts";
+import { scanFields } from "#workloads/core/store/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
+import { GrpcFailure, status } from "#workloads/platform/index.ts";
+
+import { refuse } from "../../base/errors.ts";
+import { statusName } from "../../events/deliver.ts";
+import type { OwnOutcome } from "../../events/invoker.ts";
+import type { ServedCollection } from "../../member/collection.ts";
+import type { StoredObject } from "../../shards/shard.ts";
+import type { CallEnded } from "../function-call.ts";
+import { jsonResponse, parsePayload, refusalResponse, resultOf } from "./answer.ts";
+import { entryTypes } from "./entry-types.ts";
+import type { InnerHost, InnerJob } from "./inner-job.ts";
+
+/** Option of the request under which a run keeps what it began with. */
+const RUN_OPTION = "oaas-macro-run";
+/** Most bytes of it: with the request it is one command of a log. */
+const RUN_BYTES_MAX = 384 * 1024;
+/** Macros that call each other: so deep, and no deeper. */
+const DEPTH_MAX = 16;
+const AGAIN_MS = 100;
+const AGAIN_MAX_MS = 2_000;
+
+/** What a run keeps. */
+interface DurableRun {
+  readonly macro: Macro;
+  /** Entries of the object when the run was accepted, if the flow looks at them. */
+  readonly state?: unknown;
+}
+
+/**
+ * The request with the flow as it is now, and with the object if the flow looks at it. The last
+ * option of a name counts, so that callers cannot bring a flow of their own. Throws if it is too
+ * large.
+ */
+export function withRun(
+  request: Uint8Array,
+  json: string,
+  collection: ServedCollection,
+  object: () => StoredObject | undefined,
+): Uint8Array {
+  const macro = JSON.parse(json) as Macro;
+  const read = readFlow(macro);
+  const looks = read.kind === "ok" && read.flow.readsObject;
+  const run: DurableRun = looks ? { macro, state: stateOf(collection, object()) } : { macro };
+  const options = encodeDefaultArgs({ [RUN_OPTION]: JSON.stringify(run) });
+  if (options.byteLength > RUN_BYTES_MAX) {
+    const text = `a run keeps its flow and the object that it looks at: ${options.byteLength}`;
+    throw refuse("INVALID_REQUEST", `${text} bytes, at most ${RUN_BYTES_MAX} are possible`);
+  }
+  return Buffer.concat([request, options]);
+}
+
+function stateOf({ spec }: ServedCollection, object: StoredObject | undefined): unknown {
+  const types = entryTypes(spec);
+  const entries = (object?.entries ?? []).flatMap(({ key, value }) => {
+    let data: Uint8Array = new Uint8Array(0);
+    let isBytes = true;
+    scanFields(value, (number, varint, bytes) => {
+      if (number === 1) data = bytes;
+      else if (number === 2) isBytes = varint === 0;
+    });
+    return isBytes ? [[key, jsonOfEntry(types.get(key), data)] as const] : [];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** Runs a macro. Throws the refusal. */
+export function runMacro(host: InnerHost, job: InnerJob, done: CallEnded): () => void {
+  const { request, fn, call } = job;
+  const durable = request.options[RUN_OPTION];
+  const run =
+    durable === undefined
+      ? { macro: JSON.parse(fn.macro) as Macro }
+      : (JSON.parse(durable) as DurableRun);
+  const read = readFlow(run.macro);
+  if (read.kind === "invalid") {
+    const [problem] = read.problems;
+    throw refuse("INVALID_SPEC", `macro "${fn.name}": ${problem?.path}: ${problem?.message}`);
+  }
+  const depth = eventDepth(call.headers) + 1;
+  if (depth > DEPTH_MAX) {
+    throw refuse("CALL_CYCLE", `macros call each other more than ${DEPTH_MAX} deep`);
+  }
+  const progress = new FlowProgress(read.flow, {
+    id: call.headers[INVOCATION_HEADER] ?? crypto.randomUUID(),
+    cls: request.clsId,
+    partition: request.partitionId,
+    object: request.objectId === "" ? undefined : request.objectId,
+    input: parsePayload(request.payload),
+    state: "state" in run ? run.state : undefined,
+  });
+  return new MacroRun(host, job, progress, depth, done).start();
+}
+
+class MacroRun {
+  readonly #host: InnerHost;
+  readonly #job: InnerJob;
+  readonly #progress: FlowProgress;
+  readonly #depth: number;
+  readonly #done: CallEnded;
+  readonly #endsAtMs: number;
+  readonly #running = new Set<string>();
+  #stopTimer: () => void = () => undefined;
+  #isOver = false;
+
+  constructor(
+    host: InnerHost,
+    job: InnerJob,
+    progress: FlowProgress,
+    depth: number,
+    done: CallEnded,
+  ) {
+    this.#host = host;
+    this.#job = job;
+    this.#progress = progress;
+    this.#depth = depth;
+    this.#done = done;
+    this.#endsAtMs = this.#nowMs + Math.min(job.call.timeoutMs, job.bound);
+  }
+
+  start(): () => void {
+    const leftMs = this.#endsAtMs - this.#nowMs;
+    this.#stopTimer = this.#host.time.timers.after(leftMs, () => this.#late());
+    this.#goOn();
+    return () => this.#end(undefined);
+  }
+
+  get #nowMs(): number {
+    return this.#host.time.clock.monotonicMs();
+  }
+
+  #late(): void {
+    const steps = [...this.#running].join(", ");
+    const text = `macro "${this.#job.fn.name}" has run out of time in ${steps}`;
+    this.#end(new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text));
+  }
+
+  #goOn(): void {
+    for (const call of this.#progress.next()) this.#make(call);
+    const { end } = this.#progress;
+    if (end === undefined) return;
+    this.#end(end.kind === "done" ? jsonResponse(end.output) : refusalResponse(end.message));
+  }
+
+  #end(result: Uint8Array | GrpcFailure | undefined): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#stopTimer();
+    if (result !== undefined) this.#done(result, "decided");
+  }
+
+  #make(call: FlowCall): void {
+    this.#running.add(call.step);
+    const begin = (): void => {
+      const { timeoutMs: stepMs } = call;
+      const attempt: StepAttempt = {
+        call,
+        untilMs: Math.min(this.#endsAtMs, this.#nowMs + (stepMs ?? Number.POSITIVE_INFINITY)),
+        isOver: false,
+        stopTimer: () => undefined,
+      };
+      if (stepMs !== undefined) {
+        // What is called runs on for its own time, so that a repetition finds the result.
+        const message = `DEADLINE_EXCEEDED: no answer within ${stepMs} ms`;
+        const late = (): void => this.#ended(attempt, { ok: false, message });
+        attempt.stopTimer = this.#host.time.timers.after(stepMs, late);
+      }
+      this.#try(attempt, AGAIN_MS);
+    };
+    if (call.delayMs === 0) begin();
+    else this.#host.time.timers.after(call.delayMs, begin);
+  }
+
+  /** Calls until it is known what has come of it: under one key it happens once. */
+  #try(attempt: StepAttempt, pauseMs: number): void {
+    if (this.#isOver || attempt.isOver) return;
+    const { call, untilMs } = attempt;
+    const { routes, time } = this.#host;
+    const { cls, partition, object, fn, payload = "", key } = call;
+    const invoker = routes.serves(cls) ? routes.here : routes.elsewhere;
+    if (invoker === undefined || key.length > IDEMPOTENCY_KEY_BYTES_MAX) {
+      const text =
+        invoker === undefined ? `no gateway is known for class ${cls}` : "its key is too long";
+      this.#ended(attempt, { ok: false, message: text });
+      return;
+    }
+    const timeoutMs = Math.max(1, untilMs - this.#nowMs);
+    const what = { cls, partition, object, fn, payload: utf8Encode(payload), id: key, timeoutMs };
+    const options = { "content-type": "application/json" };
+    invoker.invoke({ ...what, options, headers: this.#headers(key) }, (outcome) => {
+      const isAgain = outcome.kind === "failed" && outcome.again;
+      if (isAgain && this.#nowMs + pauseMs < untilMs) {
+        const nextMs = Math.min(pauseMs * 2, AGAIN_MAX_MS);
+        time.timers.after(pauseMs, () => this.#try(attempt, nextMs));
+      } else {
+        this.#ended(attempt, endOf(outcome));
+      }
+    });
+  }
+
+  #headers(key: string): Readonly<Record<string, string>> {
+    const { call, spec } = this.#job;
+    const credential = this.#host.routes.credentialOf?.(spec.collection);
+    const trace = eventTrace(key, this.#depth, xxh3);
+    const locks = call.headers["tracestate"]?.split(",").filter((one) => !one.startsWith("oaas="));
+    return {
+      ...trace,
+      tracestate: [trace.tracestate, ...(locks ?? [])].join(","),
+      ...(credential === undefined ? {} : { [CALLER_HEADER]: credential }),
+    };
+  }
+
+  #ended(attempt: StepAttempt, end: StepEnd): void {
+    if (this.#isOver || attempt.isOver) return;
+    attempt.isOver = true;
+    attempt.stopTimer();
+    const { call } = attempt;
+    const again = this.#progress.ended(call, end);
+    if (again !== undefined) {
+      this.#make(again);
+      return;
+    }
+    this.#running.delete(call.step);
+    this.#goOn();
+  }
+}
+
+/** One call of a step, made under one key until its end is known or its time is over. */
+interface StepAttempt {
+  readonly call: FlowCall;
+  readonly untilMs: number;
+  isOver: boolean;
+  stopTimer: () => void;
+}
+
+function endOf(outcome: OwnOutcome): StepEnd {
+  if (outcome.kind === "failed") {
+    return { ok: false, message: `${outcome.failure.code}: ${outcome.failure.message}` };
+  }
+  const { status: code, payload = new Uint8Array(0) } = outcome.response;
+  if (code === ResponseStatus.OKAY) return { ok: true, result: resultOf(payload) };
+  return { ok: false, message: `${statusName(code)}: ${Buffer.from(payload).toString()}` };
+}

@@ -1,0 +1,47 @@
+// Hands a call to its target that was queued with a write. Its key was chosen with the write, so
+// that it happens once, however often it is handed over.
+import { toBinary } from "@bufbuild/protobuf";
+
+import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { CALLER_HEADER } from "#workloads/core/demand/index.ts";
+
+import { statusName } from "../../events/deliver.ts";
+import type { CallEnded } from "../function-call.ts";
+import type { InnerHost, InnerJob } from "./inner-job.ts";
+
+/** Option of the request that has its idempotency key. */
+const KEY_OPTION = "oaas-key";
+
+/** Calls the target, of whatever class. */
+export function send({ routes, log }: InnerHost, job: InnerJob, done: CallEnded): () => void {
+  const { clsId: cls, partitionId: partition, objectId, fnId: fn, payload, options } = job.request;
+  const { [KEY_OPTION]: id = crypto.randomUUID(), ...others } = options;
+  const invoker = routes.serves(cls) ? routes.here : routes.elsewhere;
+  const target = { cls, function: fn, object: objectId };
+  if (invoker === undefined) {
+    log.error("a sent call is given up: no gateway is known", target);
+    done(new Uint8Array(0), "decided");
+    return () => undefined;
+  }
+  const credential = routes.credentialOf?.(job.spec.collection);
+  const headers = credential === undefined ? {} : { [CALLER_HEADER]: credential };
+  const object = objectId === "" ? undefined : objectId;
+  const timeoutMs = Math.min(job.call.timeoutMs, job.bound);
+  const what = { cls, partition, object, fn, payload, options: others, id, timeoutMs, headers };
+  invoker.invoke(what, (outcome) => {
+    if (outcome.kind === "failed") {
+      const { failure, again } = outcome;
+      if (!again) log.error("a sent call was refused", { ...target, reason: failure.message });
+      done(failure, again ? "undone" : "decided");
+      return;
+    }
+    const { response } = outcome;
+    if (response.status !== ResponseStatus.OKAY) {
+      const text = Buffer.from(response.payload ?? []).toString();
+      const reason = `${statusName(response.status)}: ${text}`;
+      log.warn("a sent call has failed", { ...target, reason });
+    }
+    done(toBinary(InvocationResponseSchema, response), "decided");
+  });
+  return () => undefined;
+}

@@ -1,0 +1,67 @@
+// What only one replica of a partition does, the first that is reachable: it calls standby
+// functions, where replicas of the function's active group come first, and carries out what all
+// replicas hear. Replicas are asked when it matters: so a member that has just started knows the
+// answer as well as any other.
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import type { CollectionFunction, CollectionMember } from "#api/gen/oaas-admin_pb.ts";
+import { EMPTY_RESPONSE } from "#workloads/core/store/index.ts";
+
+import type { ServedCollection } from "../member/collection.ts";
+import type { Peers } from "../member/peers.ts";
+import { replicasOf } from "../meta/replicas.ts";
+
+/** Who does not answer in this time is not there. */
+const ANSWER_MS = 500;
+
+/** Of what the first one is sought. */
+interface StandingBy {
+  readonly fn: Pick<CollectionFunction, "activeGroup">;
+  readonly partition: number;
+}
+
+/**
+ * Calls back once, in this turn or later, with the member that does it for this partition;
+ * undefined: it is this one, or nobody who would come before it is there.
+ */
+export function findActive(
+  peers: Peers,
+  collection: ServedCollection,
+  of: StandingBy,
+  done: (active: CollectionMember | undefined) => void,
+): void {
+  const before = comeBefore(collection, of);
+  const there = new Set<CollectionMember>();
+  const gone = new Set<CollectionMember>();
+  let isTold = false;
+  const tell = (): void => {
+    const first = before.find((member) => !gone.has(member));
+    if (isTold || (first !== undefined && !there.has(first))) return;
+    isTold = true;
+    done(first);
+  };
+  for (const member of before) {
+    const link = peers.linkTo(member);
+    if (link.isAway) {
+      gone.add(member);
+      continue;
+    }
+    const ask = { method: Method.CAPABILITIES, request: EMPTY_RESPONSE, forwarded: true };
+    link.call({ ...ask, timeoutMs: ANSWER_MS }, (reply) => {
+      (reply.code === 0 ? there : gone).add(member);
+      tell();
+    });
+  }
+  tell();
+}
+
+/** Who would do it rather than this member, best first. */
+function comeBefore(
+  collection: ServedCollection,
+  { fn, partition }: StandingBy,
+): readonly CollectionMember[] {
+  const replicas = replicasOf(collection.spec, partition);
+  const isNamed = ({ id }: CollectionMember): boolean => fn.activeGroup.includes(id);
+  const order = [...replicas.filter(isNamed), ...replicas.filter((replica) => !isNamed(replica))];
+  const self = order.findIndex((replica) => collection.isSelf(replica));
+  return self < 0 ? order : order.slice(0, self);
+}

@@ -1,0 +1,32 @@
+// What the program gives a member, and what the member counts for it.
+import type { Registry } from "prom-client";
+
+import type { Logger } from "#api/base/index.ts";
+
+import type { GroupObserver } from "../raft/ports.ts";
+import type { EventDefaults } from "../shards/class-events.ts";
+import type { CommitObserver } from "../storage/committer.ts";
+import type { DataDir, Owner } from "../storage/data-dir.ts";
+import type { Peers } from "./peers.ts";
+
+/** Counts what a member does, for metrics. */
+export interface MemberObserver extends CommitObserver, GroupObserver {
+  /** Takes the gauges of the store. */
+  readonly registry: Registry;
+  /** A function has answered. */
+  invoked(fn: string, result: { readonly status: number; readonly milliseconds: number }): void;
+}
+
+/** What a member is made of. */
+export interface MemberOptions {
+  readonly dataDir: DataDir;
+  readonly owner: Owner;
+  readonly peers: Peers;
+  readonly metrics: MemberObserver;
+  readonly log: Logger;
+  readonly storageLimit: number;
+  readonly storageCapacityBytes: number | undefined;
+  readonly events: EventDefaults;
+  /** The store failed: nothing may be served any more. */
+  readonly onStoreFailure: (cause: unknown) => void;
+}

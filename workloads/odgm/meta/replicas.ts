@@ -1,0 +1,42 @@
+// Which members hold a partition, by the generation in force.
+import type {
+  CollectionMember,
+  CollectionSpec,
+  PartitionAssignment,
+} from "#api/gen/oaas-admin_pb.ts";
+
+/** The members that hold a partition and shall, the primary first. */
+export function replicasOf(spec: CollectionSpec, partition: number): readonly CollectionMember[] {
+  return membersOf(spec, assignmentOf(spec, partition)?.members ?? []);
+}
+
+/** Those that are to go and hand over what they have. */
+export function retiringOf(spec: CollectionSpec, partition: number): readonly CollectionMember[] {
+  return membersOf(spec, assignmentOf(spec, partition)?.retiring ?? []);
+}
+
+/**
+ * Whether this member can learn anew what its store has lost: each of its partitions has other
+ * replicas, and it is not the only one that keeps the generations.
+ */
+export function canLearnAnew(spec: CollectionSpec, ordinal: number): boolean {
+  const self = spec.members.find((member) => member.ordinal === ordinal)?.id;
+  const [voter, ...others] = spec.metaVoters;
+  if (voter !== undefined && voter === self && others.length === 0) return false;
+  return spec.partitions.every((entry) => {
+    const holding = [...entry.members, ...entry.retiring];
+    return self === undefined || !holding.includes(self) || holding.length > 1;
+  });
+}
+
+/** Where the partition is, and where it was. */
+export function assignmentOf(
+  spec: CollectionSpec,
+  partition: number,
+): PartitionAssignment | undefined {
+  return spec.partitions.find((entry) => entry.partition === partition);
+}
+
+function membersOf(spec: CollectionSpec, ids: readonly bigint[]): readonly CollectionMember[] {
+  return ids.flatMap((id) => spec.members.find((candidate) => candidate.id === id) ?? []);
+}

@@ -1,0 +1,259 @@
+// What the program counts, under Prometheus' naming rules.
+import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from "prom-client";
+
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import type { Verdict } from "#workloads/core/events/index.ts";
+import { statusName } from "#workloads/platform/index.ts";
+import type { Count } from "#workloads/platform/metrics/index.ts";
+import { Counts, Kept } from "#workloads/platform/metrics/index.ts";
+
+import type { EventObserver } from "../events/dispatcher.ts";
+import type { GroupObserver } from "../raft/ports.ts";
+import type { HostStats } from "../raft/stats.ts";
+import type { CommitObserver } from "../storage/committer.ts";
+
+/** How far replicas of a partition are apart; neither for a partition without other replicas. */
+export interface ShardLag {
+  /** At the leader of a Raft group: entries that the replica lacks which is farthest behind. */
+  readonly lagEntries?: number;
+  /** Mst: since this replica heard from the others. */
+  readonly lagSeconds?: number;
+}
+
+/** What the gauges are read from when somebody asks. */
+export interface MetricsSource {
+  readonly shards: readonly (ShardLag & {
+    readonly collection: string;
+    readonly partition: number;
+    readonly objects: number;
+  })[];
+  readonly storage: { readonly capacityBytes: number; readonly usedBytes: number };
+  readonly generation: bigint;
+  readonly full: boolean;
+  /** Of the Raft groups here. */
+  readonly groups: HostStats | undefined;
+}
+
+const METHOD_NAMES: ReadonlyMap<number, string> = new Map(
+  Object.entries(Method).map(([name, number]) => [number, name]),
+);
+const SECONDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
+
+/** The registry of one process. */
+export class OdgmMetrics implements CommitObserver, GroupObserver, EventObserver {
+  readonly registry = new Registry();
+  /** By method and code. */
+  readonly #calls: Kept<Method, Kept<number, Count>>;
+  readonly #commitSeconds: Histogram;
+  readonly #commitWrites: Counter;
+  readonly #invocationSeconds: Histogram<"function" | "code">;
+  readonly #proposals: Counter;
+  readonly #entries: Counter;
+  readonly #proposedBytes: Counter;
+  readonly #raftCommitSeconds: Histogram;
+  readonly #leaderChanges: Counter;
+  readonly #loopLagSeconds: Histogram;
+  readonly #snapshots: Counter<"direction">;
+  readonly #snapshotBytes: Counter<"direction">;
+  readonly #eventTries: Counter<"result">;
+  readonly #deadEvents: Counter;
+  readonly #connectionsCut: Counter;
+
+  constructor() {
+    const registers = [this.registry];
+    collectDefaultMetrics({ register: this.registry });
+    this.#calls = callsOf(this.registry);
+    this.#commitSeconds = new Histogram({
+      name: "odgm_commit_seconds",
+      help: "Time of a group commit until it was durable",
+      buckets: SECONDS,
+      registers,
+    });
+    this.#commitWrites = new Counter({
+      name: "odgm_commit_writes_total",
+      help: "Records written by group commits",
+      registers,
+    });
+    this.#invocationSeconds = new Histogram({
+      name: "odgm_invocation_seconds",
+      help: "Time of calls of functions by function and gRPC code",
+      labelNames: ["function", "code"],
+      buckets: SECONDS,
+      registers,
+    });
+    const counter = (name: string, help: string): Counter => new Counter({ name, help, registers });
+    this.#proposals = counter("odgm_raft_proposals_total", "Commands proposed to Raft groups");
+    this.#entries = counter("odgm_raft_entries_total", "Log entries with these commands");
+    this.#proposedBytes = counter("odgm_raft_proposed_bytes_total", "Bytes of these commands");
+    this.#leaderChanges = counter(
+      "odgm_raft_leader_changes_total",
+      "Leader changes seen by replicas of this member",
+    );
+    this.#raftCommitSeconds = new Histogram({
+      name: "odgm_raft_commit_seconds",
+      help: "Time from the proposal of a command here until it was committed and applied",
+      buckets: SECONDS,
+      registers,
+    });
+    this.#loopLagSeconds = new Histogram({
+      name: "odgm_loop_lag_seconds",
+      help: "Delay of the tick that is due every 50 ms",
+      buckets: SECONDS,
+      registers,
+    });
+    this.#eventTries = new Counter({
+      name: "odgm_event_tries_total",
+      help: "Calls of triggers and timers by result",
+      labelNames: ["result"],
+      registers,
+    });
+    this.#deadEvents = counter("odgm_dead_letters_total", "Events that were given up");
+    this.#connectionsCut = counter(
+      "odgm_connections_cut_total",
+      "Client connections closed because unread answers filled the memory",
+    );
+    const labelNames = ["direction"] as const;
+    this.#snapshots = new Counter({
+      name: "odgm_raft_snapshots_total",
+      help: "Snapshots sent to and received from other members",
+      labelNames,
+      registers,
+    });
+    this.#snapshotBytes = new Counter({
+      name: "odgm_raft_snapshot_bytes_total",
+      help: "Their bytes",
+      labelNames,
+      registers,
+    });
+  }
+
+  eventTried(result: Verdict): void {
+    this.#eventTries.inc({ result });
+  }
+
+  eventDead(): void {
+    this.#deadEvents.inc();
+  }
+
+  /** A client did not read its answers. */
+  connectionCut(): void {
+    this.#connectionsCut.inc();
+  }
+
+  /** Adds the gauges; `read` is called at each scrape. */
+  observe(read: () => MetricsSource): void {
+    const registers = [this.registry];
+    const gauge = (name: string, help: string, value: (source: MetricsSource) => number): void => {
+      new Gauge({
+        name,
+        help,
+        registers,
+        collect() {
+          this.set(value(read()));
+        },
+      });
+    };
+    gauge("odgm_generation", "Generation in force", (source) => Number(source.generation));
+    gauge("odgm_storage_capacity_bytes", "Capacity", (source) => source.storage.capacityBytes);
+    gauge("odgm_storage_used_bytes", "Used bytes", (source) => source.storage.usedBytes);
+    const raft = (name: string, help: string, value: (stats: HostStats) => number): void =>
+      gauge(name, help, ({ groups }) => (groups === undefined ? 0 : value(groups)));
+    raft("odgm_raft_groups", "Replicas of Raft groups here", ({ groups }) => groups);
+    raft("odgm_raft_groups_awake", "Those that tick", ({ awake }) => awake);
+    raft(
+      "odgm_raft_groups_leading",
+      "Replicas of Raft groups here that lead",
+      ({ leading }) => leading,
+    );
+    raft("odgm_raft_apply_lag", "Entries committed, not applied here", ({ applyLag }) => applyLag);
+    raft("odgm_raft_queue_bytes", "Bytes sent to members, unanswered", (stats) => stats.queueBytes);
+    gauge("odgm_storage_full", "1 while growth is refused", (source) => (source.full ? 1 : 0));
+    const ofShards = (
+      name: string,
+      help: string,
+      value: (shard: MetricsSource["shards"][number]) => number | undefined,
+    ): void => {
+      new Gauge({
+        name,
+        help,
+        labelNames: ["collection", "partition"],
+        registers,
+        collect() {
+          this.reset();
+          for (const shard of read().shards) {
+            const { collection, partition } = shard;
+            const now = value(shard);
+            if (now !== undefined) this.set({ collection, partition: String(partition) }, now);
+          }
+        },
+      });
+    };
+    ofShards(
+      "odgm_objects",
+      "Objects that exist, by collection and partition",
+      ({ objects }) => objects,
+    );
+    ofShards(
+      "odgm_replica_lag_entries",
+      "Raft, at the leader: committed entries that the replica farthest behind lacks",
+      ({ lagEntries }) => lagEntries,
+    );
+    ofShards(
+      "odgm_replica_lag_seconds",
+      "Mst: time since this replica heard from the others",
+      ({ lagSeconds }) => lagSeconds,
+    );
+  }
+
+  /** A call has ended. */
+  called(method: Method, code: number): void {
+    this.#calls.get(method).get(code).added += 1;
+  }
+
+  /** A function has answered. */
+  invoked(fn: string, result: { readonly status: number; readonly milliseconds: number }): void {
+    const code = statusName(result.status);
+    this.#invocationSeconds.observe({ function: fn, code }, result.milliseconds / 1000);
+  }
+
+  proposed(commands: number, bytes: number): void {
+    this.#proposals.inc(commands);
+    this.#entries.inc();
+    this.#proposedBytes.inc(bytes);
+  }
+
+  commandApplied(milliseconds: number): void {
+    this.#raftCommitSeconds.observe(milliseconds / 1000);
+  }
+
+  leaderChanged(): void {
+    this.#leaderChanges.inc();
+  }
+
+  loopLag(milliseconds: number): void {
+    this.#loopLagSeconds.observe(milliseconds / 1000);
+  }
+
+  snapshot(direction: "sent" | "received", bytes: number): void {
+    this.#snapshots.inc({ direction });
+    this.#snapshotBytes.inc({ direction }, bytes);
+  }
+
+  committed(writes: number, milliseconds: number): void {
+    this.#commitSeconds.observe(milliseconds / 1000);
+    this.#commitWrites.inc(writes);
+  }
+}
+
+function callsOf(registry: Registry): Kept<Method, Kept<number, Count>> {
+  const calls = new Counts({
+    name: "odgm_calls_total",
+    help: "Calls of the data plane by method and gRPC code",
+    labelNames: ["method", "code"],
+    registers: [registry],
+  });
+  return new Kept((number) => {
+    const method = METHOD_NAMES.get(number) ?? "UNKNOWN";
+    return new Kept((code) => calls.of({ method, code: statusName(code) }));
+  });
+}

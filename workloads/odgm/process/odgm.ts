@@ -1,0 +1,240 @@
+// The program without its command line: the order in which its parts start and end.
+import { randomUUID } from "node:crypto";
+
+import type { Logger } from "#api/base/index.ts";
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import type { OdgmConfig, OdgmRole } from "#api/workload/odgm.ts";
+import { FunctionPool } from "#workloads/platform/functions/index.ts";
+import type { ShutdownStep } from "#workloads/platform/index.ts";
+import { exposeExpiry } from "#workloads/platform/tls/index.ts";
+
+import { nodeTime, nodeTimers } from "../base/timers.ts";
+import type { DeliveryRoutes } from "../events/deliver.ts";
+import { gatewayInvoker } from "../events/deliver.ts";
+import { Events } from "../events/events.ts";
+import type { Callers } from "../invoke/function-call.ts";
+import { InnerFunctions } from "../invoke/inner/inner-functions.ts";
+import { Member, STANDALONE_OWNER } from "../member/member.ts";
+import { Peers } from "../member/peers.ts";
+import { contentDigest, withGeneration } from "../meta/spec.ts";
+import { SlotMover } from "../moves/slot-mover.ts";
+import { Calls } from "../serve/calls.ts";
+import { ZenohServing } from "../serve/zenoh/serving.ts";
+import { sweepExpired } from "../shards/expiry-sweeper.ts";
+import { MstShard } from "../shards/mst/mst-shard.ts";
+import { RaftShard } from "../shards/raft/raft-shard.ts";
+import type { Shard } from "../shards/shard.ts";
+import { DataDir } from "../storage/data-dir.ts";
+import { callersOf, openTls } from "./certificates.ts";
+import type { ShardLag } from "./metrics.ts";
+import { OdgmMetrics } from "./metrics.ts";
+import type { Servers } from "./servers.ts";
+import { closeServers, startHealth, startServers } from "./servers.ts";
+import { parseCollections } from "./standalone.ts";
+
+/** What the program needs from the process it runs in. */
+export interface OdgmOptions {
+  readonly config: OdgmConfig;
+  readonly log: Logger;
+  readonly version: string;
+  /** A commit or sync failed: end the process at once, nothing more may be answered. */
+  readonly onStoreFailure: (cause: unknown) => void;
+}
+
+/** A program that serves. */
+export interface RunningOdgm {
+  /** Ports that it listens on; 0 in the configuration picks free ones. */
+  readonly ports: {
+    readonly grpc: number;
+    readonly link: number | undefined;
+    readonly admin: number | undefined;
+    readonly health: number | undefined;
+  };
+  /**
+   * Standalone: serves this collection from now on, instead of what it was under its name; the
+   * number of its generation does not matter. Throws the refusal.
+   */
+  readonly serve: (wanted: CollectionSpec) => Promise<void>;
+  /** To be run in this order. */
+  readonly shutdown: readonly ShutdownStep[];
+}
+
+/** Time that calls get to end once no new ones are taken. */
+const DRAIN_MS = 5000;
+
+/** Starts everything or throws; then nothing is left running but what the process' end clears. */
+export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
+  const { config, log } = options;
+  for (const name of config.notServed) log.warn("setting without effect", { name });
+  const tls = await openTls(config.role, log);
+  const dataDir = DataDir.lock(config.dataDir, log);
+  const metrics = new OdgmMetrics();
+  if (tls !== undefined) exposeExpiry(metrics.registry, tls.folder);
+  const member = await Member.start({
+    dataDir,
+    owner: ownerOf(config.role),
+    peers: new Peers({ tls: tls?.peers, log }),
+    metrics,
+    log,
+    storageLimit: config.storageLimit,
+    storageCapacityBytes: config.storageCapacityBytes,
+    events: config.events,
+    onStoreFailure: (cause) => {
+      dataDir.markSuspect(String(cause));
+      options.onStoreFailure(cause);
+    },
+  });
+  if (config.role.kind === "standalone") await prepareStandalone(member, config.role, log);
+  observeMember(metrics, member);
+  const mover = new SlotMover(member, log, nodeTimers);
+  const stopSweeping = sweepExpired(member, nodeTime, log);
+  const functions = new FunctionPool();
+  const callers = tls && callersOf(tls, member);
+  const parts = { member, metrics, functions, callers };
+  const routes = routesOf(config, parts, () => context.calls);
+  const events = startEvents(options, { ...parts, routes }, () => context.calls);
+  const inner = new InnerFunctions({
+    ...{ routes, log, time: nodeTime },
+    collection: (cls) => member.collection(cls),
+    call: (...one) => context.calls.handle(...one),
+  });
+  const calls: Calls = new Calls(member, config, { functions, inner, events, callers, log });
+  const context = { calls, metrics };
+  const servers = await startServers(options, { member, context, tls });
+  const { zenohRouters: routers } = config;
+  const zenoh =
+    routers.length === 0
+      ? undefined
+      : new ZenohServing({ routers, member, services: context, log });
+  const health = await startHealth(options, metrics);
+  const ports = portsOf(servers, health);
+  log.info("serving", { role: config.role.kind, ...ports });
+  return {
+    ports,
+    serve: (wanted) => serveAnew(member, wanted),
+    shutdown: [
+      { name: "moves", run: () => mover.close() },
+      { name: "invocations", run: () => calls.close() },
+      { name: "endings", run: stopSweeping },
+      { name: "leadership", run: () => member.handOver() },
+      { name: "events", run: () => events.close() },
+      { name: "listeners", run: () => closeServers(servers, DRAIN_MS) },
+      // Not before the links: while others take this member for there, publications are left to it.
+      { name: "zenoh", run: () => zenoh?.close(DRAIN_MS) },
+      { name: "functions", run: () => functions.close() },
+      { name: "peers", run: () => member.peers.close() },
+      { name: "store", run: () => member.close() },
+      { name: "health", run: () => health?.close() },
+      { name: "certificates", run: () => tls?.folder.close() },
+    ],
+  };
+}
+
+function portsOf(
+  { grpc, link, admin }: Servers,
+  health: { readonly port: number } | undefined,
+): RunningOdgm["ports"] {
+  return { grpc: grpc.port, link: link?.port, admin: admin?.port, health: health?.port };
+}
+
+async function serveAnew(member: Member, wanted: CollectionSpec): Promise<void> {
+  const served = member.collections.find(({ name }) => name === wanted.collection);
+  const generation = (served?.spec.generation ?? 0n) + 1n;
+  await member.apply(withGeneration(wanted, generation));
+}
+
+function ownerOf(role: OdgmRole) {
+  return role.kind === "standalone"
+    ? STANDALONE_OWNER
+    : { collection: role.collection, ordinal: role.ordinal };
+}
+
+async function prepareStandalone(
+  member: Member,
+  role: Extract<OdgmRole, { kind: "standalone" }>,
+  log: Logger,
+): Promise<void> {
+  const wanted = role.collections === undefined ? undefined : parseCollections(role.collections);
+  if (member.storeView.kind === "empty") {
+    if (wanted === undefined && !role.format) {
+      log.warn("the folder is empty: give --collections or --format");
+      return;
+    }
+    await member.format(STANDALONE_OWNER, randomUUID());
+  }
+  if (member.storeView.kind !== "ready" || wanted === undefined) return;
+  if (member.collections.length === 0) {
+    await member.adopt(wanted);
+    return;
+  }
+  const kept = member.collections.map(({ digest }) => digest).join();
+  if (kept !== wanted.map(contentDigest).join()) {
+    log.warn("the store keeps other collections than those given; the store's count", {
+      collections: member.collections.map(({ name }) => name),
+    });
+  }
+}
+
+interface CallParts {
+  readonly member: Member;
+  readonly functions: FunctionPool;
+  readonly callers: Callers | undefined;
+}
+
+/** How functions are reached that this program calls by itself. */
+function routesOf(
+  { gateway }: OdgmConfig,
+  { member, functions, callers }: CallParts,
+  calls: () => Calls,
+): DeliveryRoutes {
+  return {
+    serves: (cls) => member.collections.some(({ name }) => name === cls),
+    elsewhere: gateway && gatewayInvoker(`${gateway.host}:${gateway.port}`, functions),
+    here: { invoke: (...one) => calls().invoker.invoke(...one) },
+    credentialOf: callers && ((cls) => callers.issue(cls)),
+  };
+}
+
+function startEvents(
+  { config, log }: OdgmOptions,
+  parts: {
+    readonly member: Member;
+    readonly metrics: OdgmMetrics;
+    readonly routes: DeliveryRoutes;
+  },
+  calls: () => Calls,
+): Events {
+  const { member, metrics, routes } = parts;
+  return new Events({
+    collections: () => member.collections,
+    routes,
+    call: (...one) => calls().handle(...one),
+    defaults: config.events,
+    time: nodeTime,
+    log,
+    observer: metrics,
+  });
+}
+
+/** How far other replicas of a partition are behind, or this one behind them, if it has others. */
+function lagOf(shard: Shard): ShardLag {
+  if (shard instanceof MstShard) return { lagSeconds: shard.lagMs / 1000 };
+  const others = shard instanceof RaftShard ? shard.view().members : [];
+  if (others.length === 0) return {};
+  return { lagEntries: Math.max(...others.map(({ lagEntries }) => lagEntries)) };
+}
+
+function observeMember(metrics: OdgmMetrics, member: Member): void {
+  metrics.observe(() => ({
+    shards: member.collections.flatMap((collection) =>
+      collection.ownShards.map((shard) => {
+        const { partition, objects } = shard;
+        return { collection: collection.name, partition, objects, ...lagOf(shard) };
+      }),
+    ),
+    storage: member.storageLevel,
+    generation: member.collections[0]?.spec.generation ?? 0n,
+    full: member.storeView.kind === "ready" && !member.mayGrow,
+    groups: member.groupStats,
+  }));
+}

@@ -1,0 +1,114 @@
+// The ports of the program: which services listen on which, and whom they admit.
+import type { Logger } from "#api/base/index.ts";
+import { file_grpc_health } from "#api/gen/grpc-health_pb.ts";
+import { file_oaas_events } from "#api/gen/oaas-events_pb.ts";
+import { file_oaas_invocation, Invocations } from "#api/gen/oaas-invocation_pb.ts";
+import { DataStream, file_oaas_stream } from "#api/gen/oaas-stream_pb.ts";
+import { DataService, file_oprc_data } from "#api/gen/oprc-data_pb.ts";
+import { file_oprc_invoke, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
+import type { OdgmConfig } from "#api/workload/odgm.ts";
+import type { GrpcServer } from "#workloads/platform/index.ts";
+import {
+  addHealthService,
+  addReflection,
+  startGrpcServer,
+  startHealthServer,
+} from "#workloads/platform/index.ts";
+
+import { addBackup } from "../backup/service.ts";
+import type { Member } from "../member/member.ts";
+import { addAdmin } from "../serve/admin.ts";
+import type { ServiceContext } from "../serve/services.ts";
+import { addDataServices, addLink } from "../serve/services.ts";
+import type { MemberTls } from "./certificates.ts";
+import type { OdgmMetrics } from "./metrics.ts";
+
+/** Answers that clients do not read: no more memory than that, for they share it with the data. */
+const UNREAD_BYTES_MAX = 128 * 1024 * 1024;
+
+/** What the servers are told of the program. */
+interface ServerOptions {
+  readonly config: OdgmConfig;
+  readonly log: Logger;
+  readonly version: string;
+}
+
+/** The gRPC servers; link and admin are those of a member. */
+export interface Servers {
+  readonly grpc: GrpcServer;
+  readonly link: GrpcServer | undefined;
+  readonly admin: GrpcServer | undefined;
+}
+
+/** Listens; rejects if a port cannot be had. */
+export async function startServers(
+  options: ServerOptions,
+  parts: {
+    member: Member;
+    context: ServiceContext & { readonly metrics: OdgmMetrics };
+    tls: MemberTls | undefined;
+  },
+): Promise<Servers> {
+  const { config, version } = options;
+  const { member, context, tls } = parts;
+  const { role } = config;
+  const admit = (identities: readonly string[]) =>
+    tls === undefined ? {} : { tls: { folder: tls.folder, admit: identities } };
+  const admin =
+    role.kind === "member"
+      ? await startGrpcServer(
+          { listen: role.adminListen, ...admit([tls?.adminIdentity ?? ""]) },
+          (server) => addAdmin(server, member, version),
+        )
+      : undefined;
+  const link =
+    role.kind === "member"
+      ? await startGrpcServer(
+          { listen: role.linkListen, ...admit(tls?.linkIdentities ?? []) },
+          (server) => {
+            addLink(server, context);
+            addBackup(server, member);
+          },
+        )
+      : undefined;
+  const unread = {
+    ...{ bytesMax: UNREAD_BYTES_MAX, log: options.log },
+    onCut: () => context.metrics.connectionCut(),
+  };
+  const grpc = await startGrpcServer({ listen: config.listen, unread }, (server) => {
+    addDataServices(server, context);
+    addHealthService(server, {
+      services: [DataService, OprcFunction, Invocations, DataStream].map(
+        (service) => service.typeName,
+      ),
+      isServing: () => member.collections.length > 0,
+    });
+    if (!config.reflection) return;
+    addReflection(server, [
+      file_oprc_data,
+      file_oprc_invoke,
+      file_oaas_events,
+      file_oaas_invocation,
+      file_oaas_stream,
+      file_grpc_health,
+    ]);
+  });
+  return { grpc, link, admin };
+}
+
+/** Health and metrics; undefined if they are switched off. */
+export function startHealth(options: ServerOptions, metrics: OdgmMetrics) {
+  const { healthListen } = options.config;
+  if (healthListen === undefined) return undefined;
+  return startHealthServer({
+    listen: healthListen,
+    registry: metrics.registry,
+    log: options.log,
+  });
+}
+
+/** Takes no new calls, and gives those that run so long to end. */
+export async function closeServers({ grpc, link, admin }: Servers, drainMs: number): Promise<void> {
+  const closings = [grpc, link, admin].flatMap((server) => (server === undefined ? [] : [server]));
+  await Promise.all(closings.map((server) => server.close(drainMs)));
+}

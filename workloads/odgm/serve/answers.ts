@@ -1,0 +1,178 @@
+// Reads and writes of one object on the shard that owns it.
+import { assertNever } from "#api/base/index.ts";
+import type { HiddenEntries } from "#workloads/core/entries/index.ts";
+import { pageWithDefaults, withDefaults, withoutHidden } from "#workloads/core/entries/index.ts";
+import type { Addressed, Entry, ObjectWrite } from "#workloads/core/store/index.ts";
+import {
+  EMPTY_RESPONSE,
+  encodeCursor,
+  encodeObjectResponse,
+  encodeValueEnvelope,
+  encodeValueResponse,
+  responseWithNumbers,
+} from "#workloads/core/store/index.ts";
+import type { Responder } from "#workloads/platform/index.ts";
+
+import { refuse, toFailure } from "../base/errors.ts";
+import type { ServedCollection } from "../member/collection.ts";
+import type {
+  ObjectView,
+  Shard,
+  StoredObject,
+  WriteOptions,
+  WriteOutcome,
+} from "../shards/shard.ts";
+import { classState, refuseHidden } from "./class-state.ts";
+import type { ObjectRead } from "./decode.ts";
+
+/** Objects as one caller sees them. */
+export interface ObjectAccess<View = ObjectView> {
+  readonly collection: ServedCollection;
+  readonly shard: View;
+  readonly hidden: HiddenEntries;
+}
+
+/** The responses of a read. Throws NO_OBJECT, ACCESS_DENIED. */
+export function answerRead(access: ObjectAccess, read: ObjectRead): readonly Uint8Array[] {
+  switch (read.kind) {
+    case "object": {
+      const object = access.shard.get(read.id);
+      if (object === undefined) throw refuse("NO_OBJECT", "object not found");
+      return [encodeObject(access, { id: read.id, object })];
+    }
+    case "value":
+      return [encodeValueResponse({ key: read.key, ...readValue(access, read) })];
+    case "values":
+      return listValues(access, read);
+  }
+}
+
+/** Answers whose object says its numbers, too, if the caller has asked for one by its number. */
+export function forCaller({ id, isNumbered }: Addressed, respond: Responder): Responder {
+  if (isNumbered === undefined || id === undefined) return respond;
+  return {
+    ok: (responses, extras) =>
+      respond.ok(
+        responses.map((response) => responseWithNumbers(response, id)),
+        extras,
+      ),
+    fail: (failure) => respond.fail(failure),
+  };
+}
+
+/** A write on its shard. */
+export interface ShardWrite extends ObjectAccess<Shard> {
+  readonly write: ObjectWrite;
+  readonly options: WriteOptions;
+}
+
+/** Answers once the write is durable. May throw what the store throws. */
+export function answerWrite(work: ShardWrite, respond: Responder): void {
+  const { collection, shard, hidden, write, options } = work;
+  shard.write(write, options, (outcome) => {
+    try {
+      const response = responseOf({ collection, shard, hidden, id: write.id }, outcome);
+      const mark = { ...shard.mark, cls: collection.name, partition: shard.partition };
+      respond.ok([response], { mark, repeated: outcome.kind === "done" && outcome.repeated });
+    } catch (cause: unknown) {
+      respond.fail(toFailure(cause));
+    }
+  });
+}
+
+/** The response to a write of this object. Throws the refusal. */
+export function responseOf(
+  at: ObjectAccess<Pick<Shard, "partition">> & { readonly id: string },
+  outcome: WriteOutcome,
+): Uint8Array {
+  switch (outcome.kind) {
+    case "done": {
+      const { object } = outcome;
+      if (object === undefined) return EMPTY_RESPONSE;
+      return encodeObject(at, { id: at.id, object });
+    }
+    case "version-mismatch": {
+      const { expected, actual } = outcome;
+      const text =
+        expected === actual
+          ? `version mismatch: version ${actual} has another content here`
+          : `version mismatch: expected ${expected}, got ${actual}`;
+      throw refuse("VERSION_MISMATCH", text);
+    }
+    case "crdt-merge":
+      throw refuse("CRDT_UNSUPPORTED", `entry "${outcome.key}": merging CRDT maps is not served`);
+    case "entry-missing": {
+      const object = `class ${at.collection.name}: object "${at.id}" does not exist`;
+      const text = `${object}, and none is created without entry "${outcome.key}"`;
+      throw refuse("INVALID_ENTRY", text);
+    }
+    case "refused":
+      throw outcome.failure;
+    case "growth-refused":
+      throw refuse("STORAGE_FULL", "the disk of this partition is full: only deletes pass");
+    default:
+      return assertNever(outcome);
+  }
+}
+
+function encodeObject(
+  { collection, shard, hidden }: ObjectAccess<Pick<Shard, "partition">>,
+  item: { readonly id: string; readonly object: StoredObject },
+): Uint8Array {
+  const { id, object } = item;
+  return encodeObjectResponse({
+    cls: collection.name,
+    partition: shard.partition,
+    id,
+    ...object,
+    entries: withoutHidden(withDefaults(object.entries, defaultsOf(collection)), hidden),
+  });
+}
+
+function defaultsOf(collection: ServedCollection): readonly Entry[] {
+  return classState(collection.spec)?.defaults ?? NONE;
+}
+
+const NONE: readonly Entry[] = [];
+
+/** Without reading all of a large object; one that was made empty has version 0. */
+function exists(shard: ObjectView, id: string): boolean {
+  const { version } = shard.listValues(id, { prefix: "", after: undefined, limit: 1 });
+  return version > 0 || shard.get(id) !== undefined;
+}
+
+/** An entry; the default is that of an object which exists without it. */
+function readValue(
+  { collection, shard, hidden }: ObjectAccess,
+  { id, key }: Extract<ObjectRead, { kind: "value" }>,
+): ReturnType<ObjectView["getValue"]> {
+  if (hidden.has(key)) throw refuseHidden(collection.name, key, hidden);
+  const found = shard.getValue(id, key);
+  if (found.value !== undefined || found.version === undefined) return found;
+  const value = defaultsOf(collection).find((entry) => entry.key === key)?.value;
+  // A tombstone has a version, too.
+  return value === undefined || !exists(shard, id) ? found : { ...found, value };
+}
+
+function listValues(
+  access: ObjectAccess,
+  read: Extract<ObjectRead, { kind: "values" }>,
+): readonly Uint8Array[] {
+  const { id, page } = read;
+  const { hidden, shard } = access;
+  const { version, ...stored } = shard.listValues(id, page);
+  const defaults = defaultsOf(access.collection);
+  const isPlain = defaults.length === 0 || (version === 0 && !exists(shard, id));
+  const { entries, more } = isPlain ? stored : pageWithDefaults(stored, defaults, page);
+  const seen = withoutHidden(entries, hidden);
+  const after = entries.at(-1)?.key;
+  // An empty page has no cursor: it would be the last one.
+  if (seen.length === 0 && more && after !== undefined) {
+    return listValues(access, { ...read, page: { ...page, after } });
+  }
+  const last = seen.length - 1;
+  return seen.map(({ key, value }, at) => {
+    const nextCursor = more && at === last ? encodeCursor({ kind: "values", id }, key) : undefined;
+    return encodeValueEnvelope({ key, value, version, nextCursor });
+  });
+}

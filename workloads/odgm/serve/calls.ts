@@ -1,0 +1,309 @@
+// Every call of the data plane, whatever it came over: decode as far as needed, find the partition,
+// answer it here or hand it to the member that owns it. A call that was handed on once is answered
+// or refused, never handed on again.
+import type { Logger } from "#api/base/index.ts";
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { eventDepth } from "#workloads/core/events/index.ts";
+import type { Addressed } from "#workloads/core/store/index.ts";
+import { EMPTY_RESPONSE, encodeCapabilities } from "#workloads/core/store/index.ts";
+import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
+
+import type { Cancel, DataCall } from "../base/call.ts";
+import { refuse, toFailure } from "../base/errors.ts";
+import { decodeSessionRequest, identityOf, tokenOf } from "../base/request-identity.ts";
+import { answerDeadLetters } from "../events/dead-letters.ts";
+import { answerEvent } from "../events/ended.ts";
+import { Invoker } from "../events/invoker.ts";
+import type { Callers, CallingHost } from "../invoke/function-call.ts";
+import { callerIn } from "../invoke/function-call.ts";
+import type { InvokeSettings } from "../invoke/invocations.ts";
+import { Invocations } from "../invoke/invocations.ts";
+import type { ServedCollection } from "../member/collection.ts";
+import { forward, toLeader } from "../member/forward.ts";
+import { answerGroup } from "../member/group-answer.ts";
+import type { Member } from "../member/member.ts";
+import { answerMove } from "../moves/move-target.ts";
+import type { ReadWish, Shard } from "../shards/shard.ts";
+import type { ObjectAccess } from "./answers.ts";
+import { answerRead, answerWrite, forCaller } from "./answers.ts";
+import { withClassRules, hiddenFromCaller } from "./class-state.ts";
+import type { ObjectRead } from "./decode.ts";
+import { decodeObjectList, decodeRead, decodeWrite } from "./decode.ts";
+import { answerLookup } from "./invocation-lookup.ts";
+import { answerEverywhere } from "./list-everywhere.ts";
+import { answerObjectList, answerStats } from "./listings.ts";
+import { whenReadable, wishOf } from "./readable.ts";
+import { withRetries } from "./retries.ts";
+import { RetryWaits } from "./retry-waits.ts";
+import { answerStaged, stagingToken } from "./staged-data.ts";
+
+/** What is done on a replica here. */
+interface LocalWork {
+  readonly collection: ServedCollection;
+  readonly shard: Shard;
+}
+
+/** Answers calls for one member. */
+export class Calls {
+  readonly #member: Member;
+  readonly #settings: InvokeSettings;
+  readonly #invocations: Invocations;
+  readonly #callers: Callers | undefined;
+  readonly #waits = new RetryWaits();
+  /** For calls that this member makes by itself. */
+  readonly invoker: Invoker;
+
+  constructor(
+    member: Member,
+    settings: InvokeSettings,
+    { log, ...parts }: Omit<CallingHost, "member"> & { readonly log: Logger },
+  ) {
+    this.#member = member;
+    this.#settings = settings;
+    this.#callers = parts.callers;
+    this.#invocations = new Invocations({ ...parts, member }, settings, log);
+    this.invoker = new Invoker(
+      (call, respond) => this.handle(call, respond),
+      (cls) => member.collections.find(({ name }) => name === cls)?.spec.shardType !== "Mst",
+    );
+  }
+
+  /** Begins nothing more by itself; calls that wait for something are tried once more. */
+  close(): void {
+    this.#waits.close();
+    this.#invocations.close();
+  }
+
+  /** Answers through `respond`; returns what cancels it. Never throws. */
+  handle(call: DataCall, respond: Responder): Cancel {
+    try {
+      return this.#handle(call, respond);
+    } catch (cause: unknown) {
+      respond.fail(toFailure(cause));
+      return undefined;
+    }
+  }
+
+  #withRetries(call: DataCall, respond: Responder, run: Parameters<typeof withRetries>[3]): Cancel {
+    return withRetries(this.#waits, call, respond, run);
+  }
+
+  #handle(call: DataCall, respond: Responder): Cancel {
+    switch (call.method) {
+      case Method.GET:
+      case Method.GET_VALUE:
+      case Method.LIST_VALUES:
+        return this.#withRetries(call, respond, this.#read);
+      case Method.SET:
+      case Method.MERGE:
+      case Method.DELETE:
+      case Method.SET_VALUE:
+      case Method.DELETE_VALUE:
+      case Method.BATCH_SET_VALUES:
+        return this.#withRetries(call, respond, this.#write);
+      case Method.LIST_OBJECTS:
+        return this.#withRetries(call, respond, this.#listObjects);
+      case Method.STATS:
+        return answerStats(this.#member, call, respond);
+      case Method.CAPABILITIES:
+        respond.ok([
+          encodeCapabilities({ stringEntryKeys: this.#settings.entryKeys, events: true }),
+        ]);
+        return undefined;
+      case Method.INVOKE_FN:
+      case Method.INVOKE_OBJ:
+        return this.#withRetries(call, respond, (now, answer) =>
+          this.#invocations.answer(now, answer),
+        );
+      case Method.GET_INVOCATION:
+        return this.#withRetries(call, respond, (now, answer) =>
+          answerLookup(this.#member, now, this.#settings, answer),
+        );
+      case Method.OPEN_SESSION:
+      case Method.CLOSE_SESSION:
+        return this.#session(call, respond);
+      case Method.GROUP:
+        answerGroup(this.#member, call, respond);
+        return undefined;
+      case Method.MOVE_SLOTS:
+        return answerMove(this.#member, call, respond);
+      case Method.LIST_DEAD_LETTERS:
+        return answerDeadLetters(this.#member, call, respond);
+      case Method.EVENT:
+        return answerEvent(this.#member, call, respond);
+      case Method.UNSPECIFIED:
+      case Method.CANCEL:
+      default:
+        // The wire may carry numbers that this program does not know.
+        throw refuse("UNSUPPORTED", `method ${String(call.method)} is not served`);
+    }
+  }
+
+  readonly #read = (call: DataCall, given: Responder): Cancel => {
+    const read = decodeRead(call.method, call.request, this.#settings);
+    const { collection, owner } = this.#locate(read.request, read.id);
+    if (owner.kind === "remote") return forward(this.#member, { call, collection, owner }, given);
+    const respond = read.kind === "object" ? forCaller(read.request, given) : given;
+    const { shard } = owner;
+    const hidden = hiddenFromCaller(collection.spec, this.#callers, call);
+    const token = stagingToken(call, collection.name, read.id);
+    if (token !== undefined) {
+      const asked = { kind: "read" as const, read };
+      const staged = { ...this.#staging, call, collection, shard, hidden, asked };
+      return answerStaged(staged, token, respond);
+    }
+    const wished = wishOf({ call, collection, partition: shard.partition });
+    // A replica that is behind may not know yet that the slot was given up and written elsewhere.
+    const wish = collection.isMoving(read.id) ? { ...wished, strong: true } : wished;
+    return this.#orAtLeader(call, { collection, shard, hidden, read, wish }, respond, readHere);
+  };
+
+  readonly #write = (call: DataCall, given: Responder): Cancel => {
+    const decoded = decodeWrite(call.method, call.request, this.#settings);
+    const { request, view } = decoded;
+    const { collection, owner } = this.#locate(request, decoded.write.id);
+    if (owner.kind === "remote") return forward(this.#member, { call, collection, owner }, given);
+    const respond = view ? forCaller(request, given) : given;
+    const { shard } = owner;
+    if (shard.lead.kind !== "here") {
+      const { partition, lead } = shard;
+      return toLeader(this.#member, { call, collection, partition, lead }, respond);
+    }
+    const hidden = hiddenFromCaller(collection.spec, this.#callers, call);
+    const write = withClassRules(collection.spec, decoded.write, hidden);
+    const queues = write.kind === "mutate" && write.terms?.later !== undefined;
+    if (queues) this.#refuseQueueing(collection, shard, call);
+    if (write.expectedDigest !== undefined && collection.spec.shardType !== "Mst") {
+      throw refuse("VERSION_MISMATCH", "the entity tag is of an object of another kind");
+    }
+    const elsewhere = collection.refusalAt(shard, write.id);
+    if (elsewhere !== undefined) {
+      respond.fail(elsewhere);
+      return undefined;
+    }
+    this.#member.requireRoom();
+    const identity = identityOf(call, write);
+    const staging = stagingToken(call, collection.name, write.id);
+    if (staging !== undefined) {
+      const asked = { kind: "write" as const, write, options: { identity, view } };
+      const staged = { ...this.#staging, call, collection, shard, hidden, asked };
+      return answerStaged(staged, staging, respond);
+    }
+    const token = tokenOf(call, collection.name, write.id);
+    const options = {
+      mayGrow: this.#member.mayGrow,
+      view,
+      identity,
+      token,
+      depth: eventDepth(call.headers),
+    };
+    const work = { collection, shard, hidden, write, options };
+    const written: Responder = {
+      ok: (responses, extras) => {
+        respond.ok(responses, extras);
+        this.#invocations.wake();
+      },
+      fail: (failure) => respond.fail(failure),
+    };
+    return this.#orAtLeader(call, work, queues ? written : respond, answerWrite);
+  };
+
+  /** What is queued is called on behalf of the class, and remembered until then. */
+  #refuseQueueing({ name }: ServedCollection, { invocations }: Shard, call: DataCall): void {
+    const callers = this.#callers;
+    if (callers !== undefined && callerIn(callers, call.headers) !== name) {
+      throw refuse("ACCESS_DENIED", `only functions of class ${name} may queue calls with a write`);
+    }
+    if (invocations !== undefined) return;
+    const text = "no partition of it remembers calls: its replicas have several writers";
+    throw refuse("UNSUPPORTED", `class ${name} cannot queue calls: ${text}`);
+  }
+
+  get #staging() {
+    return { member: this.#member, durable: this.#invocations.durable };
+  }
+
+  /** Runs it here; if this replica says that another leads by now, the call goes there. */
+  #orAtLeader<Work extends LocalWork>(
+    call: DataCall,
+    work: Work,
+    respond: Responder,
+    run: (work: Work, answer: Responder) => void,
+  ): Cancel {
+    const { collection, shard } = work;
+    // It has one replica.
+    if (collection.spec.shardType === "Basic") {
+      run(work, respond);
+      return undefined;
+    }
+    let cancel: Cancel;
+    run(work, {
+      ok: (responses, extras) => respond.ok(responses, extras),
+      fail: (failure) => {
+        const { partition, lead } = shard;
+        if (failure.code !== "NOT_LEADER" || lead.kind === "here") respond.fail(failure);
+        else cancel = toLeader(this.#member, { call, collection, partition, lead }, respond);
+      },
+    });
+    return () => cancel?.();
+  }
+
+  #session(call: DataCall, respond: Responder): Cancel {
+    if (!call.isFromMember) throw refuse("UNSUPPORTED", "sessions are opened over the link only");
+    const { collection: name, partition, session } = decodeSessionRequest(call.request);
+    const collection = this.#member.collection(name);
+    const owner = collection.ownerOf(partition);
+    if (owner.kind === "remote") return forward(this.#member, { call, collection, owner }, respond);
+    const { shard } = owner;
+    if (shard.lead.kind !== "here") {
+      const { lead } = shard;
+      return toLeader(this.#member, { call, collection, partition, lead }, respond);
+    }
+    return this.#orAtLeader(call, { collection, shard }, respond, (_work, answer) => {
+      const done = (failure: GrpcFailure | undefined): void => {
+        if (failure === undefined) answer.ok([EMPTY_RESPONSE]);
+        else answer.fail(failure);
+      };
+      if (call.method === Method.OPEN_SESSION) shard.openSession(session, done);
+      else shard.closeSession(session, done);
+    });
+  }
+
+  readonly #listObjects = (call: DataCall, respond: Responder): Cancel => {
+    const { request, page, spans } = decodeObjectList(call.request);
+    const collection = this.#member.collection(request.cls);
+    const everywhere = collection.isHashed && request.partition === 0 && !call.forwarded;
+    if (everywhere) return answerEverywhere(this.#member, { call, collection, page }, respond);
+    const owner = collection.ownerOf(request.partition);
+    if (owner.kind === "remote") return forward(this.#member, { call, collection, owner }, respond);
+    const { shard } = owner;
+    const listing = { call, collection, page, shard, spans };
+    return this.#orAtLeader(call, listing, respond, answerObjectList);
+  };
+
+  #locate(
+    request: Addressed,
+    id: string,
+  ): {
+    readonly collection: ServedCollection;
+    readonly owner: ReturnType<ServedCollection["ownerOf"]>;
+  } {
+    const collection = this.#member.collection(request.cls);
+    const partition = collection.partitionOf(id, request.partition);
+    return { collection, owner: collection.ownerOf(partition) };
+  }
+}
+
+interface ShardRead extends ObjectAccess<Shard> {
+  readonly read: ObjectRead;
+  readonly wish: ReadWish;
+}
+
+function readHere(work: ShardRead, answer: Responder): void {
+  const { collection, shard, read, wish } = work;
+  whenReadable(shard, wish, answer, () => {
+    const elsewhere = collection.refusalAt(shard, read.id);
+    if (elsewhere !== undefined) throw elsewhere;
+    return answerRead(work, read);
+  });
+}

@@ -1,0 +1,75 @@
+// What the class of a collection says about its entries, read once per generation.
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import type { ClassState, HiddenEntries } from "#workloads/core/entries/index.ts";
+import {
+  checkWrite,
+  classStateOf,
+  hiddenFrom,
+  hiddenIn,
+  NOTHING_HIDDEN,
+  SINGLETON_ID,
+} from "#workloads/core/entries/index.ts";
+import type { ObjectWrite } from "#workloads/core/store/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
+
+import type { DataCall } from "../base/call.ts";
+import { refuse } from "../base/errors.ts";
+import type { Callers } from "../invoke/function-call.ts";
+import { callerIn } from "../invoke/function-call.ts";
+
+const states = new WeakMap<CollectionSpec, { readonly state: ClassState | undefined }>();
+
+/** Undefined: the class leaves its entries to those who write them. */
+export function classState(spec: CollectionSpec): ClassState | undefined {
+  const known = states.get(spec);
+  if (known !== undefined) return known.state;
+  const state = classStateOf(spec.collection, spec.resolvedClassJson);
+  states.set(spec, { state });
+  return state;
+}
+
+/**
+ * What whoever calls may neither see nor write. Without certificates nobody can be told apart, and
+ * nothing is hidden.
+ */
+export function hiddenFromCaller(
+  spec: CollectionSpec,
+  callers: Callers | undefined,
+  { headers }: Pick<DataCall, "headers">,
+): HiddenEntries {
+  const state = classState(spec);
+  if (callers === undefined || state === undefined || state.access.size === 0) {
+    return NOTHING_HIDDEN;
+  }
+  return hiddenFrom(state, callerIn(callers, headers));
+}
+
+/** The refusal of an entry that is {@link hiddenFromCaller}. */
+export function refuseHidden(cls: string, key: string, hidden: HiddenEntries): GrpcFailure {
+  const only = hidden.get(key) === "Internal" ? "package" : "class";
+  const text = `it is ${hidden.get(key) ?? "Private"}, for functions of its ${only}`;
+  return refuse("ACCESS_DENIED", `class ${cls}, entry "${key}": ${text}`);
+}
+
+/**
+ * The write with what its class has to say about it. Throws INVALID_OBJECT_ID, ACCESS_DENIED or
+ * INVALID_ENTRY.
+ */
+export function withClassRules(
+  spec: CollectionSpec,
+  write: ObjectWrite,
+  hidden: HiddenEntries,
+): ObjectWrite {
+  const state = classState(spec);
+  if (state === undefined) return write;
+  // One from before the class was a Singleton can still be deleted.
+  if (state.isSingleton && write.id !== SINGLETON_ID && write.kind !== "delete") {
+    const text = `class ${spec.collection} is a Singleton: its one object is "${SINGLETON_ID}"`;
+    throw refuse("INVALID_OBJECT_ID", text);
+  }
+  const denied = hiddenIn(write, hidden);
+  if (denied !== undefined) throw refuseHidden(spec.collection, denied, hidden);
+  const checked = checkWrite(state, write);
+  if (checked.kind === "ok") return checked.write;
+  throw refuse("INVALID_ENTRY", checked.message);
+}

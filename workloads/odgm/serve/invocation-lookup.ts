@@ -1,0 +1,57 @@
+// What became of an invocation, asked for by its id at any member.
+import { fromBinary } from "@bufbuild/protobuf";
+
+import { errorMessage } from "#api/base/index.ts";
+import type { GetInvocationRequest } from "#api/gen/oaas-invocation_pb.ts";
+import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
+import { NO_DEMAND } from "#workloads/core/demand/index.ts";
+import { findInvocation } from "#workloads/core/invocations/index.ts";
+import { systemClock } from "#workloads/platform/clock/index.ts";
+import type { Responder } from "#workloads/platform/index.ts";
+
+import type { Cancel, DataCall } from "../base/call.ts";
+import { refuse } from "../base/errors.ts";
+import type { NameSettings } from "../base/request-checks.ts";
+import { checkedId } from "../base/request-checks.ts";
+import { statusMessage } from "../invoke/durable/results.ts";
+import { forward } from "../member/forward.ts";
+import type { Member } from "../member/member.ts";
+import { refusalOfMark } from "../shards/slots.ts";
+import { whenReadable } from "./readable.ts";
+
+/** Answers oaas.Invocations/GetInvocation. Throws the refusal. */
+export function answerLookup(
+  member: Member,
+  call: DataCall,
+  settings: NameSettings,
+  respond: Responder,
+): Cancel {
+  const { clsId, partitionId, objectId, invocationId: id } = decode(call.request);
+  const collection = member.collection(clsId);
+  const place = objectId === "" ? id : checkedId(objectId, settings);
+  const owner = collection.ownerOf(collection.partitionOf(place, partitionId));
+  if (owner.kind === "remote") return forward(member, { call, collection, owner }, respond);
+  const { shard } = owner;
+  const { invocations } = shard;
+  if (invocations === undefined) {
+    const { shardType } = collection.spec;
+    throw refuse("UNSUPPORTED", `class ${clsId} is ${shardType}: it remembers no invocations`);
+  }
+  // What was accepted a moment ago has to be found by whoever asks next, wherever.
+  whenReadable(shard, { ...NO_DEMAND, strong: true, waitMs: call.timeoutMs }, respond, () => {
+    const elsewhere = shard.slots && refusalOfMark(shard.slots.markOf(place), shard.partition);
+    if (elsewhere !== undefined) throw elsewhere;
+    const found = findInvocation(invocations.reader, id, systemClock.nowMs());
+    if (found !== undefined) return [statusMessage(id, found)];
+    throw refuse("NO_INVOCATION", `there is no invocation "${id}" here, or its time is over`);
+  });
+  return undefined;
+}
+
+function decode(bytes: Uint8Array): GetInvocationRequest {
+  try {
+    return fromBinary(GetInvocationRequestSchema, bytes);
+  } catch (cause: unknown) {
+    throw refuse("INVALID_REQUEST", `malformed request: ${errorMessage(cause)}`, { cause });
+  }
+}

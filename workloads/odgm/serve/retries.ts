@@ -1,0 +1,118 @@
+// Calls of callers that know nothing of partitions: a call that meets a slot that has moved is
+// taken to its new owner, and waits while the slot is on its way, a member starts or a leader is
+// elected. Nothing of such a call was done, so every kind of call may be asked again. Members and
+// gateways route by themselves and are told instead.
+import { isPassing } from "#api/workload/reasons.ts";
+import type { GrpcFailure, ReplyExtras, Responder } from "#workloads/platform/index.ts";
+import { withPartition } from "#workloads/core/rest/index.ts";
+
+import type { Cancel, DataCall } from "../base/call.ts";
+import { toFailure } from "../base/errors.ts";
+import type { RetryWaits } from "./retry-waits.ts";
+
+/** A slot is on its way for a few round trips; a member that starts takes seconds. */
+const AGAIN_MS = 20;
+const AGAIN_MS_MAX = 250;
+/** Many callers name no deadline: they, too, are told why nothing happens. */
+const WAIT_MS_MAX = 30_000;
+/** Moves that one call runs into. */
+const MOVED_MAX = 8;
+
+/** Runs a call here or where it is handed on; see the top of the file. Throws what `run` throws. */
+export function withRetries(
+  waits: RetryWaits,
+  call: DataCall,
+  respond: Responder,
+  run: (call: DataCall, answer: Responder) => Cancel,
+): Cancel {
+  if (call.isFromMember) return run(call, respond);
+  const retried = new RetriedCall(waits, call, respond, run);
+  retried.start(call);
+  return () => retried.cancel();
+}
+
+class RetriedCall implements Responder {
+  readonly #waits: RetryWaits;
+  readonly #respond: Responder;
+  readonly #run: (call: DataCall, answer: Responder) => Cancel;
+  readonly #endsAtMs: number;
+  readonly #waitsUntilMs: number;
+  /** What is tried now; undefined: it has failed. */
+  #call: DataCall | undefined;
+  #cancel: Cancel;
+  #endWait: Cancel;
+  #moved = 0;
+  #isCancelled = false;
+  #againMs = AGAIN_MS;
+
+  constructor(
+    waits: RetryWaits,
+    call: DataCall,
+    respond: Responder,
+    run: (call: DataCall, answer: Responder) => Cancel,
+  ) {
+    this.#waits = waits;
+    this.#respond = respond;
+    this.#run = run;
+    this.#endsAtMs = performance.now() + call.timeoutMs;
+    this.#waitsUntilMs = performance.now() + Math.min(call.timeoutMs, WAIT_MS_MAX);
+  }
+
+  start(call: DataCall): void {
+    this.#call = call;
+    const cancel = this.#run(call, this);
+    if (this.#call === call) this.#cancel = cancel;
+  }
+
+  ok(responses: readonly Uint8Array[], extras?: ReplyExtras): void {
+    this.#respond.ok(responses, extras);
+  }
+
+  fail(failure: GrpcFailure): void {
+    const call = this.#call;
+    if (call === undefined) return;
+    this.#call = undefined;
+    const { code, rightPartition: right } = failure;
+    if (mayComeAgain(call, code) && this.#again(call)) return;
+    if (code !== "WRONG_PARTITION" || right === undefined || this.#moved >= MOVED_MAX) {
+      this.#respond.fail(failure);
+      return;
+    }
+    this.#moved += 1;
+    this.#next({ ...call, request: withPartition(call.method, call.request, right) });
+  }
+
+  cancel(): void {
+    this.#isCancelled = true;
+    this.#endWait?.();
+    this.#cancel?.();
+  }
+
+  #again(call: DataCall): boolean {
+    const againMs = this.#againMs;
+    if (this.#isCancelled || performance.now() + againMs >= this.#waitsUntilMs) return false;
+    this.#againMs = Math.min(againMs * 1.5, AGAIN_MS_MAX);
+    this.#endWait = this.#waits.begin(againMs, call.request.byteLength, () => this.#next(call));
+    return this.#endWait !== undefined;
+  }
+
+  #next(call: DataCall): void {
+    const timeoutMs = Math.max(1, this.#endsAtMs - performance.now());
+    try {
+      this.start({ ...call, timeoutMs });
+    } catch (cause: unknown) {
+      this.#respond.fail(toFailure(cause));
+    }
+  }
+}
+
+/**
+ * Calls that members make by themselves have their own way to wait. LINK_LOST is said only where a
+ * repetition is safe: see `forward.ts`.
+ */
+function mayComeAgain({ isOwn, respondAsync, identity }: DataCall, reason: string): boolean {
+  if (isOwn === true) return reason === "SLOT_MOVING";
+  // Without a key of its caller each attempt would be accepted as another invocation.
+  if (reason === "LINK_LOST") return respondAsync !== true || identity !== undefined;
+  return isPassing(reason);
+}

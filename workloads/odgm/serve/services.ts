@@ -1,0 +1,193 @@
+// The plain gRPC face on 8080: oprc.DataService and oprc.OprcFunction, request and response bytes
+// passed through, and oaas.DataStream for callers with many calls. The link on 8081 is the same
+// calls for members and gateways.
+import type { DescMethod } from "@bufbuild/protobuf";
+
+import { Events } from "#api/gen/oaas-events_pb.ts";
+import { Invocations } from "#api/gen/oaas-invocation_pb.ts";
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { DataService } from "#api/gen/oprc-data_pb.ts";
+import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
+import {
+  CALLER_HEADER,
+  encodeSessionToken,
+  mergeMarks,
+  readCallHeaders,
+  SESSION_HEADER,
+} from "#workloads/core/demand/index.ts";
+import type {
+  GrpcMethod,
+  GrpcServices,
+  ReplyExtras,
+  Responder,
+  ServerCall,
+  StreamHandler,
+} from "#workloads/platform/index.ts";
+import {
+  addExchange,
+  GrpcFailure,
+  methodPath,
+  status,
+  unaryMethod,
+} from "#workloads/platform/index.ts";
+
+import type { DataCall } from "../base/call.ts";
+import { refuse } from "../base/errors.ts";
+import type { Calls } from "./calls.ts";
+
+/** Time of a call whose caller names none. */
+const DEFAULT_TIMEOUT_MS = 30_000;
+/** Longest time that is counted; setTimeout takes no more than 2^31 - 1. */
+const TIMEOUT_MS_MAX = 86_400_000;
+
+/** Counts calls, for metrics. */
+export interface CallObserver {
+  /** A call has ended. */
+  called(method: Method, code: number): void;
+}
+
+/** What the services answer with. */
+export interface ServiceContext {
+  readonly calls: Calls;
+  readonly metrics: CallObserver;
+}
+
+const { method: data } = DataService;
+
+const METHODS: readonly (readonly [DescMethod, Method])[] = [
+  [data.get, Method.GET],
+  [data.delete, Method.DELETE],
+  [data.set, Method.SET],
+  [data.merge, Method.MERGE],
+  [data.getValue, Method.GET_VALUE],
+  [data.setValue, Method.SET_VALUE],
+  [data.deleteValue, Method.DELETE_VALUE],
+  [data.batchSetValues, Method.BATCH_SET_VALUES],
+  [data.listObjects, Method.LIST_OBJECTS],
+  [data.listValues, Method.LIST_VALUES],
+  [data.stats, Method.STATS],
+  [data.capabilities, Method.CAPABILITIES],
+  [OprcFunction.method.invokeFn, Method.INVOKE_FN],
+  [OprcFunction.method.invokeObj, Method.INVOKE_OBJ],
+  [Events.method.listDeadLetters, Method.LIST_DEAD_LETTERS],
+  [Invocations.method.getInvocation, Method.GET_INVOCATION],
+];
+
+/** Any other answers exactly one message. */
+const LISTINGS: ReadonlySet<Method> = new Set([Method.LIST_OBJECTS, Method.LIST_VALUES]);
+const NOTHING = new Uint8Array(0);
+
+/** Adds everything that 8080 serves, health and reflection apart. */
+export function addDataServices(services: GrpcServices, context: ServiceContext): void {
+  for (const [descriptor, method] of METHODS) {
+    services.add(methodPath(descriptor), served(context, method));
+  }
+  addExchange(services, "DataStream", exchange(context, false));
+}
+
+/** Adds what 8081 serves. */
+export function addLink(services: GrpcServices, context: ServiceContext): void {
+  addExchange(services, "Link", exchange(context, true));
+}
+
+function exchange({ calls, metrics }: ServiceContext, isFromMember: boolean): StreamHandler {
+  return (call, respond) => {
+    const timeoutMs = call.deadlineMs === 0 ? DEFAULT_TIMEOUT_MS : call.deadlineMs;
+    return calls.handle(
+      { ...call, isFromMember, timeoutMs: Math.min(timeoutMs, TIMEOUT_MS_MAX) },
+      new CountedCall(respond, metrics, call.method),
+    );
+  };
+}
+
+/** One request; the answer is one message, or one for each entry of a listing. */
+function served({ calls, metrics }: ServiceContext, method: Method): GrpcMethod {
+  return unaryMethod((request, call) => {
+    const read = dataCall(request, call, method);
+    const respond = new CountedCall(new CallResponder(call, read, method), metrics, method);
+    if (!(read instanceof GrpcFailure)) return calls.handle(read, respond);
+    respond.fail(read);
+    return undefined;
+  });
+}
+
+class CallResponder implements Responder {
+  readonly #call: ServerCall;
+  readonly #read: Read;
+  readonly #method: Method;
+
+  constructor(call: ServerCall, read: Read, method: Method) {
+    this.#call = call;
+    this.#read = read;
+    this.#method = method;
+  }
+
+  ok(responses: readonly Uint8Array[], extras?: ReplyExtras): void {
+    const isListing = LISTINGS.has(this.#method);
+    if (responses.length === 0 && !isListing) this.#call.write(NOTHING);
+    for (const response of responses) this.#call.write(response);
+    this.#call.finish(trailersOf(this.#read, extras));
+  }
+
+  fail(failure: GrpcFailure): void {
+    this.#call.fail(failure);
+  }
+}
+
+/** A call, or what is wrong with its metadata. */
+type Read = DataCall | GrpcFailure;
+
+function dataCall(request: Buffer, call: ServerCall, method: Method): Read {
+  const atMs = call.deadlineAtMs;
+  const leftMs = Number.isFinite(atMs) ? atMs - Date.now() : TIMEOUT_MS_MAX;
+  const read = readCallHeaders((name) => call.header(name));
+  if (read.kind === "invalid") return refuse(read.reason, read.message);
+  const timeoutMs = Math.max(1, Math.min(leftMs, TIMEOUT_MS_MAX));
+  const { idempotencyKey: key, demand, session, token, respondAsync, caller, trace } = read.headers;
+  const headers = caller === undefined ? { ...trace } : { ...trace, [CALLER_HEADER]: caller };
+  return {
+    method,
+    request,
+    timeoutMs,
+    forwarded: false,
+    isFromMember: false,
+    headers,
+    identity: key === undefined ? undefined : { kind: "key", key },
+    demand,
+    session,
+    token,
+    respondAsync,
+  };
+}
+
+/** The session token of a caller that keeps one, with the mark of what it wrote. */
+function trailersOf(read: Read, extras: ReplyExtras | undefined): readonly string[] {
+  const mark = extras?.mark;
+  if (read instanceof GrpcFailure || read.session === undefined) return [];
+  if (mark === undefined || !("cls" in mark)) return [];
+  const token = encodeSessionToken(mergeMarks(read.session, mark));
+  return token === undefined ? [] : [SESSION_HEADER, token];
+}
+
+/** Counts how a call ends. */
+export class CountedCall implements Responder {
+  readonly #respond: Responder;
+  readonly #metrics: CallObserver;
+  readonly #method: Method;
+
+  constructor(respond: Responder, metrics: CallObserver, method: Method) {
+    this.#respond = respond;
+    this.#metrics = metrics;
+    this.#method = method;
+  }
+
+  ok(responses: readonly Uint8Array[], extras?: ReplyExtras): void {
+    this.#metrics.called(this.#method, status.OK);
+    this.#respond.ok(responses, extras);
+  }
+
+  fail(failure: GrpcFailure): void {
+    this.#metrics.called(this.#method, failure.status);
+    this.#respond.fail(failure);
+  }
+}

@@ -1,0 +1,60 @@
+// Reads and writes of an exclusive call that is remembered: of its object they see and change what
+// the call has staged, at the member where it runs.
+import type { HeldToken } from "#workloads/core/demand/index.ts";
+import type { ObjectWrite } from "#workloads/core/store/index.ts";
+import type { Responder } from "#workloads/platform/index.ts";
+
+import type { Cancel, DataCall } from "../base/call.ts";
+import { refuse } from "../base/errors.ts";
+import { tokenOf } from "../base/request-identity.ts";
+import type { DurableInvocations } from "../invoke/durable/durable-invocations.ts";
+import { toLeader } from "../member/forward.ts";
+import type { Member } from "../member/member.ts";
+import type { Shard, WriteOptions } from "../shards/shard.ts";
+import type { ObjectAccess } from "./answers.ts";
+import { answerRead, responseOf } from "./answers.ts";
+import type { ObjectRead } from "./decode.ts";
+
+/** A read or write of an object whose partition is here. */
+export interface StagedData extends ObjectAccess<Shard> {
+  readonly member: Member;
+  readonly durable: DurableInvocations;
+  readonly call: DataCall;
+  readonly asked:
+    | { readonly kind: "read"; readonly read: ObjectRead }
+    | {
+        readonly kind: "write";
+        readonly write: ObjectWrite;
+        readonly options: Pick<WriteOptions, "identity" | "view">;
+      };
+}
+
+/** The token under which this call of this object is staged; undefined: it is like any other. */
+export function stagingToken(call: DataCall, cls: string, id: string): HeldToken | undefined {
+  const held = tokenOf(call, cls, id);
+  return held !== undefined && call.token?.staged === true ? call.token : undefined;
+}
+
+/** Answers it, or hands it to where the exclusive call runs. Throws the refusal. */
+export function answerStaged(
+  { member, durable, call, collection, shard, hidden, asked }: StagedData,
+  token: HeldToken,
+  respond: Responder,
+): Cancel {
+  if (shard.lead.kind !== "here") {
+    const { partition, lead } = shard;
+    return toLeader(member, { call, collection, partition, lead }, respond);
+  }
+  const staged = durable.stagedOf(token);
+  if (staged === undefined) {
+    throw refuse("TOKEN_STALE", `the exclusive call of "${token.object}" has ended`);
+  }
+  if (asked.kind === "read") {
+    respond.ok(answerRead({ collection, shard: staged, hidden }, asked.read));
+    return undefined;
+  }
+  const { write, options } = asked;
+  const outcome = staged.write(write, options.identity, options.view);
+  respond.ok([responseOf({ collection, shard, hidden, id: write.id }, outcome)]);
+  return undefined;
+}

@@ -1,0 +1,173 @@
+// Objects and functions over Zenoh: what comes under upstream's keys is handed to the services that
+// gRPC callers use, as a call from outside. Every replica of a partition replies to queries, and
+// the network picks one. Publications reach all of them, so one of them carries them out.
+import type { Logger } from "#api/base/index.ts";
+import type { HostPort } from "#api/workload/gateway.ts";
+import type { Responder } from "#workloads/platform/index.ts";
+import { GRPC_MESSAGE_BYTES_MAX } from "#workloads/platform/index.ts";
+import type { ZenohPublication, ZenohQuery } from "#workloads/platform/zenoh/index.ts";
+import { ZenohClient } from "#workloads/platform/zenoh/index.ts";
+
+import type { DataCall } from "../../base/call.ts";
+import { refuse, toFailure } from "../../base/errors.ts";
+import type { StopTimer } from "../../base/timers.ts";
+import { nodeTimers } from "../../base/timers.ts";
+import { findActive } from "../../invoke/standby.ts";
+import type { Member } from "../../member/member.ts";
+import type { Shard } from "../../shards/shard.ts";
+import type { ServiceContext } from "../services.ts";
+import { CountedCall } from "../services.ts";
+import type { Target } from "./keys.ts";
+import { declarationsOf, parseKey } from "./keys.ts";
+import { deletionOf, failedInvocation, repliesOf, requestOf } from "./messages.ts";
+
+/** What it stands on. */
+export interface ZenohHost {
+  readonly routers: readonly HostPort[];
+  readonly member: Member;
+  readonly services: ServiceContext;
+  readonly log: Logger;
+}
+
+/** How often it is looked what is served here. */
+const LOOK_MS = 1_000;
+/** Zenoh's own, for askers that name no time. */
+const TIMEOUT_MS = 10_000;
+/** The longest that is counted. */
+const TIMEOUT_MS_MAX = 86_400_000;
+
+type Asked = Pick<DataCall, "method" | "request" | "timeoutMs"> & Partial<DataCall>;
+
+/** See the top of the file. */
+export class ZenohServing {
+  readonly #host: ZenohHost;
+  readonly #client: ZenohClient;
+  readonly #stopLooking: StopTimer;
+
+  constructor(host: ZenohHost) {
+    this.#host = host;
+    this.#client = new ZenohClient({
+      routers: host.routers,
+      messageBytesMax: GRPC_MESSAGE_BYTES_MAX,
+      log: host.log,
+      handler: {
+        query: (query) => this.#answer(query),
+        publication: (publication, done) => this.#carryOut(publication, done),
+      },
+    });
+    this.#declare();
+    this.#stopLooking = nodeTimers.every(LOOK_MS, () => this.#declare());
+  }
+
+  /** Takes nothing new, gives what runs up to `drainMs`, and leaves the network. */
+  close(drainMs: number): Promise<void> {
+    this.#stopLooking();
+    return this.#client.close(drainMs);
+  }
+
+  #declare(): void {
+    const served = this.#host.member.collections.filter(({ spec }) => !spec.disabled);
+    this.#client.declare(
+      served.flatMap(({ name, ownShards }) =>
+        ownShards.filter(isUpToDate).flatMap(({ partition }) => declarationsOf(name, partition)),
+      ),
+    );
+  }
+
+  #answer(query: ZenohQuery): void {
+    const target = parseKey(query.key);
+    if (target === undefined || target.op === "invoke-async") {
+      query.fail(`"${query.key}" does not name one thing that can be asked for`);
+      query.end();
+      return;
+    }
+    const respond: Responder = {
+      ok: (responses) => {
+        try {
+          for (const reply of repliesOf(target, responses)) query.reply(query.key, reply);
+          query.end();
+        } catch (cause: unknown) {
+          respond.fail(toFailure(cause));
+        }
+      },
+      fail: (failure) => {
+        if (target.op === "invoke") query.reply(query.key, failedInvocation(failure));
+        else query.fail(failure.message);
+        query.end();
+      },
+    };
+    const timeoutMs = Math.min(query.timeoutMs ?? TIMEOUT_MS, TIMEOUT_MS_MAX);
+    this.#call(() => ({ ...requestOf(target, query.payload), timeoutMs }), respond);
+  }
+
+  #carryOut({ key, payload }: ZenohPublication, done: () => void): void {
+    const target = parseKey(key);
+    const respond: Responder = {
+      ok: done,
+      // Nobody waits for an answer; the metrics have counted it.
+      fail: ({ code, message }) => {
+        this.#host.log.debug("a publication had no effect", { key, code, reason: message });
+        done();
+      },
+    };
+    if (target === undefined) {
+      respond.fail(refuse("INVALID_REQUEST", "the key names no object"));
+      return;
+    }
+    this.#whenOurs(target, (isOurs) => {
+      if (isOurs) this.#call(() => this.#published(target, payload), respond);
+      else done();
+    });
+  }
+
+  #call(ask: () => Asked, respond: Responder): void {
+    const { calls, metrics } = this.#host.services;
+    try {
+      const call = { forwarded: false, isFromMember: false, headers: {}, ...ask() };
+      calls.handle(call, new CountedCall(respond, metrics, call.method));
+    } catch (cause: unknown) {
+      respond.fail(toFailure(cause));
+    }
+  }
+
+  /** What a publication asks for. Throws INVALID_REQUEST. */
+  #published(target: Target, payload: Uint8Array | undefined): Asked {
+    const timeoutMs = TIMEOUT_MS_MAX;
+    if (target.op === "object") {
+      const asked =
+        payload === undefined ? deletionOf(target) : requestOf({ ...target, op: "set" }, payload);
+      return { ...asked, timeoutMs };
+    }
+    if (target.op !== "invoke-async" || payload === undefined) {
+      throw refuse("INVALID_REQUEST", "this can be asked for, not published");
+    }
+    const call = { ...requestOf(target, payload), timeoutMs };
+    const { spec } = this.#host.member.collection(target.cls);
+    // Replicas that merge remember no invocations: the function is called, and that is all.
+    if (spec.shardType === "Mst") return call;
+    return { ...call, respondAsync: true, identity: { kind: "key", key: target.id } };
+  }
+
+  /** Calls back with whether this replica carries out what all of the partition hear. */
+  #whenOurs({ cls, partition }: Target, done: (isOurs: boolean) => void): void {
+    const { member } = this.#host;
+    const collection = member.collections.find(({ name }) => name === cls);
+    const owner = collection?.owners[partition];
+    if (collection === undefined || owner?.kind !== "local") {
+      done(false);
+    } else if (collection.spec.shardType === "Raft") {
+      done(owner.shard.lead.kind === "here");
+    } else {
+      const of = { fn: { activeGroup: [] }, partition };
+      findActive(member.peers, collection, of, (active) => done(active === undefined));
+    }
+  }
+}
+
+/**
+ * A replica that is behind leaves questions to the others. While nobody leads it replies all the
+ * same, with an error: to be without any reply looks as if the object did not exist.
+ */
+function isUpToDate({ standing, lead }: Shard): boolean {
+  return standing.kind === "ready" || lead.kind === "nobody";
+}

@@ -1,0 +1,116 @@
+// The invocations of a Basic shard: decided against the newest records, durable or not, and told
+// when they are durable.
+import type { ExclusiveToken } from "#workloads/core/demand/index.ts";
+import type { InvocationOutcome } from "#workloads/core/invocations/index.ts";
+import {
+  forgetMoved,
+  isCurrentAttempt,
+  queueLater,
+  RecordLayer,
+  runInvocation,
+} from "#workloads/core/invocations/index.ts";
+import type { RecordReader, RecordWriter } from "#workloads/core/moves/index.ts";
+import { slotOf } from "#workloads/core/slots/index.ts";
+import type { LaterCall, ObjectWrite, StoreRange, WritePlan } from "#workloads/core/store/index.ts";
+import { systemClock } from "#workloads/platform/clock/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
+
+import { refuse } from "../../base/errors.ts";
+import type { InvocationAsk, ShardInvocations } from "../invocations.ts";
+import { effectsOutdated } from "../invocations.ts";
+
+/** A record that an invocation has changed; `value` undefined removes it. */
+interface WrittenRecord {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array | undefined;
+}
+
+/** The shard, as far as its invocations need it. */
+export interface BasicInvocationHost {
+  /** With the next commit, as one operation. */
+  add(writes: readonly WrittenRecord[]): void;
+  whenDurable(done: () => void): void;
+  /** Why what belongs to this object or id is not served here. */
+  refusalAt(place: string): GrpcFailure | undefined;
+  isStale(object: string, token: ExclusiveToken): boolean;
+  /** Carries the write out, with the next commit. */
+  write(write: ObjectWrite, depth: number): WritePlan["kind"];
+  /** A record was written that may have to go with its slot. */
+  recordWritten(key: Uint8Array): void;
+}
+
+/** See the top of the file. */
+export class BasicInvocations implements ShardInvocations {
+  readonly reader: RecordReader;
+  readonly #host: BasicInvocationHost;
+  readonly #newest: RecordLayer;
+
+  constructor(reader: RecordReader, host: BasicInvocationHost) {
+    this.reader = reader;
+    this.#host = host;
+    this.#newest = new RecordLayer(reader);
+  }
+
+  run(ask: InvocationAsk, done: (outcome: InvocationOutcome | GrpcFailure) => void): void {
+    const host = this.#host;
+    const written: WrittenRecord[] = [];
+    const outcome = this.#run(ask, written);
+    if (written.length > 0) host.add(written);
+    host.whenDurable(() => {
+      for (const { key, value } of written) this.#newest.settled(key, value);
+      done(outcome);
+    });
+  }
+
+  /** Queues calls with the write that is being carried out. */
+  queue(later: readonly LaterCall[], object: string): void {
+    const host = this.#host;
+    const written: WrittenRecord[] = [];
+    const of = { object, slot: slotOf(xxh3, object) };
+    queueLater(later, of, this.#writer(written), systemClock.nowMs());
+    if (written.length > 0) host.add(written);
+    host.whenDurable(() => {
+      for (const { key, value } of written) this.#newest.settled(key, value);
+    });
+  }
+
+  #writer(written: WrittenRecord[]): RecordWriter {
+    const newest = this.#newest;
+    return {
+      number: newest.number,
+      get: (key: Uint8Array) => newest.get(key),
+      scan: (range: StoreRange) => newest.scan(range),
+      set: (key: Uint8Array, value: Uint8Array | undefined) => {
+        newest.set(key, value);
+        written.push({ key, value });
+        this.#host.recordWritten(key);
+      },
+    };
+  }
+
+  #run(
+    { command, place, effects }: InvocationAsk,
+    written: WrittenRecord[],
+  ): InvocationOutcome | GrpcFailure {
+    const host = this.#host;
+    const newest = this.#newest;
+    const nowMs = systemClock.nowMs();
+    const writer = this.#writer(written);
+    const refusal = host.refusalAt(place);
+    const isGone = refusal?.code === "WRONG_PARTITION";
+    if (isGone && command.kind === "start") forgetMoved(command, writer);
+    if (refusal !== undefined) return refusal;
+    if (command.kind === "end" && !isCurrentAttempt(newest, command, nowMs)) {
+      return { kind: "superseded" };
+    }
+    if (effects !== undefined && host.isStale(place, effects.token)) {
+      return refuse("TOKEN_STALE", `a later exclusive call of "${place}" has begun`);
+    }
+    for (const write of effects?.writes ?? []) {
+      // Only the first has a condition, so nothing was changed before.
+      if (host.write(write, effects?.depth ?? 0) !== "planned") return effectsOutdated();
+    }
+    return runInvocation(command, writer, nowMs);
+  }
+}

@@ -1,0 +1,54 @@
+// What the class of a collection says about its events, read once per generation.
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import type { ClassBody, EffectiveEvents, Timer } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveEvents } from "#api/oaas/v1alpha1/index.ts";
+import type { OdgmConfig } from "#api/workload/odgm.ts";
+import type { EventSource } from "#workloads/core/events/index.ts";
+import { rulesText } from "#workloads/core/events/index.ts";
+
+import type { Shard } from "./shard.ts";
+
+/** The events of a class. */
+export interface ClassEvents {
+  readonly policy: EffectiveEvents;
+  /** See `rulesText`. */
+  readonly rules: string;
+  /** Functions whose end calls something. */
+  readonly ends: ReadonlySet<string>;
+  /** Those that do not rest. */
+  readonly timers: readonly Timer[];
+}
+
+/** What the program says; see `OdgmConfig.events`. */
+export type EventDefaults = OdgmConfig["events"];
+
+const known = new WeakMap<CollectionSpec, ClassEvents>();
+
+/** The events of this class in this program, whose defaults do not change. */
+export function classEvents(spec: CollectionSpec, defaults: EventDefaults): ClassEvents {
+  const found = known.get(spec);
+  if (found !== undefined) return found;
+  // The operator writes a class; a newer one may write more.
+  const body = JSON.parse(
+    spec.resolvedClassJson === "" ? "{}" : spec.resolvedClassJson,
+  ) as ClassBody;
+  const isOn = defaults.enabled && body.events?.enabled !== false;
+  const events = { ...defaults, ...body.events, enabled: isOn };
+  const policy = effectiveEvents(events);
+  const ends = (body.triggers ?? []).map(({ source }) => source.function);
+  const made = {
+    policy,
+    rules: rulesText(spec.collection, { ...body, events }),
+    ends: new Set(policy.enabled ? ends.filter((fn) => fn !== undefined) : []),
+    timers: policy.enabled ? (body.timers ?? []).filter(({ suspend }) => suspend !== true) : [],
+  };
+  known.set(spec, made);
+  return made;
+}
+
+/** Where the events of a shard come from. */
+export function eventSource(spec: CollectionSpec, { mark }: Pick<Shard, "mark">): EventSource {
+  // Only replicas that merge have events of their own each.
+  const replica = spec.shardType === "Mst" ? mark.incarnation : undefined;
+  return { cls: spec.collection, replica };
+}

@@ -1,0 +1,29 @@
+// Clears up after objects and entries that have ended by themselves. Readers do not see them any
+// more by then: what this decides is only when their room is free again.
+import type { Logger } from "#api/base/index.ts";
+
+import type { StopTimer, Time } from "../base/timers.ts";
+import { DamageGuard } from "../storage/damage-guard.ts";
+import type { Shard } from "./shard.ts";
+
+/** How often shards are asked ... */
+const LOOK_MS = 1_000;
+/** ... and how soon again while one of them has more to do. */
+const AGAIN_MS = 50;
+
+/** Runs until the answer is called. */
+export function sweepExpired(
+  member: { readonly collections: readonly { readonly shards: readonly Pick<Shard, "sweep">[] }[] },
+  { clock, timers }: Time,
+  log: Logger,
+): () => void {
+  const guard = new DamageGuard(log);
+  let stop: StopTimer;
+  const look = (): void => {
+    const shards = member.collections.flatMap((collection) => collection.shards);
+    const busy = shards.filter((shard) => guard.run(() => shard.sweep(clock.nowMs())) === true);
+    stop = timers.after(busy.length > 0 ? AGAIN_MS : LOOK_MS, look);
+  };
+  stop = timers.after(LOOK_MS, look);
+  return () => stop();
+}

@@ -1,0 +1,48 @@
+// Objects of a shard of which something may have ended; see workloads/core/store/expiry.ts.
+import type { StoreItem, StoreRange } from "#workloads/core/store/index.ts";
+import { dueIdOf, dueKey } from "#workloads/core/store/index.ts";
+
+import type { GroupReader } from "../raft/group.ts";
+import type { ObjectSource } from "./objects.ts";
+
+/** Objects that are cleared up after at once: a few milliseconds of the event loop. */
+export const EXPIRED_MAX = 200;
+
+/** A record that says to look at an object now. */
+export interface Due {
+  readonly key: Uint8Array;
+  readonly id: string;
+}
+
+/** The first ones that are due at this time. */
+export function dueObjects(
+  source: { readonly number: number; scan(range: StoreRange): Iterable<StoreItem> },
+  nowMs: number,
+  limit: number,
+): readonly Due[] {
+  const { number } = source;
+  const due: Due[] = [];
+  const range = { start: dueKey(number, 0, ""), end: dueKey(number, nowMs + 1, "") };
+  for (const { key } of source.scan(range)) {
+    due.push({ key: key.slice(), id: dueIdOf(key) });
+    if (due.length === limit) break;
+  }
+  return due;
+}
+
+/** The applied state of a group, read at the time that its machine has got to. */
+export function timedSource(
+  group: { readonly state: GroupReader },
+  machine: { readonly nowMs: number },
+): ObjectSource {
+  return {
+    get number() {
+      return group.state.number;
+    },
+    get: (key) => group.state.get(key),
+    scan: (range) => group.state.scan(range),
+    get nowMs() {
+      return machine.nowMs;
+    },
+  };
+}

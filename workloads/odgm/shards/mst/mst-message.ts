@@ -1,0 +1,19 @@
+// How a replica's messages leave: answers over the call that they answer, requests by the link.
+import { assert } from "#api/base/index.ts";
+import type { MstMessage } from "#workloads/core/mst/index.ts";
+import { encodeMstMessage } from "#workloads/core/mst/index.ts";
+
+/** Answers, or calls `request` with the message and the number of its pull. */
+export function sendMessage(
+  message: MstMessage,
+  answer: ((payload: Uint8Array) => void) | undefined,
+  request: (payload: Uint8Array, pull: number) => void,
+): void {
+  const payload = encodeMstMessage(message);
+  if (message.kind === "root" || message.kind === "fetch") {
+    request(payload, message.pull);
+    return;
+  }
+  assert(answer !== undefined, "an answer is to a request");
+  answer(payload);
+}

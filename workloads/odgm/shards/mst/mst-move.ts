@@ -1,0 +1,323 @@
+// One move of slots as one replica of an Mst partition takes part in it. The replicas of both
+// partitions are a group of their own over the objects in these slots, in which those of the target
+// learn from those of the source: with the exchange by which replicas become equal anyway, so that
+// nothing depends on the order in which writes came.
+// Why: docs/design/slots.md
+import { assert, assertNever } from "#api/base/index.ts";
+import { SlotMoveProgress } from "#api/gen/oaas-admin_pb.ts";
+import type { ObjectState } from "#workloads/core/merge/index.ts";
+import { slotSet } from "#workloads/core/moves/index.ts";
+import type { MstEffect, MstMessage } from "#workloads/core/mst/index.ts";
+import { decodeMstMessage, MST_TIMES, MstReplica } from "#workloads/core/mst/index.ts";
+import { slotOf } from "#workloads/core/slots/index.ts";
+import { xxh3, xxh128Text } from "#workloads/platform/hash/index.ts";
+
+import { refuse } from "../../base/errors.ts";
+import type { Time } from "../../base/timers.ts";
+import { nowOf } from "../../base/timers.ts";
+import type { LocalEvents } from "../local-events.ts";
+import { automergeDocuments } from "./documents.ts";
+import { sendMessage } from "./mst-message.ts";
+import { OutgoingEvents } from "./mst-outbox.ts";
+import type { GroupMove } from "./replica-group.ts";
+
+/** The shard, as far as its moves need it. */
+export interface MoveShard {
+  readonly time: Time;
+  /** Incarnation of this member. */
+  readonly node: string;
+  readonly events: LocalEvents;
+  /** The shard's own; undefined while it may not serve. */
+  replica(): MstReplica | undefined;
+  bytes(id: string): Uint8Array | undefined;
+  /** Joins this with what is there. */
+  merge(id: string, state: ObjectState): void;
+  /** Nothing is left of the object here. */
+  remove(id: string): void;
+  /** Calls back once everything that was merged, removed and written so far is durable. */
+  whenDurable(done: () => void): void;
+  reserve(highWater: number): void;
+  /** A read that waits may find what it has to see. */
+  wake(): void;
+  /** Another progress is to be told. */
+  changed(): void;
+}
+
+/** Its own name in the group of a move; others have their incarnations. */
+const SELF = "self";
+/** Objects that are looked at in one turn of the event loop. */
+const LOOK_MAX = 2_000;
+/** Objects that are removed in one turn. */
+const REMOVE_MAX = 500;
+/** The target waits so long for replicas of the source that do not answer, before it serves. */
+export const HAND_OVER_MS = 2_000;
+
+/** See the top of the file. */
+export class MstMove {
+  readonly id: number;
+  readonly role: GroupMove["role"];
+  readonly to: number;
+  readonly isIn: (slot: number) => boolean;
+  readonly #shard: MoveShard;
+  #move: GroupMove;
+  #generation = 0;
+  #group: MstReplica | undefined;
+  #isFilled = false;
+  /** Source: what was written before it gave the slots up is durable. */
+  #isSettled = false;
+  /** Target: everything of every replica of the source was here once. */
+  #hasAll = false;
+  #cutOverMs: number | undefined;
+  readonly #events: OutgoingEvents;
+  #clean: "no" | "running" | "done" = "no";
+  #told: SlotMoveProgress = SlotMoveProgress.UNSPECIFIED;
+  #isClosed = false;
+
+  constructor(shard: MoveShard, move: GroupMove) {
+    this.id = move.id;
+    this.role = move.role;
+    this.to = move.to;
+    this.isIn = slotSet(move.spans);
+    this.#shard = shard;
+    this.#move = move;
+    const { node, events, time } = shard;
+    this.#events = new OutgoingEvents({ node, events, timers: time.timers }, this.isIn);
+  }
+
+  get state(): GroupMove["state"] {
+    return this.#move.state;
+  }
+
+  /** Source: the slots are given up. */
+  get hasGone(): boolean {
+    return this.role === "source" && this.#move.state !== "copying";
+  }
+
+  /**
+   * Target: the slots are served here. After the cut-over it waits for every replica of the source
+   * to give them up and to hand over the rest, so that nobody misses what he has just written; one
+   * that is away comes later, unless the class wants all of it (`waits`).
+   */
+  isOpen(waits: boolean): boolean {
+    if (this.#move.state === "copying") return false;
+    if (this.#move.state === "activated" || this.#hasAll) return true;
+    const since = this.#shard.time.clock.monotonicMs() - (this.#cutOverMs ?? 0);
+    return !waits && this.#cutOverMs !== undefined && since >= HAND_OVER_MS;
+  }
+
+  /** Target: a replica of the source may have acknowledged what is not here. */
+  get isOwed(): boolean {
+    return this.role === "target" && this.#move.state === "cut-over" && !this.#hasAll;
+  }
+
+  /** How far it is, as this replica knows. */
+  get progress(): SlotMoveProgress {
+    if (this.role === "source") {
+      return this.#clean === "done" ? SlotMoveProgress.CLEANED : SlotMoveProgress.UNSPECIFIED;
+    }
+    if (this.#move.state === "activated") return SlotMoveProgress.ACTIVATED;
+    if (this.#group?.mark.joined !== true) return SlotMoveProgress.COPYING;
+    if (this.#move.state === "copying") return SlotMoveProgress.COPIED;
+    return this.#group.hasAll ? SlotMoveProgress.ACTIVATED : SlotMoveProgress.CUT_OVER;
+  }
+
+  /** What the generation in force says of it. */
+  configure(move: GroupMove, generation: number): void {
+    this.#move = move;
+    this.#generation = generation;
+    if (this.#group !== undefined) this.#join(this.#group);
+    if (move.state !== "copying" && this.#cutOverMs === undefined) {
+      this.#cutOverMs = this.#shard.time.clock.monotonicMs();
+      // No write to the slots is accepted here any more.
+      this.#shard.whenDurable(() => (this.#isSettled = true));
+    }
+    if (move.state === "activated") this.#group = undefined;
+    this.look();
+  }
+
+  /** Another replica of the shard begins from nothing. */
+  reset(): void {
+    this.#group = undefined;
+    this.#isFilled = false;
+    this.#hasAll = false;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  /** The object's new state is durable. */
+  written(id: string, slot: number): void {
+    if (this.#group === undefined || !this.isIn(slot)) return;
+    this.#group.placed(id, this.#shard.replica()?.digestOf(id));
+  }
+
+  /** Goes on with whatever is next; to be called now and then. */
+  look(): void {
+    const replica = this.#shard.replica();
+    if (this.#isClosed || replica === undefined) return;
+    if (this.hasGone && this.#isSettled) this.#events.look(this.#move);
+    if (this.#move.state === "activated") {
+      // From the target nothing leaves, and nothing goes.
+      if (this.#events.isDone && this.#clean === "no") this.#beginToClean();
+      return;
+    }
+    if (this.#group === undefined) this.#begin(replica);
+    const group = this.#group;
+    if (group === undefined || !this.#isFilled) return;
+    if (this.role === "source") {
+      // Who has it that nothing more comes serves, and what happens there is later.
+      if (this.#events.isDone) group.retire();
+      return;
+    }
+    this.#run(group.tick(nowOf(this.#shard.time)));
+    const { others } = this.#move;
+    // The first copy comes from one after the other: most of it is the same.
+    const asked = group.mark.joined ? others : group.unpulled.slice(0, 1);
+    for (const other of asked) this.#run(group.pull(other, nowOf(this.#shard.time)));
+  }
+
+  /** A message of a replica at the other end. Throws SHARD_NOT_READY. */
+  receive(from: string, message: MstMessage, answer: (payload: Uint8Array) => void): void {
+    this.look();
+    if (this.#group === undefined || !this.#isFilled) {
+      throw refuse("SHARD_NOT_READY", "this replica is still reading its objects");
+    }
+    this.#run(this.#group.receive(from, message, nowOf(this.#shard.time)), answer);
+  }
+
+  #begin(replica: MstReplica): void {
+    const isSource = this.role === "source";
+    this.#group = new MstReplica({
+      clock: replica.clock,
+      digest: xxh128Text,
+      documents: automergeDocuments,
+      bytesOf: (id) => this.#shard.bytes(id),
+      mark: { ack: 0, cut: 0, joined: isSource },
+      // Nothing is purged in a group of a move.
+      times: { ...MST_TIMES, cutStepMs: Number.POSITIVE_INFINITY },
+      self: SELF,
+    });
+    this.#join(this.#group);
+    this.#fill(this.#group, undefined);
+  }
+
+  #join(group: MstReplica): void {
+    this.#run(group.setGeneration(this.#generation, [SELF, ...this.#move.others]));
+  }
+
+  /** Objects of these slots that were here before. */
+  #fill(group: MstReplica, after: string | undefined): void {
+    const replica = this.#shard.replica();
+    if (this.#isClosed || replica === undefined || group !== this.#group) return;
+    const { ids, last } = this.#slice(replica, after, LOOK_MAX);
+    for (const id of ids) group.placed(id, replica.digestOf(id));
+    if (last !== undefined) {
+      this.#shard.time.timers.endOfTurn(() => this.#fill(group, last));
+      return;
+    }
+    this.#isFilled = true;
+  }
+
+  /** Objects of these slots among the next ones, and after which one to go on. */
+  #slice(
+    replica: MstReplica,
+    after: string | undefined,
+    most: number,
+  ): { readonly ids: readonly string[]; readonly last: string | undefined } {
+    const ids: string[] = [];
+    let looked = 0;
+    for (const id of replica.idsAfter(after)) {
+      if (this.isIn(slotOf(xxh3, id))) ids.push(id);
+      looked += 1;
+      if (looked === LOOK_MAX || ids.length === most) return { ids, last: id };
+    }
+    return { ids, last: undefined };
+  }
+
+  #beginToClean(): void {
+    this.#clean = "running";
+    // What came by earlier merges is there by then; later ones are not taken.
+    this.#shard.whenDurable(() => this.#cleanAfter(undefined));
+  }
+
+  #cleanAfter(after: string | undefined): void {
+    const replica = this.#shard.replica();
+    if (this.#isClosed) return;
+    if (replica === undefined) {
+      this.#clean = "no";
+      return;
+    }
+    const { ids, last } = this.#slice(replica, after, REMOVE_MAX);
+    for (const id of ids) this.#shard.remove(id);
+    this.#shard.whenDurable(() => {
+      if (last !== undefined) {
+        this.#shard.time.timers.endOfTurn(() => this.#cleanAfter(last));
+        return;
+      }
+      this.#clean = "done";
+      this.#tell();
+    });
+  }
+
+  #run(effects: readonly MstEffect[], answer?: (payload: Uint8Array) => void): void {
+    for (const effect of effects) this.#do(effect, answer);
+    if (this.#move.state === "cut-over" && this.#group?.hasAll === true) this.#hasAll = true;
+    this.#tell();
+  }
+
+  #do(effect: MstEffect, answer: ((payload: Uint8Array) => void) | undefined): void {
+    const group = this.#group;
+    assert(group !== undefined, "only a group has effects");
+    switch (effect.kind) {
+      case "send":
+        this.#send(effect.to, effect.message, answer);
+        return;
+      case "merge":
+        for (const { id, state } of effect.objects) this.#shard.merge(id, state);
+        this.#shard.whenDurable(() => {
+          if (group === this.#group) this.#run(group.merged(effect, nowOf(this.#shard.time)));
+        });
+        return;
+      case "persist":
+        // An ack is a promise to the whole partition; here it would say too much.
+        group.persisted({ ack: 0, cut: 0, joined: group.wanted.joined });
+        return;
+      case "reserve":
+        this.#shard.reserve(effect.highWater);
+        return;
+      case "pull-failed":
+        return;
+      case "purge":
+      case "resync":
+        assert(false, "the cut of a move's group stands still");
+        return;
+      default:
+        assertNever(effect);
+    }
+  }
+
+  #send(
+    to: string,
+    message: MstMessage,
+    answer: ((payload: Uint8Array) => void) | undefined,
+  ): void {
+    const group = this.#group;
+    sendMessage(message, answer, (payload, pull) => {
+      this.#move.send(to, payload, (reply) => {
+        if (this.#isClosed || group === undefined || group !== this.#group) return;
+        const decoded = reply === undefined ? undefined : decodeMstMessage(reply);
+        if (decoded === undefined) this.#run(group.lost(to, pull));
+        else this.#run(group.receive(to, decoded, nowOf(this.#shard.time)));
+        this.#shard.wake();
+      });
+    });
+  }
+
+  #tell(): void {
+    const { progress } = this;
+    if (progress === this.#told) return;
+    this.#told = progress;
+    this.#shard.changed();
+  }
+}

@@ -1,0 +1,470 @@
+// The objects of an Mst shard in the store: what is newest, durable or not, what is durable, and
+// what each commit brings. Observers of the shard are told of each object once it is durable.
+import type { Clock } from "#api/base/index.ts";
+import { assert } from "#api/base/index.ts";
+import type { EntriesBefore } from "#workloads/core/events/index.ts";
+import type { ObjectState, Stamp } from "#workloads/core/merge/index.ts";
+import {
+  cellKey,
+  decodeObject,
+  earliestTombstoneOf,
+  encodeObject,
+  mergeObjects,
+  objectAsOf,
+  objectExists,
+  timeOfMs,
+} from "#workloads/core/merge/index.ts";
+import { recordKeyOf } from "#workloads/core/moves/index.ts";
+import { CLOCK_BOUND_MS } from "#workloads/core/mst/index.ts";
+import type {
+  ObjectItem,
+  ObjectWrite,
+  Store,
+  StoreRange,
+  StoreWrite,
+} from "#workloads/core/store/index.ts";
+import {
+  afterObject,
+  afterShard,
+  compareText,
+  firstObject,
+  objectKey,
+  parseKey,
+  shardKey,
+} from "#workloads/core/store/index.ts";
+
+import { systemClock } from "#workloads/platform/clock/index.ts";
+
+import type { Timers } from "../../base/timers.ts";
+import { keyAfter } from "../../raft/keys.ts";
+import type { CommitMember, Committer } from "../../storage/committer.ts";
+import type { EventWrite } from "../local-events.ts";
+import { LocalEvents } from "../local-events.ts";
+import type { PageOf, StoredObject } from "../shard.ts";
+import { PAGE_BYTES_MAX } from "../shard.ts";
+import { automergeDocuments } from "./documents.ts";
+import type { MstCounters } from "./mst-records.ts";
+import { BLANK_MARK, decodeCounters, encodeCounters, storedView } from "./mst-records.ts";
+
+/** Time, as far as objects need it. */
+interface MstTime {
+  readonly clock: Pick<Clock, "nowMs">;
+  readonly timers: Pick<Timers, "endOfTurn">;
+}
+
+/** A change of an object that goes with the next commit. */
+export interface Accepted {
+  readonly id: string;
+  /** Undefined: nothing is left of it. */
+  readonly state: ObjectState | undefined;
+  /** Of a local write. */
+  readonly stamp: Stamp | undefined;
+  /** That write, if it may call something; the depth is that of the event which led to it. */
+  readonly cause?: { readonly write: ObjectWrite; readonly depth: number };
+}
+
+/** What is told as it becomes durable, in this order for each commit. */
+export interface MstFollower {
+  objectDurable(accepted: Accepted): void;
+  countersDurable(counters: MstCounters, hasLocalWrites: boolean): void;
+}
+
+interface Batch {
+  readonly accepted: Accepted[];
+  readonly after: (() => void)[];
+  sealed: MstCounters | undefined;
+}
+
+/** Cell of the triggers of an object; see mst-records.ts. */
+const TRIGGERS = cellKey("register", "");
+/** More than can have been lost of a log. */
+const LOST_MAX = 2 ** 32;
+/** Objects that are read in one turn of the event loop. */
+const SLICE = 500;
+
+/** Record of an object that was set aside, among those of the shard itself. */
+const ASIDE_KIND = 14;
+const asideKey = (shard: number, id: string): Uint8Array => recordKeyOf(shard, ASIDE_KIND, id);
+
+/** Whether there is anything of a shard but its counters, which stay. */
+export function hasRemains(store: Pick<Store, "scan">, number: number): boolean {
+  const range = { start: keyAfter(shardKey(number)), end: afterShard(number) };
+  return [...store.scan(range, { limit: 1 })].length > 0;
+}
+
+/** One shard's part of the store. */
+export class MstObjects implements CommitMember {
+  readonly #number: number;
+  readonly #store: Store;
+  readonly #committer: Committer;
+  readonly #time: MstTime;
+  readonly #follower: MstFollower;
+  readonly #batches = new Map<number, Batch>();
+  readonly #pending = new Map<string, { state: ObjectState | undefined; batch: number }>();
+  /** Earliest tombstone of each object that has one. */
+  readonly #tombstones = new Map<string, number>();
+  #counters: MstCounters;
+  #durable: MstCounters;
+  #count = 0;
+  #isClosed = false;
+  /**
+   * False: local writes are answered before they are on the disk. What the replica says of itself
+   * to others is synced all the same, and everything before it.
+   */
+  isPersistent = true;
+  readonly events: LocalEvents;
+
+  /** `first` are the counters of a shard that is not in the store yet. */
+  constructor(options: {
+    readonly number: number;
+    readonly store: Store;
+    readonly committer: Committer;
+    readonly time: MstTime;
+    readonly first: MstCounters;
+    readonly follower: MstFollower;
+    /** See `ShardEvents.isHere`. */
+    readonly isHere: (id: string) => boolean;
+  }) {
+    this.#number = options.number;
+    this.#store = options.store;
+    this.#committer = options.committer;
+    this.#time = options.time;
+    this.#follower = options.follower;
+    const stored = options.store.get(shardKey(options.number));
+    this.#counters = this.#durable =
+      stored === undefined ? options.first : decodeCounters(stored.value);
+    // The first counters say who may serve; a crash must not forget that.
+    if (stored === undefined) this.commit();
+    const { number, store } = options;
+    const source = {
+      number,
+      get: (key: Uint8Array) => store.get(key),
+      scan: (range: StoreRange) => store.scan(range),
+    };
+    this.events = new LocalEvents(source, {
+      clock: systemClock,
+      nextIndex: () => this.#counters.index + 1,
+      add: (writes) => this.#add(writes),
+      whenDurable: (done) => this.#committer.whenDurable(done),
+      triggersOf: (id) => this.#viewOf(id)?.event,
+      isHere: options.isHere,
+    });
+  }
+
+  /** The newest counters. */
+  get counters(): MstCounters {
+    return this.#counters;
+  }
+
+  /** Index of the last change that is durable. */
+  get durableIndex(): number {
+    return this.#durable.index;
+  }
+
+  /** Objects that exist. */
+  get count(): number {
+    return this.#count;
+  }
+
+  /** What readers see of a state now. */
+  present(state: ObjectState | undefined): ObjectState | undefined {
+    return state && objectAsOf(state, this.#time.clock.nowMs());
+  }
+
+  /** The newest state, durable or not. */
+  newest(id: string): ObjectState | undefined {
+    const pending = this.#pending.get(id);
+    return pending === undefined ? this.stored(id) : pending.state;
+  }
+
+  /** The durable state. */
+  stored(id: string): ObjectState | undefined {
+    const bytes = this.bytes(id);
+    return bytes === undefined ? undefined : decoded(bytes);
+  }
+
+  /** The canonical bytes of the durable state. */
+  bytes(id: string): Uint8Array | undefined {
+    return this.#store.get(objectKey(this.#number, id))?.value;
+  }
+
+  /** At most `limit` objects with a tombstone that is due at this cut, without those to keep. */
+  due(
+    cut: number,
+    of: { readonly limit: number; readonly keeps: (id: string) => boolean },
+  ): readonly string[] {
+    const due: string[] = [];
+    for (const [id, earliest] of this.#tombstones) {
+      if (earliest <= cut && !of.keeps(id)) due.push(id);
+      if (due.length === of.limit) break;
+    }
+    return due;
+  }
+
+  /** The change joins the open batch; the next {@link newest} is this state. */
+  accept(accepted: Accepted): void {
+    const { id, state } = accepted;
+    const events = this.#eventsOf(accepted);
+    this.#count += existing(state) - existing(this.newest(id));
+    this.#counters = { ...this.#counters, index: this.#counters.index + 1 };
+    const batch = this.#committer.openBatch;
+    this.#pending.set(id, { state, batch });
+    this.#batchOf(batch).accepted.push(accepted);
+    const value = state === undefined ? undefined : encodeObject(state);
+    const { index } = this.#counters;
+    const writes: StoreWrite[] = [{ key: objectKey(this.#number, id), value, index }];
+    for (const event of events) writes.push({ ...event, index });
+    this.#committer.add(this, writes, { sync: this.isPersistent });
+    if (events.length > 0) this.events.added();
+  }
+
+  /** What goes with a local write; the object is still as it was before. */
+  #eventsOf({ id, cause }: Accepted): readonly EventWrite[] {
+    if (cause === undefined) return [];
+    const { write, depth } = cause;
+    const hasTriggers =
+      (write.kind === "mutate" && write.event !== undefined) ||
+      this.newest(id)?.cells.has(TRIGGERS) === true;
+    const index = this.#counters.index + 1;
+    const before = (): EntriesBefore => {
+      const state = this.present(this.newest(id));
+      const keys = ((state && storedView(state))?.entries ?? []).map(({ key }) => key);
+      return { has: (key) => keys.includes(key), keys: () => keys };
+    };
+    return this.events.written({ write, before, hasTriggers, depth, index });
+  }
+
+  #viewOf(id: string): StoredObject | undefined {
+    const state = this.newest(id);
+    return state === undefined ? undefined : storedView(state);
+  }
+
+  #add(writes: readonly EventWrite[]): void {
+    const index = this.#counters.index + 1;
+    this.#counters = { ...this.#counters, index };
+    this.#committer.add(
+      this,
+      writes.map((write) => ({ ...write, index })),
+    );
+  }
+
+  /** Joins what another replica has with what is here; nothing happens if it is known. */
+  merge(id: string, incoming: ObjectState): void {
+    const newest = this.newest(id);
+    const state =
+      newest === undefined ? incoming : mergeObjects(newest, incoming, automergeDocuments);
+    const isKnown =
+      newest !== undefined && Buffer.compare(encodeObject(newest), encodeObject(state)) === 0;
+    if (!isKnown) this.accept({ id, state, stamp: undefined });
+  }
+
+  /**
+   * Writes were lost: all that is here is to be set aside, see mst-remains.ts. Numbers and stamps
+   * that were given out and are not on record any more are not given out again.
+   */
+  distrust(): void {
+    const { index, highWater } = this.#counters;
+    const aheadMs = this.#time.clock.nowMs() + CLOCK_BOUND_MS;
+    this.commit({
+      index: index + LOST_MAX,
+      highWater: Math.max(highWater, timeOfMs(aheadMs)),
+      mark: BLANK_MARK,
+      emptying: "setting-aside",
+    });
+  }
+
+  /**
+   * Removes all objects, and with `everything` the shard's other records, too; `done` is called
+   * when they are gone. Until then nothing may be accepted. Cut short it is to be begun again: the
+   * counters say so. `since` is that of the replica which begins here; what one had that was left
+   * out is set aside.
+   */
+  empty(
+    { everything, since }: { readonly everything: boolean; readonly since: number },
+    done: () => void,
+  ): void {
+    const before = this.#counters;
+    const wasLeftOut = before.emptying === "no" && before.since < since;
+    const isSetAside = !everything && (wasLeftOut || before.emptying === "setting-aside");
+    const emptying = isSetAside ? "setting-aside" : "removing";
+    this.commit({ emptying, mark: BLANK_MARK, since }, () => this.#emptyMore(everything, done));
+  }
+
+  #emptyMore(everything: boolean, done: () => void): void {
+    if (this.#isClosed) return;
+    const end = afterShard(this.#number);
+    const objects = { start: firstObject(this.#number, ""), end };
+    const ids = [...this.#store.scan(objects, { limit: SLICE })].map(({ key }) => parseKey(key).id);
+    if (this.#counters.emptying === "setting-aside") this.#setAside(ids);
+    for (const id of ids) this.accept({ id, state: undefined, stamp: undefined });
+    const rest = everything && ids.length === 0 ? this.#otherRecords() : [];
+    if (rest.length > 0) this.#add(rest.map((key) => ({ key, value: undefined })));
+    if (ids.length + rest.length > 0) {
+      this.#committer.whenDurable(() => this.#emptyMore(everything, done));
+      return;
+    }
+    this.commit({ emptying: "no", mark: BLANK_MARK }, done);
+  }
+
+  #setAside(ids: readonly string[]): void {
+    const writes = ids.map((id): EventWrite => {
+      const state = this.stored(id);
+      assert(state !== undefined, "it was read just now");
+      const key = asideKey(this.#number, id);
+      // From another time when writes were lost.
+      const earlier = this.#store.get(key);
+      const all = earlier && mergeObjects(decoded(earlier.value), state, automergeDocuments);
+      return { key, value: encodeObject(all ?? state) };
+    });
+    this.#add(writes);
+  }
+
+  /** Some of what was set aside; none: nothing is left of it. */
+  get aside(): readonly { readonly id: string; readonly state: ObjectState }[] {
+    const end = recordKeyOf(this.#number, ASIDE_KIND + 1, "");
+    const range = { start: asideKey(this.#number, ""), end };
+    return [...this.#store.scan(range, { limit: SLICE })].map((item) => {
+      return { id: parseKey(item.key).entryKey, state: decoded(item.value) };
+    });
+  }
+
+  /** Goes with the next commit. */
+  dropAside(ids: readonly string[]): void {
+    this.#add(ids.map((id) => ({ key: asideKey(this.#number, id), value: undefined })));
+  }
+
+  /** Some of them; the counters stay, or a later replica could give stamps out again. */
+  #otherRecords(): readonly Uint8Array[] {
+    const start = keyAfter(shardKey(this.#number));
+    const range = { start, end: firstObject(this.#number, "") };
+    return [...this.#store.scan(range, { limit: SLICE })].map(({ key }) => key.slice());
+  }
+
+  /** Changes the counters with the next commit; `after` is called when it is durable. */
+  commit(change: Partial<MstCounters> = {}, after?: () => void): void {
+    this.#counters = { ...this.#counters, ...change };
+    if (after !== undefined) this.#batchOf(this.#committer.openBatch).after.push(after);
+    this.#committer.add(this, []);
+  }
+
+  /**
+   * Tells the follower of everything stored, in slices. Nothing may be accepted until `done` is
+   * called, in this turn or later.
+   */
+  load(done: () => void, start = firstObject(this.#number, "")): void {
+    let count = 0;
+    for (const item of this.#store.scan({ start, end: afterShard(this.#number) })) {
+      const { id } = parseKey(item.key);
+      const state = decoded(item.value);
+      this.#applied({ id, state, stamp: undefined });
+      this.#count += existing(state);
+      count += 1;
+      if (count < SLICE) continue;
+      const next = afterObject(this.#number, id);
+      this.#time.timers.endOfTurn(() => {
+        if (!this.#isClosed) this.load(done, next);
+      });
+      return;
+    }
+    done();
+  }
+
+  /** See `Shard.listValues`. */
+  listValues(
+    id: string,
+    page: PageOf,
+  ): {
+    readonly version: number;
+    readonly entries: StoredObject["entries"];
+    readonly more: boolean;
+  } {
+    const state = this.present(this.stored(id));
+    const view = state === undefined ? undefined : storedView(state);
+    if (view === undefined) return { version: 0, entries: [], more: false };
+    const entries: StoredObject["entries"][number][] = [];
+    let bytes = 0;
+    for (const entry of view.entries) {
+      if (!entry.key.startsWith(page.prefix)) continue;
+      if (page.after !== undefined && compareText(entry.key, page.after) <= 0) continue;
+      entries.push(entry);
+      bytes += entry.value.byteLength;
+      if (entries.length === page.limit || bytes >= PAGE_BYTES_MAX) {
+        return { version: view.version, entries, more: true };
+      }
+    }
+    return { version: view.version, entries, more: false };
+  }
+
+  /** See `Shard.listObjects`. */
+  listObjects(page: PageOf): readonly ObjectItem[] {
+    const start =
+      page.after !== undefined && compareText(page.after, page.prefix) >= 0
+        ? afterObject(this.#number, page.after)
+        : firstObject(this.#number, page.prefix);
+    const items: ObjectItem[] = [];
+    for (const item of this.#store.scan({ start, end: afterShard(this.#number) })) {
+      const { id } = parseKey(item.key);
+      if (!id.startsWith(page.prefix)) break;
+      if (page.has?.(id) === false) continue;
+      const state = this.present(decoded(item.value));
+      const view = state && storedView(state);
+      if (view === undefined) continue;
+      items.push({ id, version: view.version, entryCount: view.entries.length });
+      if (items.length === page.limit) break;
+    }
+    return items;
+  }
+
+  /** Ends loading. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  sealBatch(batch: number): readonly StoreWrite[] {
+    const counters = this.#counters;
+    this.#batchOf(batch).sealed = counters;
+    const value = encodeCounters(counters);
+    return [{ key: shardKey(this.#number), value, index: counters.index }];
+  }
+
+  batchDurable(number: number): void {
+    const batch = this.#batches.get(number);
+    assert(batch?.sealed !== undefined, "a batch is sealed before it is durable");
+    this.#batches.delete(number);
+    this.#durable = batch.sealed;
+    for (const accepted of batch.accepted) {
+      this.#applied(accepted);
+      if (this.#pending.get(accepted.id)?.batch === number) this.#pending.delete(accepted.id);
+    }
+    const hasLocalWrites = batch.accepted.some(({ stamp }) => stamp !== undefined);
+    this.#follower.countersDurable(batch.sealed, hasLocalWrites);
+    for (const after of batch.after) after();
+  }
+
+  #applied(accepted: Accepted): void {
+    const { id, state } = accepted;
+    const earliest = state === undefined ? undefined : earliestTombstoneOf(state);
+    if (earliest === undefined) this.#tombstones.delete(id);
+    else this.#tombstones.set(id, earliest);
+    this.#follower.objectDurable(accepted);
+  }
+
+  #batchOf(number: number): Batch {
+    let batch = this.#batches.get(number);
+    if (batch === undefined) {
+      batch = { accepted: [], after: [], sealed: undefined };
+      this.#batches.set(number, batch);
+    }
+    return batch;
+  }
+}
+
+function existing(state: ObjectState | undefined): number {
+  return state !== undefined && objectExists(state) ? 1 : 0;
+}
+
+function decoded(bytes: Uint8Array): ObjectState {
+  const state = decodeObject(bytes);
+  assert(state !== undefined, "a stored object is well-formed: it had a checksum");
+  return state;
+}

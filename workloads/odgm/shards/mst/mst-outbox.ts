@@ -1,0 +1,135 @@
+// Events of slots that leave a replica of an Mst partition. Each replica hands out what was written
+// to it, so what still waits there goes to one replica of the new partition, under its name, and is
+// handed out by that one.
+//
+//   | 0xff | n varint | ( id | event )* |      no message of the exchange begins with this byte
+import type { EventId, OutboxReader, StoredEvent } from "#workloads/core/events/index.ts";
+import {
+  decodeEvent,
+  decodeEventId,
+  encodeEvent,
+  encodeEventId,
+  eventRanges,
+  readEvents,
+} from "#workloads/core/events/index.ts";
+import { ByteReader, ByteWriter } from "#workloads/core/raft/index.ts";
+import { slotOf } from "#workloads/core/slots/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
+
+import type { Timers } from "../../base/timers.ts";
+import type { LocalEvents } from "../local-events.ts";
+
+const MARK = 0xff;
+/** Events that are looked at in one turn of the event loop, and at most sent together. */
+const EVENTS_MAX = 500;
+/** A message that is longer ends. */
+const BYTES_MAX = 128 * 1024;
+
+/** The replica that the slots leave. */
+export interface OutgoingHost {
+  /** Its incarnation: by it others tell its events from those of the other replicas. */
+  readonly node: string;
+  readonly events: Pick<LocalEvents, "run"> & { readonly reader: OutboxReader };
+  readonly timers: Pick<Timers, "endOfTurn">;
+}
+
+/** The replicas of the partition that takes the slots. */
+export interface NewOwners {
+  /** The first one is asked first. */
+  readonly others: readonly string[];
+  /** Calls back with the answer; with undefined if there will be none. */
+  send(to: string, payload: Uint8Array, answered: (payload: Uint8Array | undefined) => void): void;
+}
+
+/** See the top of the file. Nothing new happens in these slots any more. */
+export class OutgoingEvents {
+  readonly #host: OutgoingHost;
+  readonly #isIn: (slot: number) => boolean;
+  #after: EventId | undefined;
+  #turn = 0;
+  #isBusy = false;
+  #isDone = false;
+
+  constructor(host: OutgoingHost, isIn: (slot: number) => boolean) {
+    this.#host = host;
+    this.#isIn = isIn;
+  }
+
+  /** None is left here. */
+  get isDone(): boolean {
+    return this.#isDone;
+  }
+
+  /** Goes on; to be called now and then. */
+  look(owners: NewOwners): void {
+    if (this.#isDone || this.#isBusy) return;
+    const page = readEvents(this.#host.events.reader, this.#after, EVENTS_MAX);
+    const last = page.at(-1);
+    if (last === undefined) {
+      this.#isDone = true;
+      return;
+    }
+    this.#isBusy = true;
+    const next = (after: EventId): void => {
+      this.#after = after;
+      this.#isBusy = false;
+      this.look(owners);
+    };
+    const { message, sent } = this.#pack(page);
+    const end = sent.at(-1);
+    if (end === undefined) {
+      this.#host.timers.endOfTurn(() => next(last.id));
+      return;
+    }
+    const { others } = owners;
+    // One that does not answer may have them all the same: they come twice then, under one name.
+    owners.send(others[this.#turn % others.length] ?? "", message, (answer) => {
+      if (answer === undefined) {
+        this.#turn += 1;
+        this.#isBusy = false;
+        return;
+      }
+      const settled = {
+        kind: "settle",
+        taken: eventRanges(sent),
+        dead: [],
+        forgotten: [],
+      } as const;
+      this.#host.events.run(settled, () => next(end));
+    });
+  }
+
+  /** Those of these slots among them, as many as go into a message. */
+  #pack(page: readonly StoredEvent[]) {
+    const items: Uint8Array[] = [];
+    const sent: EventId[] = [];
+    let bytes = 0;
+    for (const { id, event } of page) {
+      const isLeaving = event.object !== undefined && this.#isIn(slotOf(xxh3, event.object));
+      if (!isLeaving || bytes >= BYTES_MAX) continue;
+      const item = encodeEvent(event);
+      items.push(encodeEventId({ ...id, replica: id.replica ?? this.#host.node }), item);
+      sent.push(id);
+      bytes += item.byteLength;
+    }
+    const writer = new ByteWriter();
+    writer.byte(MARK);
+    writer.varint(sent.length);
+    for (const item of items) writer.bytes(item);
+    return { message: writer.finish(), sent };
+  }
+}
+
+/** The events of such a message; undefined: it is another one. */
+export function decodeMovedEvents(message: Uint8Array): readonly StoredEvent[] | undefined {
+  const reader = new ByteReader(message);
+  if (reader.byte() !== MARK) return undefined;
+  const events: StoredEvent[] = [];
+  for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
+    const id = decodeEventId(reader.bytes(reader.remaining));
+    const event = reader.bytes(reader.remaining);
+    if (id === undefined || reader.failed) return undefined;
+    events.push({ id, event: decodeEvent(event) });
+  }
+  return reader.failed ? undefined : events;
+}

@@ -1,0 +1,60 @@
+// Why a replica of an Mst partition does not take a write.
+import type { MergeOutcome } from "#workloads/core/merge/index.ts";
+import type { MstReplica } from "#workloads/core/mst/index.ts";
+import type { ObjectWrite } from "#workloads/core/store/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
+
+import { refuse } from "../../base/errors.ts";
+import type { Shard, WriteOptions } from "../shard.ts";
+import type { MstSlots } from "./mst-slots.ts";
+
+/** The shard, as far as it decides. */
+interface WrittenShard extends Pick<Shard, "partition" | "standing" | "lead"> {
+  readonly places: Pick<MstSlots, "refusalOf">;
+}
+
+/** What counts for a write beside the state of the shard. */
+export interface WriteTerms extends Pick<WriteOptions, "identity"> {
+  readonly skew: MstReplica["skew"];
+  /** A version check counts here: nobody else writes, or the collection wants it so. */
+  readonly checksVersions: boolean;
+}
+
+/** undefined: it may be tried. */
+export function refusalOfWrite(
+  shard: WrittenShard,
+  write: ObjectWrite,
+  { identity, skew, checksVersions }: WriteTerms,
+): GrpcFailure | undefined {
+  const { partition, places, standing, lead } = shard;
+  const elsewhere = places.refusalOf(write.id);
+  if (elsewhere !== undefined) return elsewhere;
+  if (lead.kind !== "here") {
+    return refuse("NOT_LEADER", `partition ${partition} leaves this member: others take writes`);
+  }
+  if (standing.kind === "starting") {
+    return refuse("SHARD_NOT_READY", `partition ${partition}: ${standing.message}`);
+  }
+  if (identity !== undefined) {
+    const text = "a repeated request can come to another Mst replica, which would not know it";
+    return refuse("UNSUPPORTED", text);
+  }
+  if (skew.isSkewed()) {
+    const ms = Math.round(skew.medianMs());
+    return refuse("CLOCK_SKEW", `this member's clock is ${-ms} ms ahead of the other replicas'`);
+  }
+  if (write.expectedVersion === undefined || checksVersions) return undefined;
+  const message = "Mst replicas cannot check versions together; set cas: Local";
+  return refuse("CAS_NOT_LOCAL", message);
+}
+
+/** Why the merge core has not carried the write out. */
+export function refusalOfOutcome(
+  outcome: Extract<MergeOutcome, { kind: "invalid" | "clock-behind" }>,
+): GrpcFailure {
+  if (outcome.kind === "invalid") {
+    return refuse("INVALID_REQUEST", `entry "${outcome.key}": ${outcome.why}`);
+  }
+  const text = "the object was written by a member whose clock is ahead; try again later";
+  return refuse("CLOCK_SKEW", text);
+}

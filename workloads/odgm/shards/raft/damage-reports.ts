@@ -1,0 +1,38 @@
+// Reads of a Raft group's state from outside the group. A value that has rotted here need not stay
+// so: the group is told of it, and learns its state anew from the other members.
+import { errorMessage } from "#api/base/index.ts";
+import { isDamage } from "#workloads/core/store/index.ts";
+
+import type { Group, GroupReader } from "../../raft/group.ts";
+
+/** Looks at the state. Throws STORE_DAMAGED once the group knows of it. */
+export function reportingDamage<T>(group: Pick<Group, "stateDamaged">, look: () => T): T {
+  try {
+    return look();
+  } catch (cause: unknown) {
+    tell(group, cause);
+    throw cause;
+  }
+}
+
+/** The state as it is now, for those who look when they want to; throws as {@link mending}. */
+export function damageReportingReader(group: Pick<Group, "state" | "stateDamaged">): GroupReader {
+  return {
+    get number() {
+      return group.state.number;
+    },
+    get: (key) => reportingDamage(group, () => group.state.get(key)),
+    *scan(range) {
+      try {
+        yield* group.state.scan(range);
+      } catch (cause: unknown) {
+        tell(group, cause);
+        throw cause;
+      }
+    },
+  };
+}
+
+function tell(group: Pick<Group, "stateDamaged">, cause: unknown): void {
+  if (isDamage(cause)) group.stateDamaged(errorMessage(cause));
+}

@@ -1,0 +1,472 @@
+// What a Raft partition logs, and what comes of it, as bytes. Written by one release and applied by
+// others: a form once released keeps its number.
+//
+//   command  | kind u8 | ... |
+//   outcome  | kind u8 | ... |    also what a session or key remembers
+import type { Rope } from "#api/base/index.ts";
+import { assert, assertNever } from "#api/base/index.ts";
+import type { ExclusiveToken } from "#workloads/core/demand/index.ts";
+import type { InvocationOutcome } from "#workloads/core/invocations/index.ts";
+import {
+  decodeInvocationCommand,
+  decodeInvocationOutcome,
+  encodeInvocationCommand,
+  encodeInvocationOutcome,
+} from "#workloads/core/invocations/index.ts";
+import type { ByteReader, RequestIdentity } from "#workloads/core/raft/index.ts";
+import type { MoveCommand, MoveOutcome } from "#workloads/core/moves/index.ts";
+import {
+  decodeMoveCommand,
+  decodeMoveOutcome,
+  encodeMoveCommand,
+  encodeMoveOutcome,
+} from "#workloads/core/moves/index.ts";
+import { ByteWriter, decodeKind } from "#workloads/core/raft/index.ts";
+import type {
+  Entry,
+  EntryTtl,
+  LaterCall,
+  ObjectWrite,
+  WriteTerms,
+} from "#workloads/core/store/index.ts";
+
+import type { InvocationAsk } from "../invocations.ts";
+
+/** A write and what goes with it. */
+export interface WriteCommand {
+  readonly kind: "write";
+  readonly write: ObjectWrite;
+  readonly identity: RequestIdentity | undefined;
+  readonly token: ExclusiveToken | undefined;
+}
+
+/** What is proposed. */
+export type PartitionCommand =
+  | WriteCommand
+  | ({ readonly kind: "invocation" } & InvocationAsk)
+  | { readonly kind: "open-session" | "close-session"; readonly session: string }
+  /** A new token for an exclusive call of this object. */
+  | { readonly kind: "token"; readonly id: string }
+  /** Slots come or go. */
+  | { readonly kind: "move"; readonly command: MoveCommand }
+  /** Time goes on, and some of what has ended is cleared up after. */
+  | { readonly kind: "expire"; readonly limit: number };
+
+/** What became of a command. */
+export type PartitionOutcome =
+  | { readonly kind: "done"; readonly version: number; readonly repeated: boolean }
+  | { readonly kind: "version-mismatch"; readonly expected: number; readonly actual: number }
+  | { readonly kind: "crdt-merge" | "entry-missing"; readonly key: string }
+  | { readonly kind: "token"; readonly token: ExclusiveToken }
+  /** Nothing was done: the slot of the object was given to this partition. */
+  | { readonly kind: "moved"; readonly partition: number }
+  /** Nothing was done: the slot of the object is still on its way here. */
+  | { readonly kind: "moving" }
+  | { readonly kind: "move"; readonly outcome: MoveOutcome }
+  | { readonly kind: "invocation"; readonly outcome: InvocationOutcome }
+  | { readonly kind: "expired" }
+  /** Nothing was done; see {@link RequestOutcome}. */
+  | {
+      readonly kind:
+        "session-expired" | "request-settled" | "key-reused" | "window-full" | "token-stale";
+    };
+
+/**
+ * The feature level of a group from which a command of this kind may be proposed: a member of a
+ * release that cannot read it must never find it in its log. What these commands leave in the state
+ * comes by snapshots, which a member below the group's level does not take either.
+ */
+export const COMMAND_LEVELS: Readonly<Record<PartitionCommand["kind"], number>> = {
+  write: 1,
+  "open-session": 1,
+  "close-session": 1,
+  token: 1,
+  move: 5,
+  invocation: 4,
+  expire: 4,
+};
+
+/** As {@link COMMAND_LEVELS}, for a write with terms. */
+const TERMS_LEVEL = 4;
+
+/** As {@link COMMAND_LEVELS}, for a write that queues calls. */
+const LATER_LEVEL = 6;
+
+/** As {@link COMMAND_LEVELS}, for this write. */
+export function levelOf(write: ObjectWrite): number {
+  const terms = termsOf(write);
+  if (terms === undefined) return COMMAND_LEVELS.write;
+  return terms.later === undefined ? TERMS_LEVEL : LATER_LEVEL;
+}
+
+/** A write with terms has a number of its own; they come before it. */
+const TERMED = "termed-write";
+const COMMANDS = [
+  "write",
+  "open-session",
+  "close-session",
+  "token",
+  "move",
+  "invocation",
+  TERMED,
+  "expire",
+] as const;
+const OUTCOMES = [
+  "done",
+  "version-mismatch",
+  "crdt-merge",
+  "token",
+  "session-expired",
+  "request-settled",
+  "key-reused",
+  "window-full",
+  "token-stale",
+  "moved",
+  "moving",
+  "move",
+  "entry-missing",
+  "invocation",
+  "expired",
+] as const;
+
+const HAS_MISSING = 1;
+const HAS_TTL = 2;
+const HAS_LATER = 4;
+
+const MUTATES = 1;
+const HAS_VERSION = 2;
+const HAS_EVENT = 4;
+const CREATES = 8;
+const REFUSES_CRDT = 16;
+const IN_SESSION = 32;
+const HAS_KEY = 64;
+const HAS_TOKEN = 128;
+
+/** Bytes of a command. Large values are referred to. */
+export function encodeCommand(command: PartitionCommand): Rope {
+  const writer = new ByteWriter();
+  const terms = command.kind === "write" ? termsOf(command.write) : undefined;
+  writer.byte(terms === undefined ? COMMANDS.indexOf(command.kind) : COMMANDS.indexOf(TERMED));
+  if (terms !== undefined) encodeTerms(writer, terms);
+  switch (command.kind) {
+    case "write":
+      encodeWrite(writer, command);
+      break;
+    case "open-session":
+    case "close-session":
+      writer.text(command.session);
+      break;
+    case "token":
+      writer.text(command.id);
+      break;
+    case "move":
+      writer.bytes(encodeMoveCommand(command.command));
+      break;
+    case "invocation":
+      encodeAsk(writer, command);
+      break;
+    case "expire":
+      writer.varint(command.limit);
+      break;
+    default:
+      assertNever(command);
+  }
+  return writer.finishRope();
+}
+
+/** The command; values are views into the bytes. Asserts that it is one: it was in the log. */
+export function decodeCommand(bytes: Uint8Array): PartitionCommand {
+  return decodeKind(bytes, COMMANDS, readCommand);
+}
+
+function readCommand(reader: ByteReader, kind: (typeof COMMANDS)[number]): PartitionCommand {
+  switch (kind) {
+    case "write":
+      return decodeWrite(reader, undefined);
+    case TERMED:
+      return decodeWrite(reader, readTerms(reader));
+    case "expire":
+      return { kind, limit: reader.varint() };
+    case "open-session":
+    case "close-session":
+      return { kind, session: readText(reader) };
+    case "token":
+      return { kind, id: readText(reader) };
+    case "move": {
+      const command = decodeMoveCommand(reader.bytes(reader.remaining));
+      assert(command !== undefined, "a move that this release knows");
+      return { kind, command };
+    }
+    case "invocation":
+      return { kind, ...decodeAsk(reader) };
+  }
+}
+
+/** The terms of a write that has some. */
+export function termsOf(write: ObjectWrite): WriteTerms | undefined {
+  return write.kind === "mutate" ? write.terms : undefined;
+}
+
+function encodeTerms(
+  writer: ByteWriter,
+  { missing, ttlMs, entryTtls = [], later = [] }: WriteTerms,
+): void {
+  writer.byte(
+    (missing === undefined ? 0 : HAS_MISSING) |
+      (ttlMs === undefined ? 0 : HAS_TTL) |
+      (later.length === 0 ? 0 : HAS_LATER),
+  );
+  if (missing !== undefined) writer.text(missing);
+  if (ttlMs !== undefined) writer.varint(ttlMs);
+  writer.varint(entryTtls.length);
+  for (const entry of entryTtls) {
+    writer.text(entry.key);
+    writer.varint(entry.ttlMs);
+  }
+  if (later.length === 0) return;
+  writer.varint(later.length);
+  for (const { name, afterMs, request } of later) {
+    writer.text(name);
+    writer.varint(afterMs);
+    writer.byte(request === undefined ? 0 : 1);
+    if (request !== undefined) writer.bytes(request);
+  }
+}
+
+function readTerms(reader: ByteReader): WriteTerms {
+  const flags = reader.byte();
+  const missing = (flags & HAS_MISSING) > 0 ? { missing: readText(reader) } : {};
+  const ttl = (flags & HAS_TTL) > 0 ? { ttlMs: reader.varint() } : {};
+  const entryTtls: EntryTtl[] = [];
+  for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
+    const key = readText(reader);
+    entryTtls.push({ key, ttlMs: reader.varint() });
+  }
+  const later = (flags & HAS_LATER) > 0 ? { later: readLater(reader) } : {};
+  return { ...missing, ...ttl, ...(entryTtls.length > 0 ? { entryTtls } : {}), ...later };
+}
+
+function readLater(reader: ByteReader): readonly LaterCall[] {
+  const later: LaterCall[] = [];
+  for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
+    const name = readText(reader);
+    const afterMs = reader.varint();
+    const request = reader.bool() ? reader.bytes(reader.remaining) : undefined;
+    later.push({ name, afterMs, request });
+  }
+  return later;
+}
+
+function encodeAsk(writer: ByteWriter, { command, place, effects }: InvocationAsk): void {
+  writer.bytes(encodeInvocationCommand(command));
+  writer.text(place);
+  writer.byte(effects === undefined ? 0 : 1);
+  if (effects === undefined) return;
+  const { writes, token, depth } = effects;
+  encodeToken(writer, token);
+  writer.varint(depth);
+  writer.varint(writes.length);
+  for (const write of writes) {
+    const terms = termsOf(write);
+    writer.byte(terms === undefined ? 0 : 1);
+    if (terms !== undefined) encodeTerms(writer, terms);
+    encodeWrite(writer, { kind: "write", write, identity: undefined, token: undefined });
+  }
+}
+
+function decodeAsk(reader: ByteReader): InvocationAsk {
+  const command = decodeInvocationCommand(reader.bytes(reader.remaining));
+  const place = readText(reader);
+  if (!reader.bool()) return { command, place };
+  const token = readToken(reader);
+  const depth = reader.varint();
+  const writes: ObjectWrite[] = [];
+  for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
+    const terms = reader.bool() ? readTerms(reader) : undefined;
+    writes.push(decodeWrite(reader, terms).write);
+  }
+  return { command, place, effects: { writes, token, depth } };
+}
+
+function encodeWrite(writer: ByteWriter, command: WriteCommand): void {
+  const { write, identity, token } = command;
+  const isMutation = write.kind === "mutate";
+  writer.byte(
+    (isMutation ? MUTATES : 0) |
+      (write.expectedVersion === undefined ? 0 : HAS_VERSION) |
+      (isMutation && write.event !== undefined ? HAS_EVENT : 0) |
+      (isMutation && write.create ? CREATES : 0) |
+      (isMutation && write.refuseCrdtMerge === true ? REFUSES_CRDT : 0) |
+      (identity?.kind === "session" ? IN_SESSION : 0) |
+      (identity?.kind === "key" ? HAS_KEY : 0) |
+      (token === undefined ? 0 : HAS_TOKEN),
+  );
+  writer.text(write.id);
+  if (write.expectedVersion !== undefined) writer.varint(write.expectedVersion);
+  if (isMutation) {
+    writer.varint(write.sets.length);
+    for (const { key, value } of write.sets) {
+      writer.text(key);
+      writer.bytes(value);
+    }
+    writer.varint(write.deletes.length);
+    for (const key of write.deletes) writer.text(key);
+    if (write.event !== undefined) writer.bytes(write.event);
+  }
+  if (identity !== undefined) encodeIdentity(writer, identity);
+  if (token !== undefined) encodeToken(writer, token);
+}
+
+function decodeWrite(reader: ByteReader, terms: WriteTerms | undefined): WriteCommand {
+  const flags = reader.byte();
+  const id = readText(reader);
+  const expected = (flags & HAS_VERSION) > 0 ? { expectedVersion: reader.varint() } : {};
+  const write: ObjectWrite =
+    (flags & MUTATES) > 0
+      ? { kind: "mutate", id, ...expected, ...readMutation(reader, flags), ...(terms && { terms }) }
+      : { kind: "delete", id, ...expected };
+  const identity = (flags & (IN_SESSION | HAS_KEY)) > 0 ? readIdentity(reader, flags) : undefined;
+  const token = (flags & HAS_TOKEN) > 0 ? readToken(reader) : undefined;
+  return { kind: "write", write, identity, token };
+}
+
+function readMutation(reader: ByteReader, flags: number) {
+  const sets: Entry[] = [];
+  for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
+    const key = readText(reader);
+    sets.push({ key, value: reader.bytes(reader.remaining) });
+  }
+  const deletes: string[] = [];
+  for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
+    deletes.push(readText(reader));
+  }
+  return {
+    sets,
+    deletes,
+    create: (flags & CREATES) > 0,
+    ...((flags & HAS_EVENT) > 0 ? { event: reader.bytes(reader.remaining) } : {}),
+    ...((flags & REFUSES_CRDT) > 0 ? { refuseCrdtMerge: true } : {}),
+  };
+}
+
+function encodeIdentity(writer: ByteWriter, identity: RequestIdentity): void {
+  if (identity.kind === "session") {
+    writer.text(identity.session);
+    writer.varint(identity.sequence);
+    writer.varint(identity.settledBelow);
+  } else {
+    writer.text(identity.key);
+    writer.text(identity.fingerprint);
+    writer.varint(identity.slot);
+  }
+}
+
+function readIdentity(reader: ByteReader, flags: number): RequestIdentity {
+  if ((flags & IN_SESSION) > 0) {
+    const session = readText(reader);
+    const sequence = reader.varint();
+    return { kind: "session", session, sequence, settledBelow: reader.varint() };
+  }
+  const key = readText(reader);
+  const fingerprint = readText(reader);
+  return { kind: "key", key, fingerprint, slot: reader.varint() };
+}
+
+/** Bytes of a token. */
+export function encodeToken(writer: ByteWriter, token: ExclusiveToken): void {
+  writer.varint(token.term);
+  writer.varint(token.sequence);
+}
+
+/** The inverse. */
+export function readToken(reader: ByteReader): ExclusiveToken {
+  const term = reader.varint();
+  return { term, sequence: reader.varint() };
+}
+
+/** Bytes of an outcome. */
+export function encodeOutcome(outcome: PartitionOutcome): Uint8Array {
+  const writer = new ByteWriter();
+  writer.byte(OUTCOMES.indexOf(outcome.kind));
+  switch (outcome.kind) {
+    case "done":
+      writer.varint(outcome.version);
+      writer.byte(outcome.repeated ? 1 : 0);
+      break;
+    case "version-mismatch":
+      writer.varint(outcome.expected);
+      writer.varint(outcome.actual);
+      break;
+    case "crdt-merge":
+    case "entry-missing":
+      writer.text(outcome.key);
+      break;
+    case "token":
+      encodeToken(writer, outcome.token);
+      break;
+    case "moved":
+      writer.varint(outcome.partition);
+      break;
+    case "move":
+      writer.bytes(encodeMoveOutcome(outcome.outcome));
+      break;
+    case "invocation":
+      writer.bytes(encodeInvocationOutcome(outcome.outcome));
+      break;
+    case "moving":
+    case "expired":
+    case "session-expired":
+    case "request-settled":
+    case "key-reused":
+    case "window-full":
+    case "token-stale":
+      break;
+    default:
+      assertNever(outcome);
+  }
+  return writer.finish();
+}
+
+/** The outcome. Asserts that it is one: we made it. */
+export function decodeOutcome(bytes: Uint8Array): PartitionOutcome {
+  return decodeKind(bytes, OUTCOMES, readOutcome);
+}
+
+function readOutcome(reader: ByteReader, kind: PartitionOutcome["kind"]): PartitionOutcome {
+  switch (kind) {
+    case "done": {
+      const version = reader.varint();
+      return { kind, version, repeated: reader.bool() };
+    }
+    case "version-mismatch": {
+      const expected = reader.varint();
+      return { kind, expected, actual: reader.varint() };
+    }
+    case "crdt-merge":
+    case "entry-missing":
+      return { kind, key: readText(reader) };
+    case "token":
+      return { kind, token: readToken(reader) };
+    case "moved":
+      return { kind, partition: reader.varint() };
+    case "move": {
+      const moved = decodeMoveOutcome(reader.bytes(reader.remaining));
+      assert(moved !== undefined, "an outcome of a move that this release knows");
+      return { kind, outcome: moved };
+    }
+    case "invocation":
+      return { kind, outcome: decodeInvocationOutcome(reader.bytes(reader.remaining)) };
+    case "moving":
+    case "expired":
+    case "session-expired":
+    case "request-settled":
+    case "key-reused":
+    case "window-full":
+    case "token-stale":
+      return { kind };
+  }
+}
+
+function readText(reader: ByteReader): string {
+  return reader.text(reader.remaining);
+}

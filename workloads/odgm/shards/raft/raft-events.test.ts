@@ -1,0 +1,195 @@
+// By which rules the writes of a Raft partition are judged: three members under one virtual clock,
+// whose leaders change.
+import { describe, expect, it } from "@jest/globals";
+
+import { assert, utf8Encode } from "#api/base/index.ts";
+import { seededRng } from "#api/base/testing/seeded-rng.ts";
+import { readEvents, rulesText } from "#workloads/core/events/index.ts";
+import type { GroupId, MemberId } from "#workloads/core/raft/index.ts";
+import { FEATURE_LEVEL } from "#workloads/core/raft/index.ts";
+
+import type { CommandOutcome, GroupReader } from "../../raft/group.ts";
+import { DEFAULT_GROUP_SETTINGS } from "../../raft/group.ts";
+import { TestGrid } from "../../raft/testing/grid.ts";
+import type { WriteOutcome } from "../shard.ts";
+import type { EventsGroup } from "./raft-events.ts";
+import { MachineEvents, RaftEvents } from "./raft-events.ts";
+import { RaftShard } from "./raft-shard.ts";
+
+const ABC = ["a", "b", "c"] as MemberId[] as [MemberId, MemberId, MemberId];
+
+function callsOf(target: string): string {
+  const source = { key: "v", events: ["Created", "Updated"] as const };
+  return rulesText("things", {
+    triggers: [{ name: "all", source, target: { function: target } }],
+  });
+}
+
+/** The feature level that groups reach by themselves. */
+const LEVEL = DEFAULT_GROUP_SETTINGS.raft.levelUnasked ?? 0;
+
+/** One partition on three members. */
+class Town {
+  readonly grid = new TestGrid(seededRng(1));
+  readonly shards = new Map<MemberId, RaftShard>();
+
+  constructor() {
+    for (const id of ABC) this.start(id);
+  }
+
+  private start(id: MemberId): void {
+    const { host } = this.grid.start(id);
+    const shard = new RaftShard({
+      ...{ partition: 0, number: 1, self: id, history: "h" },
+      settings: { wanted: { generation: 1n, members: ABC }, leaseReads: false },
+      timers: host.world.timers,
+      open: (parts) => host.open({ ...parts, group: 1 as GroupId, name: "p0", founders: ABC }),
+      onChange: () => undefined,
+    });
+    this.shards.set(id, shard);
+  }
+
+  /** Everybody has learned of a generation with these rules. */
+  judgeBy(rules: string): void {
+    for (const { events } of this.shards.values()) events.judgeBy(rules);
+  }
+
+  kill(id: MemberId): void {
+    this.grid.members.get(id)?.kill();
+    this.shards.delete(id);
+  }
+
+  /** The shard that takes writes, from the very moment on. */
+  async led(): Promise<RaftShard> {
+    const leading = (): RaftShard | undefined =>
+      [...this.shards.values()].find(({ lead }) => lead.kind === "here");
+    await this.grid.time.until(() => leading() !== undefined, "somebody leads");
+    const shard = leading();
+    assert(shard !== undefined, "just seen");
+    return shard;
+  }
+
+  /** The same, once everybody knows that events are understood by all. */
+  async settled(): Promise<RaftShard> {
+    const shards = [...this.shards.values()];
+    const isSo = (): boolean => shards.every((shard) => shard.view().level === LEVEL);
+    await this.grid.time.until(isSo, "everybody knows the level");
+    return this.led();
+  }
+
+  async write(shard: RaftShard): Promise<WriteOutcome | undefined> {
+    let outcome: WriteOutcome | undefined;
+    const sets = [{ key: "v", value: utf8Encode("1") }];
+    const asked = { kind: "mutate" as const, id: "one", sets, deletes: [], create: true };
+    shard.write(asked, { mayGrow: true, view: false }, (told) => (outcome = told));
+    await this.grid.time.until(() => outcome !== undefined, "the outcome of a write");
+    return outcome;
+  }
+}
+
+/** The functions that the events of a shard call. */
+function called({ events }: RaftShard): readonly string[] {
+  return readEvents(events.reader, undefined, 100).map(({ event }) => event.target.fn);
+}
+
+describe("a write to a Raft partition", () => {
+  it("is judged by the rules that its leader knows, also by one that was just elected", async () => {
+    const town = new Town();
+    const first = await town.settled();
+    town.kill(first.view().self);
+    town.judgeBy(callsOf("hear"));
+
+    const next = await town.led();
+    expect(next.events.isOrigin).toBe(false);
+    expect(await town.write(next)).toMatchObject({ kind: "done" });
+    expect(called(next)).toEqual(["hear"]);
+  });
+
+  it("is not taken before all replicas are known to understand what it calls", async () => {
+    const town = new Town();
+    town.judgeBy(callsOf("hear"));
+    const first = await town.led();
+    expect(first.view().level).toBeLessThan(LEVEL);
+    const failure = { code: "SHARD_NOT_READY" };
+    expect(await town.write(first)).toMatchObject({ kind: "refused", failure });
+
+    const settled = await town.settled();
+    expect(await town.write(settled)).toMatchObject({ kind: "done" });
+    expect(called(settled)).toEqual(["hear"]);
+  });
+
+  it("is taken at once if it can call nothing", async () => {
+    const town = new Town();
+    town.judgeBy(rulesText("things", {}));
+    expect(await town.write(await town.led())).toMatchObject({ kind: "done" });
+  });
+});
+
+/** A leader whose log takes what the test says. */
+class ScriptedLog {
+  term = 1;
+  /** What was proposed has these outcomes; the test tells them. */
+  readonly proposed: ((outcome: CommandOutcome) => void)[] = [];
+  readonly events: RaftEvents;
+
+  constructor() {
+    const state: GroupReader = { number: 1, get: () => undefined, scan: () => [] };
+    const group: EventsGroup = {
+      ...{ isLeading: true, level: FEATURE_LEVEL, state, stateDamaged: () => undefined },
+      view: () => ({ role: "leader", term: this.term }),
+      propose: (_data, done) => void this.proposed.push(done),
+    };
+    this.events = new RaftEvents(group, new MachineEvents(() => true), () => {
+      throw new Error("nobody asked");
+    });
+    this.events.judgeBy(callsOf("hear"));
+  }
+
+  /** Proposes a write; what it answers fills with the outcome. */
+  write(): CommandOutcome[] {
+    const told: CommandOutcome[] = [];
+    this.events.propose([new Uint8Array(1)], 0, (outcome) => told.push(outcome));
+    return told;
+  }
+}
+
+describe("rules of events", () => {
+  it("are proposed once in every term until they are in force", () => {
+    const log = new ScriptedLog();
+    log.write();
+    expect(log.proposed).toHaveLength(1);
+    // It was deposed and leads again: what it logged then may be gone, and nobody has told it.
+    log.term = 3;
+    log.write();
+    expect(log.proposed).toHaveLength(2);
+    log.proposed[0]?.({ kind: "unknown" });
+    log.write();
+    expect(log.proposed).toHaveLength(2);
+    log.proposed[1]?.({ kind: "unknown" });
+    log.write();
+    expect(log.proposed).toHaveLength(3);
+  });
+
+  it("that a full log refuses keep back the writes behind them, which would call nothing", () => {
+    const log = new ScriptedLog();
+    const first = log.write();
+    const refused = { kind: "refused", reason: "overloaded", leader: undefined } as const;
+    log.proposed[0]?.(refused);
+    expect(first).toEqual([refused]);
+    expect(log.proposed).toHaveLength(1);
+
+    const next = log.write();
+    const applied = { kind: "applied", index: 7, result: new Uint8Array(0) } as const;
+    log.proposed[1]?.(applied);
+    expect(next).toEqual([]);
+    log.proposed[2]?.(applied);
+    expect(next).toEqual([applied]);
+  });
+
+  it("of which nobody knows what became leave no doubt about the writes behind them", () => {
+    const log = new ScriptedLog();
+    const told = log.write();
+    log.proposed[0]?.({ kind: "unknown" });
+    expect(told).toMatchObject([{ kind: "refused", reason: "no-leader" }]);
+  });
+});

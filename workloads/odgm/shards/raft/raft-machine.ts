@@ -1,0 +1,342 @@
+// The state machine of a Raft partition: objects as every shard has them, each write decided when
+// it is applied and so alike on every replica, and each request with an identity executed once.
+import { assertNever } from "#api/base/index.ts";
+import type { ExclusiveToken } from "#workloads/core/demand/index.ts";
+import { isOlderToken } from "#workloads/core/demand/index.ts";
+import { isWaitingEvent } from "#workloads/core/events/index.ts";
+import {
+  forgetMoved,
+  isCurrentAttempt,
+  queueLater,
+  runInvocation,
+} from "#workloads/core/invocations/index.ts";
+import type { MoveCommand } from "#workloads/core/moves/index.ts";
+import { SlotMoves } from "#workloads/core/moves/index.ts";
+import type { RequestOutcome, SessionSettings } from "#workloads/core/raft/index.ts";
+import {
+  ByteReader,
+  ByteWriter,
+  DEFAULT_SESSION_SETTINGS,
+  SessionTable,
+} from "#workloads/core/raft/index.ts";
+import { slotOf } from "#workloads/core/slots/index.ts";
+import type { ObjectWrite } from "#workloads/core/store/index.ts";
+import { planEnding, planWrite } from "#workloads/core/store/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
+
+import type { GroupCommand, GroupMachine, GroupReader, GroupWriter } from "../../raft/group.ts";
+import { dueObjects } from "../expiry.ts";
+import type { InvocationAsk } from "../invocations.ts";
+import { keepChange, objectReader } from "../objects.ts";
+import type { SlotWatcher } from "../slots.ts";
+import type { PartitionCommand, PartitionOutcome, WriteCommand } from "./raft-commands.ts";
+import { decodeCommand, decodeOutcome, encodeOutcome, termsOf } from "./raft-commands.ts";
+import { MachineEvents, openCommand } from "./raft-events.ts";
+import {
+  answerKey,
+  decodeTokenRecord,
+  encodeHeader,
+  encodeKeyRecord,
+  encodeTokenRecord,
+  isSessionRecord,
+  readSessions,
+  requestKey,
+  sessionKey,
+  tokenKey,
+} from "./raft-records.ts";
+
+const DONE = new Uint8Array(0);
+const WITHOUT = { identity: undefined, token: undefined };
+
+/** When a write is decided, and of which depth the event is that led to it. */
+interface WriteMoment extends Pick<GroupCommand, "index" | "timeMs"> {
+  readonly depth: number;
+}
+
+/** One partition on one replica. */
+export class RaftMachine implements GroupMachine {
+  /** Which slots are here. */
+  readonly moves: SlotMoves;
+  /** Hears of what is written while slots are copied away. */
+  watcher: SlotWatcher | undefined;
+  readonly events = new MachineEvents((id) => !this.moves.isOnItsWay(id));
+  private readonly sessions: SessionTable;
+  private state: GroupWriter | undefined;
+  private count = 0;
+  private timeMs = 0;
+
+  constructor(settings: SessionSettings = DEFAULT_SESSION_SETTINGS) {
+    this.sessions = new SessionTable(settings, {
+      session: (id, header) =>
+        this.keep((shard) => sessionKey(shard, id), header && encodeHeader(header)),
+      result: (id, sequence, result) =>
+        this.keep((shard) => answerKey(shard, id, sequence), result),
+      key: (key, record) => {
+        this.keep((shard) => requestKey(shard, key), record && encodeKeyRecord(record));
+        this.recordWritten((shard) => requestKey(shard, key));
+      },
+    });
+    this.moves = new SlotMoves(xxh3, {
+      adopt: (key, value) => this.adopt(key, value),
+      beside: (shard, id) => [tokenKey(shard, id)],
+    });
+  }
+
+  /**
+   * The latest time of any command since objects can end by themselves: readers see what had not
+   * ended then. It is in the log, so all replicas agree on what has.
+   */
+  get nowMs(): number {
+    return this.timeMs;
+  }
+
+  /** Objects that exist. */
+  get objects(): number {
+    return this.count;
+  }
+
+  load(state: GroupReader, sealed: Uint8Array): void {
+    const reader = new ByteReader(sealed);
+    this.count = sealed.byteLength === 0 ? 0 : reader.varint();
+    const timeMs = sealed.byteLength === 0 ? 0 : reader.varint();
+    this.timeMs = reader.remaining === 0 ? 0 : reader.varint();
+    this.sessions.restore(readSessions(state, timeMs));
+    this.moves.load(state);
+    this.events.outbox.load(state);
+  }
+
+  seal(): Uint8Array {
+    const writer = new ByteWriter();
+    writer.varint(this.count);
+    writer.varint(this.sessions.timeMs);
+    if (this.timeMs > 0) writer.varint(this.timeMs);
+    return writer.finish();
+  }
+
+  apply(command: GroupCommand, state: GroupWriter): Uint8Array {
+    this.state = state;
+    const { timeMs } = command;
+    const opened = openCommand(command.data);
+    if (opened.kind === "outbox") {
+      const { command: event } = opened;
+      const object = event.kind === "ended" ? event.object : undefined;
+      const away = object === undefined ? undefined : this.elsewhere(object);
+      if (away !== undefined) return encodeOutcome(away);
+      this.events.run(event, command, state);
+      return DONE;
+    }
+    const asked = decodeCommand(opened.data);
+    if (this.timeMs > 0 || isTimed(asked)) this.timeMs = Math.max(this.timeMs, timeMs);
+    switch (asked.kind) {
+      case "write":
+        return encodeOutcome(this.decide(asked, { ...command, depth: opened.depth }, state));
+      case "open-session":
+        this.sessions.register(timeMs, asked.session);
+        return DONE;
+      case "close-session":
+        this.sessions.close(timeMs, asked.session);
+        return DONE;
+      case "token":
+        return encodeOutcome(
+          this.elsewhere(asked.id) ?? {
+            kind: "token",
+            token: this.issue(command, asked.id, state),
+          },
+        );
+      case "move":
+        return encodeOutcome(this.move(asked.command, state));
+      case "invocation":
+        return encodeOutcome(this.invocation(asked, command, state));
+      case "expire":
+        this.expire(asked.limit, state);
+        return encodeOutcome({ kind: "expired" });
+      default:
+        return assertNever(asked);
+    }
+  }
+
+  /** Before sessions and keys are asked: what they know of the object has gone with its slot. */
+  private elsewhere(id: string): PartitionOutcome | undefined {
+    const mark = this.moves.markOf(id);
+    switch (mark.kind) {
+      case "plain":
+      case "owned":
+        return undefined;
+      case "incoming":
+        return { kind: "moving" };
+      case "gone":
+        return { kind: "moved", partition: mark.partition };
+      default:
+        return assertNever(mark);
+    }
+  }
+
+  private move(command: MoveCommand, state: GroupWriter): PartitionOutcome {
+    const { outcome, objects } = this.moves.run(command, state);
+    this.count += objects;
+    this.events.moved(command, state);
+    return { kind: "move", outcome };
+  }
+
+  /** Sessions and keys that come with a slot join those that are here. */
+  private adopt(key: Uint8Array, value: Uint8Array): boolean {
+    if (isWaitingEvent(key)) this.events.outbox.comes(key);
+    if (!isSessionRecord(key)) return false;
+    const source = { number: 0, scan: () => [{ key, value, index: 0 }] };
+    this.sessions.take(readSessions(source, this.sessions.timeMs));
+    return true;
+  }
+
+  private issue(command: GroupCommand, id: string, state: GroupWriter): ExclusiveToken {
+    const token = issue(command, id, state);
+    this.recordWritten((shard) => tokenKey(shard, id));
+    return token;
+  }
+
+  private decide(command: WriteCommand, at: WriteMoment, state: GroupWriter): PartitionOutcome {
+    const { identity } = command;
+    const away = this.elsewhere(command.write.id);
+    if (away !== undefined) return away;
+    if (identity === undefined) return this.write(command, at, state);
+    const outcome = this.sessions.apply(at.timeMs, identity, () =>
+      encodeOutcome(this.write(command, at, state)),
+    );
+    return outcomeOf(outcome);
+  }
+
+  private write(
+    { write, token }: WriteCommand,
+    at: WriteMoment,
+    state: GroupWriter,
+  ): PartitionOutcome {
+    if (token !== undefined && isStale(token, write.id, state)) return { kind: "token-stale" };
+    const plan = planWrite(objectReader(state), write, this.timeMs);
+    if (plan.kind !== "planned") return plan;
+    this.count += plan.objects;
+    this.events.written({ write, plan, depth: at.depth, nowMs: this.timeMs }, at, state);
+    for (const change of plan.changes) keepChange(change, state);
+    if (plan.changes.length > 0) this.watcher?.objectWritten(write.id);
+    const later = termsOf(write)?.later;
+    if (later !== undefined) {
+      const of = { object: write.id, slot: slotOf(xxh3, write.id) };
+      queueLater(later, of, this.recordWriter(state), at.timeMs);
+    }
+    return { kind: "done", version: plan.version, repeated: false };
+  }
+
+  /** What an exclusive call has written is there with its end, or not at all. */
+  private invocation(
+    asked: InvocationAsk,
+    { index, timeMs }: Pick<GroupCommand, "index" | "timeMs">,
+    state: GroupWriter,
+  ): PartitionOutcome {
+    const { command, place, effects } = asked;
+    const away = this.elsewhere(place);
+    if (away?.kind === "moved" && command.kind === "start") forgetMoved(command, state);
+    if (away !== undefined) return away;
+    if (command.kind === "end" && !isCurrentAttempt(state, command, timeMs)) {
+      return { kind: "invocation", outcome: { kind: "superseded" } };
+    }
+    if (effects !== undefined && isStale(effects.token, place, state)) {
+      return { kind: "token-stale" };
+    }
+    const at = { index, timeMs, depth: effects?.depth ?? 0 };
+    for (const write of effects?.writes ?? []) {
+      const written = this.write({ kind: "write", write, ...WITHOUT }, at, state);
+      // Only the first has a condition, so nothing was changed before.
+      if (written.kind !== "done") return written;
+    }
+    const outcome = runInvocation(command, this.recordWriter(state), timeMs);
+    return { kind: "invocation", outcome };
+  }
+
+  /** Writes records that go with their slot. */
+  private recordWriter(state: GroupWriter): GroupWriter {
+    return {
+      number: state.number,
+      get: (key) => state.get(key),
+      scan: (range) => state.scan(range),
+      set: (key, value) => {
+        state.set(key, value);
+        this.watcher?.recordWritten(key);
+      },
+    };
+  }
+
+  private expire(limit: number, state: GroupWriter): void {
+    for (const { key, id } of dueObjects(state, this.timeMs, limit)) {
+      const ending = planEnding(objectReader(state), id, this.timeMs);
+      this.count += ending?.objects ?? 0;
+      for (const change of ending?.changes ?? []) keepChange(change, state);
+      state.set(key, undefined);
+      if (ending !== undefined) this.watcher?.objectWritten(id);
+    }
+  }
+
+  private keep(key: (shard: number) => Uint8Array, value: Uint8Array | undefined): void {
+    const { state } = this;
+    state?.set(key(state.number), value);
+  }
+
+  private recordWritten(key: (shard: number) => Uint8Array): void {
+    const { state, watcher } = this;
+    if (state !== undefined) watcher?.recordWritten(key(state.number));
+  }
+}
+
+/** Whether objects can end by themselves from this command on. */
+function isTimed(asked: PartitionCommand): boolean {
+  if (asked.kind === "write") return hasEnds(asked.write);
+  if (asked.kind === "invocation") return asked.effects?.writes.some(hasEnds) === true;
+  return asked.kind === "expire";
+}
+
+function hasEnds(write: ObjectWrite): boolean {
+  const terms = termsOf(write);
+  return terms?.ttlMs !== undefined || terms?.entryTtls !== undefined;
+}
+
+function outcomeOf(outcome: RequestOutcome): PartitionOutcome {
+  switch (outcome.kind) {
+    case "executed":
+      return decodeOutcome(outcome.result);
+    case "repeated": {
+      const then = decodeOutcome(outcome.result);
+      return then.kind === "done" ? { ...then, repeated: true } : then;
+    }
+    case "expired":
+      return { kind: "session-expired" };
+    case "settled":
+      return { kind: "request-settled" };
+    case "mismatch":
+      return { kind: "key-reused" };
+    case "full":
+      return { kind: "window-full" };
+    default:
+      return assertNever(outcome);
+  }
+}
+
+function newestToken(id: string, state: GroupReader): ExclusiveToken | undefined {
+  const stored = state.get(tokenKey(state.number, id));
+  return stored === undefined ? undefined : decodeTokenRecord(stored.value);
+}
+
+function isStale(token: ExclusiveToken, id: string, state: GroupReader): boolean {
+  const newest = newestToken(id, state);
+  return newest !== undefined && isOlderToken(token, newest);
+}
+
+/**
+ * Later than all before: terms only rise, and within one the sequence does. A token that came with
+ * its slot may be of a term that this group has not reached yet.
+ */
+function issue(command: GroupCommand, id: string, state: GroupWriter): ExclusiveToken {
+  const newest = newestToken(id, state);
+  const isNew = newest === undefined || newest.term < command.term;
+  const token = isNew
+    ? { term: command.term, sequence: 1 }
+    : { term: newest.term, sequence: newest.sequence + 1 };
+  state.set(tokenKey(state.number, id), encodeTokenRecord(token));
+  return token;
+}

@@ -1,0 +1,66 @@
+// Why a Raft partition did not do what it was asked.
+import { assertNever } from "#api/base/index.ts";
+import type { Reason } from "#api/workload/reasons.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
+
+import { refuse } from "../../base/errors.ts";
+import type { CommandOutcome } from "../../raft/group.ts";
+import type { PartitionOutcome } from "./raft-commands.ts";
+
+/** Why a command was not carried out, or that nobody knows. */
+export function refusalOfCommand(
+  outcome: Exclude<CommandOutcome, { kind: "applied" }>,
+  at: { readonly partition: number; readonly standingMessage: string },
+): GrpcFailure {
+  const text = `partition ${at.partition}`;
+  if (outcome.kind === "unknown") {
+    return refuse("OUTCOME_UNKNOWN", `${text} lost its leader: the write may be carried out`);
+  }
+  switch (outcome.reason) {
+    case "no-leader":
+    case "transferring":
+      return refuse("NO_LEADER", `${text} has no leader now`);
+    case "not-leader":
+      return refuse("NOT_LEADER", `${text} is led by another member`);
+    case "overloaded":
+      return refuse("OVERLOADED", `${text}: too many writes wait for their commit`);
+    case "too-large":
+      return refuse("INVALID_REQUEST", "the write is larger than 1 MiB");
+    case "closed":
+      return refuse("SHUTTING_DOWN", `${text} is being closed here`);
+    case "failed":
+      return refuse("STORE_DAMAGED", `${text}: ${at.standingMessage}`);
+    case "level":
+    case "change-pending":
+    case "change-invalid":
+      return refuse("SHARD_NOT_READY", `${text}: ${outcome.reason}`);
+    default:
+      return assertNever(outcome.reason);
+  }
+}
+
+const REASONS: Readonly<
+  Record<
+    Exclude<
+      PartitionOutcome["kind"],
+      "done" | "version-mismatch" | "crdt-merge" | "entry-missing" | "moved" | "moving"
+    >,
+    readonly [Reason, string]
+  >
+> = {
+  token: ["INTERNAL", "a token came of a write"],
+  move: ["INTERNAL", "a move came of a write"],
+  invocation: ["INTERNAL", "an invocation came of a write"],
+  expired: ["INTERNAL", "an end of objects came of a write"],
+  "session-expired": ["SESSION_EXPIRED", "the session is not known (any more)"],
+  "request-settled": ["REQUEST_SETTLED", "the client has confirmed the answer already"],
+  "key-reused": ["KEY_REUSED", "the idempotency key came with another request before"],
+  "window-full": ["WINDOW_FULL", "too many answers are remembered"],
+  "token-stale": ["TOKEN_STALE", "a later exclusive call of the object has begun"],
+};
+
+/** Why a write was not done, where the outcome says nothing but its kind. */
+export function refusalOf(kind: keyof typeof REASONS): GrpcFailure {
+  const [reason, message] = REASONS[kind];
+  return refuse(reason, message);
+}

@@ -1,0 +1,38 @@
+import { describe, expect, it } from "@jest/globals";
+
+import { BufferPool } from "./buffers.ts";
+
+const MIB = 1 << 20;
+
+describe("BufferPool", () => {
+  it("lends a buffer again only after it came back, and once", () => {
+    const pool = new BufferPool();
+    const first = pool.take(MIB);
+    expect(pool.take(MIB).buffer).not.toBe(first.buffer);
+    pool.give(first);
+    pool.give(first);
+    const [again, other] = [pool.take(MIB - 5), pool.take(MIB)];
+    expect(again.buffer).toBe(first.buffer);
+    expect(again.byteLength).toBe(MIB - 5);
+    expect(other.buffer).not.toBe(first.buffer);
+  });
+
+  it("ignores buffers of others, and small ones, which share memory", () => {
+    const pool = new BufferPool();
+    const foreign = Buffer.alloc(MIB);
+    const small = pool.take(4096);
+    pool.give(foreign);
+    pool.give(small);
+    expect(pool.take(MIB).buffer).not.toBe(foreign.buffer);
+    expect(pool.take(4096).byteLength).toBe(4096);
+  });
+
+  it("keeps a bounded amount", () => {
+    const pool = new BufferPool();
+    const lent = Array.from({ length: 80 }, () => pool.take(MIB));
+    for (const buffer of lent) pool.give(buffer);
+    const known = new Set(lent.map(({ buffer }) => buffer));
+    const again = Array.from({ length: 80 }, () => pool.take(MIB));
+    expect(again.filter(({ buffer }) => known.has(buffer))).toHaveLength(64);
+  });
+});

@@ -1,0 +1,106 @@
+// Whether the disk can be relied on and has room, in the words of `/status`, `/readyz` and the log.
+import type { Logger } from "#api/base/index.ts";
+import { errorMessage } from "#api/base/index.ts";
+import type { OstDiskError, OstStatus } from "#api/workload/ost.ts";
+
+import { FilesError } from "#workloads/platform/files/index.ts";
+
+import { OstError } from "./errors.ts";
+import { Suspicion } from "./suspicion.ts";
+
+const ERRORS_MAX = 10;
+/** A disk that was full has room again from here on: two groups of data. */
+const ROOM_BYTES = 4 << 20;
+
+/** Begins as `Recovering`, or as `Failed` if a sync failed in an earlier run. */
+export class DiskState {
+  readonly #logger: Logger;
+  readonly #suspicion: Suspicion;
+  readonly #errors: OstDiskError[] = [];
+  #state: OstStatus["state"] = "Recovering";
+  #fullSince: string | undefined;
+
+  constructor(dataDir: string, logger: Logger) {
+    this.#logger = logger;
+    this.#suspicion = new Suspicion(dataDir, logger);
+    const { reason } = this.#suspicion;
+    if (reason === undefined) return;
+    this.#state = "Failed";
+    this.remember("Sync", reason);
+    const message = "the disk is suspect: no changes until it is checked and SUSPECT is removed";
+    logger.error(message, { reason });
+  }
+
+  get state(): OstStatus["state"] {
+    return this.#state;
+  }
+
+  /** Newest first. */
+  get errors(): readonly OstDiskError[] {
+    return this.#errors;
+  }
+
+  get failedSyncs(): number {
+    return this.#suspicion.failedSyncs;
+  }
+
+  /** Undefined while writes are taken, else why not, in a few words. */
+  problem(): string | undefined {
+    if (this.#state === "Serving") return undefined;
+    return this.#suspicion.reason ?? this.#state;
+  }
+
+  /** Goes on to the next state; a failed disk stays failed. */
+  advance(to: "Serving" | "Stopping"): void {
+    if (this.#state !== "Failed") this.#state = to;
+  }
+
+  /** Throws OST_FAILED once a sync has failed: what is on the disk is unknown since. */
+  assertWritable(): void {
+    if (this.#state === "Failed") throw new OstError("OST_FAILED", "a sync failed earlier");
+  }
+
+  /** A sync failed: no more changes, in this run or a later one. */
+  fail(what: string, cause: unknown): void {
+    if (this.#state === "Failed") return;
+    this.#state = "Failed";
+    const reason = `${what}: ${errorMessage(cause)}`;
+    this.remember("Sync", reason);
+    this.#logger.error("the disk failed to sync; it takes no more changes", { reason });
+    this.#suspicion.mark(reason);
+  }
+
+  /** Remembers what a request met, if it was the disk. */
+  noteFailure(cause: unknown): void {
+    // After a failed sync everything fails for that one reason, which is remembered already.
+    if (!(cause instanceof FilesError) || this.#state === "Failed") return;
+    if (cause.code === "FILES_NO_SPACE") this.#full(cause.message);
+    else this.remember("Io", cause.message);
+  }
+
+  #full(message: string): void {
+    this.remember("NoSpace", message);
+    if (this.#fullSince !== undefined) return;
+    this.#fullSince = `the disk is full since ${new Date().toISOString()}: ${message}`;
+    this.#logger.error("the disk is full; writes that need room are refused", {
+      reason: message,
+    });
+  }
+
+  /** Whether a disk that was full has room again. */
+  hasRoom(availableBytes: number): void {
+    if (this.#fullSince === undefined || availableBytes < ROOM_BYTES) return;
+    this.#fullSince = undefined;
+    this.#logger.info("the disk has room again", { availableBytes });
+  }
+
+  /** What a disk says that is full and serves on; undefined if it has room. */
+  get fullNotice(): string | undefined {
+    return this.#fullSince;
+  }
+
+  remember(code: OstDiskError["code"], message: string): void {
+    this.#errors.unshift({ time: new Date().toISOString(), code, message });
+    this.#errors.length = Math.min(this.#errors.length, ERRORS_MAX);
+  }
+}

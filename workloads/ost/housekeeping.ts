@@ -1,0 +1,159 @@
+// What the objects of one disk share, and the work that goes on beside requests: groups that were
+// not written for a while are synced and taken back, files that are idle are closed.
+import { LRUCache } from "lru-cache";
+
+import type { Logger, PlatformError } from "#api/base/index.ts";
+
+import type { BufferPool } from "./buffers.ts";
+import type { Closable, DiskContext } from "./context.ts";
+import type { DiskState } from "./disk-state.ts";
+import type { GroupKey, Intents } from "./intents.ts";
+import { groupKey } from "./intents.ts";
+import type { OstMetrics } from "./metrics.ts";
+import { observeSpace } from "./space.ts";
+
+/** Checksum pages in memory: 64 MiB, for 32 GiB of data. */
+const SUMS_PAGES_MAX = 16384;
+const OPEN_FILES_MAX = 2048;
+/** A group that was not written for this long is synced and taken back. */
+const IDLE_MS = 5000;
+const SWEEP_MS = 1000;
+const SLOTS_PER_SWEEP = 2048;
+
+/** An object as far as it is looked after here. */
+export interface Attended {
+  flush(): undefined | Promise<void>;
+}
+
+/** Whom to tell, and where the disk is. */
+export interface HousekeepingOptions {
+  readonly folder: string;
+  readonly intents: Intents;
+  readonly buffers: BufferPool;
+  readonly state: DiskState;
+  readonly metrics: OstMetrics;
+  readonly logger: Logger;
+}
+
+/** Begins to sweep with `start`. */
+export class Housekeeping implements DiskContext {
+  readonly intents: Intents;
+  readonly sums = new LRUCache<GroupKey, BigUint64Array>({ max: SUMS_PAGES_MAX });
+  readonly buffers: BufferPool;
+  readonly #options: HousekeepingOptions;
+  /** Groups that a failed sync of an earlier run may have torn. */
+  readonly #doubted = new Set<GroupKey>();
+  /** Objects with an open file, least recently opened first. */
+  readonly #open = new Set<Closable>();
+  #find: (handle: number) => Attended | undefined = () => undefined;
+  #room: Promise<void> | undefined;
+  #sweep: NodeJS.Timeout | undefined;
+  #sweeping: Promise<void> = Promise.resolve();
+
+  constructor(options: HousekeepingOptions) {
+    this.#options = options;
+    this.intents = options.intents;
+    this.buffers = options.buffers;
+  }
+
+  /** Starts to sweep; `find` knows the objects. */
+  start(find: (handle: number) => Attended | undefined): void {
+    this.#find = find;
+    this.#sweep = setInterval(() => {
+      this.#sweeping = this.#sweepIdle(this.nowMs() - IDLE_MS);
+    }, SWEEP_MS).unref();
+  }
+
+  /** Stops sweeping and waits for the sweep that runs. */
+  async stop(): Promise<void> {
+    clearInterval(this.#sweep);
+    await this.#sweeping;
+  }
+
+  /** Makes everything durable and marks all groups clean. */
+  async takeBackAll(): Promise<void> {
+    await this.#takeBack(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
+    await this.intents.sync();
+  }
+
+  /** The group may hold less than was answered, since before this run. */
+  doubt(group: GroupKey): void {
+    this.#doubted.add(group);
+  }
+
+  nowMs(): number {
+    return performance.now();
+  }
+
+  assertWritable(): void {
+    this.#options.state.assertWritable();
+  }
+
+  inDoubt(group: GroupKey): boolean {
+    if (this.#options.state.state !== "Failed") return false;
+    return this.#doubted.has(group) || this.intents.has(group);
+  }
+
+  fail(what: string, cause: unknown): void {
+    this.#options.state.fail(what, cause);
+  }
+
+  damaged({ message }: PlatformError): void {
+    const { metrics, state, logger } = this.#options;
+    metrics.damaged();
+    state.remember("Checksum", message);
+    logger.error("damaged block", { error: message });
+  }
+
+  makeRoom(): Promise<void> {
+    this.#room ??= this.#makeRoom();
+    return this.#room;
+  }
+
+  opened(object: Closable): void {
+    this.#open.delete(object);
+    this.#open.add(object);
+    if (this.#open.size > OPEN_FILES_MAX) this.#closeIdle();
+  }
+
+  syncTook(ms: number): void {
+    this.#options.metrics.syncTook(ms);
+  }
+
+  async #sweepIdle(beforeMs: number): Promise<void> {
+    await this.#sweeping;
+    const { state, folder } = this.#options;
+    if (state.fullNotice !== undefined) {
+      state.hasRoom((await observeSpace(folder)).availableBytes);
+    }
+    await this.#takeBack(beforeMs, SLOTS_PER_SWEEP);
+  }
+
+  /** Syncs the groups that were not written since and takes them back. */
+  async #takeBack(beforeMs: number, most: number): Promise<void> {
+    for (const [handle, groups] of this.intents.idle(beforeMs, most)) {
+      const keys = groups.map((group) => groupKey(handle, group));
+      const before = keys.map((key) => this.intents.touchedAtMs(key));
+      try {
+        await this.#find(handle)?.flush();
+      } catch {
+        return; // The disk's state says so from now on; there is no client to answer.
+      }
+      keys.forEach((key, index) => {
+        if (this.intents.touchedAtMs(key) === before[index]) this.intents.takeBack(key);
+      });
+    }
+  }
+
+  async #makeRoom(): Promise<void> {
+    await this.#takeBack(this.nowMs(), SLOTS_PER_SWEEP);
+    this.#room = undefined;
+  }
+
+  #closeIdle(): void {
+    for (const object of this.#open) {
+      if (this.#open.size <= OPEN_FILES_MAX / 2) return;
+      if (object.close()) this.#open.delete(object);
+    }
+  }
+}

@@ -1,0 +1,241 @@
+// Which objects a target has, and how they come and go: durably, and only while nothing else has
+// their id. Bytes of objects are the business of object.ts.
+import { join } from "node:path";
+
+import type { Logger } from "#api/base/index.ts";
+import type { ListPage, ObjectId } from "#workloads/core/ost/index.ts";
+import { GroupSync, syncDirectory } from "#workloads/platform/files/index.ts";
+
+import type { DiskContext } from "./context.ts";
+import { OstError } from "./errors.ts";
+import { groupKey } from "./intents.ts";
+import { groupCount, OBJECT_BYTES_MAX } from "./layout.ts";
+import { StoredObject } from "./object.ts";
+import {
+  createObjectFile,
+  growObjectFile,
+  readObjectFiles,
+  removeObjectFile,
+} from "./object-files.ts";
+import { SortedObjects } from "./sorted-objects.ts";
+import { DirtyRegions, dirtyBytes } from "./volumes/dirty.ts";
+import type { Owner } from "./volumes/owner.ts";
+import { readOwners, removeOwner, writeOwner } from "./volumes/owner.ts";
+
+type Entry =
+  | { readonly kind: "whole"; readonly object: StoredObject }
+  /** The header or the owner cannot be read: refused with -EIO until released. */
+  | { readonly kind: "damaged"; readonly owned: boolean }
+  /** Being made or removed: its id is taken, it cannot be opened. */
+  | { readonly kind: "reserved" };
+
+/** Folders of object files and of their owners, and what all objects share. */
+export interface TableOptions {
+  readonly folder: string;
+  readonly marksFolder: string;
+  readonly disk: DiskContext;
+  readonly logger: Logger;
+}
+
+/** Made with {@link ObjectTable.load}. */
+export class ObjectTable {
+  readonly #options: TableOptions;
+  readonly #directorySync: GroupSync;
+  readonly #entries = new SortedObjects<Entry>();
+  readonly #objects = new Map<number, StoredObject>();
+  #nextHandle = 1;
+  #usedBytes = 0;
+  #comingBytes = 0;
+  #ownedCount = 0;
+
+  private constructor(options: TableOptions) {
+    this.#options = options;
+    this.#directorySync = new GroupSync(() => syncDirectory(options.folder));
+  }
+
+  /** Reads the index of the disk; `damaged` hears of objects whose header is not readable. */
+  static async load(
+    options: TableOptions,
+    damaged: (message: string) => void,
+  ): Promise<ObjectTable> {
+    const table = new ObjectTable(options);
+    const owners = await readOwners(options.marksFolder);
+    for await (const { id, sizeBytes } of readObjectFiles(options.folder, options.logger)) {
+      if (sizeBytes === undefined || (owners.has(id) && owners.get(id) === undefined)) {
+        table.#entries.set(id, { kind: "damaged", owned: owners.has(id) });
+        damaged(`header of object ${id} is damaged`);
+      } else {
+        await table.#add(id, sizeBytes, owners.get(id));
+        table.#usedBytes += sizeBytes;
+      }
+    }
+    for (const id of owners.keys()) {
+      if (table.#entries.get(id) === undefined) await removeOwner(options.marksFolder, id);
+    }
+    return table;
+  }
+
+  /** Objects there, and on their way in or out. */
+  get size(): number {
+    return this.#entries.size;
+  }
+
+  /** Sum of the sizes of all objects. */
+  get usedBytes(): number {
+    return this.#usedBytes;
+  }
+
+  /** The part of `usedBytes` that is being allocated just now. */
+  get comingBytes(): number {
+    return this.#comingBytes;
+  }
+
+  /** Whether there are objects of volumes. */
+  get hasOwned(): boolean {
+    return this.#ownedCount > 0;
+  }
+
+  /** All objects that can be used. */
+  get objects(): Iterable<StoredObject> {
+    return this.#objects.values();
+  }
+
+  has(id: ObjectId): boolean {
+    return this.#entries.get(id) !== undefined;
+  }
+
+  page(after: ObjectId, limit: number): ListPage {
+    return this.#entries.page(after, limit);
+  }
+
+  /** The object of this id, or undefined if there is none that can be used. */
+  find(id: ObjectId): StoredObject | undefined {
+    const entry = this.#entries.get(id);
+    return entry?.kind === "whole" ? entry.object : undefined;
+  }
+
+  /** As `find`; throws OST_RELEASED, or OST_DAMAGED if it is there and cannot be read. */
+  get(id: ObjectId): StoredObject {
+    const entry = this.#entries.get(id);
+    if (entry?.kind === "whole") return entry.object;
+    if (entry?.kind === "damaged") throw new OstError("OST_DAMAGED", `object ${id} is damaged`);
+    throw new OstError("OST_RELEASED", `no object ${id}`);
+  }
+
+  /** Whether the object belongs to a volume, also if it is damaged. */
+  isOwned(id: ObjectId): boolean {
+    const entry = this.#entries.get(id);
+    return entry?.kind === "whole"
+      ? entry.object.owned !== undefined
+      : entry?.kind === "damaged" && entry.owned;
+  }
+
+  findByHandle(handle: number): StoredObject | undefined {
+    return this.#objects.get(handle);
+  }
+
+  /** Throws OST_RELEASED. */
+  byHandle(handle: number): StoredObject {
+    const object = this.#objects.get(handle);
+    if (object === undefined) throw new OstError("OST_RELEASED", "the object is released");
+    return object;
+  }
+
+  /**
+   * Makes an object of zeros, durably. `room` throws if the disk has none for it; the object is
+   * counted by then. The caller has seen that the id is free.
+   */
+  async create(
+    object: { readonly id: ObjectId; readonly sizeBytes: number; readonly owner?: Owner },
+    room: () => Promise<void>,
+  ): Promise<void> {
+    const { id, sizeBytes, owner } = object;
+    const { folder, marksFolder } = this.#options;
+    if (sizeBytes > OBJECT_BYTES_MAX) throw new OstError("OST_TOO_LARGE", "above 4 TiB");
+    this.#entries.set(id, { kind: "reserved" });
+    this.#usedBytes += sizeBytes;
+    this.#comingBytes += sizeBytes;
+    try {
+      await room();
+      const markBytes = dirtyBytes(groupCount(sizeBytes));
+      if (owner !== undefined) await writeOwner(marksFolder, { id, owner, markBytes });
+      await createObjectFile(folder, { id, sizeBytes });
+      await this.#syncDirectory();
+      await this.#add(id, sizeBytes, owner);
+    } catch (cause: unknown) {
+      this.#entries.delete(id);
+      this.#usedBytes -= sizeBytes;
+      await removeObjectFile(folder, id);
+      if (owner !== undefined) await removeOwner(marksFolder, id);
+      throw cause;
+    } finally {
+      this.#comingBytes -= sizeBytes;
+    }
+  }
+
+  /** Grows an object, durably; `room` as for `create`. */
+  async grow(object: StoredObject, sizeBytes: number, room: () => Promise<void>): Promise<void> {
+    if (sizeBytes > OBJECT_BYTES_MAX) throw new OstError("OST_TOO_LARGE", "above 4 TiB");
+    const more = sizeBytes - object.sizeBytes;
+    this.#usedBytes += more;
+    this.#comingBytes += more;
+    try {
+      await room();
+      await growObjectFile(this.#options.folder, { id: object.id, sizeBytes });
+      object.grow(sizeBytes);
+    } catch (cause: unknown) {
+      this.#usedBytes -= more;
+      throw cause;
+    } finally {
+      this.#comingBytes -= more;
+    }
+  }
+
+  /** Removes an object, durably. False if there is none. */
+  async remove(id: ObjectId): Promise<boolean> {
+    const entry = this.#entries.get(id);
+    if (entry === undefined || entry.kind === "reserved") return false;
+    const object = entry.kind === "whole" ? entry.object : undefined;
+    this.#entries.set(id, { kind: "reserved" });
+    if (object !== undefined) {
+      object.release();
+      this.#objects.delete(object.handle);
+      if (object.owned !== undefined) this.#ownedCount -= 1;
+    }
+    await removeObjectFile(this.#options.folder, id);
+    await this.#syncDirectory();
+    await removeOwner(this.#options.marksFolder, id);
+    if (object !== undefined) this.#forgetGroups(object);
+    this.#entries.delete(id);
+    this.#usedBytes -= object?.sizeBytes ?? 0;
+    return true;
+  }
+
+  async #add(id: ObjectId, sizeBytes: number, owner: Owner | undefined): Promise<void> {
+    const { folder, marksFolder, disk } = this.#options;
+    const handle = this.#nextHandle;
+    this.#nextHandle += 1;
+    const path = join(folder, id);
+    const marks = owner && (await DirtyRegions.open(join(marksFolder, id), groupCount(sizeBytes)));
+    const ownership = owner && marks && { owner, marks };
+    const object = new StoredObject({ id, handle, sizeBytes, path }, disk, ownership);
+    if (ownership !== undefined) this.#ownedCount += 1;
+    this.#objects.set(handle, object);
+    this.#entries.set(id, { kind: "whole", object });
+  }
+
+  #forgetGroups({ handle }: StoredObject): void {
+    const { intents } = this.#options.disk;
+    const mine = intents.idle(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
+    for (const group of mine.get(handle) ?? []) intents.takeBack(groupKey(handle, group));
+  }
+
+  async #syncDirectory(): Promise<void> {
+    try {
+      await this.#directorySync.wait();
+    } catch (cause: unknown) {
+      this.#options.disk.fail("sync of the objects folder", cause);
+      throw cause;
+    }
+  }
+}

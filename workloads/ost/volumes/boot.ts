@@ -1,0 +1,10 @@
+// The kernel's boot id: another one means that the page cache was lost.
+import { readFile } from "node:fs/promises";
+
+let known: Promise<string> | undefined;
+
+/** The same for as long as this kernel runs, in every container. */
+export function bootId(): Promise<string> {
+  known ??= readFile("/proc/sys/kernel/random/boot_id", "utf8").then((text) => text.trim());
+  return known;
+}

@@ -1,0 +1,194 @@
+// What each command of the volume protocol means, after the client has proved its key.
+import { randomInt } from "node:crypto";
+
+import type { FillToken, VolumeCommand, VolumeRequest } from "#workloads/core/ost/index.ts";
+import {
+  CHECKSUM_BLOCK_BYTES,
+  CHECKSUMS_RANGE_BYTES_MAX,
+  decodeBody,
+  decodeRegions,
+  encodeBody,
+  ID_ZERO,
+  parseInstall,
+  parseObjectBody,
+  parseObjectId,
+} from "#workloads/core/ost/index.ts";
+
+import { OstError } from "../errors.ts";
+import { groupCount } from "../layout.ts";
+import type { StoredObject } from "../object.ts";
+import type { VolumeClient, Volumes } from "./volumes.ts";
+
+/** What goes back; `hash` is that of the payload where it is known already. */
+export interface Answer {
+  readonly result: number;
+  readonly payload?: Uint8Array;
+  readonly hash?: bigint;
+}
+
+type Answered = Answer | Promise<Answer>;
+
+/** Commands that need no epoch. */
+const withoutEpoch = new Set<VolumeCommand>(["install", "record", "space", "release"]);
+const done: Answer = { result: 0 };
+
+/** Throws OstError, FencedError or FilesError, or rejects with them. */
+export function serveVolume(
+  volumes: Volumes,
+  client: VolumeClient,
+  request: VolumeRequest,
+): Answered {
+  const { volume } = client;
+  if (volume === ID_ZERO) return serveAdministrator(volumes, request);
+  if (withoutEpoch.has(request.command)) return serveVolumeItself(volumes, client, request);
+  return volumes.run(volume, request.epoch, () => serveObject(volumes, client, request));
+}
+
+async function serveAdministrator(volumes: Volumes, request: VolumeRequest): Promise<Answer> {
+  if (request.command === "space") return json(await volumes.space());
+  if (request.command !== "volumes") {
+    throw new OstError("OST_DENIED", `an administrator's session serves no ${request.command}`);
+  }
+  const { after } = decodeBody(request.payload);
+  const id = typeof after === "string" ? parseObjectId(after) : ID_ZERO;
+  if (id === undefined) throw new OstError("OST_INVALID", "after: not a UUID");
+  return json(volumes.page(id));
+}
+
+async function serveVolumeItself(
+  volumes: Volumes,
+  { volume }: VolumeClient,
+  request: VolumeRequest,
+): Promise<Answer> {
+  switch (request.command) {
+    case "install": {
+      const { map } = valid(parseInstall(request.payload));
+      await volumes.install(volume, request.epoch, map);
+      return done;
+    }
+    case "release":
+      await volumes.release(volume, request.epoch, valid(parseObjectBody(request.payload)).id);
+      return done;
+    case "space":
+      return json(await volumes.space());
+    default:
+      return json(volumes.record(volume));
+  }
+}
+
+function serveObject(volumes: Volumes, client: VolumeClient, request: VolumeRequest): Answered {
+  const { volume } = client;
+  switch (request.command) {
+    case "allocate": {
+      const { id, sizeBytes } = valid(parseObjectBody(request.payload));
+      return volumes.allocate(client, id, sizeBytes).then(() => done);
+    }
+    case "resize": {
+      const { id, sizeBytes } = valid(parseObjectBody(request.payload));
+      return volumes.resize(volume, id, sizeBytes).then(() => done);
+    }
+    case "open": {
+      const { handle, sizeBytes } = volumes.find(
+        volume,
+        valid(parseObjectBody(request.payload)).id,
+      );
+      return { ...json({ sizeBytes }), result: handle };
+    }
+    default:
+      return serveBytes(volumes.byHandle(volume, request.object), request);
+  }
+}
+
+function serveBytes(object: StoredObject, request: VolumeRequest): Answered {
+  const { command, offset, lengthBytes, payload, sync } = request;
+  const token = request.token as FillToken;
+  switch (command) {
+    case "read": {
+      assertOffset(offset);
+      const read = object.read(offset, lengthBytes);
+      return read instanceof Promise ? read.then(bytesRead) : bytesRead(read);
+    }
+    case "write":
+      assertWithin(object, offset, payload.byteLength);
+      return after(object.write(offset, payload, { sync, hash: request.hash }));
+    case "discard":
+      assertWithin(object, offset, lengthBytes);
+      return after(object.discard(offset, lengthBytes, sync));
+    case "flush":
+      return after(object.flush());
+    case "checksums":
+      assertBlocks(object, offset, lengthBytes);
+      if (lengthBytes > CHECKSUMS_RANGE_BYTES_MAX) throw invalid("length: above 1 GiB");
+      return object.checksums(offset, lengthBytes).then((hashes) => bytes(hashes.buffer));
+    case "fill":
+      assertBlocks(object, offset, payload.byteLength);
+      return after(object.fill(token, offset, payload));
+    default:
+      return serveMarks(object, request);
+  }
+}
+
+function serveMarks(object: StoredObject, request: VolumeRequest): Answer {
+  const marks = object.owned?.marks;
+  switch (request.command) {
+    case "dirty":
+      return bytes(marks?.bitmap(groupCount(object.sizeBytes)) ?? new Uint8Array(0));
+    case "clean":
+      marks?.clean(decodeRegions(request.payload));
+      return done;
+    case "fill-start": {
+      // Drawn, so that a token of an earlier run of the process does not fit.
+      const token = randomInt(1, 2 ** 31);
+      object.startFill(token as FillToken);
+      return { result: token };
+    }
+    case "fill-end":
+      object.endFill(request.token as FillToken);
+      return done;
+    default:
+      throw new OstError("OST_DENIED", `${request.command}: not in this session`);
+  }
+}
+
+/** The value of a parser that answers a text if there is none. */
+function valid<T extends object>(parsed: T | string): T {
+  if (typeof parsed === "string") throw invalid(parsed);
+  return parsed;
+}
+
+function invalid(message: string): OstError {
+  return new OstError("OST_INVALID", message);
+}
+
+function assertOffset(offset: number): void {
+  if (offset < 0) throw invalid("offset: above 2^63");
+}
+
+function assertWithin(object: StoredObject, offset: number, lengthBytes: number): void {
+  assertOffset(offset);
+  if (offset + lengthBytes <= object.sizeBytes) return;
+  throw new OstError("OST_NO_ROOM", `beyond the end at ${String(object.sizeBytes)}`);
+}
+
+function assertBlocks(object: StoredObject, offset: number, lengthBytes: number): void {
+  assertWithin(object, offset, lengthBytes);
+  if (offset % CHECKSUM_BLOCK_BYTES === 0 && lengthBytes % CHECKSUM_BLOCK_BYTES === 0) return;
+  throw invalid("offset and length: multiples of 4096");
+}
+
+function json(body: object): Answer {
+  return { result: 0, payload: encodeBody(body) };
+}
+
+function bytes(payload: Uint8Array | ArrayBufferLike): Answer {
+  const view = payload instanceof Uint8Array ? payload : new Uint8Array(payload);
+  return { result: view.byteLength, payload: view };
+}
+
+function bytesRead(read: { readonly payload: Uint8Array; readonly hash: bigint }): Answer {
+  return { result: read.payload.byteLength, ...read };
+}
+
+function after(change: undefined | Promise<void>): Answered {
+  return change === undefined ? done : change.then(() => done);
+}

@@ -1,0 +1,46 @@
+// Epoch and map of each volume: one small file, replaced as a whole, so that a crash leaves the old
+// or the new one.
+import { readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+
+import type { VolumeId } from "#workloads/core/ost/index.ts";
+import { isRecord, parseObjectId } from "#workloads/core/ost/index.ts";
+import { replaceFile, syncDirectory, toFilesError } from "#workloads/platform/files/index.ts";
+
+import type { Installed } from "./gate.ts";
+import { namesIn } from "./owner.ts";
+import { decodeSealed, encodeSealed } from "./sealed.ts";
+
+/** Durable when it returns; epoch 0 removes the file. */
+export async function writeVolumeRecord(
+  folder: string,
+  volume: VolumeId,
+  { epoch, map }: Installed,
+): Promise<void> {
+  const path = join(folder, volume);
+  if (epoch > 0) {
+    await replaceFile(path, encodeSealed({ volume, epoch, map }));
+    return;
+  }
+  try {
+    await rm(path, { force: true });
+  } catch (cause: unknown) {
+    throw toFilesError(`remove ${path}`, cause);
+  }
+  await syncDirectory(folder);
+}
+
+/** All volumes; undefined where the file is damaged. */
+export async function readVolumeRecords(
+  folder: string,
+): Promise<ReadonlyMap<VolumeId, Installed | undefined>> {
+  const records = new Map<VolumeId, Installed | undefined>();
+  for (const name of await namesIn(folder)) {
+    const id = parseObjectId(name);
+    if (id !== name) continue; // What an interrupted replacement left.
+    const { volume, epoch, map } = decodeSealed(await readFile(join(folder, name))) ?? {};
+    const isWhole = volume === id && typeof epoch === "number" && isRecord(map);
+    records.set(id, isWhole ? { epoch, map } : undefined);
+  }
+  return records;
+}

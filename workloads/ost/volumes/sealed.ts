@@ -1,0 +1,24 @@
+// Small JSON documents with a checksum, so that damage is told from content.
+import { xxh3 } from "#workloads/platform/hash/index.ts";
+
+/** One line: the fields, and the XXH3 of their JSON text as hex. */
+export function encodeSealed(fields: Readonly<Record<string, unknown>>): Buffer {
+  return Buffer.from(`${JSON.stringify({ fields, xxh3: digest(fields) })}\n`);
+}
+
+/** The fields, or undefined if they are not those that were written. */
+export function decodeSealed(bytes: Buffer): Readonly<Record<string, unknown>> | undefined {
+  try {
+    const document = JSON.parse(bytes.toString("utf8")) as {
+      readonly fields: Readonly<Record<string, unknown>>;
+      readonly xxh3: string;
+    };
+    return document.xxh3 === digest(document.fields) ? document.fields : undefined;
+  } catch {
+    return undefined; // Not JSON is one of the ways to be damaged; the caller says so.
+  }
+}
+
+function digest(fields: unknown): string {
+  return xxh3(Buffer.from(JSON.stringify(fields))).toString(16);
+}

@@ -1,0 +1,223 @@
+// One connection that speaks the volume protocol: HELLO, AUTH, then requests side by side. Reading
+// stops while much is under way or the peer does not read, so that a connection's memory is
+// bounded.
+import { randomBytes } from "node:crypto";
+import type { Socket } from "node:net";
+
+import type { Logger } from "#api/base/index.ts";
+import { errorMessage } from "#api/base/index.ts";
+import type { HelloBody, VolumeCommand, VolumeRequest } from "#workloads/core/ost/index.ts";
+import {
+  decodeBody,
+  encodeBody,
+  encodeVolumeResponse,
+  errno,
+  parseHello,
+  VOLUME_PROTOCOL_VERSION,
+  VolumeRequestDecoder,
+} from "#workloads/core/ost/index.ts";
+import { isSameProof, volumeKeyOf, volumeProof, xxh3 } from "#workloads/platform/hash/index.ts";
+import { corkTurn } from "#workloads/platform/sockets/index.ts";
+
+import type { BufferPool } from "../buffers.ts";
+import { OstError, resultOf } from "../errors.ts";
+import { endSoon, OUTPUT_BYTES_MAX } from "../leaving.ts";
+import type { OstMetrics } from "../metrics.ts";
+import { giveBack } from "../session.ts";
+import type { OstStore } from "../store.ts";
+import type { Answer } from "./commands.ts";
+import { serveVolume } from "./commands.ts";
+import { FencedError } from "./gate.ts";
+import type { KeyRing } from "./keys.ts";
+import type { Turn, Turns } from "./turns.ts";
+
+/** A connection and what serves it. */
+export interface VolumeSessionOptions {
+  readonly socket: Socket;
+  readonly store: OstStore;
+  readonly buffers: BufferPool;
+  readonly keys: KeyRing;
+  readonly turns: Turns;
+  readonly metrics: OstMetrics;
+  readonly logger: Logger;
+  /** Called after every answer. */
+  readonly answered: () => void;
+}
+
+/** Bytes of requests under way before no more are read. */
+const RUNNING_BYTES_MAX = 64 << 20;
+const empty = new Uint8Array(0);
+
+type Stage =
+  | { readonly kind: "greeting" }
+  | { readonly kind: "proving"; readonly hello: HelloBody; readonly nonce: string }
+  | { readonly kind: "open"; readonly hello: HelloBody; readonly turn: Turn };
+
+/** Commands that a late repetition would do harm with. */
+const CHANGES: ReadonlySet<VolumeCommand> = new Set(["write", "discard", "fill", "clean"]);
+
+/** Lives as long as its socket; a bug ends the process, not the session. */
+export class VolumeSession {
+  readonly #options: VolumeSessionOptions;
+  readonly #decoder: VolumeRequestDecoder;
+  #stage: Stage = { kind: "greeting" };
+  #running = 0;
+  #runningBytes = 0;
+  #silentChecks = 0;
+  #ending = false;
+
+  constructor(options: VolumeSessionOptions) {
+    this.#options = options;
+    this.#decoder = new VolumeRequestDecoder((lengthBytes) => options.buffers.take(lengthBytes));
+    options.socket.on("drain", () => {
+      this.#readOrWait();
+    });
+  }
+
+  /** Takes what the peer has sent. */
+  receive(chunk: Buffer): void {
+    if (this.#ending) return;
+    this.#silentChecks = 0;
+    const { frames, reject } = this.#decoder.push(chunk);
+    for (const request of frames) this.#start(request);
+    if (reject !== undefined) {
+      this.#options.logger.warn("connection is not Rawstor's volume protocol", { reject });
+      this.#options.socket.destroy();
+    }
+    this.#readOrWait();
+  }
+
+  /** Takes no more requests; ends the connection once everything started is answered. */
+  end(): void {
+    this.#ending = true;
+    this.#options.socket.resume();
+    this.#endIfIdle();
+  }
+
+  /** As that of the published protocol's session. */
+  cutIfStalled(checksMax: number): void {
+    const { socket, logger } = this.#options;
+    if (!this.#decoder.isWithinFrame || socket.isPaused()) this.#silentChecks = 0;
+    else this.#silentChecks += 1;
+    if (this.#silentChecks <= checksMax) return;
+    logger.warn("a client sent a part of a request and stalled; its connection is closed");
+    socket.destroy();
+  }
+
+  #start(request: VolumeRequest): void {
+    const bytes =
+      request.payload.byteLength + (request.command === "read" ? request.lengthBytes : 0);
+    this.#running += 1;
+    this.#runningBytes += bytes;
+    const finish = (answer: Answer) => {
+      this.#running -= 1;
+      this.#runningBytes -= bytes;
+      this.#options.buffers.give(request.payload);
+      this.#answer(request, answer);
+      this.#readOrWait();
+      this.#endIfIdle();
+    };
+    let answer: Answer | Promise<Answer>;
+    try {
+      answer = this.#serve(request);
+    } catch (cause: unknown) {
+      answer = this.#refusal(cause);
+    }
+    if (!(answer instanceof Promise)) finish(answer);
+    // A rejection of this is a bug (known failures become refusals) and ends the process.
+    else void answer.catch((cause: unknown) => this.#refusal(cause)).then(finish);
+  }
+
+  #serve(request: VolumeRequest): Answer | Promise<Answer> {
+    if (xxh3(request.payload) !== request.hash) {
+      throw new OstError("OST_INVALID", "the payload does not match its hash");
+    }
+    const stage = this.#stage;
+    if (stage.kind === "open") {
+      const serve = (): Answer | Promise<Answer> =>
+        serveVolume(this.#options.store.volumes, stage.hello, request);
+      return CHANGES.has(request.command) ? stage.turn.run(serve) : serve();
+    }
+    if (request.command === "hello" && stage.kind === "greeting") return this.#greet(request);
+    if (request.command === "auth" && stage.kind === "proving") return this.#prove(request, stage);
+    throw new OstError("OST_DENIED", "a connection begins with HELLO and AUTH");
+  }
+
+  async #greet(request: VolumeRequest): Promise<Answer> {
+    const hello = parseHello(request.payload);
+    if (typeof hello === "string") throw new OstError("OST_INVALID", hello);
+    const nonce = randomBytes(32).toString("hex");
+    const identity = await this.#options.store.volumes.hello();
+    this.#stage = { kind: "proving", hello, nonce };
+    const body = { version: VOLUME_PROTOCOL_VERSION, ...identity, nonce };
+    return { result: 0, payload: encodeBody(body) };
+  }
+
+  async #prove(
+    request: VolumeRequest,
+    { hello, nonce }: Extract<Stage, { kind: "proving" }>,
+  ): Promise<Answer> {
+    this.#stage = { kind: "greeting" };
+    const { proof } = decodeBody(request.payload);
+    const nonces = { client: hello.nonce, target: nonce };
+    for (const clusterKey of await this.#options.keys.read()) {
+      const key = volumeKeyOf(clusterKey, hello.volume);
+      if (typeof proof !== "string" || !isSameProof(proof, volumeProof(key, "client", nonces))) {
+        continue;
+      }
+      const { socket, turns } = this.#options;
+      const client = `${hello.volume} ${hello.client}`;
+      const turn = await turns.begin(client);
+      this.#stage = { kind: "open", hello, turn };
+      const end = (): void => void turns.end(client, turn);
+      if (socket.destroyed) end();
+      else socket.once("close", end);
+      return { result: 0, payload: encodeBody({ proof: volumeProof(key, "target", nonces) }) };
+    }
+    this.#options.logger.warn("a client does not know the key of its volume", {
+      volume: hello.volume,
+      client: hello.client,
+    });
+    throw new OstError("OST_DENIED", "wrong key");
+  }
+
+  #refusal(cause: unknown): Answer {
+    const known = resultOf(cause);
+    this.#options.store.noteFailure(cause);
+    const isDamage =
+      cause instanceof OstError && (cause.code === "OST_CHECKSUM" || cause.code === "OST_DAMAGED");
+    const epoch = cause instanceof FencedError ? { epoch: cause.epoch } : {};
+    return {
+      result: isDamage ? -errno.EILSEQ : known,
+      payload: encodeBody({ message: errorMessage(cause), ...epoch }),
+    };
+  }
+
+  #answer({ command, cid, payload: sent }: VolumeRequest, answer: Answer): void {
+    const { socket, metrics, buffers, answered } = this.#options;
+    const { result, payload = empty, hash = xxh3(payload) } = answer;
+    metrics.answeredVolume(command, result, {
+      readBytes: command === "read" ? payload.byteLength : 0,
+      writeBytes: command === "write" || command === "fill" ? sent.byteLength : 0,
+    });
+    answered();
+    if (!socket.writable) return;
+    corkTurn(socket);
+    socket.write(encodeVolumeResponse({ command, cid, result, hash, payload }));
+    if (payload.byteLength > 0) socket.write(payload, giveBack(buffers, payload));
+  }
+
+  #readOrWait(): void {
+    if (this.#ending) return;
+    const { socket } = this.#options;
+    const isBusy =
+      this.#runningBytes > RUNNING_BYTES_MAX || socket.writableLength > OUTPUT_BYTES_MAX;
+    if (isBusy && !socket.isPaused()) socket.pause();
+    if (!isBusy && socket.isPaused()) socket.resume();
+  }
+
+  #endIfIdle(): void {
+    if (!this.#ending || this.#running > 0) return;
+    endSoon(this.#options.socket);
+  }
+}

@@ -1,0 +1,216 @@
+// The volumes of one target: their fences and their objects. What a client may ask for stands in
+// workloads/core/ost/README.md.
+import { join } from "node:path";
+
+import type {
+  ObjectId,
+  TargetHello,
+  TargetSpace,
+  VolumeId,
+  VolumeMapDocument,
+  VolumeRecord,
+  VolumesAnswer,
+} from "#workloads/core/ost/index.ts";
+import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/ost/index.ts";
+import { FilesError } from "#workloads/platform/files/index.ts";
+
+import type { DiskState } from "../disk-state.ts";
+import { OstError } from "../errors.ts";
+import type { AllocationGate } from "../allocation-gate.ts";
+import type { StoredObject } from "../object.ts";
+import type { ObjectTable } from "../object-table.ts";
+import type { Room } from "../room.ts";
+import type { OpenDisk } from "../superblock.ts";
+import { VOLUMES } from "../superblock.ts";
+import { bootId } from "./boot.ts";
+import type { Installed } from "./gate.ts";
+import { VolumeGate } from "./gate.ts";
+import { readVolumeRecords, writeVolumeRecord } from "./records.ts";
+
+/** The parts of the store that volumes stand on. */
+export interface VolumesOptions {
+  readonly disk: OpenDisk;
+  readonly table: ObjectTable;
+  readonly room: Room;
+  readonly allocationGate: AllocationGate;
+  readonly state: DiskState;
+}
+
+/** Records in one answer to VOLUMES: far below what a payload may have. */
+const VOLUMES_PER_PAGE = 100;
+
+/** A client of one volume; the zero id is the administrator's. */
+export interface VolumeClient {
+  readonly volume: VolumeId;
+  readonly client: string;
+}
+
+/** Made with {@link Volumes.load}. */
+export class Volumes {
+  readonly #options: VolumesOptions;
+  readonly #folder: string;
+  readonly #gates = new Map<VolumeId, VolumeGate>();
+  /** Their epoch cannot be read: nothing is served until their objects are released. */
+  readonly #damaged = new Set<VolumeId>();
+
+  private constructor(options: VolumesOptions) {
+    this.#options = options;
+    this.#folder = join(options.disk.dataDir, VOLUMES);
+  }
+
+  /** As the last run left them. */
+  static async load(options: VolumesOptions): Promise<Volumes> {
+    const volumes = new Volumes(options);
+    for (const [id, installed] of await readVolumeRecords(volumes.#folder)) {
+      if (installed !== undefined) {
+        volumes.#gates.set(id, volumes.#makeGate(id, installed));
+        continue;
+      }
+      volumes.#damaged.add(id);
+      options.state.remember("Checksum", `record of volume ${id} is damaged`);
+    }
+    return volumes;
+  }
+
+  /** What the target says of itself. */
+  async hello(): Promise<TargetHello> {
+    const { disk, state } = this.#options;
+    const { cluster, target } = disk.superblock;
+    return {
+      cluster,
+      target,
+      incarnation: { boot: await bootId(), failedSyncs: state.failedSyncs },
+    };
+  }
+
+  async space(): Promise<TargetSpace> {
+    const { room } = this.#options;
+    return { capacityBytes: await room.capacityBytes(), freeBytes: await room.freeBytes() };
+  }
+
+  /** Durable, and older epochs fenced, when it resolves. */
+  async install(volume: VolumeId, epoch: number, map: VolumeMapDocument): Promise<void> {
+    this.#assertReadable(volume);
+    if (epoch === 0) throw new OstError("OST_INVALID", "epoch: begins with 1");
+    this.#options.state.assertWritable();
+    await this.#options.disk.admitVolumes();
+    let gate = this.#gates.get(volume);
+    if (gate === undefined) {
+      gate = this.#makeGate(volume);
+      this.#gates.set(volume, gate);
+    }
+    await gate.install(epoch, map);
+  }
+
+  /** Throws OST_RELEASED if nothing is known of the volume. */
+  record(volume: VolumeId): VolumeRecord {
+    this.#assertReadable(volume);
+    const installed = this.#gates.get(volume)?.installed;
+    if (installed === undefined || installed.epoch === 0) {
+      throw new OstError("OST_RELEASED", `no volume ${volume}`);
+    }
+    const objects = [...this.#options.table.objects]
+      .filter(({ owned }) => owned?.owner.volume === volume)
+      .map(({ id, sizeBytes }) => ({ id, sizeBytes }));
+    return { volume, ...installed, objects };
+  }
+
+  /** Volumes with ids above `after`, ascending. */
+  page(after: VolumeId): VolumesAnswer {
+    const ids = [...this.#gates]
+      .filter(([id, gate]) => id > after && gate.installed.epoch > 0)
+      .map(([id]) => id)
+      .sort();
+    const volumes = ids.slice(0, VOLUMES_PER_PAGE).map((id) => this.record(id));
+    const next = ids.length > VOLUMES_PER_PAGE ? volumes.at(-1)?.volume : undefined;
+    return next === undefined ? { volumes } : { volumes, next };
+  }
+
+  /** Runs work of a client's epoch; throws FencedError if that is not the installed one. */
+  run<T>(volume: VolumeId, epoch: number, work: () => T | Promise<T>): T | Promise<T> {
+    this.#assertReadable(volume);
+    return (this.#gates.get(volume) ?? this.#makeGate(volume)).run(epoch, work);
+  }
+
+  /** Makes an object; harmless to repeat by the same client. Called within `run`. */
+  async allocate(client: VolumeClient, id: ObjectId, sizeBytes: number): Promise<void> {
+    const { table, room, allocationGate, state } = this.#options;
+    assertWholeBlocks(sizeBytes);
+    state.assertWritable();
+    const there = table.find(id);
+    if (there !== undefined) {
+      const { volume, client: maker } = there.owned?.owner ?? {};
+      const isSame = volume === client.volume && maker === client.client;
+      if (isSame && there.sizeBytes === sizeBytes) return;
+    }
+    if (table.has(id)) throw new OstError("OST_EXISTS", `object ${id} already exists`);
+    if (allocationGate.isClosed)
+      throw new OstError("OST_CLOSED", "the target takes no new objects");
+    const owner = { volume: client.volume, client: client.client };
+    await table.create({ id, sizeBytes, owner }, () => room.assertFor(id, sizeBytes, true));
+  }
+
+  /** Grows an object; harmless to repeat. Called within `run`. */
+  async resize(volume: VolumeId, id: ObjectId, sizeBytes: number): Promise<void> {
+    const { table, room, state } = this.#options;
+    assertWholeBlocks(sizeBytes);
+    state.assertWritable();
+    const object = this.find(volume, id);
+    const more = sizeBytes - object.sizeBytes;
+    if (more < 0) throw new OstError("OST_INVALID", "sizeBytes: an object only grows");
+    if (more > 0) await table.grow(object, sizeBytes, () => room.assertFor(id, more, true));
+  }
+
+  /** Removes an object, and the volume with its last one. */
+  async release(volume: VolumeId, epoch: number, id: ObjectId): Promise<void> {
+    const { table, state } = this.#options;
+    state.assertWritable();
+    this.find(volume, id); // A repeated RELEASE finds neither object nor epoch.
+    const gate = this.#gates.get(volume);
+    const remove = async () => {
+      await table.remove(id);
+      for (const { owned } of table.objects) if (owned?.owner.volume === volume) return;
+      if (this.#damaged.delete(volume)) await this.#makeGate(volume).forget();
+      else await gate?.forget();
+    };
+    // No epoch can be compared with a damaged one, and its space is wanted back.
+    await (this.#damaged.has(volume) ? remove() : this.run(volume, epoch, remove));
+  }
+
+  /** The object of this volume. Throws OST_RELEASED. */
+  find(volume: VolumeId, id: ObjectId): StoredObject {
+    const object = this.#options.table.get(id);
+    if (object.owned?.owner.volume === volume) return object;
+    throw new OstError("OST_RELEASED", `volume ${volume} has no object ${id}`);
+  }
+
+  /** The object that OPEN has answered. Throws OST_RELEASED. */
+  byHandle(volume: VolumeId, handle: number): StoredObject {
+    const object = this.#options.table.byHandle(handle);
+    if (object.owned?.owner.volume === volume) return object;
+    throw new OstError("OST_RELEASED", "the object is not this volume's");
+  }
+
+  #makeGate(volume: VolumeId, installed?: Installed): VolumeGate {
+    return new VolumeGate(async (next) => {
+      try {
+        await writeVolumeRecord(this.#folder, volume, next);
+      } catch (cause: unknown) {
+        // Without room nothing has changed; after any other failure the record is unknown.
+        const isFull = cause instanceof FilesError && cause.code === "FILES_NO_SPACE";
+        if (!isFull) this.#options.state.fail(`record of volume ${volume}`, cause);
+        throw cause;
+      }
+    }, installed);
+  }
+
+  #assertReadable(volume: VolumeId): void {
+    if (!this.#damaged.has(volume)) return;
+    throw new OstError("OST_DAMAGED", `the record of volume ${volume} is damaged`);
+  }
+}
+
+function assertWholeBlocks(sizeBytes: number): void {
+  if (sizeBytes > 0 && sizeBytes % CHECKSUM_BLOCK_BYTES === 0) return;
+  throw new OstError("OST_INVALID", "sizeBytes: a positive multiple of 4096");
+}

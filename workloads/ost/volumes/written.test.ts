@@ -1,0 +1,39 @@
+import { describe, expect, it } from "@jest/globals";
+import fc from "fast-check";
+
+import type { FillToken } from "#workloads/core/ost/index.ts";
+
+import { WrittenBytes } from "./written.ts";
+
+const BLOCKS = 6;
+const SIZE = BLOCKS * 4096;
+const range = fc
+  .tuple(fc.nat(SIZE - 1), fc.integer({ min: 1, max: 9000 }))
+  .map(([offset, length]) => ({ offset, length: Math.min(length, SIZE - offset) }));
+
+describe("WrittenBytes", () => {
+  it("leaves exactly the bytes that were not written (property)", () => {
+    fc.assert(
+      fc.property(fc.array(range, { maxLength: 12 }), fc.nat(BLOCKS - 1), (writes, first) => {
+        const written = new WrittenBytes(1 as FillToken, SIZE);
+        const model = new Uint8Array(SIZE);
+        for (const { offset, length } of writes) {
+          written.add(offset, length);
+          model.fill(1, offset, offset + length);
+        }
+        const found = new Uint8Array(SIZE).fill(1);
+        const gaps = written.gaps(first * 4096, SIZE - first * 4096);
+        for (const { start, end } of gaps) found.fill(0, start, end);
+        expect(found.subarray(first * 4096)).toEqual(model.subarray(first * 4096));
+        // Neighbours are one gap: a copier's MiB is one write.
+        gaps.slice(1).forEach(({ start }, index) => {
+          expect(start).toBeGreaterThan(gaps[index]?.end ?? SIZE);
+        });
+      }),
+    );
+  });
+
+  it("counts everything beyond the size at its start as written", () => {
+    expect(new WrittenBytes(1 as FillToken, 8 * 4096).gaps(8 * 4096, 4096)).toEqual([]);
+  });
+});

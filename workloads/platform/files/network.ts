@@ -1,0 +1,35 @@
+// Which file systems are another machine's. What is mapped of them may be out of date, their locks
+// may hold on one machine alone, and their syncs may promise less.
+import { readFileSync, statSync } from "node:fs";
+
+/** Names in /proc/self/mountinfo. 9p is left out: gVisor shows a node's own disks as that. */
+const NETWORK_TYPES: ReadonlySet<string> = new Set([
+  ...["nfs", "nfs4", "cifs", "smb3", "smbfs", "ceph", "afs", "lustre", "beegfs", "gpfs"],
+  ...[
+    "fuse.glusterfs",
+    "fuse.ceph",
+    "fuse.sshfs",
+    "fuse.s3fs",
+    "fuse.juicefs",
+    "fuse.mountpoint-s3",
+  ],
+]);
+
+/** The type of the file system under this path if it is one over a network. */
+export function networkFileSystem(path: string): string | undefined {
+  const { dev } = statSync(path);
+  return networkTypeOf(readFileSync("/proc/self/mountinfo", "utf8"), dev);
+}
+
+/** As {@link networkFileSystem}, for a device number as `stat` has it. */
+export function networkTypeOf(mountinfo: string, dev: number): string | undefined {
+  const major = (dev >>> 8) & 0xfff;
+  const minor = (dev & 0xff) | ((dev >>> 12) & 0xfff00);
+  for (const line of mountinfo.split("\n")) {
+    const [before = "", after = ""] = line.split(" - ");
+    if (before.split(" ")[2] !== `${major}:${minor}`) continue;
+    const type = after.split(" ")[0] ?? "";
+    return NETWORK_TYPES.has(type) ? type : undefined;
+  }
+  return undefined;
+}

@@ -1,0 +1,198 @@
+// Calls of functions that speak plain HTTP. A connection is kept for a second between calls, less
+// than any server keeps it, and takes new ones for a bounded time, so that new replicas get load.
+import { Agent, request as startRequest } from "node:http";
+import type { ClientRequest, IncomingMessage } from "node:http";
+import { Agent as TlsAgent, request as startTlsRequest } from "node:https";
+
+import { errorMessage } from "#api/base/index.ts";
+import { httpFunctionAnswer, httpFunctionRequest } from "#workloads/core/rest/index.ts";
+
+import { GrpcFailure, inflateInTurn, status } from "../grpc/index.ts";
+import { CONNECT_MS, CONNECT_MS_MAX } from "./connect-time.ts";
+
+/** One call. */
+export interface HttpFunctionCall {
+  /** http:// or https://, with any path. */
+  readonly url: string;
+  /** Encoded request of either method. */
+  readonly request: Uint8Array;
+  readonly timeoutMs: number;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+/** As `FunctionDone`. */
+type Done = (result: Uint8Array | GrpcFailure, maybeSent: boolean) => void;
+
+const IDLE_MS_MAX = 1_000;
+/** Largest response, also after it was inflated. */
+const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
+
+/** See the head of the file. */
+export class HttpCalls {
+  readonly #ageMaxMs: number;
+  #agents = newAgents();
+  #retireAtMs = 0;
+
+  /** `ageMaxMs`: how long a connection takes new calls. */
+  constructor(ageMaxMs: number) {
+    this.#ageMaxMs = ageMaxMs;
+  }
+
+  /** Starts a call; answers how to cancel it. `done` hears of the end once. */
+  call(call: HttpFunctionCall, done: Done): () => void {
+    const running = new HttpCall(call, done);
+    running.start(this.#current());
+    return () => running.cancel();
+  }
+
+  /** Connections that no call uses go by themselves; calls in flight fail. */
+  close(): void {
+    for (const agent of Object.values(this.#agents)) agent.destroy();
+  }
+
+  #current(): Agents {
+    const nowMs = performance.now();
+    if (nowMs >= this.#retireAtMs) {
+      this.#agents = newAgents();
+      this.#retireAtMs = nowMs + this.#ageMaxMs;
+    }
+    return this.#agents;
+  }
+}
+
+interface Agents {
+  readonly plain: Agent;
+  readonly tls: TlsAgent;
+}
+
+function newAgents(): Agents {
+  const options = { keepAlive: true, timeout: IDLE_MS_MAX };
+  return { plain: new Agent(options), tls: new TlsAgent(options) };
+}
+
+class HttpCall {
+  readonly #call: HttpFunctionCall;
+  readonly #done: Done;
+  #request: ClientRequest | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  /** The function may have heard of the call. */
+  #maybeSent = false;
+  #hasEnded = false;
+
+  constructor(call: HttpFunctionCall, done: Done) {
+    this.#call = call;
+    this.#done = done;
+  }
+
+  start(agents: Agents): void {
+    const late = new GrpcFailure(
+      status.DEADLINE_EXCEEDED,
+      "DEADLINE_EXCEEDED",
+      "the function has not answered in time",
+    );
+    this.#timer = setTimeout(() => this.#end(late), this.#call.timeoutMs);
+    this.#send(agents, CONNECT_MS);
+  }
+
+  cancel(): void {
+    this.#end(new GrpcFailure(status.CANCELLED, "CANCELLED", "the call was cancelled"));
+  }
+
+  #send(agents: Agents, connectMs: number): void {
+    const { url, request: encoded, headers: handedOn, timeoutMs } = this.#call;
+    try {
+      const { headers, payload } = httpFunctionRequest(encoded, handedOn, timeoutMs);
+      const length = {
+        "content-length": String(payload.byteLength),
+        "accept-encoding": "identity",
+      };
+      const options = { method: "POST", headers: { ...headers, ...length } };
+      const request = url.startsWith("https:")
+        ? startTlsRequest(url, { ...options, agent: agents.tls })
+        : startRequest(url, { ...options, agent: agents.plain });
+      this.#request = request;
+      this.#listen(request);
+      request.on("socket", (socket) => {
+        if (!socket.connecting) return;
+        // Nothing has left yet.
+        const again = setTimeout(() => {
+          if (this.#hasEnded) return;
+          this.#request = undefined;
+          request.destroy();
+          this.#send(agents, Math.min(connectMs * 2, CONNECT_MS_MAX));
+        }, connectMs);
+        for (const event of ["connect", "close"]) socket.once(event, () => clearTimeout(again));
+      });
+      request.end(payload);
+    } catch (cause: unknown) {
+      const text = `the function cannot be called: ${errorMessage(cause)}`;
+      this.#end(new GrpcFailure(status.INTERNAL, "FUNCTION_URL", text, { cause }));
+    }
+  }
+
+  #listen(request: ClientRequest): void {
+    request.on("socket", (socket) => {
+      const connected = (): void => void (this.#maybeSent = true);
+      if (socket.connecting) socket.once("connect", connected);
+      else connected();
+    });
+    request.on("error", (cause) => {
+      if (request === this.#request) this.#lost(cause);
+    });
+    request.on("response", (response) => this.#read(response));
+  }
+
+  #read(response: IncomingMessage): void {
+    const pieces: Buffer[] = [];
+    let bytes = 0;
+    response.on("data", (piece: Buffer) => {
+      bytes += piece.length;
+      if (bytes > RESPONSE_BYTES_MAX) this.#end(tooLarge());
+      else pieces.push(piece);
+    });
+    response.on("error", (cause) => this.#lost(cause));
+    response.on("end", () => this.#answer(response, Buffer.concat(pieces)));
+  }
+
+  #answer({ statusCode = 0, headers }: IncomingMessage, bytes: Buffer): void {
+    const tell = (body: Buffer): void =>
+      this.#end(httpFunctionAnswer({ status: statusCode, headers, body }));
+    const encoding = headers["content-encoding"]?.toLowerCase().replace(/^x-/, "") ?? "identity";
+    if (encoding === "identity" || encoding === "" || bytes.length === 0) {
+      tell(bytes);
+      return;
+    }
+    const isWanted = (): boolean => !this.#hasEnded;
+    inflateInTurn({ bytes, encoding, bytesMax: RESPONSE_BYTES_MAX, isWanted }, (body) => {
+      if (!(body instanceof GrpcFailure)) tell(body);
+      else if (body.status === status.RESOURCE_EXHAUSTED) this.#end(tooLarge());
+      else {
+        const text = `the function's answer cannot be read: ${body.message}`;
+        this.#end(new GrpcFailure(status.INTERNAL, "FUNCTION_STATUS", text));
+      }
+    });
+  }
+
+  #lost(cause: unknown): void {
+    const text = `the function cannot be reached: ${errorMessage(cause)}`;
+    this.#end(new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", text, { cause }));
+  }
+
+  /** The first end counts. */
+  #end(result: Uint8Array | GrpcFailure): void {
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
+    this.#leave(result instanceof GrpcFailure);
+    this.#done(result, this.#maybeSent);
+  }
+
+  #leave(isCut = true): void {
+    clearTimeout(this.#timer);
+    if (isCut) this.#request?.destroy();
+  }
+}
+
+function tooLarge(): GrpcFailure {
+  const text = `the function's answer is over ${RESPONSE_BYTES_MAX} bytes`;
+  return new GrpcFailure(status.RESOURCE_EXHAUSTED, "MESSAGE_TOO_LARGE", text);
+}

@@ -1,0 +1,24 @@
+// Keys of Rawstor volumes. All targets of a cluster hold one key; that of a volume is made from it,
+// so that a client that knows one volume's key opens no other volume.
+import { createHmac, timingSafeEqual } from "node:crypto";
+
+/** The key of a volume, from the cluster's; that of the zero id is the administrator's. */
+export function volumeKeyOf(clusterKey: Uint8Array, volume: string): Uint8Array {
+  return createHmac("sha256", clusterKey).update(`rawstor-volume/1 ${volume}`).digest();
+}
+
+/** What one side shows of the key, as hex: both nonces are in it, so that it serves once. */
+export function volumeProof(
+  key: Uint8Array,
+  side: "client" | "target",
+  nonces: { readonly client: string; readonly target: string },
+): string {
+  const text = `${side} ${nonces.client} ${nonces.target}`;
+  return createHmac("sha256", key).update(text).digest("hex");
+}
+
+/** Whether two proofs are equal, in a time that tells nothing. */
+export function isSameProof(a: string, b: string): boolean {
+  const [left, right] = [Buffer.from(a), Buffer.from(b)];
+  return left.byteLength === right.byteLength && timingSafeEqual(left, right);
+}

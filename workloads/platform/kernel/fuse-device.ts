@@ -1,0 +1,66 @@
+// /dev/fuse, and a file system on it that has no path: one regular file that only this process can
+// open. Nothing on the host can stumble over it and hang when its server is away.
+import { closeSync, constants, openSync } from "node:fs";
+import { open } from "node:fs/promises";
+import type { FileHandle } from "node:fs/promises";
+
+import { callNow, must, mustLater } from "./libc.ts";
+
+const FSOPEN = 430;
+const FSCONFIG = 431;
+const FSMOUNT = 432;
+const CLOEXEC = 1;
+const CMD_FLAG = 0;
+const CMD_STRING = 1;
+const CMD_CREATE = 6;
+const ATTRIBUTES = 0x02 | 0x04 | 0x08; // nosuid, nodev, noexec
+
+/** Opens a new connection to the kernel; reads of it do not wait. The caller closes it. */
+export function openFuse(): number {
+  return openSync("/dev/fuse", constants.O_RDWR | constants.O_NONBLOCK);
+}
+
+/**
+ * Makes the file system behind `fuse` and returns a descriptor of its one file, for
+ * {@link openServedFile}. The server starts after this: before there is nothing to read. Throws
+ * KernelError.
+ */
+export async function mountFuse(fuse: number, name: string): Promise<number> {
+  const context = must("open a fuse file system", "fsopen", FSOPEN, "fuse", CLOEXEC);
+  try {
+    const settings = { source: name, fd: String(fuse), rootmode: "100600", user_id: "0" };
+    for (const [key, value] of Object.entries({ ...settings, group_id: "0" })) {
+      must(`fuse ${key}`, "fsconfig", FSCONFIG, context, CMD_STRING, key, value, 0);
+    }
+    must("fuse allow_other", "fsconfig", FSCONFIG, context, CMD_FLAG, "allow_other", null, 0);
+    await mustLater("mount fuse", "fsconfig", FSCONFIG, context, CMD_CREATE, null, null, 0);
+    return must("mount fuse", "fsmount", FSMOUNT, context, CLOEXEC, ATTRIBUTES);
+  } finally {
+    closeSync(context);
+  }
+}
+
+/**
+ * Opens the file for direct I/O; the server must answer meanwhile. The file system ends when
+ * `mounted` and the handle are closed and nothing else has the file open.
+ */
+export function openServedFile(mounted: number): Promise<FileHandle> {
+  return open(`/proc/self/fd/${String(mounted)}`, constants.O_RDWR | constants.O_DIRECT);
+}
+
+/**
+ * One request into `buffer` without waiting: its length, 0 if there is none now, or undefined when
+ * the file system has ended.
+ */
+export function readFuse(fuse: number, buffer: Uint8Array): number | undefined {
+  for (;;) {
+    const result = callNow("read", fuse, buffer, buffer.byteLength);
+    if (result > 0) return result;
+    if (result === -EAGAIN) return 0;
+    // ENOENT: the request was taken back. EINTR: a signal. The next one is read.
+    if (result !== -ENOENT && result !== -EINTR) return undefined;
+  }
+}
+const ENOENT = 2;
+const EINTR = 4;
+const EAGAIN = 11;

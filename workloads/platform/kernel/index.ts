@@ -1,0 +1,22 @@
+// Public face: what the Linux kernel offers and Node does not, for programs that serve block
+// devices.
+export { mountFuse, openFuse, openServedFile, readFuse } from "./fuse-device.ts";
+export { KernelError } from "./libc.ts";
+export type { KernelErrorCode } from "./libc.ts";
+export {
+  attachLoop,
+  detachLoop,
+  detachLoopWithLastUser,
+  LOOP_NAME_BYTES_MAX,
+  loopName,
+  resizeLoop,
+} from "./loop-device.ts";
+export { bindMount, mountDevice, unmount } from "./mounts.ts";
+export type { MountOptions } from "./mounts.ts";
+export {
+  becomeIoFlusher,
+  isIoFlusher,
+  mayUseReservedResources,
+  takeDescriptor,
+} from "./processes.ts";
+export { Readiness } from "./readiness.ts";

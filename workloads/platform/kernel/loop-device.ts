@@ -1,0 +1,125 @@
+// Loop devices: a file as a block device, with direct I/O. Even opening, closing and asking for the
+// status of one may read or write the file, so all of it waits in the thread pool: this process may
+// be the one that serves the file.
+import { closeSync, constants, openSync } from "node:fs";
+import { open } from "node:fs/promises";
+
+import { KernelError, must, mustLater } from "./libc.ts";
+
+const CONFIGURE = 0x4c0a;
+const CLEAR = 0x4c01;
+const SET_STATUS = 0x4c04;
+const GET_STATUS = 0x4c05;
+const SET_CAPACITY = 0x4c07;
+const GET_FREE = 0x4c82;
+const FLAG_AUTOCLEAR = 4;
+const FLAG_DIRECT_IO = 16;
+const CONFIG_BYTES = 304;
+const FLAGS_AT = 8 + 52;
+const NAME_AT = 8 + 56;
+/** Of the name that the kernel keeps, its closing zero not counted. */
+export const LOOP_NAME_BYTES_MAX = 63;
+/** Between asking for a free device and taking it another program may be faster. */
+const ATTEMPTS = 16;
+const SECTOR_BYTES = 512;
+const STATUS_BYTES = 232;
+
+/**
+ * Attaches an open file under a name of at most {@link LOOP_NAME_BYTES_MAX} bytes; answers the path
+ * of the block device. The file may be closed then. Throws KernelError.
+ */
+export async function attachLoop(file: number, name: string): Promise<string> {
+  const config = Buffer.alloc(CONFIG_BYTES);
+  config.writeUInt32LE(file, 0);
+  config.writeUInt32LE(SECTOR_BYTES, 4);
+  config.writeUInt32LE(FLAG_DIRECT_IO, FLAGS_AT);
+  config.write(name, NAME_AT, LOOP_NAME_BYTES_MAX, "latin1");
+  for (let attempt = 1; ; attempt += 1) {
+    const path = `/dev/loop${String(freeNumber())}`;
+    try {
+      await withDevice(path, (fd) =>
+        mustLater(`attach ${path}`, "ioctlBytes", fd, CONFIGURE, config),
+      );
+      return path;
+    } catch (cause: unknown) {
+      const isTaken = cause instanceof KernelError && cause.errno === "EBUSY";
+      if (!isTaken || attempt === ATTEMPTS) throw cause;
+    }
+  }
+}
+
+function freeNumber(): number {
+  const control = openSync("/dev/loop-control", constants.O_RDWR);
+  try {
+    return must("find a free loop device", "ioctl", control, GET_FREE, 0);
+  } finally {
+    closeSync(control);
+  }
+}
+
+/** The name under which a device was attached, or undefined if it is free or not there. */
+export async function loopName(path: string): Promise<string | undefined> {
+  try {
+    return await withDevice(path, async (fd) => nameIn(await statusOf(path, fd)));
+  } catch (cause: unknown) {
+    if (isFree(cause)) return undefined;
+    throw cause;
+  }
+}
+
+/**
+ * From now on the device lets its file go with its last user, so that nothing is left of a mounted
+ * one when its node stops without a word. It must be in use.
+ */
+export async function detachLoopWithLastUser(path: string): Promise<void> {
+  await withDevice(path, async (fd) => {
+    const status = await statusOf(path, fd);
+    status.writeUInt32LE(status.readUInt32LE(52) | FLAG_AUTOCLEAR, 52);
+    await mustLater(`configure ${path}`, "ioctlBytes", fd, SET_STATUS, status);
+  });
+}
+
+/**
+ * Lets the file go: at once, or with the last user of the device. Nothing happens if the device is
+ * free or carries another name by now.
+ */
+export async function detachLoop(path: string, name: string): Promise<void> {
+  try {
+    await withDevice(path, async (fd) => {
+      if (nameIn(await statusOf(path, fd)) !== name) return;
+      await mustLater(`detach ${path}`, "ioctl", fd, CLEAR, 0);
+    });
+  } catch (cause: unknown) {
+    if (!isFree(cause)) throw cause;
+  }
+}
+
+async function statusOf(path: string, fd: number): Promise<Buffer> {
+  const status = Buffer.alloc(STATUS_BYTES);
+  await mustLater(`status of ${path}`, "ioctlBytes", fd, GET_STATUS, status);
+  return status;
+}
+
+function nameIn(status: Buffer): string {
+  const name = status.subarray(56, 56 + LOOP_NAME_BYTES_MAX + 1);
+  return name.toString("latin1", 0, name.indexOf(0));
+}
+
+function isFree(cause: unknown): boolean {
+  if (cause instanceof KernelError) return cause.errno === "ENXIO";
+  return (cause as NodeJS.ErrnoException).code === "ENOENT";
+}
+
+/** Takes over the file's new size. */
+export async function resizeLoop(path: string): Promise<void> {
+  await withDevice(path, (fd) => mustLater(`resize ${path}`, "ioctl", fd, SET_CAPACITY, 0));
+}
+
+async function withDevice<T>(path: string, use: (fd: number) => Promise<T>): Promise<T> {
+  const device = await open(path, constants.O_RDWR);
+  try {
+    return await use(device.fd);
+  } finally {
+    await device.close();
+  }
+}

@@ -1,0 +1,57 @@
+// Mounting and unmounting without the programs of the same names. All of it waits in the thread
+// pool: the file system may be served by this process.
+import { mustLater } from "./libc.ts";
+
+/** What a mount may be limited to. */
+export interface MountOptions {
+  readonly readOnly?: boolean;
+  /** Of mount(2), besides. */
+  readonly flags?: number;
+  /** For the file system, as `-o` takes them, such as `discard,nouuid`. */
+  readonly data?: string;
+}
+
+const MS_RDONLY = 1;
+const MS_REMOUNT = 32;
+const MS_BIND = 4096;
+const MNT_DETACH = 2;
+
+/** Mounts a device. Throws KernelError. */
+export async function mountDevice(
+  device: string,
+  target: string,
+  type: string,
+  options: MountOptions = {},
+): Promise<void> {
+  const flags = (options.flags ?? 0) | (options.readOnly === true ? MS_RDONLY : 0);
+  await mustLater(
+    `mount ${device} at ${target}`,
+    "mount",
+    device,
+    target,
+    type,
+    flags,
+    options.data ?? null,
+  );
+}
+
+/** Shows a file or folder at another path too. Throws KernelError. */
+export async function bindMount(
+  source: string,
+  target: string,
+  options: MountOptions = {},
+): Promise<void> {
+  const what = `bind ${source} to ${target}`;
+  await mustLater(what, "mount", source, target, "", MS_BIND, null);
+  if (options.readOnly !== true) return;
+  const flags = MS_BIND | MS_REMOUNT | MS_RDONLY;
+  await mustLater(`${what} read-only`, "mount", source, target, "", flags, null);
+}
+
+/** Unmounts; with `detach` at once, its end follows the last user. Throws KernelError. */
+export async function unmount(
+  target: string,
+  options: { readonly detach?: boolean } = {},
+): Promise<void> {
+  await mustLater(`unmount ${target}`, "umount2", target, options.detach === true ? MNT_DETACH : 0);
+}

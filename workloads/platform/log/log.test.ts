@@ -1,0 +1,29 @@
+import { expect, test } from "@jest/globals";
+
+import { createLogger } from "./index.ts";
+
+function written(format: "json" | "plain") {
+  const lines: string[] = [];
+  const write = (line: string): void => void lines.push(line);
+  return { lines, log: createLogger({ service: "ost", level: "info", format, write }) };
+}
+
+test("no key stands in a line twice, and the event keeps its name", () => {
+  const { lines, log } = written("json");
+  const own = log.child({ object: "a", member: "m" });
+  own.error("damaged block", { message: "block 7 of object a", member: "n" });
+  const line = lines[0] ?? "";
+  for (const key of ["message", "member", "object"]) {
+    expect(line.split(`"${key}":`)).toHaveLength(2);
+  }
+  expect(JSON.parse(line)).toMatchObject({
+    ...{ message: "damaged block", "field.message": "block 7 of object a" },
+    ...{ member: "n", object: "a" },
+  });
+});
+
+test("plain lines tell the same", () => {
+  const { lines, log } = written("plain");
+  log.warn("damaged block", { message: "block 7" });
+  expect(lines[0]).toContain("WARN ost damaged block field.message=block 7\n");
+});

@@ -1,0 +1,31 @@
+// What every protocol over plain TCP needs of a socket.
+import type { Socket } from "node:net";
+import { connect } from "node:net";
+
+/** Connects within `connectMs`; else answers why not. Host names and IPv6 are fine. */
+export async function openSocket(
+  address: { readonly host: string; readonly port: number },
+  connectMs: number,
+): Promise<Socket | { readonly problem: string }> {
+  const socket = connect({ ...address, noDelay: true });
+  const problem = await new Promise<string | undefined>((resolve) => {
+    const timer = setTimeout(() => resolve("no answer"), connectMs);
+    const settle = (error?: Error): void => {
+      clearTimeout(timer);
+      resolve(error?.message);
+    };
+    socket.once("connect", () => settle());
+    socket.once("error", settle);
+  });
+  if (problem === undefined) return socket;
+  socket.on("error", () => undefined);
+  socket.destroy();
+  return { problem };
+}
+
+/** All that is written in this turn of the event loop leaves in one system call. */
+export function corkTurn(socket: Socket): void {
+  if (socket.writableCorked > 0) return;
+  socket.cork();
+  process.nextTick(() => socket.uncork());
+}

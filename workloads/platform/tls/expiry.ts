@@ -1,0 +1,15 @@
+// When the certificate in use ends, for alerts: what renews it may be broken for weeks before
+// anything else shows it.
+import type { Registry } from "prom-client";
+
+import { addMeasured } from "../metrics/index.ts";
+import type { TlsFolder } from "./folder.ts";
+
+/** Adds the gauge to a registry. */
+export function exposeExpiry(registry: Registry, folder: Pick<TlsFolder, "current">): void {
+  const name = "oaas_certificate_expiry_timestamp_seconds";
+  const help = "When the certificate in use ends";
+  addMeasured(registry, { name, help, type: "gauge" }, () => [
+    { labels: {}, value: folder.current().expiresAtMs / 1000 },
+  ]);
+}

@@ -1,0 +1,54 @@
+// A volume as its user sees it: a range of bytes that is read, written, flushed and discarded. The
+// user does not see whether one target or copies on several answer; the CSI driver, an NBD export
+// and tests take any of them.
+
+/**
+ * An open volume. Calls run side by side, as many as the user likes to have in flight; those whose
+ * ranges overlap take effect in any order unless the first had returned before the second began.
+ *
+ * Every call ends within a time that its implementation states, and rejects with RawstorError:
+ * RAWSTOR_NO_SPACE beyond the end or on full targets, RAWSTOR_CLOSED after {@link close}, anything
+ * else means that the volume cannot be relied on for that range now. What can be tried again has
+ * been.
+ */
+export interface BlockDevice {
+  /** A multiple of 512. Changes in {@link resized} only. */
+  readonly sizeBytes: number;
+
+  /**
+   * Exactly `lengthBytes` bytes from `offset`, of the last write that returned or of one that has
+   * not; zeros where nothing was written. They are the caller's.
+   */
+  read(offset: number, lengthBytes: number): Promise<Uint8Array>;
+
+  /**
+   * Writes all of `data`, which must not change until this returns. Every read from then on sees
+   * it; it is durable after the next {@link flush}, with `sync` already when this returns. A write
+   * that fails leaves old or new bytes, in any mixture of blocks of 4 KiB.
+   */
+  write(offset: number, data: Uint8Array, options?: { readonly sync?: boolean }): Promise<void>;
+
+  /**
+   * Whatever returned before this call is durable when it returns, also across a loss of power. If
+   * that cannot be promised it rejects, once; then the user must take its writes since the last
+   * good flush for lost.
+   */
+  flush(): Promise<void>;
+
+  /**
+   * The range reads as zeros and its space is given back; durable as a write without `sync` is.
+   * Blocks of 4 KiB that it covers in part are written as zeros.
+   */
+  discard(offset: number, lengthBytes: number): Promise<void>;
+
+  /**
+   * Asks for the size again, waits for growth that is under way, and returns it; it never shrinks.
+   */
+  resized(): Promise<number>;
+
+  /**
+   * Waits for calls in flight, then lets the volume go. What was not flushed may be lost. A second
+   * call does nothing.
+   */
+  close(): Promise<void>;
+}

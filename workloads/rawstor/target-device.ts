@@ -1,0 +1,105 @@
+// One object of one target as a block device, through the published protocol. Every write is synced
+// before it returns: the protocol cannot tell whether a target that was restarted has lost writes
+// that were not, so that a flush after a restart could promise nothing.
+import type { ObjectId } from "#workloads/core/ost/index.ts";
+
+import type { BlockDevice } from "./block-device.ts";
+import type { OstClientOptions } from "./client.ts";
+import { OstClient } from "./client.ts";
+import { RawstorError } from "./errors.ts";
+import type { RemoteObject } from "./object.ts";
+
+/**
+ * Opens the object. A call ends after the attempts and timeouts of `options` at the latest. Throws
+ * {@link RawstorError}, RAWSTOR_NOT_FOUND if there is no such object.
+ */
+export async function openTargetDevice(
+  options: OstClientOptions & { readonly id: ObjectId },
+): Promise<BlockDevice> {
+  const client = new OstClient(options);
+  try {
+    const sizeBytes = await client.spec(options.id);
+    const object = sizeBytes === undefined ? undefined : await client.open(options.id);
+    if (sizeBytes !== undefined && object !== undefined) {
+      return new TargetDevice(client, object, sizeBytes);
+    }
+  } catch (cause: unknown) {
+    client.close();
+    throw cause;
+  }
+  client.close();
+  throw new RawstorError("RAWSTOR_NOT_FOUND", `the target has no object ${options.id}`);
+}
+
+class TargetDevice implements BlockDevice {
+  readonly #client: OstClient;
+  readonly #object: RemoteObject;
+  readonly #running = new Set<Promise<unknown>>();
+  #sizeBytes: number;
+  #closed = false;
+
+  constructor(client: OstClient, object: RemoteObject, sizeBytes: number) {
+    this.#client = client;
+    this.#object = object;
+    this.#sizeBytes = sizeBytes;
+  }
+
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
+  read(offset: number, lengthBytes: number): Promise<Uint8Array> {
+    return this.#run(offset, lengthBytes, async () => {
+      const bytes = await this.#object.read(offset, lengthBytes);
+      if (bytes.byteLength === lengthBytes) return bytes;
+      const message = `read ${String(bytes.byteLength)} of ${String(lengthBytes)} bytes`;
+      throw new RawstorError("RAWSTOR_PROTOCOL", message);
+    });
+  }
+
+  write(offset: number, data: Uint8Array): Promise<void> {
+    return this.#run(offset, data.byteLength, () =>
+      this.#object.write(offset, data, { sync: true }),
+    );
+  }
+
+  flush(): Promise<void> {
+    return this.#run(0, 0, () => this.#object.flush());
+  }
+
+  discard(offset: number, lengthBytes: number): Promise<void> {
+    return this.#run(offset, lengthBytes, () =>
+      this.#object.discard(offset, lengthBytes, { sync: true }),
+    );
+  }
+
+  resized(): Promise<number> {
+    return this.#run(0, 0, async () => {
+      this.#sizeBytes = Math.max(this.#sizeBytes, (await this.#client.spec(this.#object.id)) ?? 0);
+      return this.#sizeBytes;
+    });
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true;
+    await Promise.allSettled(this.#running);
+    this.#object.close();
+    this.#client.close();
+  }
+
+  async #run<T>(offset: number, lengthBytes: number, call: () => Promise<T>): Promise<T> {
+    if (this.#closed) throw new RawstorError("RAWSTOR_CLOSED", "the device is closed");
+    if (offset < 0 || offset + lengthBytes > this.#sizeBytes) {
+      const range = `${String(lengthBytes)} bytes at ${String(offset)}`;
+      const message = `${range} reach beyond the end at ${String(this.#sizeBytes)}`;
+      throw new RawstorError("RAWSTOR_NO_SPACE", message);
+    }
+    const running = call();
+    this.#running.add(running);
+    try {
+      return await running;
+    } finally {
+      this.#running.delete(running);
+    }
+  }
+}

@@ -1,0 +1,252 @@
+// A copy of a volume on a target, over TCP. The contract stands in workloads/core/ost/README.md.
+import { randomBytes } from "node:crypto";
+
+import type {
+  FillToken,
+  HelloAnswer,
+  ObjectId,
+  TargetHello,
+  TargetObject,
+  TargetSpace,
+  VolumeId,
+  VolumeMapDocument,
+  VolumeRecord,
+  VolumeResponse,
+  VolumesAnswer,
+  VolumeTarget,
+} from "#workloads/core/ost/index.ts";
+import {
+  decodeBody,
+  decodeRegions,
+  encodeBody,
+  encodeRegions,
+  ID_ZERO,
+  VOLUME_PROTOCOL_VERSION,
+} from "#workloads/core/ost/index.ts";
+import { isSameProof, volumeProof } from "#workloads/platform/hash/index.ts";
+
+import type { ConnectionTimeouts, TargetAddress } from "./connection.ts";
+import { RawstorError } from "./errors.ts";
+import type { VolumeCall } from "./volume-connection.ts";
+import { isNotFound, VolumeConnection } from "./volume-connection.ts";
+
+/** Which volume, where, and as which client. */
+export interface VolumeTargetOptions {
+  readonly address: TargetAddress;
+  /** The zero id opens an administrator's session. */
+  readonly volume: VolumeId;
+  /** `volumeKeyOf` the cluster's key and the volume. */
+  readonly key: Uint8Array;
+  /** Names this client, also after its restart: its ALLOCATE may be repeated. */
+  readonly client: string;
+  /** The epoch that the volume's map has; 0 before the first `install`. */
+  readonly epoch?: number;
+  readonly timeouts?: Partial<ConnectionTimeouts>;
+}
+
+/** A part is done well within the time of a request, also on a slow disk. */
+const DISCARD_BYTES_MAX = 64 << 20;
+
+const defaultTimeouts: ConnectionTimeouts = { connectMs: 5000, requestMs: 15000 };
+
+/** Connects and proves the key on both sides. Rejects as every call of a {@link VolumeTarget}. */
+export async function connectVolumeTarget(options: VolumeTargetOptions): Promise<VolumeTarget> {
+  const { connection, hello } = await openSession(options);
+  return new RemoteVolumeTarget(connection, hello, options.epoch ?? 0);
+}
+
+/** All that a target knows of volumes, for a reconstruction; `key` is that of the zero id. */
+export async function listVolumes(
+  options: Omit<VolumeTargetOptions, "volume" | "epoch">,
+): Promise<readonly VolumeRecord[]> {
+  const { connection } = await openSession({ ...options, volume: ID_ZERO });
+  const volumes: VolumeRecord[] = [];
+  try {
+    for (let after: VolumeId | undefined = ID_ZERO; after !== undefined;) {
+      const payload: Uint8Array = encodeBody({ after });
+      const answer: VolumeResponse = await connection.call({ command: "volumes", payload });
+      const page = answerOf<VolumesAnswer>(answer);
+      volumes.push(...page.volumes);
+      after = page.next;
+    }
+  } finally {
+    connection.close();
+  }
+  return volumes;
+}
+
+async function openSession(
+  options: VolumeTargetOptions,
+): Promise<{ readonly connection: VolumeConnection; readonly hello: TargetHello }> {
+  const { address, volume, key, client } = options;
+  const timeouts = { ...defaultTimeouts, ...options.timeouts };
+  const connection = await VolumeConnection.open(address, timeouts);
+  try {
+    const nonce = randomBytes(32).toString("hex");
+    const body = { version: VOLUME_PROTOCOL_VERSION, volume, client, nonce };
+    const hello = answerOf<HelloAnswer>(
+      await connection.call({ command: "hello", payload: encodeBody(body) }),
+    );
+    const nonces = { client: nonce, target: hello.nonce };
+    const mine = encodeBody({ proof: volumeProof(key, "client", nonces) });
+    const { payload } = await connection.call({ command: "auth", payload: mine });
+    const { proof } = decodeBody(payload);
+    if (typeof proof !== "string" || !isSameProof(proof, volumeProof(key, "target", nonces))) {
+      throw new RawstorError("RAWSTOR_REFUSED", `${address.host} does not know the volume's key`);
+    }
+    const { cluster, target, incarnation } = hello;
+    return { connection, hello: { cluster, target, incarnation } };
+  } catch (cause: unknown) {
+    connection.close();
+    throw cause;
+  }
+}
+
+/** The JSON of an answer, from a target that is of our version. */
+function answerOf<T>(response: { readonly payload: Uint8Array }): T {
+  return decodeBody(response.payload) as T;
+}
+
+class RemoteVolumeTarget implements VolumeTarget {
+  readonly hello: TargetHello;
+  readonly #connection: VolumeConnection;
+  #epoch: number;
+
+  constructor(connection: VolumeConnection, hello: TargetHello, epoch: number) {
+    this.#connection = connection;
+    this.hello = hello;
+    this.#epoch = epoch;
+  }
+
+  get broken(): boolean {
+    return this.#connection.broken;
+  }
+
+  get epoch(): number {
+    return this.#epoch;
+  }
+
+  async install(epoch: number, map: VolumeMapDocument): Promise<void> {
+    await this.#connection.call({ command: "install", epoch, payload: encodeBody({ map }) });
+    this.#epoch = Math.max(this.#epoch, epoch);
+  }
+
+  async record(): Promise<VolumeRecord | undefined> {
+    return unlessMissing(async () =>
+      answerOf<VolumeRecord>(await this.#connection.call({ command: "record" })),
+    );
+  }
+
+  async space(): Promise<TargetSpace> {
+    return answerOf<TargetSpace>(await this.#connection.call({ command: "space" }));
+  }
+
+  async allocate(id: ObjectId, sizeBytes: number): Promise<void> {
+    await this.#call({ command: "allocate", payload: encodeBody({ id, sizeBytes }) });
+  }
+
+  async resize(id: ObjectId, sizeBytes: number): Promise<void> {
+    await this.#call({ command: "resize", payload: encodeBody({ id, sizeBytes }) });
+  }
+
+  async release(id: ObjectId): Promise<"released" | "missing"> {
+    const released = await unlessMissing(() =>
+      this.#call({ command: "release", payload: encodeBody({ id }) }),
+    );
+    return released === undefined ? "missing" : "released";
+  }
+
+  async open(id: ObjectId): Promise<TargetObject | undefined> {
+    return unlessMissing(async () => {
+      const response = await this.#call({ command: "open", payload: encodeBody({ id }) });
+      const { sizeBytes } = answerOf<{ readonly sizeBytes: number }>(response);
+      return new RemoteTargetObject({ id, sizeBytes }, (call) =>
+        this.#call({ ...call, object: response.result }),
+      );
+    });
+  }
+
+  close(): void {
+    this.#connection.close();
+  }
+
+  #call(call: VolumeCall) {
+    return this.#connection.call({ epoch: this.#epoch, ...call });
+  }
+}
+
+async function unlessMissing<T>(ask: () => Promise<T>): Promise<T | undefined> {
+  try {
+    return await ask();
+  } catch (cause: unknown) {
+    if (isNotFound(cause)) return undefined;
+    throw cause;
+  }
+}
+
+type Ask = (call: VolumeCall) => Promise<{ readonly payload: Uint8Array; readonly result: number }>;
+
+class RemoteTargetObject implements TargetObject {
+  readonly id: ObjectId;
+  readonly sizeBytes: number;
+  readonly #ask: Ask;
+
+  constructor(object: { readonly id: ObjectId; readonly sizeBytes: number }, ask: Ask) {
+    this.id = object.id;
+    this.sizeBytes = object.sizeBytes;
+    this.#ask = ask;
+  }
+
+  async read(offset: number, lengthBytes: number): Promise<Uint8Array> {
+    return (await this.#ask({ command: "read", offset, lengthBytes })).payload;
+  }
+
+  async write(
+    offset: number,
+    payload: Uint8Array,
+    options?: { readonly sync?: boolean },
+  ): Promise<void> {
+    await this.#ask({ command: "write", offset, payload, sync: options?.sync ?? false });
+  }
+
+  async discard(
+    offset: number,
+    lengthBytes: number,
+    options?: { readonly sync?: boolean },
+  ): Promise<void> {
+    const sync = options?.sync ?? false;
+    for (let done = 0; done < lengthBytes; done += DISCARD_BYTES_MAX) {
+      const part = Math.min(DISCARD_BYTES_MAX, lengthBytes - done);
+      await this.#ask({ command: "discard", offset: offset + done, lengthBytes: part, sync });
+    }
+  }
+
+  async flush(): Promise<void> {
+    await this.#ask({ command: "flush" });
+  }
+
+  async checksums(offset: number, lengthBytes: number): Promise<BigUint64Array> {
+    const { payload } = await this.#ask({ command: "checksums", offset, lengthBytes });
+    return new BigUint64Array(new Uint8Array(payload).buffer);
+  }
+
+  async dirtyRegions(): Promise<readonly number[]> {
+    return decodeRegions((await this.#ask({ command: "dirty" })).payload);
+  }
+
+  async clean(regions: readonly number[]): Promise<void> {
+    await this.#ask({ command: "clean", payload: encodeRegions(regions) });
+  }
+
+  async startFill(): Promise<FillToken> {
+    return (await this.#ask({ command: "fill-start" })).result as FillToken;
+  }
+
+  async fill(token: FillToken, offset: number, payload: Uint8Array): Promise<void> {
+    await this.#ask({ command: "fill", token, offset, payload });
+  }
+
+  async endFill(token: FillToken): Promise<void> {
+    await this.#ask({ command: "fill-end", token });
+  }
+}

@@ -1,0 +1,225 @@
+// The map of one volume behind rawstor.v1.Mds.
+import { readFile } from "node:fs/promises";
+
+import type { VolumeMap } from "#api/gen/rawstor-mds_pb.ts";
+import { CopyState as State, Mds } from "#api/gen/rawstor-mds_pb.ts";
+import type { CopyState, FailureDomain, MapWork } from "#api/rawstor/v1alpha1/index.ts";
+import type { HolderChange, MapRefusal } from "#api/workload/volume-map.ts";
+import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/index.ts";
+import type { DialTarget } from "#workloads/platform/http2/index.ts";
+import { createGrpcClient, GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
+
+import type { ChangeAnswer, MapService, VolumeView } from "./ports.ts";
+
+const TIMEOUT_MS = 5_000;
+/** A watch is made again after so long; the map is looked at then. */
+const WATCH_MS = 10 * 60_000;
+const RETRY_MS = 1_000;
+const ANSWERS: readonly status[] = [
+  status.FAILED_PRECONDITION,
+  status.NOT_FOUND,
+  status.INVALID_ARGUMENT,
+];
+
+/** Where mds is, and for which volume it is asked. */
+export interface MdsClientOptions {
+  /** host:port */
+  readonly address: string;
+  /** Mutual TLS; absent: clear text. */
+  readonly tls?: NonNullable<DialTarget["tls"]>;
+  readonly volumeId: string;
+  readonly holder: string;
+  /** A ServiceAccount's token; the kubelet renews it. */
+  readonly tokenFile?: string;
+  readonly onClose?: () => void;
+}
+
+/** See the head of this file. */
+export class MdsClient implements MapService {
+  #client: GrpcClient<typeof Mds>;
+  readonly #options: MdsClientOptions;
+  readonly #watches = new AbortController();
+  /** Opens the volume on its targets; known once the volume is opened here. */
+  key: Uint8Array = new Uint8Array(0);
+
+  constructor(options: MdsClientOptions) {
+    this.#client = connectTo(options);
+    this.#options = options;
+  }
+
+  async get(): Promise<VolumeView | undefined> {
+    try {
+      const { volumeId } = this.#ids;
+      const options = await this.#call();
+      return viewOf(await this.#ask((client) => client.getVolume({ volumeId }, options)));
+    } catch (cause: unknown) {
+      if (cause instanceof GrpcFailure && cause.status === status.NOT_FOUND) return undefined;
+      throw cause;
+    }
+  }
+
+  async change(change: HolderChange): Promise<ChangeAnswer> {
+    try {
+      return { kind: "ok", view: viewOf(await this.#send(change)) };
+    } catch (cause: unknown) {
+      const isAnswer = cause instanceof GrpcFailure && ANSWERS.includes(cause.status);
+      if (!isAnswer) throw cause;
+      // The service names what changeMap has refused; an older service does not know every change.
+      const reason = cause.code as MapRefusal | "Missing";
+      return { kind: "refused", reason, message: cause.message };
+    }
+  }
+
+  async report(work: MapWork | undefined): Promise<void> {
+    const { totalBytes = 0, doneBytes = 0, trouble = "" } = work ?? {};
+    const message = { totalBytes: BigInt(totalBytes), doneBytes: BigInt(doneBytes), trouble };
+    const options = await this.#call();
+    await this.#ask((client) => client.reportWork({ ...this.#ids, ...message }, options));
+  }
+
+  watch(changed: () => void): () => void {
+    const stop = new AbortController();
+    const signal = AbortSignal.any([stop.signal, this.#watches.signal]);
+    void this.#follow(changed, signal);
+    return () => stop.abort();
+  }
+
+  close(): void {
+    this.#watches.abort();
+    this.#client.close();
+    this.#options.onClose?.();
+  }
+
+  get #ids(): { readonly volumeId: string; readonly holder: string } {
+    const { volumeId, holder } = this.#options;
+    return { volumeId, holder };
+  }
+
+  async #call(timeoutMs = TIMEOUT_MS): Promise<ClientCallOptions> {
+    const { tokenFile } = this.#options;
+    if (tokenFile === undefined) return { timeoutMs };
+    const token = (await readFile(tokenFile, "utf8")).trim();
+    return { timeoutMs, headers: { authorization: `Bearer ${token}` } };
+  }
+
+  async #send(change: HolderChange): Promise<VolumeMap> {
+    const options = await this.#call();
+    if (change.kind === "open") {
+      const { node, isBackground: background = false } = change;
+      const wanted = { ...this.#ids, node, background };
+      const map = await this.#ask((client) => client.openVolume(wanted, options));
+      this.key = map.key;
+      return map;
+    }
+    const wanted = { ...this.#ids, change: messageOf(change) };
+    return await this.#ask((client) => client.changeVolume(wanted, options));
+  }
+
+  /**
+   * One call. A replica that does not answer in time may be on a node that is lost, which a
+   * connection notices late: the next call goes over a new one, to any replica.
+   */
+  async #ask<T>(call: (client: GrpcClient<typeof Mds>) => Promise<T>): Promise<T> {
+    const client = this.#client;
+    try {
+      return await call(client);
+    } catch (cause: unknown) {
+      const isLate = cause instanceof GrpcFailure && cause.status === status.DEADLINE_EXCEEDED;
+      if (isLate && client === this.#client && !this.#watches.signal.aborted) {
+        this.#client = connectTo(this.#options);
+        client.close();
+      }
+      throw cause;
+    }
+  }
+
+  async #follow(changed: () => void, signal: AbortSignal): Promise<void> {
+    const { volumeId } = this.#ids;
+    while (!signal.aborted) {
+      try {
+        const options = { ...(await this.#call(WATCH_MS)), signal };
+        for await (const _ of this.#client.watchVolume({ volumeId }, options)) {
+          changed();
+        }
+      } catch {
+        // Watchers look by themselves from time to time; the watch is made again.
+      }
+      if (!signal.aborted) await new Promise((resolve) => setTimeout(resolve, RETRY_MS).unref());
+    }
+  }
+}
+
+function connectTo({ address, tls }: MdsClientOptions): GrpcClient<typeof Mds> {
+  return createGrpcClient(Mds, tls === undefined ? { address } : { address, tls });
+}
+
+function messageOf(change: Exclude<HolderChange, { kind: "open" }>) {
+  switch (change.kind) {
+    case "close":
+      return { case: "close", value: {} } as const;
+    case "leave-out":
+      return { case: "leaveOut", value: change.target } as const;
+    case "join":
+      return { case: "join", value: change.target } as const;
+    case "synced":
+      return { case: "synced", value: change.target } as const;
+    case "grown":
+      return { case: "grownToBytes", value: BigInt(change.sizeBytes) } as const;
+    case "renew":
+      return { case: "renew", value: {} } as const;
+    case "correct": {
+      const { epoch, sizeBytes } = change;
+      const copies = change.copies.map(({ target, state }) => ({ target, state: NUMBERS[state] }));
+      const value = { epoch: BigInt(epoch), sizeBytes: BigInt(sizeBytes), copies };
+      return { case: "correct", value } as const;
+    }
+  }
+}
+
+const STATES: Readonly<Record<State, CopyState>> = {
+  [State.UNSPECIFIED]: "Out",
+  [State.CURRENT]: "Current",
+  [State.SYNCING]: "Syncing",
+  [State.OUT]: "Out",
+};
+
+const NUMBERS: Readonly<Record<CopyState, State>> = {
+  Current: State.CURRENT,
+  Syncing: State.SYNCING,
+  Out: State.OUT,
+};
+
+function viewOf(map: VolumeMap): VolumeView {
+  const { lease, growToBytes, wantedCopies: copies, minCopies, owner } = map;
+  return {
+    nodes: Object.fromEntries(map.copies.map(({ target, node }) => [target, node])),
+    spec: {
+      sizeBytes: Number(map.sizeBytes),
+      ...(growToBytes === 0n ? {} : { growToBytes: Number(growToBytes) }),
+      epoch: Number(map.epoch),
+      // The service sends what the schema of RawstorMap allows.
+      policy: { copies, minCopies, failureDomain: map.failureDomain as FailureDomain },
+      copies: map.copies.map(({ target, address, state, retiring }) => {
+        return {
+          target,
+          address,
+          state: STATES[state] ?? "Out",
+          ...(retiring ? { retiring } : {}),
+        };
+      }),
+      ...(owner === undefined
+        ? {}
+        : { volume: { namespace: owner.namespace, name: owner.name, uid: owner.uid } }),
+      ...(lease === undefined
+        ? {}
+        : {
+            lease: {
+              holder: lease.holder,
+              node: lease.node,
+              epoch: Number(lease.epoch),
+              background: lease.background,
+            },
+          }),
+    },
+  };
+}

@@ -1,0 +1,262 @@
+// The map of an open volume: changes of it, one after another, and telling every copy of each new
+// epoch before anything that rests on it is acknowledged.
+import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { HolderChange } from "#api/workload/volume-map.ts";
+import { copiesIn } from "#api/workload/volume-map.ts";
+import type { Incarnation, ObjectId, VolumeMapDocument } from "#workloads/core/ost/index.ts";
+import type { MembersView } from "#workloads/core/volume/index.ts";
+
+import { RawstorError } from "../errors.ts";
+import { CopyError, CopyLink, isSame } from "./copy-link.ts";
+import type { ChangeAnswer, Connect, MapService, VolumeTime, VolumeView } from "./ports.ts";
+import { pause } from "./ports.ts";
+
+/** Who opens the volume, and what for. */
+export interface MembershipOptions {
+  readonly maps: MapService;
+  readonly connect: Connect;
+  readonly time: VolumeTime;
+  readonly volume: ObjectId;
+  readonly holder: string;
+  readonly node: string;
+  /** Only to repair copies; yields to a client. */
+  readonly isBackground: boolean;
+  /** How long a target that does not answer is asked before the volume goes on without it. */
+  readonly patienceMs: number;
+}
+
+/** What targets store with an epoch, so that maps can be made again from them alone. */
+export interface StoredMap {
+  readonly sizeBytes: number;
+  readonly policy: RawstorMapSpec["policy"];
+  readonly copies: readonly Pick<MapCopy, "target" | "state">[];
+  readonly volume?: RawstorMapSpec["volume"];
+  /** Of each target when its copy last had every answered write. */
+  readonly incarnations: Readonly<Record<string, Incarnation>>;
+}
+
+type OnFailed = (target: string, cause: CopyError) => void;
+
+const RETRY_MS = 250;
+const NOT_TOLD = "";
+
+/** See the head of this file. */
+export class Membership {
+  readonly options: MembershipOptions;
+  /** Connections to copies that take writes, and to those that are being brought in. */
+  readonly links = new Map<string, CopyLink>();
+  /** Copies that take every write. */
+  readonly admitted = new Set<string>();
+  /** No user is left: what cannot be done at once is left to the next client. */
+  isClosing = false;
+  isClosed = false;
+  #view: VolumeView;
+  /** What the targets were told with the present epoch. */
+  #told: StoredMap["incarnations"] = {};
+  /** A client before may have told something. */
+  #trouble: string | undefined = NOT_TOLD;
+  #changing: Promise<unknown> = Promise.resolve();
+
+  constructor(options: MembershipOptions, view: VolumeView) {
+    this.options = options;
+    this.#view = view;
+  }
+
+  get spec(): RawstorMapSpec {
+    return this.#view.spec;
+  }
+
+  /** The copies that take writes, as the machine wants them. */
+  get members(): MembersView {
+    const { nodes } = this.#view;
+    const { copies, policy } = this.spec;
+    const members = copies.flatMap(({ target, state }) => {
+      if (state === "Out" || !this.admitted.has(target)) return [];
+      return [{ target, state, isNear: nodes[target] === this.options.node }];
+    });
+    return { members, minCopies: policy.minCopies };
+  }
+
+  /** Whether the targets know since when the copies have been whole. */
+  get isRecorded(): boolean {
+    return [...this.admitted].every((target) => {
+      const link = this.links.get(target);
+      return link?.isWhole !== true || isSame(this.#told[target], link.whole);
+    });
+  }
+
+  /** The connection to a copy, made when it is first wanted. */
+  linkTo({ target, address }: Pick<MapCopy, "target" | "address">): CopyLink {
+    const known = this.links.get(target);
+    if (known !== undefined) return known;
+    const { connect, time, volume, patienceMs, holder: client } = this.options;
+    const link = new CopyLink({ target, address, volume, client, connect, time, patienceMs });
+    this.links.set(target, link);
+    return link;
+  }
+
+  unlink(target: string): void {
+    this.links.get(target)?.close();
+    this.links.delete(target);
+    this.admitted.delete(target);
+  }
+
+  /**
+   * Stores a change, however long the service is away, and has every copy know the new epoch.
+   * `onFailed` hears of copies that cannot be told. One change at a time. A current copy is left
+   * out only while another one answers that has every write; until then the answer is `LastCopy`.
+   */
+  change(change: HolderChange, onFailed: OnFailed): Promise<ChangeAnswer> {
+    const next = this.#changing.then(async () => {
+      const answer = await this.#store(change, onFailed);
+      if (answer.kind === "ok") await this.#adopt(answer.view, onFailed);
+      return answer;
+    });
+    this.#changing = next.catch(() => undefined);
+    return next;
+  }
+
+  /** Learns what others have changed; `fenced` if the volume is another client's. */
+  refresh(onFailed: OnFailed): Promise<"held" | "fenced"> {
+    const next = this.#changing.then(async () => {
+      const view = await this.options.maps.get();
+      // An answer of the past says nothing, nor does a service that does not know the volume yet:
+      // if it was deleted, its targets fence this client off.
+      if (view === undefined || view.spec.epoch < this.spec.epoch) return "held";
+      if (await this.#retake(view, onFailed)) return "held";
+      if (view.spec.lease?.holder !== this.options.holder) return "fenced";
+      this.#view = view;
+      return "held";
+    });
+    this.#changing = next.catch(() => undefined);
+    return next;
+  }
+
+  /** Tells users why the volume does not serve, or that it does again. */
+  async complain(trouble: string | undefined): Promise<void> {
+    if (trouble === this.#trouble) return;
+    this.#trouble = trouble;
+    try {
+      await this.options.maps.report(trouble === undefined ? undefined : { trouble });
+    } catch {
+      // The volume waits all the same; the next round tells.
+      this.#trouble = NOT_TOLD;
+    }
+  }
+
+  /** Installs the present epoch on every copy that takes writes. */
+  async install(onFailed: OnFailed): Promise<void> {
+    const document = this.#document();
+    for (const link of this.links.values()) link.want(this.spec.epoch, document);
+    await Promise.all(
+      [...this.admitted].map(async (target) => {
+        try {
+          await this.links.get(target)?.install();
+        } catch (cause: unknown) {
+          onFailed(target, cause as CopyError);
+        }
+      }),
+    );
+  }
+
+  async #store(change: HolderChange, onFailed: OnFailed): Promise<ChangeAnswer> {
+    const { maps, time } = this.options;
+    for (;;) {
+      if (this.isClosed) throw new RawstorError("RAWSTOR_CLOSED", "the volume is closed");
+      // Each time anew: the others may have failed while the service was away.
+      if (change.kind === "leave-out" && !(await this.#isSpare(change.target, onFailed))) {
+        const message = `the copy on ${change.target} is needed: no other one has every write`;
+        return { kind: "refused", reason: "LastCopy", message };
+      }
+      try {
+        const answer = await maps.change(change);
+        const isFenced = answer.kind === "refused" && answer.reason === "Fenced";
+        if (isFenced && (await this.#retake(await maps.get(), onFailed))) continue;
+        if (answer.kind === "refused" || answer.view.spec.epoch >= this.spec.epoch) return answer;
+        // The map was restored from a backup: it may count copies that were left out since.
+        const corrected = await maps.change(this.#correction());
+        if (corrected.kind === "refused") return corrected;
+        if (change.kind === "close") return answer;
+        await this.#adopt(corrected.view, onFailed);
+      } catch {
+        if (this.isClosing) throw new RawstorError("RAWSTOR_CLOSED", "the volume is closing");
+        // The service is away: what needs a change waits, and its requests end in time.
+        await pause(time, RETRY_MS);
+      }
+    }
+  }
+
+  /** Takes a lease again that was ended because its node seemed lost, unless others have come. */
+  async #retake(view: VolumeView | undefined, onFailed: OnFailed): Promise<boolean> {
+    if (view?.spec.lease !== undefined || view?.spec.epoch !== this.spec.epoch) return false;
+    const { maps, holder, node, isBackground } = this.options;
+    const answer = await maps.change({ kind: "open", holder, node, isBackground });
+    if (answer.kind === "refused") return false;
+    await this.#adopt(answer.view, onFailed);
+    return true;
+  }
+
+  /**
+   * Whether another current copy answers, has every write and makes it durable. Until then this
+   * copy may be the only one that has the data. What the map alone can judge is true.
+   */
+  async #isSpare(target: string, onFailed: OnFailed): Promise<boolean> {
+    const current = copiesIn(this.spec, "Current");
+    const others = current.filter((one) => one.target !== target);
+    if (others.length === 0 || others.length === current.length) return true;
+    const answers = others.map(async (copy) => {
+      const link = this.linkTo(copy);
+      try {
+        await link.flush();
+        if (!link.isWhole) throw new CopyError("gone", copy.target, "lacks writes");
+      } catch (cause: unknown) {
+        if (cause instanceof CopyError && this.links.get(copy.target) === link) {
+          onFailed(copy.target, cause);
+        }
+        throw cause;
+      }
+    });
+    try {
+      await Promise.any(answers);
+      return true;
+    } catch (cause: unknown) {
+      const causes: readonly unknown[] = cause instanceof AggregateError ? cause.errors : [cause];
+      if (!causes.every((one) => one instanceof CopyError)) throw cause;
+      return false;
+    }
+  }
+
+  async #adopt(view: VolumeView, onFailed: OnFailed): Promise<void> {
+    const isNew = view.spec.epoch > this.spec.epoch;
+    this.#view = view;
+    const out = view.spec.copies.filter(({ state }) => state === "Out").map((one) => one.target);
+    const left = [...this.links.keys()].filter(
+      (target) => out.includes(target) || !view.spec.copies.some((one) => one.target === target),
+    );
+    for (const target of left) this.unlink(target);
+    if (isNew) await this.install(onFailed);
+  }
+
+  #correction(): HolderChange {
+    const { epoch, sizeBytes, copies } = this.spec;
+    return { kind: "correct", holder: this.options.holder, epoch, sizeBytes, copies };
+  }
+
+  #document(): VolumeMapDocument {
+    const { sizeBytes, policy, copies, volume } = this.spec;
+    const incarnations = Object.fromEntries(
+      [...this.links.values()].flatMap(({ target, whole }) =>
+        whole === undefined ? [] : [[target, whole] as const],
+      ),
+    );
+    this.#told = incarnations;
+    const stored: StoredMap = {
+      sizeBytes,
+      policy,
+      copies: copies.map(({ target, state }) => ({ target, state })),
+      ...(volume === undefined ? {} : { volume }),
+      incarnations,
+    };
+    return { ...stored };
+  }
+}

@@ -1,0 +1,65 @@
+// Compiles the source of a class: types and decorators of both kinds go, and the module "oaas"
+// becomes the copy that this program carries.
+import { build } from "esbuild";
+import type { Message, Plugin } from "esbuild";
+
+import * as sdk from "#workloads/sdk/classes/index.ts";
+
+const SDK = Symbol.for("oaas.sdk");
+
+/** The compiled module, or what is wrong with the source, first fault first. */
+export type Compiled =
+  | { readonly kind: "ok"; readonly code: string }
+  | { readonly kind: "invalid"; readonly problems: readonly string[] };
+
+/** Compiles one TypeScript module. `file` is its name in messages and stack traces. */
+export async function compileClass(source: string, file: string): Promise<Compiled> {
+  try {
+    const { outputFiles } = await build({
+      stdin: { contents: source, sourcefile: file, loader: "ts" },
+      bundle: true,
+      write: false,
+      format: "esm",
+      platform: "node",
+      target: "node24",
+      sourcemap: "inline",
+      logLevel: "silent",
+      plugins: [ownModule()],
+    });
+    return { kind: "ok", code: outputFiles[0]?.text ?? "" };
+  } catch (cause: unknown) {
+    const { errors } = cause as { readonly errors?: readonly Message[] };
+    if (errors === undefined) throw cause;
+    return { kind: "invalid", problems: errors.map(problemOf) };
+  }
+}
+
+/**
+ * Puts the SDK where modules made by {@link compileClass} look for it. Call before importing one.
+ */
+export function offerSdk(): void {
+  Object.defineProperty(globalThis, SDK, { value: sdk, configurable: true });
+}
+
+function problemOf({ text, location }: Message): string {
+  if (location === null) return text;
+  return `${location.file}:${location.line}:${location.column}: ${text}`;
+}
+
+function ownModule(): Plugin {
+  const names = Object.keys(sdk).join(", ");
+  return {
+    name: "oaas",
+    setup(builder) {
+      builder.onResolve({ filter: /^[^./]/ }, ({ path, kind }) => {
+        if (path === "oaas") return { path, namespace: "oaas" };
+        if (kind === "entry-point" || path.startsWith("node:")) return undefined;
+        const text = `"${path}" cannot be imported; "oaas" and Node's own modules (node:...) can`;
+        return { errors: [{ text }] };
+      });
+      builder.onLoad({ filter: /.*/, namespace: "oaas" }, () => ({
+        contents: `export const { ${names} } = globalThis[Symbol.for("oaas.sdk")];`,
+      }));
+    },
+  };
+}

@@ -1,0 +1,36 @@
+// Loads a compiled class and says what it offers.
+import { setTimeout as delay } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
+
+import { extractPackageMetadata } from "#workloads/sdk/classes/index.ts";
+
+import type { CodeReport } from "#api/workload/code.ts";
+
+import { offerSdk } from "./compile.ts";
+
+const LOAD_MS = 10_000;
+
+/** The default export of a compiled module. Throws with advice if it is no class of objects. */
+export async function loadClass(path: string, limitMs = LOAD_MS): Promise<new () => object> {
+  offerSdk();
+  const late = delay(limitMs, undefined, { ref: false }).then(() => {
+    throw new Error(`the module has not loaded within ${limitMs} ms: does it await something?`);
+  });
+  const loaded = (await Promise.race([import(pathToFileURL(path).href), late])) as {
+    readonly default?: unknown;
+  };
+  if (typeof loaded.default !== "function") {
+    throw new Error("the module has no class as default export: export default class ...");
+  }
+  return loaded.default as new () => object;
+}
+
+/** The methods of a class. Throws what its constructor throws. */
+export function reportOf(target: new () => object): CodeReport {
+  const [described] = extractPackageMetadata(target).classes;
+  const methods = described?.functions ?? [];
+  if (methods.length === 0) {
+    throw new Error("the class has no method to call: put @method() before one");
+  }
+  return { methods };
+}

@@ -1,0 +1,49 @@
+// The runner program: a class from its source. `check SOURCE FOLDER` compiles it and reports its
+// methods; `serve FOLDER` serves what was compiled.
+import { existsSync, writeFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { basename, join } from "node:path";
+
+import { Command } from "commander";
+
+import { errorMessage } from "#api/base/index.ts";
+import { encodeCodeReport, REPORT_BYTES_MAX } from "#api/workload/code.ts";
+
+import { checkSource } from "./check.ts";
+import { serveClass } from "./serve.ts";
+
+/** Kubernetes shows what is written there as the container's termination message. */
+const TERMINATION_LOG = "/dev/termination-log";
+const MODULE = "class.mjs";
+
+function tell(text: string): void {
+  const bytes = Buffer.from(text).subarray(0, REPORT_BYTES_MAX);
+  if (existsSync(TERMINATION_LOG)) writeFileSync(TERMINATION_LOG, bytes);
+  process.stdout.write(`${text}\n`);
+}
+
+async function check(source: string, folder: string): Promise<void> {
+  const path = join(folder, MODULE);
+  try {
+    const text = await readFile(source, "utf8");
+    const report = await checkSource(text, basename(source), path);
+    tell(encodeCodeReport(report));
+    // The module may have started something that goes on.
+    process.exit(0);
+  } catch (cause: unknown) {
+    tell(errorMessage(cause));
+    process.exit(1);
+  }
+}
+
+process.setSourceMapsEnabled(true);
+const program = new Command("runner").description("Runs a class of objects from its source.");
+program
+  .command("check <source> <folder>")
+  .description("compiles a TypeScript file into the folder and reports the methods of its class")
+  .action(check);
+program
+  .command("serve <folder>")
+  .description("serves the class that check has compiled, as functions over gRPC")
+  .action((folder: string) => serveClass(join(folder, MODULE), process.env));
+await program.parseAsync();

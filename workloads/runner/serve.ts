@@ -1,0 +1,40 @@
+// Serves a compiled class as functions, with the objects of the cluster as its world.
+import { errorMessage } from "#api/base/index.ts";
+import { RUNNER_ENV } from "#api/workload/runner.ts";
+import { createLogger } from "#workloads/platform/log/index.ts";
+import { classHandlers } from "#workloads/sdk/classes/host.ts";
+import { GridWorld } from "#workloads/sdk/classes/grid-world.ts";
+import { runFunctions } from "#workloads/sdk/index.ts";
+
+import { loadClass } from "./load.ts";
+
+const GATEWAY = "gateway.oaas-system.svc:80";
+/** Says whose classes an address without a namespace means. */
+const NAMESPACE_HEADER = "x-oprc-namespace";
+
+/** Serves the class of the module until a signal. */
+export async function serveClass(
+  path: string,
+  env: Readonly<Record<string, string | undefined>>,
+): Promise<void> {
+  const target = await loadClass(path).catch((cause: unknown) => {
+    process.stderr.write(`the class cannot be loaded: ${errorMessage(cause)}\n`);
+    process.exit(1);
+  });
+  const log = createLogger({ service: "class", level: "info", format: "json" });
+  const namespace = env[RUNNER_ENV.namespace];
+  await runFunctions("class", { env, args: [] }, ({ config }) => {
+    const { odgmService, class: cls } = config;
+    if (odgmService === undefined || cls === undefined) {
+      throw new Error("ODGM_SERVICE and OAAS_CLASS must be set: a class needs its objects");
+    }
+    const world = new GridWorld({
+      dataService: odgmService,
+      class: cls,
+      gateway: env[RUNNER_ENV.gateway] ?? GATEWAY,
+      ...(namespace === undefined ? {} : { headers: { [NAMESPACE_HEADER]: namespace } }),
+      log,
+    });
+    return classHandlers(target, world);
+  });
+}

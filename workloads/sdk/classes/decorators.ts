@@ -1,0 +1,92 @@
+// Decorators of a class whose fields are its state. Each works as a standard decorator and as one
+// of TypeScript's older kind, and marks the decorated function itself, so that the copy of this
+// module that a class was built with does not matter.
+
+const MARK = Symbol.for("oaas.member");
+const SERVICE = Symbol.for("oaas.service");
+
+/** Settings of a method. */
+export interface MethodOptions {
+  /** It needs no object: `this` has the initial state, and nothing is written. Default false. */
+  readonly stateless?: boolean;
+  /** It changes nothing, so that calls on one object run side by side. Default false. */
+  readonly readonly?: boolean;
+  /** Milliseconds that one call may take. Default: what the caller allows. */
+  readonly timeout?: number;
+}
+
+/** What a decorator has noted on a member of a class. */
+export type MemberMark =
+  | { readonly kind: "method"; readonly options: MethodOptions }
+  | { readonly kind: "getter" | "setter"; readonly field: string | undefined };
+
+/** What `service` has noted on a class. */
+export interface ServiceMark {
+  readonly name: string;
+  readonly package: string | undefined;
+}
+
+type AnyFunction = (...args: never[]) => unknown;
+/** A decorator of a method, of both kinds. */
+export type MethodDecorator = (
+  target: object,
+  context: string | symbol | object,
+  descriptor?: PropertyDescriptor,
+) => void;
+
+/** A method that can be called from outside. Methods without it cannot. */
+export function method(options: MethodOptions = {}): MethodDecorator {
+  return marking({ kind: "method", options });
+}
+
+/** An accessor that reads `field`; described in the metadata of the package. */
+export function getter(field?: string): MethodDecorator {
+  return marking({ kind: "getter", field });
+}
+
+/** An accessor that writes `field`; described in the metadata of the package. */
+export function setter(field?: string): MethodDecorator {
+  return marking({ kind: "setter", field });
+}
+
+/** Name and package of a class, for {@link extractPackageMetadata}. */
+export function service(
+  name: string,
+  options: { readonly package?: string } = {},
+): (target: abstract new () => object, context?: object) => void {
+  const mark: ServiceMark = { name, package: options.package };
+  return (target) => void Object.defineProperty(target, SERVICE, { value: mark });
+}
+
+function marking(mark: MemberMark): MethodDecorator {
+  return (target, _context, descriptor) => {
+    // The older kind gets the prototype and a descriptor, the standard one the function.
+    const decorated = (descriptor === undefined ? target : descriptor.value) as AnyFunction;
+    if (typeof decorated !== "function") throw new TypeError("decorate a method with this");
+    Object.defineProperty(decorated, MARK, { value: mark });
+  };
+}
+
+/** The decorated members of a class, its own and inherited, by name. */
+export function membersOf(target: abstract new () => object): ReadonlyMap<string, MemberMark> {
+  const found = new Map<string, MemberMark>();
+  for (
+    let prototype = target.prototype as object | null;
+    prototype !== null && prototype !== Object.prototype;
+    prototype = Object.getPrototypeOf(prototype) as object | null
+  ) {
+    for (const name of Object.getOwnPropertyNames(prototype)) {
+      const value: unknown = Object.getOwnPropertyDescriptor(prototype, name)?.value;
+      if (typeof value !== "function" || found.has(name)) continue;
+      const mark = (value as { readonly [MARK]?: MemberMark })[MARK];
+      if (mark !== undefined) found.set(name, mark);
+    }
+  }
+  return found;
+}
+
+/** What `service` was given; the class's own name without it. */
+export function serviceOf(target: abstract new () => object): ServiceMark {
+  const mark = (target as { readonly [SERVICE]?: ServiceMark })[SERVICE];
+  return mark ?? { name: target.name, package: undefined };
+}

@@ -1,0 +1,17 @@
+// The error that an author throws on purpose.
+
+const MARK = Symbol.for("oaas.error");
+
+/**
+ * An application error: the caller gets status 422 and `{"error": message}`. Any other error that
+ * leaves a method is a system error (502).
+ */
+export class OaaSError extends Error {
+  override readonly name = "OaaSError";
+  readonly [MARK] = true;
+}
+
+/** Whether an error is an {@link OaaSError}, also one of another copy of this module. */
+export function isOaaSError(error: unknown): error is OaaSError {
+  return typeof error === "object" && error !== null && MARK in error;
+}

@@ -1,0 +1,162 @@
+// The objects of the cluster: those of the own class at its data service, all others through the
+// gateway. A call of another method carries an idempotency key, so that it can be sent again.
+import { setTimeout as delay } from "node:timers/promises";
+
+import { create } from "@bufbuild/protobuf";
+
+import type { Logger } from "#api/base/index.ts";
+import {
+  ObjectInvocationRequestSchema,
+  OprcFunction,
+  ResponseStatus,
+} from "#api/gen/oprc-invoke_pb.ts";
+import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
+import { IDEMPOTENCY_HEADER, PREFER_HEADER } from "#workloads/core/demand/index.ts";
+import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
+import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
+
+import { ObjectError } from "../errors.ts";
+import { handedOn, nextKey, timeLeftMs } from "../handed-on.ts";
+import { ObjectClient } from "../object-client.ts";
+import type { Batch, CallOptions, ObjectState } from "../object-client.ts";
+import { OaaSError } from "./errors.ts";
+import type { ObjectRef } from "./object-ref.ts";
+import type { LogLevel, World } from "./world.ts";
+
+const CALL_MS = 30_000;
+const PAUSE_MS = 50;
+const PAUSE_MS_MAX = 500;
+/** For what went wrong to reach the caller before its deadline. */
+const ANSWER_MS = 100;
+
+/** Where the objects are. */
+export interface GridWorldOptions {
+  /** host:port of the data service of the own class. */
+  readonly dataService: string;
+  /** Wire id of the own class. */
+  readonly class: string;
+  /** host:port of the gateway, for other classes. */
+  readonly gateway: string;
+  /** Headers of calls through the gateway. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** How long a call is tried; 30,000 by default. */
+  readonly callMs?: number;
+  readonly log: Logger;
+}
+
+/** The world of a class that runs in the cluster. */
+export class GridWorld implements World {
+  readonly #options: GridWorldOptions;
+  readonly #own: ObjectClient;
+  readonly #others: ObjectClient;
+  readonly #functions: GrpcClient<typeof OprcFunction>;
+
+  constructor(options: GridWorldOptions) {
+    const { dataService, gateway, headers = {} } = options;
+    this.#options = options;
+    this.#own = new ObjectClient({ address: dataService });
+    this.#others = new ObjectClient({ address: gateway, headers });
+    this.#functions = createGrpcClient(OprcFunction, { address: gateway });
+  }
+
+  /** Waits, as long as the method has time, for a data pod that is being replaced. */
+  async read(ref: ObjectRef): Promise<ObjectState | undefined> {
+    const endMs = performance.now() + (timeLeftMs() ?? CALL_MS) - ANSWER_MS;
+    for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+      try {
+        return await this.#of(ref).get(scope(ref), inTime());
+      } catch (cause: unknown) {
+        const isPassing = cause instanceof ObjectError && cause.retry.kind !== "never";
+        if (!isPassing || performance.now() + pauseMs > endMs) throw cause;
+        await delay(pauseMs);
+      }
+    }
+  }
+
+  async write(ref: ObjectRef, batch: Batch): Promise<void> {
+    await this.#of(ref).batchSet(scope(ref), batch, inTime());
+  }
+
+  async delete(ref: ObjectRef): Promise<void> {
+    await this.#of(ref).delete(scope(ref), inTime());
+  }
+
+  async invoke(ref: ObjectRef, method: string, payload: unknown): Promise<unknown> {
+    return answerOf(await this.#call(ref, method, payload, {}));
+  }
+
+  async send(ref: ObjectRef, method: string, payload: unknown): Promise<void> {
+    await this.#call(ref, method, payload, { [PREFER_HEADER]: "respond-async" });
+  }
+
+  async #call(
+    ref: ObjectRef,
+    method: string,
+    payload: unknown,
+    more: Readonly<Record<string, string>>,
+  ): Promise<InvocationResponse> {
+    const request = create(ObjectInvocationRequestSchema, {
+      clsId: ref.cls,
+      partitionId: ref.partition,
+      objectId: ref.id,
+      fnId: method,
+      payload: payload === undefined ? new Uint8Array(0) : Buffer.from(JSON.stringify(payload)),
+    });
+    const plain = { ...handedOn(), ...this.#options.headers, ...more };
+    let headers: Readonly<Record<string, string>> = {
+      ...plain,
+      [IDEMPOTENCY_HEADER]: nextKey(`${ref} ${method} ${JSON.stringify(payload) ?? ""}`),
+    };
+    const endMs = performance.now() + (this.#options.callMs ?? CALL_MS);
+    for (;;) {
+      const timeoutMs = Math.max(1, endMs - performance.now());
+      try {
+        return await this.#functions.invokeObj(request, { headers, timeoutMs });
+      } catch (cause: unknown) {
+        if (!(cause instanceof GrpcFailure) || headers === plain) throw cause;
+        if (cause.code === "UNSUPPORTED") {
+          // The class remembers no calls and has done nothing: without a key, and only once.
+          headers = plain;
+          continue;
+        }
+        const isOver = performance.now() + PAUSE_MS > endMs;
+        // The key makes it safe to ask again what came of it.
+        const isDecided = cause.retry.kind === "never" && cause.code !== "OUTCOME_UNKNOWN";
+        if (isDecided || isOver) throw cause;
+        await delay(PAUSE_MS);
+      }
+    }
+  }
+
+  log(level: LogLevel, message: string, ref: ObjectRef): void {
+    this.#options.log[level](message, { object: ref.toString() });
+  }
+
+  /** Ends the connections. */
+  close(): void {
+    this.#own.close();
+    this.#others.close();
+    this.#functions.close();
+  }
+
+  #of(ref: ObjectRef): ObjectClient {
+    return ref.cls === this.#options.class ? this.#own : this.#others;
+  }
+}
+
+/** Calls of the data service may take as long as the method has time. */
+function inTime(): CallOptions {
+  const leftMs = timeLeftMs();
+  return leftMs === undefined ? {} : { timeoutMs: Math.max(1, leftMs - ANSWER_MS) };
+}
+
+function scope(ref: ObjectRef): { class: string; partition: number; object: string } {
+  return { class: ref.cls, partition: ref.partition, object: ref.id };
+}
+
+function answerOf(response: InvocationResponse): unknown {
+  const text = Buffer.from(response.payload ?? new Uint8Array(0)).toString();
+  if (response.status === ResponseStatus.OKAY) return text === "" ? undefined : JSON.parse(text);
+  if (response.status === ResponseStatus.APP_ERROR) throw new OaaSError(text);
+  throw new Error(text === "" ? "the called method failed" : text);
+}

@@ -1,0 +1,11 @@
+// What authors of classes import as "oaas".
+export { getter, method, service, setter } from "./decorators.ts";
+export type { MethodOptions } from "./decorators.ts";
+export { isOaaSError, OaaSError } from "./errors.ts";
+export type { When } from "./later.ts";
+export { TestWorld } from "./memory-world.ts";
+export { extractPackageMetadata } from "./metadata.ts";
+export type { PackageMetadata } from "./metadata.ts";
+export { OaaSObject, ObjectProxy } from "./oaas-object.ts";
+export { ObjectRef } from "./object-ref.ts";
+export type { LogLevel } from "./world.ts";

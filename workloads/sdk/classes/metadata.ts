@@ -1,0 +1,59 @@
+// What a class offers, read from the class itself.
+import { membersOf, serviceOf } from "./decorators.ts";
+import type { MemberMark } from "./decorators.ts";
+
+/** A method as described. */
+export interface MethodMetadata {
+  readonly name: string;
+  readonly stateless: boolean;
+  readonly readonly: boolean;
+}
+
+/** A class as described. */
+export interface ClassMetadata {
+  readonly name: string;
+  readonly stateFields: readonly string[];
+  readonly functions: readonly MethodMetadata[];
+  readonly getters: readonly AccessorMetadata[];
+  readonly setters: readonly AccessorMetadata[];
+}
+
+/** An accessor and the field that it is for. */
+export interface AccessorMetadata {
+  readonly name: string;
+  readonly field: string;
+}
+
+/** A package as described by the class in it. */
+export interface PackageMetadata {
+  readonly name: string;
+  readonly classes: readonly ClassMetadata[];
+}
+
+/** Name, fields and members of a class. Makes one object to see its fields. */
+export function extractPackageMetadata(target: new () => object): PackageMetadata {
+  const { name, package: packageName = name } = serviceOf(target);
+  const members = [...membersOf(target)];
+  const accessors = (kind: "getter" | "setter"): readonly AccessorMetadata[] =>
+    members.flatMap(([member, mark]) =>
+      mark.kind === kind ? [{ name: member, field: mark.field ?? member }] : [],
+    );
+  return {
+    name: packageName,
+    classes: [
+      {
+        name,
+        stateFields: Object.keys(new target()),
+        functions: members.flatMap(methodOf),
+        getters: accessors("getter"),
+        setters: accessors("setter"),
+      },
+    ],
+  };
+}
+
+function methodOf([name, mark]: readonly [string, MemberMark]): readonly MethodMetadata[] {
+  if (mark.kind !== "method") return [];
+  const { stateless = false, readonly = false } = mark.options;
+  return [{ name, stateless, readonly }];
+}

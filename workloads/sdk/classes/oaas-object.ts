@@ -1,0 +1,141 @@
+// Base class of what authors write, and the proxy through which one object reaches another.
+import type { Later, When } from "./later.ts";
+import { ObjectRef } from "./object-ref.ts";
+import { parseEntry } from "./state.ts";
+import type { LogLevel, World } from "./world.ts";
+
+/** What an object is given for the time of one call. */
+export interface Binding {
+  readonly ref: ObjectRef;
+  readonly world: World;
+  /** What is written with the state; undefined where there is none. */
+  readonly later: Later | undefined;
+}
+
+const bindings = new WeakMap<object, Binding>();
+
+/** Gives an object its name and what it reaches. */
+export function bind(object: object, binding: Binding): void {
+  bindings.set(object, binding);
+}
+
+function bindingOf(object: object): Binding {
+  const binding = bindings.get(object);
+  if (binding === undefined) {
+    throw new Error("ref, object() and log() are there in methods, not in the constructor");
+  }
+  return binding;
+}
+
+/**
+ * An object whose own fields are its durable state. A field is declared with its initial value; the
+ * value is JSON, and each field is one entry of the object.
+ */
+export class OaaSObject {
+  /** The name of this object. */
+  get ref(): ObjectRef {
+    return bindingOf(this).ref;
+  }
+
+  /** Another object, by its name or the text of it. */
+  object(ref: ObjectRef | string): ObjectProxy {
+    const { world, later } = bindingOf(this);
+    return new ObjectProxy(typeof ref === "string" ? ObjectRef.parse(ref) : ref, world, later);
+  }
+
+  /**
+   * Has a method of this object called at a time, also if nobody is there until then. It is set
+   * with the state when the running method ends; a new one for the same method replaces it.
+   */
+  setAlarm(method: string, when: When, payload?: unknown): void {
+    this.#later("setAlarm").setAlarm(this.ref, method, payload, when);
+  }
+
+  /** Takes the alarm of a method back. */
+  cancelAlarm(method: string): void {
+    this.#later("cancelAlarm").cancelAlarm(method);
+  }
+
+  #later(name: string): Later {
+    const { later } = bindingOf(this);
+    if (later !== undefined) return later;
+    throw new Error(`${name} is written with the state, and a stateless method has none`);
+  }
+
+  /** Writes a line to the log of the function, with this object's name. */
+  log(level: LogLevel, message: string): void {
+    const { ref, world } = bindingOf(this);
+    world.log(level, message, ref);
+  }
+}
+
+/** Reads, writes and calls another object. A value is JSON; the raw forms take bytes. */
+export class ObjectProxy {
+  readonly ref: ObjectRef;
+  readonly #world: World;
+  readonly #later: Later | undefined;
+
+  /** With `later` what is sent waits there for the end of the method that sends. */
+  constructor(ref: ObjectRef, world: World, later?: Later) {
+    this.ref = ref;
+    this.#world = world;
+    this.#later = later;
+  }
+
+  /** The value of an entry; undefined if there is none. */
+  async get(key: string): Promise<unknown> {
+    const bytes = await this.getRaw(key);
+    return bytes === undefined ? undefined : parseEntry(key, bytes);
+  }
+
+  async getRaw(key: string): Promise<Uint8Array | undefined> {
+    return (await this.#world.read(this.ref))?.entries.get(key);
+  }
+
+  /** Entries of one version of the object, by name. */
+  async getMany(...keys: readonly string[]): Promise<Readonly<Record<string, unknown>>> {
+    const all = await this.getAll();
+    return Object.fromEntries(keys.map((key) => [key, all[key]]));
+  }
+
+  async getAll(): Promise<Readonly<Record<string, unknown>>> {
+    const entries = (await this.#world.read(this.ref))?.entries ?? new Map<string, Uint8Array>();
+    return Object.fromEntries([...entries].map(([key, bytes]) => [key, parseEntry(key, bytes)]));
+  }
+
+  async set(key: string, value: unknown): Promise<void> {
+    await this.setMany({ [key]: value });
+  }
+
+  async setRaw(key: string, value: Uint8Array): Promise<void> {
+    await this.#world.write(this.ref, { set: { [key]: value } });
+  }
+
+  /** Writes these entries in one step. */
+  async setMany(values: Readonly<Record<string, unknown>>): Promise<void> {
+    const set = Object.fromEntries(
+      Object.entries(values).map(([key, value]) => [key, JSON.stringify(value ?? null)]),
+    );
+    await this.#world.write(this.ref, { set });
+  }
+
+  async delete(): Promise<void> {
+    await this.#world.delete(this.ref);
+  }
+
+  /** Calls a method and waits for its answer. It happens once, however often it has to be sent. */
+  async invoke(name: string, payload?: unknown): Promise<unknown> {
+    return await this.#world.invoke(this.ref, name, payload);
+  }
+
+  /**
+   * Has a method called and does not wait for it. From a method with state the call is written with
+   * that state when the method ends, so that both happen or neither does; `when` delays it.
+   */
+  async send(name: string, payload?: unknown, when?: When): Promise<void> {
+    if (this.#later !== undefined) this.#later.send(this.ref, name, payload, when);
+    else if (when === undefined) await this.#world.send(this.ref, name, payload);
+    else
+      throw new Error("a delayed call is written with the state, and a stateless method has none");
+  }
+}
