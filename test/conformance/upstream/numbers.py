@@ -7,7 +7,6 @@ Answers are one line each. Entries are texts by number.
 
 import json
 import sys
-import threading
 
 from oprc_py import (
     InvocationResponse,
@@ -50,7 +49,8 @@ def do(engine, request):
 def main():
     engine = OaasEngine()
     port = int(sys.argv[1])
-    threading.Thread(target=engine.serve_grpc_server, args=(port, Functions()), daemon=True).start()
+    # Returns once the server's task is started. Until then the engine refuses every other call.
+    engine.serve_grpc_server(port, Functions())
     print(json.dumps("ready"), flush=True)
     for line in sys.stdin:
         try:
