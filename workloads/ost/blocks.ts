@@ -1,4 +1,5 @@
 // Checksums of blocks. An entry is XXH3 of the block XOR that of a zero block (layout.ts).
+import { xxh3Blocks } from "#workloads/platform/hash/blocks.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { BLOCK_BYTES, ZERO_BLOCK_HASH } from "./layout.ts";
@@ -10,10 +11,9 @@ export function sumOf(block: Uint8Array): bigint {
 
 /** Writes the entries of the whole blocks in `data` to `sums` from `index` on. */
 export function sumBlocks(data: Uint8Array, sums: BigUint64Array, index: number): void {
-  const count = data.byteLength / BLOCK_BYTES;
-  for (let i = 0; i < count; i++) {
-    sums[index + i] = sumOf(data.subarray(i * BLOCK_BYTES, (i + 1) * BLOCK_BYTES));
-  }
+  xxh3Blocks(data, BLOCK_BYTES, (hash, i) => {
+    sums[index + i] = hash ^ ZERO_BLOCK_HASH;
+  });
 }
 
 /** Which of the whole blocks in `data` do not match their entries from `index` on. */
@@ -23,10 +23,8 @@ export function mismatches(
   index: number,
 ): readonly number[] {
   const wrong: number[] = [];
-  const count = data.byteLength / BLOCK_BYTES;
-  for (let i = 0; i < count; i++) {
-    const block = data.subarray(i * BLOCK_BYTES, (i + 1) * BLOCK_BYTES);
-    if (sumOf(block) !== sums[index + i]) wrong.push(index + i);
-  }
+  xxh3Blocks(data, BLOCK_BYTES, (hash, i) => {
+    if ((hash ^ ZERO_BLOCK_HASH) !== sums[index + i]) wrong.push(index + i);
+  });
   return wrong;
 }

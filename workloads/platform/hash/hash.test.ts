@@ -1,8 +1,9 @@
 import { describe, expect, it } from "@jest/globals";
 
+import { xxh3Blocks } from "./blocks.ts";
 import { xxh3 } from "./index.ts";
 
-// The vectors of the published protocol (reference A.3).
+// The vectors of the published protocol.
 const vectors: readonly { name: string; given: Uint8Array; want: bigint }[] = [
   { name: "nothing", given: new Uint8Array(0), want: 0x2d06800538d394c2n },
   { name: "abcd", given: Buffer.from("abcd"), want: 0x6497a96f53a89890n },
@@ -18,4 +19,20 @@ describe("xxh3", () => {
   it("reads only the view it is given", () => {
     expect(xxh3(Buffer.from("xxpingxx").subarray(2, 6))).toBe(0x03400e82594d193an);
   });
+});
+
+describe("xxh3Blocks", () => {
+  it.each([0, 1, 4096, 3 * 4096 + 5, 8 << 20])(
+    "agrees with xxh3 on a view of %d bytes",
+    (length) => {
+      const words = new Uint32Array(3 << 20).map((_, index) => index);
+      const data = new Uint8Array(words.buffer, 3, length);
+      const found: bigint[] = [];
+      xxh3Blocks(data, 4096, (hash, index) => (found[index] = hash));
+      const want = Array.from({ length: Math.ceil(length / 4096) }, (_, index) =>
+        xxh3(data.subarray(index * 4096, (index + 1) * 4096)),
+      );
+      expect(found).toEqual(want);
+    },
+  );
 });

@@ -1,0 +1,38 @@
+// XXH3 of many small blocks. The addon allocates a Buffer for every hash, which costs several times
+// as much as hashing 4 KiB. So this calls xxHash's own C function in the addon's library, by koffi.
+// It is not part of index.ts, so that images without checksums at rest need no koffi.
+import { readFileSync } from "node:fs";
+
+import koffi from "koffi";
+
+import { xxh3 } from "./index.ts";
+
+/** koffi answers a number where the value fits one. */
+type HashAt = (address: number, lengthBytes: number) => number | bigint;
+
+/** Undefined on other systems than Linux, where the addon's functions are used. */
+function bind(): HashAt | undefined {
+  if (process.platform !== "linux") return undefined;
+  const maps = readFileSync("/proc/self/maps", "utf8");
+  const library = / (\/.*\/xxhash-addon\/.*\.node)$/m.exec(maps)?.[1];
+  if (library === undefined) return undefined;
+  // On x86 the dispatching form chooses the widest vector instructions of the processor.
+  const name = process.arch === "x64" ? "XXH3_64bits_dispatch" : "XXH3_64bits";
+  return koffi.load(library).func(`uint64_t ${name}(uintptr_t data, size_t length)`);
+}
+
+const hashAt = bind();
+
+/** Calls `take` with {@link xxh3} of each block of `data`, in order; the last block may be short. */
+export function xxh3Blocks(
+  data: Uint8Array,
+  blockBytes: number,
+  take: (hash: bigint, index: number) => void,
+): void {
+  const address = Number(koffi.address(data));
+  for (let at = 0, index = 0; at < data.byteLength; at += blockBytes, index++) {
+    const lengthBytes = Math.min(blockBytes, data.byteLength - at);
+    const hash = hashAt?.(address + at, lengthBytes) ?? xxh3(data.subarray(at, at + lengthBytes));
+    take(BigInt(hash), index);
+  }
+}
