@@ -263,6 +263,10 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+                incarnation:
+                  description: Identity of the disk, drawn when it was formatted.
+                  type: string
+                  maxLength: 64
                 lastErrors:
                   description: The latest errors of the disk, newest first.
                   type: array

@@ -50,6 +50,11 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 260
+                      disk:
+                        description: "The disk that holds it: status.incarnation of the OstTarget. Absent until the operator
+                          records it."
+                        type: string
+                        maxLength: 64
                       retiring:
                         description: "True: it is removed once there are enough others. Default false."
                         type: boolean

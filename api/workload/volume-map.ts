@@ -36,6 +36,8 @@ export type WantedChange =
   | { readonly kind: "retire"; readonly target: string; readonly isWanted?: boolean }
   /** The target listens elsewhere. */
   | { readonly kind: "move"; readonly copy: CopyPlace }
+  /** The target serves this disk. A copy that was on another disk is lost. */
+  | { readonly kind: "disk"; readonly target: string; readonly disk: string }
   /** The object of a copy that is out and retiring is released, or its disk is gone. */
   | { readonly kind: "forget"; readonly target: string }
   /** Of a volume that has lost the copies with its last writes: this one counts from now on. */
@@ -161,6 +163,8 @@ function changeWanted(spec: RawstorMapSpec, change: WantedChange): MapOutcome {
         ...copy,
         address: change.copy.address,
       }));
+    case "disk":
+      return recordDisk(spec, change.target, change.disk);
     case "forget":
       return forget(spec, change.target);
     case "promote":
@@ -255,7 +259,8 @@ function moveState(
   if (copy?.state !== from) {
     return refused("NoCopy", `the copy on ${target} is ${copy?.state ?? "not there"}, not ${from}`);
   }
-  return update(spec, target, (one) => ({ ...one, state: to }));
+  // A copy is filled on the disk that its target serves now, which the operator records again.
+  return update(spec, target, ({ disk: _, ...one }) => ({ ...one, state: to }));
 }
 
 function nextEpoch(outcome: MapOutcome): MapOutcome {
@@ -304,6 +309,18 @@ function leaveOut(spec: RawstorMapSpec, target: string): MapOutcome {
   }
   if (copy?.state === "Out") return same;
   return nextEpoch(update(spec, target, (one) => ({ ...one, state: "Out" })));
+}
+
+/**
+ * A lost copy keeps the record of its old disk while it cannot be left out: if it is the last one,
+ * or if a client holds the lease and so decides which copies are current.
+ */
+function recordDisk(spec: RawstorMapSpec, target: string, disk: string): MapOutcome {
+  const copy = find(spec, target);
+  if (copy?.state !== "Current" || spec.epoch === 0 || copy.disk === disk) return same;
+  if (copy.disk === undefined) return update(spec, target, (one) => ({ ...one, disk }));
+  if (spec.lease !== undefined || copiesIn(spec, "Current").length === 1) return same;
+  return leaveOut(spec, target);
 }
 
 /** The copies and the size are those of the newer epoch; all else is the user's and stays. */

@@ -87,6 +87,7 @@ describe("a target that serves", () => {
     const { fields, kstatus, one } = seenBy(serving());
     expect(kstatus).toBe("Current");
     expect(fields).toEqual({
+      incarnation: "33333333-3333-4333-8333-333333333333",
       address: "10.96.0.7:7777",
       capacity: { totalBytes: 1000, usedBytes: 100, availableBytes: 900 },
       objects: 1,

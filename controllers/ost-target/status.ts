@@ -107,12 +107,13 @@ function availableBytes({ availableBytes, capacityBytes, usedBytes }: OstStatus)
   return Math.max(0, Math.min(availableBytes, capacityBytes - usedBytes));
 }
 
-function fieldsOf(observed: Observed): TargetFields {
+function fieldsOf(observed: Observed, { record }: TargetPlan): TargetFields {
   const status = observed.seen.kind === "known" ? observed.seen.status : undefined;
   const topology = present(effectiveTopology(observed.target.spec, observed.nodeLabels ?? {}));
   const { clusterIp } = observed;
   return present({
     address: clusterIp === undefined ? undefined : `${clusterIp}:${ostPorts.protocol}`,
+    incarnation: record.incarnation,
     capacity:
       status === undefined
         ? undefined
@@ -165,7 +166,7 @@ export function computeStatus(
   const disk = diskHealthy(observed, plan);
   const summary = ready(observed, disk);
   return {
-    fields: fieldsOf(observed),
+    fields: fieldsOf(observed, plan),
     conditions: [
       summary,
       disk,

@@ -60,6 +60,7 @@ function placeOf(target: Live<OstTarget>, promised: ReadonlyMap<string, number>)
   return {
     target: metadata.name,
     address: status?.address,
+    disk: status?.incarnation,
     labels: metadata.labels ?? {},
     host: spec.nodeName,
     rack: status?.topology?.rack,
@@ -121,6 +122,7 @@ export function targetMatters(target: Live<OstTarget>, before: Live<OstTarget>):
       deletionTimestamp,
       spec,
       status?.address,
+      status?.incarnation,
       status?.topology,
       ready,
     ]);

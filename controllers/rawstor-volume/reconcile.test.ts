@@ -77,6 +77,13 @@ class World {
     this.server.userPatch(OST_TARGET, { namespace: "", name }, { status }, "status", "ost");
   }
 
+  /** The target serves the disk of this incarnation. */
+  async disk(name: string, incarnation: string): Promise<void> {
+    const status = { incarnation };
+    this.server.userPatch(OST_TARGET, { namespace: "", name }, { status }, "status", "ost");
+    await this.clock.advance(5_000);
+  }
+
   volume(spec: Partial<RawstorVolume["spec"]>, name = "v"): void {
     this.server.userApply(RAWSTOR_VOLUME, {
       apiVersion: "rawstor.io/v1alpha1",
@@ -249,6 +256,61 @@ it("a copy moves away from a target that is drained, and the target is let go la
   await world.change({ kind: "synced", holder: "h", target: third });
   await world.clock.advance(5_000);
   expect(states()).toEqual([`${first} Current retiring`, `${second} Current`, `${third} Current`]);
+});
+
+it("a drain tells why it waits, and how far it is", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  world.target("a", 10 * GIB, { maintenance: "Drain" });
+  await world.clock.advance(5_000);
+  expect(world.message("Reconciling")).toContain("a copy cannot leave its target: 1 more host");
+  world.target("ccc", 10 * GIB);
+  await world.clock.advance(40_000);
+  await world.change({ kind: "open", holder: "h", node: "n" });
+  const id = { namespace: "", name: world.map().metadata.name ?? "" };
+  const status = { work: { totalBytes: 4, doneBytes: 1 } };
+  world.server.userPatch(RAWSTOR_MAP, id, { status }, "status", "mds");
+  await world.change({ kind: "join", holder: "h", target: "ccc" });
+  expect(world.message("Reconciling")).toBe("a copy is being made on ccc");
+  expect(world.seen().status?.rebuild?.ratio).toBe("0.25");
+  expect(world.seen().conditions).toContain("Redundant=True Available");
+});
+
+it("an unused volume is not redundant while one of its targets is down", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  world.target("a", 10 * GIB, {}, false);
+  await world.clock.advance(5_000);
+  expect(world.seen().conditions).toContain("Redundant=False Degraded");
+  expect(world.message("Redundant")).toBe("1 of 2 copies are current; a is unavailable");
+  expect(world.seen().status?.redundancy).toEqual({ whole: 0, degraded: 1, lost: 0 });
+});
+
+it("a copy on a replaced disk does not count until it is filled again", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  const copy = () => world.map().spec.copies.find(({ target }) => target === "a");
+  await world.disk("a", "first");
+  await world.change({ kind: "open", holder: "h", node: "n" });
+  await world.disk("a", "second");
+  expect(copy()).toMatchObject({ state: "Current", disk: "first" });
+  expect(world.seen().conditions).toContain("Redundant=False Degraded");
+  await world.change({ kind: "close", holder: "h" });
+  expect(copy()?.state).toBe("Out");
+  await world.change({ kind: "open", holder: "r", node: "n", isBackground: true });
+  await world.change({ kind: "join", holder: "r", target: "a" });
+  await world.change({ kind: "synced", holder: "r", target: "a" });
+  expect(copy()).toMatchObject({ state: "Current", disk: "second" });
+  expect(world.seen().conditions).toContain("Redundant=True Available");
+});
+
+it("a volume is lost when the disks of all its copies are replaced", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  for (const incarnation of ["first", "second"]) {
+    for (const name of ["a", "bb"]) await world.disk(name, incarnation);
+  }
+  expect(world.seen().conditions).toContain("Ready=False Lost");
 });
 
 it("a copy whose target is away too long is made elsewhere, if there is a place", async () => {

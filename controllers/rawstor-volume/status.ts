@@ -1,7 +1,7 @@
 // Status of a volume from its map.
 import { ANNOTATIONS, conditions, REASONS } from "#api/meta/index.ts";
 import type { ConditionDraft } from "#api/meta/index.ts";
-import type { RawstorMapSpec, RawstorVolumeStatus } from "#api/rawstor/v1alpha1/index.ts";
+import type { MapCopy, RawstorMapSpec, RawstorVolumeStatus } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
 import { present } from "#controllers/objects/index.ts";
 
@@ -20,7 +20,7 @@ export function computeStatus(
 ): { readonly fields: VolumeFields; readonly conditions: readonly ConditionDraft[] } {
   const { map } = observed;
   const allocated = allocatedWord(map, plan);
-  const redundant = redundantWord(map, plan.shortage);
+  const redundant = redundantWord(observed, plan.shortage);
   const ready = readyWord(observed, allocated);
   return {
     fields: fieldsOf(observed),
@@ -28,16 +28,16 @@ export function computeStatus(
       { type: conditions.READY, ...ready },
       { type: conditions.ALLOCATED, ...allocated },
       { type: conditions.REDUNDANT, ...redundant },
-      ...progress(map, ready, redundant),
+      ...progress(map, ready, redundant, plan.shortage),
     ],
   };
 }
 
-function fieldsOf({ volume, map }: Observed): VolumeFields {
+function fieldsOf({ volume, map, places }: Observed): VolumeFields {
   if (map === undefined) return {};
   const { copies, sizeBytes, lease, policy, epoch } = map.spec;
   const { totalBytes, doneBytes } = map.status?.work ?? {};
-  const current = epoch === 0 ? 0 : copiesIn(map.spec, "Current").length;
+  const current = epoch === 0 ? 0 : servedCopies({ places }, map).length;
   const isWhole = current >= policy.copies;
   return present({
     volumeId: volumeIdOf(volume),
@@ -52,7 +52,7 @@ function fieldsOf({ volume, map }: Observed): VolumeFields {
     },
     node: lease?.background === true ? undefined : lease?.node,
     rebuild:
-      totalBytes === undefined || isWhole
+      totalBytes === undefined || copiesIn(map.spec, "Syncing").length === 0
         ? undefined
         : { totalBytes, doneBytes: doneBytes ?? 0, ratio: ratioOf(doneBytes ?? 0, totalBytes) },
   });
@@ -88,18 +88,20 @@ function allocatedWord(map: ObservedMap | undefined, { trouble }: VolumePlan): W
   };
 }
 
-function redundantWord(map: ObservedMap | undefined, shortage: string | undefined): Word {
+function redundantWord({ map, places }: Observed, shortage: string | undefined): Word {
   if (map === undefined || map.spec.epoch === 0) {
     return { status: "False", reason: REASONS.Pending, message: "it is not allocated yet" };
   }
   const { spec, status } = map;
-  const count = copiesIn(spec, "Current").length;
+  // The map alone does not tell: a copy is left out only when a client misses it.
+  const served = servedCopies({ places }, map);
+  const count = served.length;
   const message = `${count} of ${spec.policy.copies} copies are current`;
   if (count >= spec.policy.copies) {
     return { status: "True", reason: REASONS.Available, message };
   }
   const isSyncing = copiesIn(spec, "Syncing").length > 0;
-  const why = shortage ?? status?.work?.trouble ?? staleText(spec);
+  const why = shortage ?? status?.work?.trouble ?? staleText(spec, served);
   return {
     status: "False",
     reason: isSyncing ? REASONS.Resyncing : REASONS.Degraded,
@@ -107,10 +109,12 @@ function redundantWord(map: ObservedMap | undefined, shortage: string | undefine
   };
 }
 
-function staleText({ copies }: RawstorMapSpec): string {
+const STALE_TEXTS = { Current: "is unavailable", Syncing: "is syncing", Out: "is out of date" };
+
+function staleText({ copies }: RawstorMapSpec, served: readonly MapCopy[]): string {
   return copies
-    .filter(({ state }) => state !== "Current")
-    .map(({ target, state }) => `${target} ${state === "Out" ? "is out of date" : "is syncing"}`)
+    .filter((copy) => !served.includes(copy))
+    .map(({ target, state }) => `${target} ${STALE_TEXTS[state]}`)
     .join(", ");
 }
 
@@ -145,11 +149,21 @@ function progress(
   map: ObservedMap | undefined,
   ready: Word,
   redundant: Word,
+  shortage: string | undefined,
 ): readonly ConditionDraft[] {
   const type = conditions.RECONCILING;
   if (ready.status !== "True") return [{ type, ...ready, status: "True" }];
   if (redundant.status !== "True") return [{ type, ...redundant, status: "True" }];
-  const { growToBytes } = map?.spec ?? {};
+  const { growToBytes, copies = [] } = map?.spec ?? {};
+  const coming = copies.find(({ state, retiring }) => state !== "Current" && retiring !== true);
+  if (coming !== undefined) {
+    const message = `a copy is being made on ${coming.target}`;
+    return [{ type, status: "True", reason: REASONS.Resyncing, message }];
+  }
+  if (shortage !== undefined && growToBytes === undefined) {
+    const message = `a copy cannot leave its target: ${shortage}`;
+    return [{ type, status: "True", reason: REASONS.Unschedulable, message }];
+  }
   if (growToBytes === undefined) return [];
   const why = map?.status?.work?.trouble;
   const message = `it grows to ${growToBytes} bytes${why === undefined ? "" : `: ${why}`}`;

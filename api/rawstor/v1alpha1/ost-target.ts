@@ -150,6 +150,12 @@ export interface OstTargetStatus extends StatusBase {
    * @maxLength 64
    */
   readonly address?: string;
+  /**
+   * Identity of the disk, drawn when it was formatted.
+   *
+   * @maxLength 64
+   */
+  readonly incarnation?: string;
   /** Size and use of the disk. */
   readonly capacity?: TargetCapacity;
   /** Objects on it. */

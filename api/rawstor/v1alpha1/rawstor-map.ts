@@ -91,6 +91,12 @@ export interface MapCopy {
    * @maxLength 260
    */
   readonly address: string;
+  /**
+   * The disk that holds it: status.incarnation of the OstTarget. Absent until the operator records it.
+   *
+   * @maxLength 64
+   */
+  readonly disk?: string;
   /** Whether it has every write. */
   readonly state: CopyState;
   /** True: it is removed once there are enough others. Default false. */

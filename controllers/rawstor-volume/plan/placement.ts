@@ -12,6 +12,8 @@ export interface Place {
   readonly target: string;
   /** host:port; undefined until its Service has one. */
   readonly address: string | undefined;
+  /** Incarnation of its disk; undefined until the disk is formatted. */
+  readonly disk?: string | undefined;
   readonly labels: Readonly<Record<string, string>>;
   readonly host: string;
   readonly rack: string | undefined;

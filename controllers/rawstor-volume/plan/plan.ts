@@ -14,7 +14,7 @@ import type {
 } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import type { MakingChange, WantedChange } from "#api/workload/volume-map.ts";
-import { copiesIn, newMap } from "#api/workload/volume-map.ts";
+import { changeMap, copiesIn, newMap } from "#api/workload/volume-map.ts";
 import { parseQuantity } from "#controllers/objects/index.ts";
 
 import type { Place } from "./placement.ts";
@@ -117,14 +117,15 @@ export function plan(observed: Observed, now: Date, defaults: VolumeDefaults): V
   return { calls, ...(moves.shortage === undefined ? {} : { shortage: moves.shortage }) };
 }
 
-/** Current copies on targets that serve. */
+/** Current copies on targets that serve the disk of the copy. */
 export function servedCopies(
   { places }: Pick<Observed, "places">,
   { spec }: Pick<ObservedMap, "spec">,
 ): readonly MapCopy[] {
-  return copiesIn(spec, "Current").filter(({ target }) => {
+  return copiesIn(spec, "Current").filter(({ target, disk }) => {
     const found = places.find((one) => one.target === target);
-    return found !== undefined && found.downSinceMs === undefined;
+    if (found === undefined || found.downSinceMs !== undefined) return false;
+    return disk === undefined || disk === found.disk;
   });
 }
 
@@ -188,7 +189,10 @@ function changesOf(
   const toBytes = wantedBytes(volume);
   if (toBytes !== (spec.growToBytes ?? spec.sizeBytes)) wanted.push({ kind: "grow", toBytes });
   for (const { target, address } of spec.copies) {
-    const now = places.find((one) => one.target === target)?.address;
+    const { address: now, disk } = places.find((one) => one.target === target) ?? {};
+    if (disk !== undefined && changeMap(spec, { kind: "disk", target, disk }).kind === "changed") {
+      wanted.push({ kind: "disk", target, disk });
+    }
     if (now !== undefined && now !== address) {
       wanted.push({ kind: "move", copy: { target, address: now } });
     }

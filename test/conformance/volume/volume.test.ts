@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
 import { parseOstSettings } from "#api/workload/ost.ts";
 import { newMap } from "#api/workload/volume-map.ts";
+import { freePorts } from "#test/support/free-ports.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { addMds } from "#workloads/mds/services.ts";
@@ -48,6 +49,16 @@ class Disk {
     if (settings.kind !== "ok") throw new Error(JSON.stringify(settings));
     this.#running = await startOst(settings.config, silentLogger);
     this.port = this.#running.port;
+  }
+
+  /** As a target that is made again: another address, and the same disk or an empty one. */
+  async makeAgain(target: string, disk: "same" | "empty"): Promise<void> {
+    const [port = 0] = await freePorts(1);
+    await this.stop();
+    if (disk === "empty") await rm(this.#folder, { recursive: true });
+    this.port = port;
+    await this.start();
+    await store.change(ID, { kind: "move", copy: { target, address: `127.0.0.1:${port}` } });
   }
 
   async stop(): Promise<void> {
@@ -126,4 +137,19 @@ it("belongs to the last client that has opened it", async () => {
   expect(await second.read(0, 64 << 10)).toEqual(block(0));
   await first.close();
   await second.close();
+});
+
+it("follows targets to new addresses, and fills an empty disk while it is idle", async () => {
+  const volume = await open("a");
+  await volume.write(0, block(6));
+  await volume.flush();
+  const { epoch } = store.map.spec;
+  await disks.a.makeAgain("a", "same");
+  await disks.b.makeAgain("b", "empty");
+  // Left out, joined, filled: three epochs.
+  const isFilled = () => store.map.spec.epoch >= epoch + 3 && statesNow() === "Current,Current";
+  await waitUntil(isFilled, { what: "the empty disk to be filled", deadlineMs: 25_000 });
+  await disks.a.stop();
+  expect(await volume.read(0, 64 << 10)).toEqual(block(6));
+  await volume.close();
 });

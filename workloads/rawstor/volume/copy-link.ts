@@ -64,6 +64,7 @@ export class CopyLink {
   /** Writes that had been answered may be gone; cleared by the caller that deals with it. */
   hasLost = false;
   readonly #options: CopyLinkOptions;
+  #address: string;
   #connection: VolumeTarget | undefined;
   #connecting: Promise<VolumeTarget> | undefined;
   #object: TargetObject | undefined;
@@ -84,6 +85,14 @@ export class CopyLink {
   constructor(options: CopyLinkOptions) {
     this.target = options.target;
     this.#options = options;
+    this.#address = options.address;
+  }
+
+  /** The next connection goes to this address; false if that is no change. */
+  moveTo(address: string): boolean {
+    const isOther = address !== this.#address;
+    this.#address = address;
+    return isOther;
   }
 
   /** Whether the copy has every write that was answered, as far as this client knows. */
@@ -269,7 +278,8 @@ export class CopyLink {
 
   async #connect(): Promise<VolumeTarget> {
     this.#drop();
-    const { connect, address, volume, client } = this.#options;
+    const { connect, volume, client } = this.#options;
+    const address = this.#address;
     const connection = await connect({ address, volume, client, epoch: this.#epoch });
     if (this.#isClosed) {
       connection.close();

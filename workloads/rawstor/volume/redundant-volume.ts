@@ -350,9 +350,23 @@ export class RedundantVolume implements BlockDevice {
     }
   }
 
+  /** A target that was made again listens elsewhere and may have an empty disk: it is asked at once. */
+  #followMoves(): void {
+    const { spec, links } = this.#membership;
+    for (const { target, address, state } of spec.copies) {
+      const link = links.get(target);
+      if (link?.moveTo(address) !== true || state !== "Current") continue;
+      link.flush().catch((cause: unknown) => {
+        if (!(cause instanceof CopyError)) throw cause;
+        if (links.get(target) === link) this.#onFailed(target, cause);
+      });
+    }
+  }
+
   async #keepUp(): Promise<void> {
     while (!this.#isClosed && !this.isFenced) {
       if (this.#isMapNews) await this.#refresh();
+      this.#followMoves();
       if (!this.isFenced && (await this.#upkeep.step())) continue;
       await pause(this.#options.time, UPKEEP_MS);
     }
