@@ -3480,6 +3480,32 @@ spec:
                   format: int64
                   minimum: -1
                   maximum: 9007199254740991
+                problems:
+                  description: Fields of the spec that block reconciliation. The owner reports them under its own
+                    paths.
+                  type: array
+                  items:
+                    description: A field of the spec that keeps the object from being reconciled.
+                    type: object
+                    properties:
+                      message:
+                        description: Description of the problem, without the path.
+                        type: string
+                        maxLength: 2048
+                      path:
+                        description: Path of the field, such as spec.functions[0].scale.
+                        type: string
+                        maxLength: 512
+                      reason:
+                        description: Kind of problem, such as Invalid, Unsupported or NotFound.
+                        type: string
+                        maxLength: 128
+                    required:
+                      - message
+                      - path
+                      - reason
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
                 template:
                   description: The template in use.
                   type: string

@@ -17,6 +17,7 @@ export type {
   DecimalString,
   DnsLabel,
   DnsName,
+  FieldProblem,
   Int32,
   Int64,
   KindId,

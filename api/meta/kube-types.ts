@@ -135,6 +135,28 @@ export type ConditionDraft = Pick<Condition, "type" | "status" | "reason" | "mes
 /** Whether a condition holds. */
 export type ConditionStatus = "True" | "False" | "Unknown";
 
+/** A field of the spec that keeps the object from being reconciled. */
+export interface FieldProblem {
+  /**
+   * Kind of problem, such as Invalid, Unsupported or NotFound.
+   *
+   * @maxLength 128
+   */
+  readonly reason: string;
+  /**
+   * Path of the field, such as spec.functions[0].scale.
+   *
+   * @maxLength 512
+   */
+  readonly path: string;
+  /**
+   * Description of the problem, without the path.
+   *
+   * @maxLength 2048
+   */
+  readonly message: string;
+}
+
 /** What the status of every kind begins with. */
 export interface StatusBase {
   /**

@@ -286,7 +286,7 @@ describe("a runtime is refused", () => {
       message: "spec.class: p.A is claimed by ClassRuntime other/first",
     },
   ])("$name", ({ observed, reason, message }) => {
-    expect(plan(observed).halt).toEqual({ kind: "refused", reason, message });
+    expect(plan(observed).halt).toMatchObject({ kind: "refused", reason, message });
   });
 });
 
@@ -297,6 +297,9 @@ describe("a runtime waits", () => {
       kind: "held",
       reason: "NotFound",
       message: "spec.environment: there is no Environment nope",
+      problems: [
+        { reason: "NotFound", path: "spec.environment", message: "there is no Environment nope" },
+      ],
     });
   });
 

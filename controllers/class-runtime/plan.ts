@@ -25,6 +25,7 @@ import {
 import { FUNCTION_PORTS } from "#api/workload/function.ts";
 import type { Halt, Problem } from "#controllers/objects/index.ts";
 import {
+  haltAt,
   invalid,
   KNATIVE_UNSUPPORTED,
   refusalOf,
@@ -173,24 +174,22 @@ function haltOf(observed: ObservedRuntime, template: Template): RuntimePlan["hal
   const refusal = refusalOf([...problemsOf(observed, template), ...unsupportedValues(spec)]);
   if (refusal !== undefined) return { kind: "refused", ...refusal };
   if (observed.claimedBy !== undefined) {
-    return {
-      kind: "refused",
+    return haltAt("refused", {
       reason: REASONS.ClassNameConflict,
-      message: `spec.class: ${spec.class} is claimed by ClassRuntime ${observed.claimedBy}`,
-    };
+      path: "spec.class",
+      message: `${spec.class} is claimed by ClassRuntime ${observed.claimedBy}`,
+    });
   }
   if (observed.environment.kind === "missing") {
     const { environment } = effectiveClassRuntime(spec);
-    return {
-      kind: "held",
+    return haltAt("held", {
       reason: REASONS.NotFound,
-      message: `spec.environment: there is no Environment ${environment}`,
-    };
+      path: "spec.environment",
+      message: `there is no Environment ${environment}`,
+    });
   }
   const missing = missingSource(spec.functions ?? [], observed.sources);
-  if (missing !== undefined) {
-    return { kind: "held", reason: REASONS.NotFound, message: missing };
-  }
+  if (missing !== undefined) return haltAt("held", missing);
   if (spec.suspend === true) {
     return { kind: "held", reason: REASONS.Suspended, message: "spec.suspend is set" };
   }

@@ -4,7 +4,7 @@ import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 import { ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_ADDRESS_SELECTOR } from "#api/workload/class-address.ts";
-import { tellOrigins } from "#controllers/objects/index.ts";
+import { refusalAtOrigins } from "#controllers/objects/index.ts";
 import type { AnyController, ChildKind } from "#controllers/runtime/index.ts";
 import { defineController, index, KINDS, watch } from "#controllers/runtime/index.ts";
 
@@ -115,7 +115,7 @@ export function classRuntimeController(
     render: renderChildren,
     explain: (_observed, _plan, refusal) =>
       refusal.child?.kind === ODGM_COLLECTION.kind
-        ? { ...refusal, message: tellOrigins(refusal.message, COLLECTION_ORIGINS) }
+        ? refusalAtOrigins(refusal, COLLECTION_ORIGINS)
         : refusal,
     computeStatus,
     requeueAfterMs: (_observed, decided) =>

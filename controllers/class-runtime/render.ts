@@ -15,6 +15,7 @@ import { renderFunctionEnv } from "#api/workload/function.ts";
 import { dataServiceAddress } from "#api/workload/odgm-names.ts";
 import type { Rendered, RenderedHalt, RenderResult } from "#controllers/objects/index.ts";
 import {
+  haltAt,
   metadataOf,
   nonEmpty,
   nonEmptyMap,
@@ -57,8 +58,8 @@ export function render(
   const unserved = (observed.runtime.spec.functions ?? []).findIndex((fn) => fn.provision?.code);
   if (unserved !== -1 && defaults.runnerImage === undefined) {
     const path = `spec.functions[${unserved}].provision.code`;
-    const message = `${path}: the operator was started without --runner-image, which runs it`;
-    return { refused: { reason: REASONS.Unsupported, message } };
+    const message = "the operator was started without --runner-image, which runs it";
+    return renderHalt(haltAt("refused", { reason: REASONS.Unsupported, path, message }));
   }
   const functions = plan.functions.flatMap((fn) => renderFunction(observed, plan, fn, defaults));
   const data =

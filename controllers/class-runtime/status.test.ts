@@ -2,7 +2,6 @@ import { describe, expect, it } from "@jest/globals";
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 
 import type { ClassRuntime, ClassRuntimeSpec, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { tellOrigins } from "#controllers/objects/index.ts";
 import { computeConditions } from "#controllers/runtime/conditions/conditions.ts";
 import { computeKstatus } from "#controllers/runtime/conditions/kstatus.ts";
 import type { Outcome } from "#controllers/runtime/index.ts";
@@ -11,7 +10,6 @@ import { plan } from "./plan.ts";
 import type { ObservedRuntime } from "./plan.ts";
 import { functionChildName } from "./render/names.ts";
 import { computeStatus } from "./status.ts";
-import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
 
 const applied: Outcome = {
   kind: "applied",
@@ -181,18 +179,18 @@ describe("conditions of a ClassRuntime", () => {
     expect(judged.messages["Ready"]).toBe(`function f: ${message}`);
   });
 
-  it("the data is not ready: its reason, with this object's paths", () => {
+  it("the data is not ready: its reason and message", () => {
     const bad = collection([
       {
         type: "DataReady",
         status: "False",
         reason: "StorageFull",
-        message: "spec.storage.size is used up",
+        message: "the disk of member 0 is full",
       },
     ]);
     const judged = judge({ ready: deployment(2), data: bad });
     expect(judged.conditions).toMatchObject({ Ready: "False StorageFull" });
-    expect(judged.messages["DataReady"]).toBe("spec.collection.storage.size is used up");
+    expect(judged.messages["DataReady"]).toBe("the disk of member 0 is full");
   });
 
   it("data that has served comes before functions, and both are told", () => {
@@ -345,17 +343,31 @@ describe("the accepted generation", () => {
 
 describe("paths of a collection become those of its runtime", () => {
   it.each([
-    ["spec.partitions: too many", "spec.collection.partitions: too many"],
-    ["spec.storage.class: immutable", "spec.collection.storage.class: immutable"],
-    ["spec.collection: immutable", "spec.class: immutable"],
-    ["spec.routes[2].url: bad", "spec.resolvedClass.functions[2].url: bad"],
-    ["spec.resolvedClass.keys: not served", "spec.resolvedClass.keys: not served"],
-    [
-      "[spec.nodes: a, spec.replicas: b]",
-      "[spec.collection.nodes: a, spec.collection.replicas: b]",
-    ],
-    ["nothing to translate", "nothing to translate"],
-  ])("%s", (given, want) => {
-    expect(tellOrigins(given, COLLECTION_ORIGINS)).toBe(want);
+    ["spec.partitions", "spec.collection.partitions"],
+    ["spec.storage.class", "spec.collection.storage.class"],
+    ["spec.collection", "spec.class"],
+    ["spec.routes[2].url", "spec.resolvedClass.functions[2].url"],
+    ["spec.resolvedClass.keys", "spec.resolvedClass.keys"],
+  ])("%s", (path, want) => {
+    // The user's value looks like a path, and must not be rewritten.
+    const problem = { reason: "Invalid", path, message: '"spec.nodes" is not allowed' };
+    const stalled = collection([
+      { type: "Stalled", status: "True", reason: "Invalid", message: "any wording" },
+    ]);
+    const judged = judge({
+      data: { ...stalled, status: { ...stalled.status, problems: [problem] } },
+    });
+    expect(judged.fields.problems).toEqual([{ ...problem, path: want }]);
+    expect(judged.messages["Stalled"]).toBe(
+      `OdgmCollection c: Invalid: ${want}: ${problem.message}`,
+    );
+  });
+
+  it("the fields of a refused Deployment are not listed as the runtime's", () => {
+    const why = { reason: "ChildRefused", message: "no" };
+    const child = { kind: "Deployment", name: "f", problems: [{ ...why, path: "spec.replicas" }] };
+    expect(
+      judge({}, { kind: "refused", refusal: { ...why, child } }).fields.problems,
+    ).toBeUndefined();
   });
 });

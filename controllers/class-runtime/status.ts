@@ -4,7 +4,7 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { conditions as types, LABELS, labelValue, REASONS } from "#api/meta/index.ts";
-import type { Condition, ConditionDraft } from "#api/meta/index.ts";
+import type { Condition, ConditionDraft, FieldProblem } from "#api/meta/index.ts";
 import type {
   ClassRuntimeStatus,
   CollectionSummary,
@@ -12,7 +12,16 @@ import type {
   OdgmCollection,
 } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { counted, nonEmpty, present, tellOrigins } from "#controllers/objects/index.ts";
+import type { FieldRefusal } from "#controllers/objects/index.ts";
+import {
+  atOrigins,
+  counted,
+  describeProblems,
+  nonEmpty,
+  present,
+  refusedFields,
+  statusProblems,
+} from "#controllers/objects/index.ts";
 
 import type { FunctionPlan, ObservedRuntime, RuntimePlan } from "./plan.ts";
 import { functionChildName } from "./render/names.ts";
@@ -31,9 +40,10 @@ export interface ClassRuntimeStatusDraft {
   readonly conditions: readonly ConditionDraft[];
 }
 
-/** How the pass went: only whether the whole desired set is in place matters here. */
+/** How the pass went, as far as it matters here. */
 export interface PassOutcome {
   readonly kind: "applied" | "refused" | "held" | "failed" | "finalizing";
+  readonly refusal?: FieldRefusal;
 }
 
 /** Computes the status. */
@@ -52,6 +62,7 @@ export function computeStatus(
         outcome.kind === "applied"
           ? (observed.runtime.metadata.generation ?? 0)
           : observed.runtime.status?.acceptedGeneration,
+      problems: statusProblems(problemsOf(observed, plan, outcome)),
       template: plan.template,
       templateReason: plan.templateReason,
       address: addressOf(observed)?.path,
@@ -183,7 +194,7 @@ function dataCondition(plan: RuntimePlan, collection: OdgmCollection | undefined
   if (seen === undefined) {
     return draft("False", REASONS.WaitingForData, "the collection has not reported yet");
   }
-  return draft(seen.status, seen.reason, tellOrigins(seen.message, COLLECTION_ORIGINS));
+  return draft(seen.status, seen.reason, seen.message);
 }
 
 /** The collection's condition, if it is about the present spec. */
@@ -287,10 +298,28 @@ function stalledBelow(
   const stalled = currentCondition(collection, types.STALLED);
   if (stalled?.status !== "True") return undefined;
   const name = collection.metadata.name ?? "";
-  const why = `${stalled.reason}: ${tellOrigins(stalled.message, COLLECTION_ORIGINS)}`;
+  const problems = problemsBelow(collection);
+  const why = problems.length === 0 ? stalled.message : describeProblems(problems);
   return {
     status: "True",
     reason: REASONS.ChildStalled,
-    message: `OdgmCollection ${name}: ${why}`,
+    message: `OdgmCollection ${name}: ${stalled.reason}: ${why}`,
   };
+}
+
+/** The fields that Ready is about: those of this runtime first, then those of its collection. */
+function problemsOf(
+  { collection }: ObservedRuntime,
+  { halt }: RuntimePlan,
+  { refusal }: PassOutcome,
+): readonly FieldProblem[] {
+  const own = refusal ?? halt;
+  if (own !== undefined) return refusedFields(own);
+  return collection === undefined ? [] : problemsBelow(collection);
+}
+
+/** The fields that stall the collection, with the paths of this runtime. */
+function problemsBelow(collection: OdgmCollection): readonly FieldProblem[] {
+  if (currentCondition(collection, types.STALLED)?.status !== "True") return [];
+  return atOrigins(collection.status?.problems ?? [], COLLECTION_ORIGINS);
 }

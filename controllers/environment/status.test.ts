@@ -121,7 +121,7 @@ describe("status of an Environment", () => {
   });
 
   it("refuses a template that is not served", () => {
-    expect(judge({ defaultTemplate: "Knative" }, []).rendered).toEqual({
+    expect(judge({ defaultTemplate: "Knative" }, []).rendered).toMatchObject({
       refused: {
         reason: "Unsupported",
         message:

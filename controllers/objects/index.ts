@@ -1,8 +1,8 @@
 // Public face: pure builders of Kubernetes objects, shared by all kinds.
 export { networkPolicy, service } from "./network.ts";
 export type { NetworkPolicyInput, PeerInput, PortInput, ServiceInput } from "./network.ts";
-export { tellOrigins } from "./field-origins.ts";
-export type { FieldOrigin } from "./field-origins.ts";
+export { atOrigins, refusalAtOrigins, refusedFields, statusProblems } from "./field-origins.ts";
+export type { FieldOrigin, FieldRefusal } from "./field-origins.ts";
 export { lastWords, oneLine } from "./one-line.ts";
 export { podTrouble, refusedPods } from "./pod-trouble.ts";
 export type { PodTrouble } from "./pod-trouble.ts";
@@ -21,6 +21,7 @@ export { probe } from "./probes.ts";
 export type { ProbePace, ProbeTarget } from "./probes.ts";
 export {
   counted,
+  describeProblems,
   enforcementProblems,
   invalid,
   KNATIVE_UNSUPPORTED,
@@ -37,7 +38,7 @@ export {
 export type { Problem } from "./problems.ts";
 export { canonicalQuantity, parseQuantity, sumQuantities } from "./quantity.ts";
 export type { ParsedQuantity } from "./quantity.ts";
-export { metadataOf, renderHalt, sortObjects } from "./rendered.ts";
+export { haltAt, metadataOf, renderHalt, sortObjects } from "./rendered.ts";
 export type { Halt, MetadataInput, Rendered, RenderedHalt, RenderResult } from "./rendered.ts";
 export { NONROOT_ID, restrictedContainerSecurity, restrictedPodSecurity } from "./security.ts";
 export { servedClassFields, servedFunctionFields } from "./served-fields.ts";

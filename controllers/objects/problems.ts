@@ -17,17 +17,16 @@ import {
   parseSchedule,
   provisionProtocol,
 } from "#api/oaas/v1alpha1/index.ts";
+import type { FieldProblem } from "#api/meta/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { conditionProblem } from "#api/workload/condition.ts";
 import { ENTRY_WANTED, entryValueOfJson } from "#api/workload/entry-values.ts";
 import { readFlow } from "#api/workload/flow/index.ts";
 
-/** A field at fault: its path in the user's document, and what is wrong in one sentence. */
-export interface Problem {
+/** A problem that validation finds in the user's document. */
+export interface Problem extends FieldProblem {
   /** Invalid: contradicts itself or what it refers to. Unsupported: legal, not served yet. */
   readonly reason: typeof REASONS.Invalid | typeof REASONS.Unsupported;
-  readonly path: string;
-  readonly message: string;
 }
 
 /** An {@link REASONS.Invalid} problem. */
@@ -45,24 +44,28 @@ export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-const TOLD_MAX = 20;
+const DESCRIBED_MAX = 20;
+
+/** One message for a list of problems: "path: message; path: message; and 3 more". */
+export function describeProblems(problems: readonly FieldProblem[]): string {
+  const parts = problems.slice(0, DESCRIBED_MAX).map(({ path, message }) => `${path}: ${message}`);
+  const rest = problems.length - parts.length;
+  return parts.join("; ") + (rest > 0 ? `; and ${rest} more` : "");
+}
 
 /**
  * One refusal out of all problems; undefined if there are none. Invalid wins over Unsupported: a
  * document that contradicts itself stays wrong when more is served. Nothing is left out silently.
  */
 export function refusalOf(
-  problems: readonly Problem[],
-): { readonly reason: string; readonly message: string } | undefined {
-  if (problems.length === 0) return undefined;
-  const invalidOnes = problems.filter((problem) => problem.reason === REASONS.Invalid);
-  const ordered = [...invalidOnes, ...problems.filter((p) => p.reason !== REASONS.Invalid)];
-  const told = ordered.slice(0, TOLD_MAX).map((p) => `${p.path}: ${p.message}`);
-  const rest = ordered.length - told.length;
-  return {
-    reason: invalidOnes.length > 0 ? REASONS.Invalid : REASONS.Unsupported,
-    message: told.join("; ") + (rest > 0 ? `; and ${rest} more` : ""),
-  };
+  found: readonly Problem[],
+):
+  | { readonly reason: string; readonly message: string; readonly problems: readonly Problem[] }
+  | undefined {
+  const isInvalid = ({ reason }: Problem): boolean => reason === REASONS.Invalid;
+  const problems = [...found.filter(isInvalid), ...found.filter((one) => !isInvalid(one))];
+  const [first] = problems;
+  return first && { reason: first.reason, message: describeProblems(problems), problems };
 }
 
 /** Why Knative is refused. */

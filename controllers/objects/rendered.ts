@@ -2,7 +2,10 @@
 // order in which a rendered set is written.
 import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 
+import type { FieldProblem } from "#api/meta/index.ts";
+
 import { compareText, nonEmptyMap, present } from "./present.ts";
+import { describeProblems } from "./problems.ts";
 
 /** A complete object: the three parts that Kubernetes' types leave optional are there. */
 export type Rendered<T = object> = T & {
@@ -16,6 +19,14 @@ export interface Halt {
   readonly kind: "refused" | "held";
   readonly reason: string;
   readonly message: string;
+  /** The fields that `message` is about. */
+  readonly problems?: readonly FieldProblem[];
+}
+
+/** A halt that one field causes. */
+export function haltAt(kind: Halt["kind"], problem: FieldProblem): Halt {
+  const problems = [problem];
+  return { kind, reason: problem.reason, message: describeProblems(problems), problems };
 }
 
 /** The desired set, or why nothing may be touched. */

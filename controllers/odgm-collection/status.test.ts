@@ -334,6 +334,13 @@ describe("status of", () => {
     expect(fields).not.toHaveProperty("bytes");
   });
 
+  it("lists the field that was refused, for its owner", () => {
+    const observed = observe({ spec: { replicas: 2 } });
+    const refusal = { reason: "Unsupported", path: "spec.replicas", message: "set 1" };
+    const { fields } = computeStatus(observed, plan(observed, now), { kind: "refused", refusal });
+    expect(fields.problems).toEqual([refusal]);
+  });
+
   it("counts nothing at rest and troubles nobody", () => {
     const observed = observe({ spec: { nodes: 0 }, pods: [], identity: formatted });
     const { fields } = computeStatus(observed, plan(observed, now));

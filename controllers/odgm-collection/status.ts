@@ -6,7 +6,14 @@ import type { ConditionDraft } from "#api/meta/index.ts";
 import type { OdgmCollectionStatus } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
-import { PROGRESS_DEADLINE_SECONDS, refusedPods } from "#controllers/objects/index.ts";
+import type { FieldRefusal } from "#controllers/objects/index.ts";
+import {
+  present,
+  PROGRESS_DEADLINE_SECONDS,
+  refusedFields,
+  refusedPods,
+  statusProblems,
+} from "#controllers/objects/index.ts";
 
 import type { GroupSeen } from "./plan/groups.ts";
 import { groupsTold } from "./plan/groups.ts";
@@ -243,7 +250,7 @@ function isWaitingInVain({ refusal }: Observed, reason: string, now: Date | unde
 export function computeStatus(
   observed: Observed,
   plan: CollectionPlan,
-  _outcome?: unknown,
+  outcome?: { readonly kind: string; readonly refusal?: FieldRefusal },
   now?: Date,
 ): { readonly fields: CollectionFields; readonly conditions: readonly ConditionDraft[] } {
   const { namespace, name } = observed.collection.metadata;
@@ -256,6 +263,7 @@ export function computeStatus(
   const selector = Object.entries(podSelector(name)).map(([key, value]) => `${key}=${value}`);
   return {
     fields: {
+      ...present({ problems: statusProblems(refusedFields(outcome?.refusal)) }),
       nodeCount: observed.pods.length,
       selector: selector.join(","),
       partitions: {

@@ -327,7 +327,7 @@ describe("edits", () => {
     { child: "odgmcollections", field: "spec.storage.size", want: "spec.classes[0].storage.size" },
   ])("what the API server refuses of $child is told at $want", async ({ child, field, want }) => {
     await ready();
-    const message = `${child} "x" is invalid: ${field}: Invalid value: it cannot be changed`;
+    const cause = { field, message: "Invalid value: it cannot be changed" };
     world.server.intercept = (request) =>
       request.method === "PATCH" &&
       request.path.includes(`/${child}/`) &&
@@ -341,7 +341,8 @@ describe("edits", () => {
               status: "Failure",
               reason: "Invalid",
               code: 422,
-              message,
+              message: `${child} "x" is invalid: ${field}: ${cause.message}`,
+              details: { causes: [cause] },
             },
           }
         : undefined;
@@ -520,7 +521,14 @@ describe("trouble below", () => {
       message: "spec.partitions: expansion is not served yet",
       lastTransitionTime: "2030-01-01T00:00:00Z",
     };
-    const status = { observedGeneration: collection.metadata.generation, conditions: [stalled] };
+    const problems = [
+      { reason: "Unsupported", path: "spec.partitions", message: "expansion is not served yet" },
+    ];
+    const status = {
+      observedGeneration: collection.metadata.generation,
+      conditions: [stalled],
+      problems,
+    };
     const collectionKey = key(collection.metadata.name);
     world.server.userPatch(COLLECTIONS, collectionKey, { status }, "status", "odgm");
     await world.settled();

@@ -118,7 +118,7 @@ describe("render", () => {
       held: { reason: "Suspended", message: "spec.suspend is set" },
     });
     const wrong = observe(withSpec({ classes: [] }));
-    expect(render(wrong, plan(wrong))).toEqual({
+    expect(render(wrong, plan(wrong))).toMatchObject({
       refused: {
         reason: "Invalid",
         message: "spec.deployments[0].class: there is no class quickstart.Counter",

@@ -3,7 +3,7 @@
 // document.
 
 import { conditions as types, LABELS, REASONS } from "#api/meta/index.ts";
-import type { Condition, ConditionDraft } from "#api/meta/index.ts";
+import type { Condition, ConditionDraft, FieldProblem } from "#api/meta/index.ts";
 import type {
   ClassRuntime,
   ClassStatus,
@@ -13,14 +13,20 @@ import type {
   ResourceRef,
 } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_RUNTIME, DEFAULT_ENVIRONMENT } from "#api/oaas/v1alpha1/index.ts";
-import { counted, nonEmpty, present } from "#controllers/objects/index.ts";
+import {
+  atOrigins,
+  counted,
+  describeProblems,
+  nonEmpty,
+  present,
+} from "#controllers/objects/index.ts";
 
 import type { PackagePlan } from "./plan.ts";
 import { availabilityText } from "./plan/data.ts";
 import type { DeploymentPlan, RuntimeTarget } from "./plan/deployments.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
 import { dependentsOf } from "./plan/observed.ts";
-import { tellRuntimeOrigins } from "./plan/field-origins.ts";
+import { runtimeOrigins } from "./plan/field-origins.ts";
 
 /** Status fields besides conditions and observedGeneration. */
 export type OPackageFields = Omit<OPackageStatus, "observedGeneration" | "conditions">;
@@ -181,7 +187,7 @@ function judgeRuntime(
   const runtime = observed.runtimes.find((one) => one.metadata.name === target.name);
   const tell = ({ reason, message }: Told): Told => {
     const where = `${plan.deployment.name} in ${target.place.name}`;
-    return { reason, message: `${where}: ${tellRuntimeOrigins(message, plan, target)}` };
+    return { reason, message: `${where}: ${message}` };
   };
   if (runtime === undefined) {
     return {
@@ -189,12 +195,11 @@ function judgeRuntime(
       trouble: tell({ reason: REASONS.Pending, message: "not created yet" }),
     };
   }
+  const problems = atOrigins(runtime.status?.problems ?? [], runtimeOrigins(plan, target));
   const ready = conditionOf(runtime, types.READY);
   const found = conditionOf(runtime, types.STALLED);
   if (found?.status === "True" && !ofPods.has(found.reason)) {
-    const isOwn = found.reason === REASONS.ChildStalled;
-    const message = isOwn ? found.message : `${found.reason}: ${found.message}`;
-    const told = tell({ reason: REASONS.ChildStalled, message });
+    const told = tell({ reason: REASONS.ChildStalled, message: whyStalled(found, problems) });
     return { condition: "Down", trouble: { ...told, stalled: told } };
   }
   if (ready === undefined) {
@@ -212,11 +217,31 @@ function judgeRuntime(
   return {
     condition: outage || down ? "Down" : "Deploying",
     trouble: {
-      ...tell(ready),
+      ...tell({ reason: ready.reason, message: whyNotReady(runtime, ready, problems) }),
       ...(outage ? { isOutage: true } : {}),
       ...(found?.status === "True" ? { stalled: tell(found) } : {}),
     },
   };
+}
+
+/** The root cause as "Reason: message". */
+function whyStalled({ reason, message }: Condition, problems: readonly FieldProblem[]): string {
+  const [first] = problems;
+  if (first !== undefined) return `${first.reason}: ${describeProblems(problems)}`;
+  return reason === REASONS.ChildStalled ? message : `${reason}: ${message}`;
+}
+
+/** The fields that the runtime waits for, if any, followed by its parts that are not ready. */
+function whyNotReady(
+  runtime: ClassRuntime,
+  ready: Condition,
+  problems: readonly FieldProblem[],
+): string {
+  if (problems[0]?.reason !== ready.reason) return ready.message;
+  const unready = [types.DATA_READY, types.FUNCTIONS_READY]
+    .flatMap((type) => conditionOf(runtime, type) ?? [])
+    .filter(({ status }) => status !== "True");
+  return [describeProblems(problems), ...unready.map(({ message }) => message)].join("; ");
 }
 
 /** Troubles of pods that a runtime tells as its own: told on by the same word. */

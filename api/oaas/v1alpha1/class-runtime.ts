@@ -5,6 +5,7 @@ import type {
   DecimalString,
   DnsLabel,
   DnsName,
+  FieldProblem,
   Int32,
   Int64,
   KubeResource,
@@ -172,6 +173,13 @@ export type Addon = "Odgm";
 
 /** Observed state. Conditions: Ready, FunctionsReady, DataReady, NfrObserved, NfrMet. */
 export interface ClassRuntimeStatus extends StatusBase {
+  /**
+   * Fields of the spec that block reconciliation. The owner reports them under its own paths.
+   *
+   * @maxItems 64
+   * @x-kubernetes-list-type atomic
+   */
+  readonly problems?: readonly FieldProblem[];
   /** The template in use. */
   readonly template?: Template;
   /**

@@ -2,6 +2,7 @@
 
 import type {
   DnsLabel,
+  FieldProblem,
   Int32,
   Int64,
   KubeResource,
@@ -243,6 +244,13 @@ export interface FunctionRoute {
 
 /** Observed state. Conditions: Ready, DataReady, FullyReplicated, Rebalancing. */
 export interface OdgmCollectionStatus extends StatusBase {
+  /**
+   * Fields of the spec that block reconciliation. The owner reports them under its own paths.
+   *
+   * @maxItems 64
+   * @x-kubernetes-list-type atomic
+   */
+  readonly problems?: readonly FieldProblem[];
   /** Data pods that exist. */
   readonly nodeCount?: Int32;
   /**

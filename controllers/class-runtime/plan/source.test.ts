@@ -15,10 +15,11 @@ describe("a source in a ConfigMap", () => {
   });
 
   it("that is missing is named with its label", () => {
-    expect(missingSource([{ name: "a" }, fn], new Map())).toBe(
-      "spec.functions[1].provision.code.configMapKeyRef: there is no ConfigMap cart with the " +
-        "label oaas.io/class-source and the key cart.ts",
-    );
+    expect(missingSource([{ name: "a" }, fn], new Map())).toEqual({
+      reason: "NotFound",
+      path: "spec.functions[1].provision.code.configMapKeyRef",
+      message: "there is no ConfigMap cart with the label oaas.io/class-source and the key cart.ts",
+    });
   });
 
   it.each([0, 131_073])("of %d characters is refused", (length) => {

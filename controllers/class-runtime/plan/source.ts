@@ -1,5 +1,6 @@
 // Where the source of a class is: in the runtime itself, or in a ConfigMap beside it.
-import { LABELS } from "#api/meta/index.ts";
+import type { FieldProblem } from "#api/meta/index.ts";
+import { LABELS, REASONS } from "#api/meta/index.ts";
 import type { ClassCode, FunctionSpec, SourceSelector } from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { invalid } from "#controllers/objects/index.ts";
@@ -21,18 +22,19 @@ export function sourceOf(code: ClassCode | undefined, sources: Sources): string 
   return configMapKeyRef === undefined ? source : sources?.get(sourceKey(configMapKeyRef));
 }
 
-/** Why what runs stays: the source of a function is not there. */
+/** The first function whose source is missing; undefined if all sources exist. */
 export function missingSource(
   functions: readonly FunctionSpec[],
   sources: Sources,
-): string | undefined {
+): FieldProblem | undefined {
   const at = functions.findIndex(({ provision }) => {
     return provision?.code !== undefined && sourceOf(provision.code, sources) === undefined;
   });
   const ref = functions[at]?.provision?.code?.configMapKeyRef;
   if (ref === undefined) return undefined;
   const where = `ConfigMap ${ref.name} with the label ${LABELS.classSource} and the key ${ref.key}`;
-  return `spec.functions[${at}].provision.code.configMapKeyRef: there is no ${where}`;
+  const path = `spec.functions[${at}].provision.code.configMapKeyRef`;
+  return { reason: REASONS.NotFound, path, message: `there is no ${where}` };
 }
 
 /** What is wrong with the source in a ConfigMap. */

@@ -5,9 +5,10 @@ import { describe, expect, it } from "@jest/globals";
 import { parse, parseAllDocuments } from "yaml";
 
 import type { Environment, OPackage } from "#api/oaas/v1alpha1/index.ts";
+import { atOrigins, invalid } from "#controllers/objects/index.ts";
 
 import { plan } from "../plan.ts";
-import { explainRefusal, tellRuntimeOrigins } from "./field-origins.ts";
+import { explainRefusal, runtimeOrigins } from "./field-origins.ts";
 
 const folder = join(import.meta.dirname, "..", "testdata");
 const text = (name: string): string => readFileSync(join(folder, name), "utf8");
@@ -52,43 +53,41 @@ describe("paths of a runtime become those of the package", () => {
     {
       "spec.functions[0].scale": "spec.deployments[2].class",
       "spec.deletionPolicy": "spec.deployments[2].deletionPolicy",
-      "nothing to translate": "nothing to translate",
+      "metadata.name": "metadata.name",
     },
   ];
 
-  function told(message: string, at: number): string {
+  function originOf(path: string, at: number): string | undefined {
     const deployment = decided.deployments[at];
     const target = deployment?.runtimes[0];
     if (deployment === undefined || target === undefined) throw new Error("it is planned");
-    return tellRuntimeOrigins(message, deployment, target);
+    return atOrigins([invalid(path, "no")], runtimeOrigins(deployment, target))[0]?.path;
   }
 
   it.each(cases.flatMap((paths, at) => Object.entries(paths).map((one) => [at, ...one] as const)))(
     "deployment %i: %s",
-    (at, given, want) => expect(told(`${given}: no`, at)).toBe(`${want}: no`),
+    (at, given, want) => expect(originOf(given, at)).toBe(want),
   );
-
-  it("several in one message", () => {
-    const given = "[spec.class: a, spec.collection.replicas: b]";
-    expect(told(given, 0)).toBe(`[${first}.class: a, ${first}.replicas: b]`);
-  });
 });
 
 describe("a refusal by the API server", () => {
-  const message = "spec.templateHint: no";
+  const why = { reason: "ChildRefused", message: "the server's text" };
+  const name = decided.deployments[0]?.runtimes[0]?.name ?? "";
+  const problems = [invalid("spec.templateHint", "a"), invalid("spec.collection.replicas", "b")];
+  const child = { kind: "ClassRuntime", name, problems };
 
   it("of a runtime is told with the paths of the package", () => {
-    const name = decided.deployments[0]?.runtimes[0]?.name ?? "";
-    const refusal = { message, child: { name } };
-    expect(explainRefusal(decided.deployments, refusal)).toEqual({
-      ...refusal,
-      message: "spec.deployments[0].members[0].template: no",
-    });
+    expect(explainRefusal(decided.deployments, { ...why, child }).message).toBe(
+      `ClassRuntime ${name} is invalid: spec.deployments[0].members[0].template: a; ` +
+        "spec.deployments[0].replicas: b",
+    );
   });
 
-  it("of anything else stays as it is", () => {
-    for (const refusal of [{ message }, { message, child: { name: "other" } }]) {
-      expect(explainRefusal(decided.deployments, refusal)).toBe(refusal);
-    }
+  it.each([
+    ["without a child", why],
+    ["of another child", { ...why, child: { ...child, name: "other" } }],
+    ["that names no field", { ...why, child: { ...child, problems: [] } }],
+  ])("%s stays as it is", (_, refusal) => {
+    expect(explainRefusal(decided.deployments, refusal)).toBe(refusal);
   });
 });

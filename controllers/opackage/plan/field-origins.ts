@@ -1,31 +1,26 @@
 // Where the fields of a ClassRuntime come from in the package that it was rendered from.
-import type { FieldOrigin } from "#controllers/objects/index.ts";
-import { tellOrigins } from "#controllers/objects/index.ts";
+import type { FieldOrigin, FieldRefusal } from "#controllers/objects/index.ts";
+import { refusalAtOrigins } from "#controllers/objects/index.ts";
 
 import type { DeploymentPlan, RuntimeTarget } from "./deployments.ts";
 
-/** `message` about a runtime with the paths of the package. */
-export function tellRuntimeOrigins(
-  message: string,
-  plan: DeploymentPlan,
-  target: RuntimeTarget,
-): string {
-  return tellOrigins(message, originsOf(plan, target));
-}
-
 /** A refusal of a runtime with the paths of the package; of anything else as it is. */
-export function explainRefusal<
-  T extends { readonly message: string; readonly child?: { readonly name: string } },
->(deployments: readonly DeploymentPlan[], refusal: T): T {
+export function explainRefusal(
+  deployments: readonly DeploymentPlan[],
+  refusal: FieldRefusal,
+): FieldRefusal {
   for (const plan of deployments) {
     const target = plan.runtimes.find((one) => one.name === refusal.child?.name);
-    if (target === undefined) continue;
-    return { ...refusal, message: tellRuntimeOrigins(refusal.message, plan, target) };
+    if (target !== undefined) return refusalAtOrigins(refusal, runtimeOrigins(plan, target));
   }
   return refusal;
 }
 
-function originsOf(plan: DeploymentPlan, target: RuntimeTarget): readonly FieldOrigin[] {
+/** The origin of each field of the runtime `target`. */
+export function runtimeOrigins(
+  plan: DeploymentPlan,
+  target: RuntimeTarget,
+): readonly FieldOrigin[] {
   const member =
     target.memberIndex === undefined ? plan.path : `${plan.path}.members[${target.memberIndex}]`;
   const environment =

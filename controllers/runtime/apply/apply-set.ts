@@ -398,8 +398,13 @@ export class Applier {
       return { kind: "failed", reason: REASONS.Unreachable, message, changeSet, cause };
     }
     if (cause instanceof ApiError && cause.isRefusal && !isPassing(cause)) {
-      const child = { kind: object.kind, name: keyOf(object).name };
-      const refusal = { reason: refusalReason(cause), message, child };
+      const reason = refusalReason(cause);
+      const problems = cause.causes
+        // The API server writes "<nil>" for a cause that concerns the whole object.
+        .filter(({ field }) => field !== "" && field !== "<nil>")
+        .map((one) => ({ reason, path: one.field, message: one.message }));
+      const child = { kind: object.kind, name: keyOf(object).name, problems };
+      const refusal = { reason, message, child };
       return { kind: "refused", refusal, changeSet };
     }
     return { kind: "failed", reason: REASONS.ApplyFailed, message, changeSet, cause };

@@ -191,7 +191,9 @@ export function renderChildren(
       const why = (path: string): string => explainField(path, { served, unserved });
       const also = others.slice(0, UNSUPPORTED_MAX).map((path) => `${path}: ${why(path)}`);
       const message = [why(first), ...also].join("; ");
-      return { refused: { reason: REASONS.Unsupported, message, path: first } };
+      const reason = REASONS.Unsupported;
+      const problems = [first, ...others].map((path) => ({ reason, path, message: why(path) }));
+      return { refused: { reason, message, path: first, problems } };
     }
   }
   return spec.render(given.observed, given.plan, defaults);

@@ -8,7 +8,7 @@
 // Types are structural on purpose: pure files (`render.ts`, `plan.ts`, `status.ts`,
 // `permissions.ts`, `fields.ts`) cannot import this folder and need not.
 
-import type { ConditionDraft } from "#api/meta/index.ts";
+import type { ConditionDraft, FieldProblem } from "#api/meta/index.ts";
 
 import type { FieldTable } from "../fields/unsupported.ts";
 import type { Kind, KubeObject, Live, LiveObject, ObjectKey } from "../kinds/kind.ts";
@@ -123,8 +123,15 @@ export interface Refusal {
   readonly message: string;
   /** Path of the field at fault in the user's document; put before the message. */
   readonly path?: string;
+  /** Every field at fault in the user's document, for `computeStatus`. */
+  readonly problems?: readonly FieldProblem[];
   /** The child that the API server refused; the paths in `message` are then the child's. */
-  readonly child?: { readonly kind: string; readonly name: string };
+  readonly child?: {
+    readonly kind: string;
+    readonly name: string;
+    /** The fields of the child that the API server named. */
+    readonly problems?: readonly FieldProblem[];
+  };
 }
 
 /** What `render` answers: everything that shall exist, or why nothing is to be touched. */

@@ -19,7 +19,7 @@ import { stampNames } from "../apply/stamp.ts";
 import { CacheReader } from "../cache/reader.ts";
 import { computeConditions } from "../conditions/conditions.ts";
 import { finalizerOf, isHeld, renderChildren } from "../controller/steps.ts";
-import type { AnyController, Change, Child, Outcome } from "../controller/types.ts";
+import type { AnyController, Change, Child, Outcome, Refusal } from "../controller/types.ts";
 import { KINDS } from "../kinds/builtin.ts";
 import type { Kind, KubeObject, Live, ObjectKey } from "../kinds/kind.ts";
 import { describeObject, isOfKind, keyOf, keyText, kindId, parseKey } from "../kinds/kind.ts";
@@ -199,16 +199,16 @@ class PlanRun {
     let outcome: Outcome;
     if ("refused" in rendered) {
       outcome = { kind: "refused", refusal: rendered.refused };
-      this.#refusals.set(id, { ...about, ...rendered.refused });
+      this.#refusals.set(id, { ...about, ...summaryOf(rendered.refused) });
     } else if ("held" in rendered) {
       outcome = { kind: "held", ...rendered.held };
-      this.#waits.set(id, { ...about, ...rendered.held });
+      this.#waits.set(id, { ...about, ...summaryOf(rendered.held) });
     } else {
       const parent: Parent = { kind, object: live };
       if (isHeld(spec, parent, { observed, rendered })) await this.#hold(controller, live);
       outcome = await this.#children(id, controller, parent, rendered);
       if (outcome.kind === "refused" && spec.explain !== undefined) {
-        const { child: _, ...refusal } = spec.explain(observed, plan, outcome.refusal);
+        const refusal = summaryOf(spec.explain(observed, plan, outcome.refusal));
         this.#refusals.set(id, { ...about, ...refusal });
       }
     }
@@ -470,4 +470,12 @@ class PlanRun {
 function nameOf(object: KubeObject): PlannedObject {
   const { namespace, name } = keyOf(object);
   return { apiVersion: object.apiVersion, kind: object.kind, namespace, name };
+}
+
+function summaryOf({
+  reason,
+  message,
+  path,
+}: Refusal): Pick<Refusal, "reason" | "message" | "path"> {
+  return { reason, message, ...(path === undefined ? {} : { path }) };
 }
