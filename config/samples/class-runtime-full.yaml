@@ -1,4 +1,4 @@
-# Everything that a ClassRuntime can say beyond what it shares with a package; usually the OPackage
+# The fields that a ClassRuntime does not share with a package; usually the OPackage
 # controller writes it.
 apiVersion: oaas.io/v1alpha1
 kind: ClassRuntime

@@ -1,4 +1,4 @@
-# A slice of this cluster, with everything that can be said about it.
+# A slice of this cluster, with all fields set.
 apiVersion: oaas.io/v1alpha1
 kind: Environment
 metadata:

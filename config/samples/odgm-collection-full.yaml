@@ -1,4 +1,4 @@
-# Everything that a collection can say, in two documents: assigned by hand, and over environments.
+# All fields of a collection, in two documents: assigned by hand, and over environments.
 apiVersion: oaas.io/v1alpha1
 kind: OdgmCollection
 metadata:

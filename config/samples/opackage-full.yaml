@@ -1,4 +1,4 @@
-# Everything that a package can say. Not meant to run: it names things that a cluster may not have.
+# All fields of a package. Not meant to run: it names things that a cluster may not have.
 apiVersion: oaas.io/v1alpha1
 kind: OPackage
 metadata:

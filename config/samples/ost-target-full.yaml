@@ -1,4 +1,4 @@
-# A whole disk by id, with everything that can be said about it, and one that is a claim.
+# A whole disk by id, with all fields set, and a target on a claim.
 apiVersion: rawstor.io/v1alpha1
 kind: OstTarget
 metadata:

@@ -1,4 +1,4 @@
-# A block device with everything that can be said about it.
+# A block device with all fields set.
 apiVersion: rawstor.io/v1alpha1
 kind: RawstorVolume
 metadata:

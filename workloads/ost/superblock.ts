@@ -1,6 +1,6 @@
 // Proof that a disk is the one that we think it is. The lock is taken before anything is written,
 // and the superblock is the last thing that formatting writes, so that a disk without one was never
-// in use. Design 2 (OstTarget).
+// in use.
 import { randomUUID } from "node:crypto";
 import { closeSync, existsSync } from "node:fs";
 import { mkdir, readdir, readFile } from "node:fs/promises";

@@ -48,7 +48,7 @@ interface Comparison {
   readonly reference?: Kind;
   /** Ours over `oaas.DataStream`, where many calls share a message. */
   readonly isBatched?: boolean;
-  /** At least so many times the calls of upstream; the design's section 8. */
+  /** The target: at least this many times the calls of upstream. */
   readonly target: number;
 }
 
@@ -74,7 +74,7 @@ const COMPARISONS: readonly Comparison[] = [
   { name: "odgm-get-batched", at: "odgm", flags: grpc("get"), isBatched: true, target: 1 },
 ];
 
-/** Compares what the design has targets for. */
+/** Compares the calls that have targets. */
 export async function besideUpstream(
   options: BesideUpstreamOptions,
   reporter: Reporter,

@@ -11,7 +11,7 @@ import type { CountedRun, Run } from "./surface.ts";
 import { buildTool, runTool, Surface } from "./surface.ts";
 
 const WARM_UP_SECONDS = 1;
-/** The design's figure for a stateless echo is at this rate. */
+/** The target for a stateless echo is at this rate. */
 const ECHO_PER_SECOND = 500;
 const ECHO = "echo";
 

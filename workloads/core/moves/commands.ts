@@ -19,7 +19,7 @@ export type PartChange =
 export type MoveCommand =
   /** Source: a new attempt. */
   | ({ readonly kind: "begin" } & Pick<OutgoingMove, "id" | "to" | "spans">)
-  /** Source: MoveSlots of the design; no write to the slots comes after it. */
+  /** Source: gives the slots up; no write to the slots comes after it. */
   | { readonly kind: "cut-over"; readonly id: number; readonly chain: number }
   /** Source: the target has said that it serves. */
   | { readonly kind: "activated"; readonly id: number }

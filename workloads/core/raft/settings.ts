@@ -58,7 +58,7 @@ export interface RaftSettings {
   readonly forwardsMax: number;
 }
 
-/** Design 5b's numbers; see the fields. */
+/** The defaults; the fields explain each value. */
 export const DEFAULT_SETTINGS: RaftSettings = {
   tickMs: 50,
   heartbeatTicks: 3,

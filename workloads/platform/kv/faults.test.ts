@@ -1,4 +1,4 @@
-// What an engine does when its disk fails, fills, rots or is not its own: each fault of the design
+// What an engine does when its disk fails, fills, rots or is not its own: each fault of the README
 // with its stated outcome, on the disk in memory.
 import { describe, expect, it } from "@jest/globals";
 
