@@ -1,5 +1,5 @@
-// Names of what an OdgmCollection consists of, for everybody who must find it: its controller, the
-// ClassRuntime that points functions at its Service, the gateway's routes.
+// Names of an OdgmCollection's parts, shared by its controller, the ClassRuntime that points
+// functions at its Service, the gateway's routes.
 import { childName } from "../meta/index.ts";
 import { ODGM_PORTS } from "./odgm.ts";
 

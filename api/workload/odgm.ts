@@ -152,7 +152,7 @@ export function renderOdgmEnv(config: OdgmPodConfig): readonly OdgmEnvVar[] {
   ];
 }
 
-/** Who the program is. */
+/** The role in which the program runs. */
 export type OdgmRole =
   | {
       /** A member of one collection; the operator formats it and hands it generations. */

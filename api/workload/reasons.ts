@@ -109,7 +109,7 @@ export const REASON_ROWS = {
   /** What the session token speaks of is gone: another history of the partition is served. */
   SESSION_LOST: { code: failedPrecondition, http: 409 },
 
-  // It came to the wrong place. With WRONG_PARTITION and NOT_LEADER the reply says who is right.
+  // It came to the wrong place. With WRONG_PARTITION and NOT_LEADER the reply names the right one.
   WRONG_PARTITION: { code: failedPrecondition, http: 409 },
   WRONG_MEMBER: { code: failedPrecondition, http: 409 },
   /** Only to callers that asked for hints; others are handed on to the leader. */

@@ -94,7 +94,7 @@ export function planAuthority(
   const current = certificateValidity(state.current.certificatePem);
   if (state.next !== undefined) {
     const trustedSinceMs = certificateValidity(state.next.certificatePem).notBeforeMs;
-    // A CA that has ended vouches for nobody: nothing is lost by going over to the next at once.
+    // An expired CA validates no certificate, so switching to the next one at once loses nothing.
     const promoteAtMs = Math.min(
       trustedSinceMs + slackMs(policy.authorityLifetimeMs) + policy.propagationMs,
       current.notAfterMs,

@@ -7,8 +7,8 @@ const ENTRY = /([A-Za-z][A-Za-z ]*):("(?:[^"\\]|\\.)*"|[^",]*)/y;
 const SEPARATOR = ", ";
 
 /**
- * The URI entries of `subjectAltName`, in order. Text that is not entirely made of entries names
- * nobody: half-understood names must not authorise anybody.
+ * The URI entries of `subjectAltName`, in order. Text that does not parse completely yields no
+ * names: a partly parsed name must not authorise a peer.
  */
 export function uriNames(subjectAltName: string): readonly string[] {
   const names: string[] = [];

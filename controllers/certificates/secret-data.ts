@@ -23,7 +23,7 @@ export function encodeAuthority(state: AuthorityState): SecretData {
 export type AuthorityRead =
   | { readonly kind: "absent" }
   | { readonly kind: "known"; readonly state: AuthorityState }
-  /** Somebody edited it: nothing is signed until it is brought back or deleted. */
+  /** The Secret was edited: nothing is signed until it is restored or deleted. */
   | { readonly kind: "malformed"; readonly message: string };
 
 /** Reads {@link encodeAuthority} back; every certificate and key is looked into. */

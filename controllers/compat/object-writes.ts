@@ -32,7 +32,7 @@ export interface ObjectWritesOptions {
 interface Known {
   readonly resourceVersion: string;
   readonly uid: string | undefined;
-  /** Undefined if nobody knows. */
+  /** Undefined if unknown. */
   readonly finalizers: readonly string[] | undefined;
 }
 
@@ -159,7 +159,7 @@ interface Request {
   readonly body: unknown;
 }
 
-/** True if the server refused for an old version, or if nobody knows whether it acted. */
+/** True if the server refused for an old version, or if the outcome is unknown. */
 function isWorthAnother(cause: unknown): boolean {
   if (cause instanceof TransportError) return !cause.aborted;
   return cause instanceof ApiError && (cause.status === 409 || cause.status >= 500);

@@ -230,7 +230,7 @@ export abstract class Operator {
     return true;
   }
 
-  /** A promise that nobody awaits must not end the process; the failure is in the log. */
+  /** A promise that is not awaited must not end the process; the failure is in the log. */
   #mayFloat<T>(promise: Promise<T>): Promise<T> {
     promise.catch((cause: unknown) => this.logger.error(errorMessage(cause)));
     return promise;

@@ -56,7 +56,7 @@ export function service(input: ServiceInput): Rendered<Service> {
   };
 }
 
-/** Who may connect: pods of these labels in the policy's own namespace, or in the named one. */
+/** Allowed peers: pods of these labels in the policy's own namespace, or in the named one. */
 export interface PeerInput {
   readonly podLabels: Readonly<Record<string, string>>;
   readonly namespace?: string | undefined;

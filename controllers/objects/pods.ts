@@ -132,8 +132,8 @@ export function podTemplate(input: PodInput): PodTemplateSpec {
 }
 
 /**
- * The platform's variables sorted by name, then the user's in the user's order, who wins where both
- * name the same variable. Names are unique in the result.
+ * The platform's variables sorted by name, then the user's in the user's order; the user's value
+ * wins where both name the same variable. Names are unique in the result.
  */
 export function mergeEnv(platform: readonly EnvVar[], user: readonly EnvVar[]): readonly EnvVar[] {
   const taken = new Set(user.map((variable) => variable.name));

@@ -135,7 +135,7 @@ export function render(
     ...renderServices(context),
     renderBudget(context),
     renderNetworkPolicy(context),
-    // Claims without a record are taken for data of somebody unknown: the record comes first, and
+    // Claims without a record are taken for data of an unknown owner: the record comes first, and
     // is stored before anything makes claims, also where writing it fails.
     ...(isFirst(context) ? [] : [{ object: renderStatefulSet(context) }]),
   ];

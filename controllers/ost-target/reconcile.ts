@@ -19,7 +19,7 @@ import { computeStatus } from "./status.ts";
 
 type PlanWithCalls = TargetPlan & {
   readonly calls: readonly TargetCall[];
-  /** Until the pod is another one: nobody tells that others serve again, or that it did not go. */
+  /** Polled until the pod is replaced: no event reports recovered targets or a failed deletion. */
   readonly isOutdated: boolean;
 };
 

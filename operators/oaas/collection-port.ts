@@ -26,7 +26,7 @@ import type { MemberPool, PooledMember } from "./grpc/member-pool.ts";
  * not report data as missing because it has not asked yet.
  */
 const FIRST_WORD_MS = 3_000;
-/** Owns what we set on claims and volumes, which are nobody's children. */
+/** Owns what we set on claims and volumes, which have no parent. */
 const VOLUMES = `${FIELD_MANAGERS.odgmCollection}-volumes`;
 
 /** Retried by the framework: something that the call needs is not there yet. */
@@ -39,7 +39,7 @@ class NotReadyError extends PlatformError {
 export type PortMember = PooledMember &
   Pick<MemberClient, "format" | "propose" | "apply" | "served" | "adopt" | "resign">;
 
-/** Who knows the CA and issues certificates, as the port uses it. */
+/** The part of the certificate keeper that the port uses. */
 export type PortKeeper = Pick<CertificateKeeper, "trust" | "issue" | "lead">;
 
 /** See the head of this file. */

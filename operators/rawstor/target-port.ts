@@ -164,7 +164,7 @@ export class OperatorTargetPort implements TargetPort {
       this.#log.debug("target changed", { target: name, seen: polled.seen.kind });
       this.#wake?.(name);
     }
-    // A pass of a term that is over may still ask; nobody hears the answers after that.
+    // A pass of a term that is over may still ask; later answers have no listener.
     if (this.#wake === undefined) return;
     const delayMs = polled.isAskedAgain ? 0 : POLL_MS;
     polled.isAskedAgain = false;
@@ -203,7 +203,7 @@ async function tell(url: string, { kind, holder }: CloseDisk | OpenDisk): Promis
   const method = kind === "close-disk" ? "PUT" : "DELETE";
   const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
   const response = await fetch(new URL(path, url), { method, signal });
-  // A disk that was closed for somebody else meanwhile says so in its status.
+  // A disk that was closed for another holder meanwhile says so in its status.
   if (response.ok || (kind === "open-disk" && response.status === 409)) return;
   const said = (await response.text()).trim();
   // Programs from before this request answer so.

@@ -18,7 +18,7 @@ const SECONDS = [
   0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30,
 ];
 
-/** Values that are asked for when somebody scrapes. */
+/** Values that are read at each scrape. */
 export interface GaugeSources {
   readonly connections: () => number;
   readonly classes: () => number;

@@ -1,4 +1,4 @@
-// Who may call: ServiceAccounts that are named at the start, by their tokens. The Kubernetes API
+// Allowed callers: ServiceAccounts that are named at the start, by their tokens. The Kubernetes API
 // judges a token; what it says holds for a while.
 import type { KubeConfig } from "@kubernetes/client-node";
 import { AuthenticationV1Api } from "@kubernetes/client-node";

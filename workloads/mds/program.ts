@@ -42,7 +42,7 @@ export interface MdsConfig {
   readonly keyFile: string;
   /** Node that it runs on. */
   readonly node: string;
-  /** ServiceAccounts that may call, as NAMESPACE/NAME; none: everybody may. */
+  /** ServiceAccounts that may call, as NAMESPACE/NAME; none: all may. */
   readonly admit: readonly string[];
 }
 

@@ -26,7 +26,7 @@ import { changeOf, copyMessages, mapMessage, targetMessage } from "./messages.ts
 /** What the service answers with. */
 export interface MdsParts {
   readonly maps: MapStore;
-  /** Absent: everybody is admitted. */
+  /** Absent: every caller is admitted. */
   readonly admit?: Admission;
   /** The key of a volume on its targets. */
   readonly keyOf: (volumeId: string) => Uint8Array;

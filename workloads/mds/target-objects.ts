@@ -1,4 +1,4 @@
-// Objects of volumes on targets, by the volume protocol: made closed to everybody without the key.
+// Objects of volumes on targets, by the volume protocol: made closed to clients without the key.
 import type { MapCopy } from "#api/rawstor/v1alpha1/index.ts";
 import type { ObjectId, VolumeTarget } from "#workloads/core/ost/index.ts";
 import { parseObjectId } from "#workloads/core/ost/index.ts";

@@ -61,7 +61,7 @@ export class AllocationGate {
   }
 
   /**
-   * Takes new objects again, unless it is closed for somebody else: then false. So an order that
+   * Takes new objects again, unless it is closed for another holder: then false. So an order that
    * was on its way for long opens nothing that was closed since. Rejects with FilesError.
    */
   open(holder: string): Promise<boolean> {

@@ -10,7 +10,7 @@ import { metricsPage, servePages, textPage } from "#workloads/platform/http/inde
 import type { AllocationGate } from "./allocation-gate.ts";
 import type { OstMetrics } from "./metrics.ts";
 
-/** Where to listen, and whom to ask. */
+/** Where to listen, and the sources of the answers. */
 export interface HealthOptions {
   readonly listen: OstEndpoint;
   readonly metrics: OstMetrics;

@@ -25,7 +25,7 @@ export interface Attended {
   flush(): undefined | Promise<void>;
 }
 
-/** Whom to tell, and where the disk is. */
+/** The folder of the disk, and the parts that housekeeping updates. */
 export interface HousekeepingOptions {
   readonly folder: string;
   readonly intents: Intents;

@@ -1,6 +1,6 @@
 // The bytes of one object and their checksums in the page cache: everything here but `warm`, `load`
 // and `seal` happens synchronously, so that data, checksums on the disk and checksums in memory
-// never disagree and two changes never mix. Who may change what and when is object.ts's business.
+// never disagree and two changes never mix. object.ts decides which changes may run when.
 import { closeSync, constants, openSync } from "node:fs";
 
 import { assert } from "#api/base/index.ts";
@@ -55,7 +55,7 @@ function cover(segment: Segment) {
   return { start, end, first, count: (end - start) / BLOCK_BYTES };
 }
 
-/** The open file of one object. The caller sees to it that nobody uses it after `close`. */
+/** The open file of one object. It must not be used after `close`. */
 export class ObjectBytes {
   readonly #object: ObjectIdentity;
   readonly #disk: DiskContext;

@@ -338,8 +338,8 @@ export class StoredObject {
   }
 
   /**
-   * Puts a group's checksums into memory. One load at a time per group: whoever writes the group
-   * needs them in memory, so nothing changes them on the disk while they are being read.
+   * Puts a group's checksums into memory. One load at a time per group: a write to the group needs
+   * them in memory, so nothing changes them on the disk while they are being read.
    */
   #loadSums(group: number): Promise<void> {
     if (this.#bytes.isLoaded(group)) return Promise.resolve();

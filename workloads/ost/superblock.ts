@@ -20,7 +20,7 @@ import { DiskRefusedError } from "./errors.ts";
 import { writeBlankIntents } from "./intents.ts";
 import { FORMAT_VERSION, FORMAT_VERSION_VOLUMES } from "./layout.ts";
 
-/** Who this disk is. */
+/** The identity of this disk. */
 export interface Superblock {
   readonly formatVersion: number;
   readonly cluster: string;

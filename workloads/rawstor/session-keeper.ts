@@ -10,7 +10,7 @@ import { errorOfResult, RawstorError } from "./errors.ts";
 import type { RetryPolicy } from "./retry.ts";
 import { delayMs, pause } from "./retry.ts";
 
-/** Whom to stay connected to, and how. */
+/** The target to stay connected to, and how. */
 export interface KeeperOptions {
   readonly address: TargetAddress;
   readonly timeouts: ConnectionTimeouts;
@@ -35,7 +35,7 @@ export class SessionKeeper {
   }
 
   /**
-   * The answer to `call`, which must be safe to repeat: after a broken connection nobody knows
+   * The answer to `call`, which must be safe to repeat: after a broken connection it is unknown
    * whether the target did it. Throws {@link RawstorError}.
    */
   async call(call: OstCall): Promise<OstResponse> {

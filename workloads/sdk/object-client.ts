@@ -90,7 +90,7 @@ export interface ObjectClientOptions {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** How long one call may take, and who may end it earlier. */
+/** How long one call may take, and a signal that aborts it earlier. */
 export interface CallOptions {
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;

@@ -1,5 +1,5 @@
-// Who owns a class of a namespace in an environment: the wire id "package.Class" means one runtime
-// there. Runtimes of other namespaces are no rivals; they have addresses of their own.
+// Which runtime owns a class of a namespace in an environment: the wire id "package.Class" means
+// one runtime there. Runtimes of other namespaces are no rivals; they have addresses of their own.
 
 import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 import { compareText } from "#controllers/objects/index.ts";

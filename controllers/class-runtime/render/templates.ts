@@ -117,7 +117,7 @@ function basics(workload: FunctionWorkload): readonly Rendered[] {
   return objects;
 }
 
-/** Who may call a function: the gateway, and what the operator runs in the same namespace. */
+/** Allowed callers of a function: the gateway, and the operator's workloads in the namespace. */
 function callers(workload: FunctionWorkload): readonly {
   readonly podLabels: Readonly<Record<string, string>>;
   readonly namespace?: string;

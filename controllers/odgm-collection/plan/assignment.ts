@@ -1,5 +1,5 @@
-// Computes the next generation of a collection from the current one and what is wanted: who its
-// members are, who holds what (placement.ts), who votes in the meta group, how calls are routed.
+// Computes the next generation of a collection from the current one and what is wanted: its
+// members, the placement of replicas (placement.ts), the voters of the meta group, and the routes.
 import { clone, create, equals } from "@bufbuild/protobuf";
 
 import type {
@@ -95,9 +95,9 @@ export function metaVoterCount(members: number): number {
 }
 
 /**
- * Voters of the meta group: who votes goes on to, the rest by ordinal. Sorted by ordinal. Only one
- * where stores go with their pods: without it the group goes on from what members serve, but two of
- * three that began empty would leave a minority behind that nobody can speak for.
+ * Voters of the meta group: current voters stay, the rest are chosen by ordinal. Sorted by ordinal.
+ * In-memory collections have one voter: if it is lost, the group is restored from the members,
+ * whereas two empty voters of three would leave a minority that cannot make progress.
  */
 function placeVoters(
   current: CollectionSpec | undefined,
@@ -144,7 +144,7 @@ function refusal(
   return refusedLoss(current, wanted);
 }
 
-/** Nobody who holds data may leave, and no other store takes a place unless that was accepted. */
+/** Members that hold data must not leave or change their store, unless the loss was accepted. */
 function refusedLoss(
   current: CollectionSpec,
   wanted: WantedCollection,

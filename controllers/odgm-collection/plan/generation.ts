@@ -1,5 +1,5 @@
-// Which generation the collection shall serve by, and who must still be told. The meta group
-// decides; this only asks.
+// Which generation the collection should use, and which members have yet to receive it. The meta
+// group decides; this only asks.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
@@ -44,7 +44,7 @@ export interface GenerationPlan {
 /** Brings the next generation to the meta group and the committed one to every member. */
 export function planGeneration(observed: Observed, input: GenerationInput): GenerationPlan {
   const { settled, inTrouble, meta } = input;
-  // At rest nobody is asked: what has changed meanwhile is proposed when it wakes.
+  // With zero nodes there is no member to call: changes are proposed after scaling up.
   if (effectiveOdgmCollection(observed.collection.spec).nodes === 0) return { calls: [] };
   if (meta.adopt !== undefined) {
     const message = `the meta group goes on from what member ${meta.adopt.from.ordinal} serves`;
@@ -91,7 +91,7 @@ function behind(
     if (member.status.storeState !== StoreState.READY || inTrouble.has(ordinal)) return [];
     if (!record.members.has(ordinal) || member.status.generation >= spec.generation) return [];
     const belongs = spec.members.find((one) => one.ordinal === ordinal);
-    // Somebody else's store is told nothing; the generation that names it comes first.
+    // A store of another incarnation gets no generation until one names it.
     if (belongs?.incarnation !== member.status.incarnation) return [];
     return [{ kind: "apply", target: at, spec }];
   });

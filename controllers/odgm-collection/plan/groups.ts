@@ -1,6 +1,6 @@
-// What the members say about every partition, seen against the committed generation: who leads,
-// whether the replicas are where they shall be, and whether each has caught up. Plan (is it safe to
-// go on?) and status (is it well?) read the same picture.
+// What the members say about every partition, seen against the committed generation: its leader,
+// whether the replicas are where they should be, and whether each has caught up. Plan (is it safe
+// to go on?) and status (is it well?) read the same picture.
 import { create } from "@bufbuild/protobuf";
 
 import type {
@@ -36,7 +36,7 @@ export interface GroupSeen {
   readonly partition: number;
   /** As the committed generation wants them, the primary first. */
   readonly replicas: readonly ReplicaSeen[];
-  /** Ordinal of the member that leads; of Basic and Mst the primary. Undefined: nobody. */
+  /** Ordinal of the member that leads; of Basic and Mst the primary. Undefined: no leader. */
   readonly leader: number | undefined;
   /** Calls are answered. */
   readonly serving: boolean;
@@ -46,7 +46,7 @@ export interface GroupSeen {
   readonly full: boolean;
   /** Its replicas are exactly the wanted ones: nothing of it moves. */
   readonly settled: boolean;
-  /** Why nobody leads, or what moves; empty otherwise. */
+  /** Why there is no leader, or what moves; empty otherwise. */
   readonly message: string;
 }
 
@@ -245,7 +245,7 @@ function plainGroup(context: Context): PlainSeen {
   };
 }
 
-/** Raft: it serves while somebody leads, and what moves the leader knows. */
+/** Raft: the partition serves while it has a leader, which also reports the moves. */
 function raftGroup(context: Context): PlainSeen {
   const { committed, partition, wanted, told } = context;
   const leading = leaderReport(told);
@@ -281,7 +281,7 @@ function raftGroup(context: Context): PlainSeen {
   };
 }
 
-/** Who leads, by the newest term that anybody has told; a leader of an older one is deposed. */
+/** The leader of the newest reported term; a leader of an older term is deposed. */
 function leaderReport(told: readonly Report[]): Report | undefined {
   const terms = told.map(({ shard }) => shard.raft?.term ?? 0n);
   const newest = terms.reduce((max, term) => (term > max ? term : max), 0n);
@@ -290,7 +290,7 @@ function leaderReport(told: readonly Report[]): Report | undefined {
   );
 }
 
-/** The leader says that the members of the committed generation are its voters, and nobody else. */
+/** The leader reports exactly the members of the committed generation as its voters. */
 export function hasReached(
   raft: RaftStatus,
   committed: CollectionSpec,

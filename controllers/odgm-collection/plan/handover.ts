@@ -8,9 +8,9 @@ import type { Observed } from "./observed.ts";
 
 /** What members say about replicas of Mst. Ids of members, by partition. */
 export interface HandoversSeen {
-  /** Who answers. */
+  /** Replicas that serve. */
   readonly serving: ReadonlyMap<number, ReadonlySet<bigint>>;
-  /** Who was to go and has handed over everything. */
+  /** Retiring replicas that have handed over all their data. */
   readonly over: ReadonlyMap<number, ReadonlySet<bigint>>;
 }
 
@@ -61,7 +61,7 @@ function shardAt(
   return seen.status.shards.find((shard) => shard.partition === partition);
 }
 
-/** Nobody who answers would still look for a replica where it was before. */
+/** No reachable member would still look for a replica where it was before. */
 function isToldToAll({ members }: Pick<Observed, "members">, committed: CollectionSpec): boolean {
   return committed.members.every(({ ordinal, incarnation }) => {
     const seen = members.get(ordinal);

@@ -27,7 +27,7 @@ export function wentWithItsPod(
   const seen = observed.members.get(ordinal);
   if (seen?.kind === "known") return seen.status.incarnation !== incarnation;
   const pod = observed.pods.find((one) => one.ordinal === ordinal);
-  // Who has no address has not run yet, or has ended for good.
+  // A pod without an address has not run yet, or has ended for good.
   return pod === undefined || (!pod.deleting && !observed.targets.has(ordinal));
 }
 

@@ -1,6 +1,6 @@
-// Which identity record holds, and how a lost one comes back: a person asks for it, and the stores
-// say to whom they belong. Only a pod can say what is behind a claim, so every claim has one until
-// then; who is beyond the nodes and not on record loses it afterwards.
+// Which identity record holds, and how a lost one comes back: an administrator requests it, and the
+// stores report their identity. Only a pod can say what is behind a claim, so every claim has one
+// until then; an unrecorded ordinal beyond `nodes` loses its pod afterwards.
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";

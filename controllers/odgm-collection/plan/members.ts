@@ -13,7 +13,7 @@ import { podInMemory, wentWithItsPod } from "./in-memory.ts";
 import type { MetaSeen } from "./meta.ts";
 import type { IdentityRecord, MemberRecord, Observed, SeenTarget } from "./observed.ts";
 
-/** Trouble of one member that nobody but a person can end. */
+/** A problem of one member that only an administrator can resolve. */
 export interface MemberTrouble {
   readonly ordinal: number;
   readonly reason: string;

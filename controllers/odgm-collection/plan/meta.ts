@@ -1,5 +1,5 @@
-// The meta group of a collection as its members tell of it: what is committed, who may be asked for
-// the next generation, and whether the group has to be founded or to go on from what is served.
+// The meta group of a collection as its members report it: what is committed, which member accepts
+// the next generation, and whether the group has to be founded or restored from the members.
 import type { CollectionSpec, MemberStatus, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 import { RaftRole, StoreState } from "#api/gen/oaas-admin_pb.ts";
 
@@ -14,9 +14,9 @@ const FOUNDER = 0;
 export interface MetaSeen {
   /** The newest generation that any voter has told. */
   readonly committed: CollectionSpec | undefined;
-  /** Whom to ask for the next one. Undefined: nobody is known to lead. */
+  /** The member to propose the next one to. Undefined: no leader is known. */
   readonly target: SeenTarget | undefined;
-  /** Nobody has ever committed anything, and every store that could know was asked. */
+  /** No generation was ever committed, and every store that could know was asked. */
   readonly isNew: boolean;
   /** No voter holds anything, but members serve a generation: the group goes on from there. */
   readonly adopt: { readonly from: SeenTarget; readonly to: SeenTarget } | undefined;
@@ -51,7 +51,7 @@ export function metaSeen(observed: Observed, record: IdentityRecord | undefined)
       wentWithItsPod(observed, record, { ordinal, incarnation: member.incarnation }),
   );
   const founder = known.find(({ ordinal }) => ordinal === FOUNDER)?.target;
-  // Who follows in a group may know less than its log: only a leader has all of it.
+  // A follower may know less than its log: only a leader has all of it.
   const isFollowed = known.some(
     ({ status: { meta } }) => meta !== undefined && meta.role !== RaftRole.LEADER,
   );

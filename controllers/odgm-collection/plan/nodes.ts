@@ -16,7 +16,7 @@ import type { IdentityRecord, MemberRecord, Observed, ObservedClaim } from "./ob
 export interface NodesPlan {
   /** Replicas of the StatefulSet. */
   readonly nodes: number;
-  /** With who may go marked, and who is gone left out. */
+  /** The record with removable members marked and removed members left out. */
   readonly record: IdentityRecord;
   /** Ordinals that shall hold nothing any more and still do, as far as is known. */
   readonly leaving: ReadonlySet<number>;
@@ -172,7 +172,7 @@ function leavingProgress(
   return { reason: REASONS.Draining, message };
 }
 
-/** Nobody else may have the last writes to a replica of Mst: only a person can give it up. */
+/** An Mst replica may hold the only copy of its last writes: only an administrator can drop it. */
 function wayOut(observed: Observed, { committed }: MetaSeen, ordinal: number): string {
   const member = committed?.members.find((one) => one.ordinal === ordinal);
   const seen = observed.members.get(ordinal);

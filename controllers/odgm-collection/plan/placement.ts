@@ -110,7 +110,7 @@ function successors(
   );
 }
 
-/** Who has not handed over everything, unless its store is given up. */
+/** Replicas that have not handed over everything, except those whose store was given up. */
 function stillRetiring(input: PlacementInput): Map<number, readonly bigint[]> {
   const { current, members, handovers, lost } = input;
   const known = new Map(members.map(({ id, incarnation }) => [id, incarnation]));
@@ -230,7 +230,7 @@ function leadsOf(leads: ReadonlyMap<bigint, number>, id: bigint): number {
   return leads.get(id) ?? 0;
 }
 
-/** With whom the group of a partition began; a Raft group that lost all its stores begins anew. */
+/** The founders of a partition's group; a Raft group that lost all its stores starts over. */
 function foundation(work: Work, partition: number, ids: readonly bigint[]): PlacedPartition {
   const { current, members, shardType } = work;
   const before = current?.partitions.find((entry) => entry.partition === partition);
@@ -252,7 +252,7 @@ function foundation(work: Work, partition: number, ids: readonly bigint[]): Plac
   return { partition, members: ids, founded, founders, unslotted, ...handing };
 }
 
-/** Who has held its replica all along keeps it; a member that comes back begins anew. */
+/** A member that held its replica all along keeps it; a member that comes back starts over. */
 function sinceWhen(
   { current, shardType, retiring }: Work,
   partition: number,

@@ -52,7 +52,7 @@ export interface CollectionPlan {
   readonly committed?: CollectionSpec;
   /** Every partition as its members tell of it. */
   readonly groups: readonly GroupSeen[];
-  /** Nothing is under way and no group lacks a replica: somebody may take one pod away. */
+  /** Nothing is under way and no group lacks a replica: one pod may be evicted. */
   readonly mayLoseOne: boolean;
   /** Pods that are not ready may go all the same: no copy is lost with them. */
   readonly maySpareUnready: boolean;
@@ -113,7 +113,7 @@ export function plan(observed: Observed, now: Date): CollectionPlan {
     ...restarts.calls,
     ...planGrowth(observed, record),
   ];
-  // The server may not have decided about a deletion (409): nobody tells that nothing came of it.
+  // A deletion may fail with 409, and no watch event would report that.
   const isLookedAfter = calls.some(isDeletion) || lacksPods(observed);
   const wakeAfterMs = isLookedAfter ? LOOK_AGAIN_MS : restarts.wakeAfterMs;
   const wakeAtMs = earliest(certificate.wakeAtMs, now, wakeAfterMs);
@@ -122,7 +122,7 @@ export function plan(observed: Observed, now: Date): CollectionPlan {
   return {
     ...stay,
     identity: members.record,
-    // Of groups that nobody has told about, nothing speaks against it either.
+    // Groups without any report do not block an eviction.
     mayLoseOne:
       progress === undefined &&
       members.troubles.length === 0 &&

@@ -56,7 +56,7 @@ function hasResigned(observed: Observed, pod: ObservedPod): boolean {
   return seen?.kind === "known" && seen.status.resigned;
 }
 
-/** It leads a group that somebody else could lead. */
+/** It leads a group that another member could lead. */
 function leads(observed: Observed, pod: ObservedPod): boolean {
   const seen = observed.members.get(pod.ordinal);
   if (seen?.kind !== "known") return false;

@@ -1,7 +1,7 @@
 // Which slots are on their way and where to. More partitions of a Hashed collection begin without
 // slots; each takes an equal share from those that have more, and nothing else moves. A move goes
-// on by one generation per step, as its source reports it: it copies, gives the slots up once
-// everybody knows of the move, deletes what it had once they are served elsewhere.
+// on by one generation per step, as its source reports it: it copies, gives the slots up once all
+// members know of the move, deletes what it had once they are served elsewhere.
 import { create } from "@bufbuild/protobuf";
 
 import type { CollectionSpec, SlotAssignment, SlotMove, SlotSpan } from "#api/gen/oaas-admin_pb.ts";
@@ -58,8 +58,8 @@ export function slotsSeen(
 }
 
 /**
- * Of Mst nobody speaks for a partition: a move is as far as the last replica of the target says,
- * and once all have everything, as the last one of the source that cleans up.
+ * Mst partitions have no leader: the progress of a move is that of the target's slowest replica
+ * and, once all have the data, that of the source replica that is slowest to clean up.
  */
 function leastOf(
   { members }: Pick<Observed, "members">,
@@ -123,7 +123,7 @@ function nextStep(move: SlotMove, { progress, isKnownToAll }: SlotsSeen): readon
   }
 }
 
-/** From who has more than its share to who was made for slots of others and has less. */
+/** Moves from partitions above their share to added partitions below theirs. */
 function newMoves(current: CollectionSpec, owners: readonly number[]): PlannedSlots["moves"] {
   const held = heldBy(owners, current.partitions.length);
   const shares = sharesOf(current);

@@ -47,7 +47,7 @@ export function planGrowth(
     .map(({ name, uid }) => ({ kind: "grow-claim", name, uid, size: wanted }));
 }
 
-/** Who has not got the room that was asked for; undefined if all have. */
+/** Reports claims that have not reached the requested size; undefined if all have. */
 export function growthProgress(
   observed: Observed,
   record: IdentityRecord | undefined,

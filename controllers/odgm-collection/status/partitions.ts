@@ -44,7 +44,7 @@ function stateOf(group: GroupSeen, lame: ReplicaSeen | undefined): State | undef
 
 function messageOf(group: GroupSeen, lame: ReplicaSeen | undefined): string {
   const parts = [group.message, lame?.message ?? ""].filter((text) => text !== "");
-  // Who leads a group that moves knows more than its replicas.
+  // The leader of a group that moves knows more than its replicas.
   return group.serving && !group.settled ? parts.join("; ") : (parts.at(0) ?? "");
 }
 
@@ -62,7 +62,7 @@ export function summarize(groups: readonly GroupSeen[]): Summary {
   let whyFull = "";
   for (const group of groups) {
     const { partition, replicas, leader, serving } = group;
-    // Who does not serve is the reason why others cannot catch up.
+    // A replica that does not serve is the reason why others cannot catch up.
     const lame =
       replicas.find((replica) => !replica.serves) ??
       replicas.find((replica) => !replica.caughtUp || replica.full);

@@ -254,8 +254,8 @@ export class Applier {
       const exists = isConflict && one.step.kind === "create";
       if (!exists) return this.#failure(one, object, cause, progress, signal);
     }
-    // It exists although no cache of ours shows it: either not ours, or ours with a lost label or
-    // a late watch. Only metadata is read, it may be anybody's Secret.
+    // It exists although no cache of ours shows it: either not ours, or ours with a lost label or a
+    // late watch. Only metadata is read, as it may be another owner's Secret.
     try {
       const live = await client.get(one.declared.kind, one.key, { signal, metadataOnly: true });
       if (live === undefined) {
@@ -422,7 +422,7 @@ function isWritable(one: Planned): one is Writable {
   return one.target !== undefined && (one.step.kind === "create" || one.step.kind === "update");
 }
 
-/** Nobody but us can delete it when the parent goes, and it shall not stay. */
+/** The child must go with its parent, and the garbage collector cannot delete it. */
 function isDoomed({ target, live }: Held, parent: Parent): boolean {
   const prune = live.metadata.annotations?.[stampNames(parent.kind.group).prune];
   const { namespace = "" } = live.metadata;

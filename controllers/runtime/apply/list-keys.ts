@@ -33,7 +33,7 @@ export function listKeys(field: string, sample: unknown): readonly string[] | un
   return LIST_KEYS.get(field);
 }
 
-/** Maps that have one owner as a whole: whoever adds a key has changed all of it. */
+/** Maps that have one owner as a whole: adding a key changes the whole map. */
 const ATOMIC_MAPS = new Set(["matchLabels", "nodeSelector", "selector"]);
 
 /**

@@ -38,7 +38,7 @@ export class ApplyMemory {
     return this.#byParent.get(parentUid)?.has(place(live)) ?? false;
   }
 
-  /** True if this very content was in place before: then a difference is somebody else's doing. */
+  /** True if this very content was in place before: then another client made the difference. */
   wasApplied(parentUid: string, live: Live, content: string): boolean {
     return this.#get(parentUid, live)?.content === content;
   }

@@ -45,7 +45,7 @@ export interface StampedChild {
   readonly cluster: string;
   readonly ownership: "Reference" | "Label";
   readonly adopt: boolean;
-  /** Owner text of who gets it; see {@link PolicyChild.handOver}. */
+  /** Owner text of the new owner; see {@link PolicyChild.handOver}. */
   readonly handOver?: string;
   /** See {@link PolicyChild.basedOn}. */
   readonly basedOn?: string;

@@ -28,7 +28,7 @@ export class Unanswered {
 
   /**
    * One that is there and that its cache does not show yet, in words; undefined if there is none.
-   * Asks the server for those in doubt, for their metadata only: they may be anybody's.
+   * Asks the server for those in doubt, for their metadata only: they may have another owner.
    */
   async unseen(parentUid: string, signal: AbortSignal): Promise<string | undefined> {
     const asked = this.#byParent.get(parentUid);

@@ -8,8 +8,8 @@ export interface Timers {
   /** Calls `run` once after `delayMs`, unless cancelled; never before this call has returned. */
   schedule(delayMs: number, run: () => void): CancelTimer;
   /**
-   * Resolves once the event loop has looked after its connections and timers. Not there where time
-   * is somebody else's: then work takes none, and nothing waits for it.
+   * Resolves once the event loop has looked after its connections and timers. Absent under a
+   * simulated clock, where work takes no time and delays nothing.
    */
   turn?(): Promise<void>;
 }

@@ -10,7 +10,7 @@ import { errorMessage } from "#api/base/index.ts";
 
 const NAME = "oaas-operator/runtime";
 
-/** One span. Name and attributes are asked for only if somebody listens. */
+/** One span. Name and attributes are computed only if a tracer is registered. */
 export interface SpanOptions {
   readonly name: () => string;
   readonly kind: "Internal" | "Client";
@@ -52,7 +52,7 @@ export function traceHeaders(): Readonly<Record<string, string>> {
 
 const NONE: Readonly<Record<string, string>> = {};
 
-/** The API's proxy says whether there is somebody behind it. */
+/** The API's proxy says whether a real provider is registered. */
 interface ProxyProvider {
   getDelegateTracer?(name: string): Tracer | undefined;
 }

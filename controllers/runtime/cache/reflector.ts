@@ -163,7 +163,7 @@ export class Reflector {
     }
   }
 
-  /** Waits; after an outage not much longer than until anybody's request gets through again. */
+  /** Waits; after an outage not much longer than until any request gets through again. */
   async #pause(signal: AbortSignal, endsWithOutage: boolean): Promise<void> {
     const { timers, rng } = this.#options.world;
     const over = new AbortController();

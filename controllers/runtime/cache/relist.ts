@@ -4,7 +4,7 @@ import { ApiError, parseStatus } from "../client/errors.ts";
 /** Why a full list was made. */
 export type RelistReason = "initial" | "expired" | "rejected" | "stuck" | "rewound" | "periodic";
 
-/** Thrown by who follows a watch: its resume point is of no use any more. */
+/** Thrown by the reader of a watch: its resume point is of no use any more. */
 export class RelistNeeded extends Error {
   override readonly name = "RelistNeeded";
   readonly reason: RelistReason;

@@ -28,7 +28,7 @@ export interface StoreChange {
   readonly gone: boolean;
   /** `Initial` comes with the first list, `Relist` with later ones. */
   readonly cause: "Initial" | "Relist" | "Watch" | "OwnWrite";
-  /** For `OwnWrite`: who wrote, as given to {@link Store.wrote}. */
+  /** For `OwnWrite`: the writer, as given to {@link Store.wrote}. */
   readonly writer: string;
 }
 
@@ -153,8 +153,8 @@ export class Store {
     const text = keyText(keyOf(object));
     const floor = this.#floors.get(text);
     if (floor !== undefined) {
-      // The end of an earlier object of this name, or somebody had taken it out of what is selected
-      // here: we have written a later state. The end itself is always later than our write.
+      // The end of an earlier object of this name, or another client had moved it out of the
+      // selector: we have written a later state. The end itself is always later than our write.
       const order = compareVersions(object.metadata.resourceVersion, floor.version);
       if (order === undefined ? floor.uid !== object.metadata.uid : order < 0) return;
     }
@@ -188,10 +188,10 @@ export class Store {
   }
 
   /**
-   * A complete list at `version`, in one step: nobody sees a half-filled store. Objects that are no
-   * longer listed are told as gone. `namespace` limits what the list speaks about. Own writes from
-   * before `mark` are in a consistent list, or have never been: the server's data may have been
-   * restored from a backup, with versions that go on where they were or beyond.
+   * A complete list at `version`, in one step: no reader sees a half-filled store. Objects that are
+   * no longer listed are told as gone. `namespace` limits what the list speaks about. Own writes
+   * from before `mark` are in a consistent list, or have never been: the server's data may have
+   * been restored from a backup, with versions that go on where they were or beyond.
    */
   replace(objects: readonly Live[], version: string, namespace?: string, mark = 0): void {
     const cause = this.#filled ? "Relist" : "Initial";
@@ -249,7 +249,7 @@ export class Store {
 
   /**
    * The server's answer to a write of this process. Counts at once, unless the watch was faster.
-   * `writer` is passed on to listeners, who may want to ignore their own echo.
+   * `writer` is passed on to listeners, which may want to ignore their own echo.
    */
   wrote(object: Live, writer: string): void {
     const text = keyText(keyOf(object));

@@ -66,7 +66,7 @@ export interface ListOptions extends CallOptions {
   readonly fieldSelector?: string;
 }
 
-/** Who manages which fields of one object, as the server keeps it. */
+/** Which manager owns which fields of one object, as the server keeps it. */
 export interface ManagedFields {
   readonly uid: string;
   /** For a `test` in the patch that writes `entries` back. */

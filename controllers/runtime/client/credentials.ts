@@ -79,7 +79,7 @@ export function openCredentials(
 }
 
 /**
- * Credentials of a kubeconfig that somebody else holds and may still change: what it says is read
+ * Credentials of a kubeconfig that the caller holds and may still change: what it says is read
  * again as often as files are.
  */
 export function heldCredentials(

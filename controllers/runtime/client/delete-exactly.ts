@@ -14,8 +14,8 @@ export interface ExactObject {
 
 /**
  * Deletes the object of this uid in the background. `going`: it is on its way or gone. `conflict`:
- * another one has its name, or the server would not decide just now (409 says both); whoever still
- * sees it after a while asks again. Throws what {@link Client.delete} throws otherwise.
+ * another one has its name, or the server would not decide just now (409 says both); the caller
+ * retries if the object is still there later. Throws what {@link Client.delete} throws otherwise.
  */
 export async function deleteExactly(
   client: Pick<Client, "delete">,

@@ -4,7 +4,7 @@
 
 import { ApiError, TransportError } from "./errors.ts";
 
-/** So long without an answer to anybody is an outage; above the period of a leader's renewals. */
+/** This long without any response is an outage; above the period of a leader's renewals. */
 const OUTAGE_MS = 3_000;
 
 /** See the head of this file. */

@@ -134,7 +134,7 @@ export class RestClient {
     const { fence } = this.#options;
     if (isRead || fence === undefined) return this.#measured(request);
     fence.check();
-    // The fence also ends what is under way: a write must not arrive after somebody else leads.
+    // The fence also aborts requests in flight: no write may arrive once another replica leads.
     const both = new AbortController();
     const abort = (): void => both.abort();
     const signals = [fence.signal, ...(request.signal === undefined ? [] : [request.signal])];
@@ -196,7 +196,7 @@ export class RestClient {
     const { metrics, transport, world, logger } = this.#options;
     const asked = failure.retry.kind === "after" ? failure.retry.delayMs : 0;
     if (asked > WAIT_MS_MAX) throw failure;
-    // Everybody was told the same Retry-After: come back at different times.
+    // All clients got the same Retry-After: add jitter.
     const waitMs = Math.max(
       asked * (1 + world.rng.next() / 4),
       backoffMs(BACKOFF, attempt, world.rng),

@@ -2,7 +2,7 @@
 // the TLS material changes: a TLS handshake costs ten times a request on both sides. Watches have
 // connections of their own, so that a slow stream never delays a call. HTTP/1.1 throughout.
 
-// Whoever compiles us from outside must find the declaration, too.
+// A project that compiles these sources must find the declaration, too.
 /// <reference path="./undici-agent.d.ts" />
 import { createSecureContext } from "node:tls";
 

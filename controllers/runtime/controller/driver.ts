@@ -111,7 +111,7 @@ export class Driver {
     const statusWaitMs = await this.#steps.writeStatus(pass, outcome, signal);
     const concluded = this.#conclude(pass, outcome, failure);
     if (concluded.kind !== "done") return concluded;
-    // Our own writes wake nobody, so what follows from them is seen to here.
+    // Our own writes trigger no pass, so their consequences are handled here.
     const follows = changed && this.#follows(pass, { rendered, calls });
     return sooner(concluded, [
       ...(statusWaitMs > 0 ? [statusWaitMs] : []),

@@ -69,8 +69,8 @@ export class Ending {
   }
 
   /**
-   * Deletes the children that nobody else will, and waits for their end. A user who orphans wants
-   * them to stay.
+   * Deletes the children that the garbage collector cannot reach, and waits for them to go. An
+   * orphaning deletion keeps them.
    */
   async #cleanUp(pass: Pass, signal: AbortSignal): Promise<Obstacle | undefined> {
     if (isOrphaning(pass.live)) return undefined;
@@ -88,7 +88,7 @@ export class Ending {
       : { reason: REASONS.Deleting, message: `${left} children are still being deleted` };
   }
 
-  /** A child whose making was never answered may be there, and nobody would ever delete it. */
+  /** A child whose creation was never answered may exist, and would leak. */
   async #unseen(pass: Pass, signal: AbortSignal): Promise<Obstacle | undefined> {
     if (isOrphaning(pass.live)) return undefined;
     const child = await this.#options.applier.unseen(this.#steps.parent(pass), signal);

@@ -1,6 +1,6 @@
 // What a pass has written itself. A pass knows what it wrote and looks at the result before it
 // ends, so the news of it must not cost another pass: neither when the answer is put into the
-// caches, nor when the watch is faster than the answer. Others whom the change concerns are woken.
+// caches, nor when the watch is faster than the answer. Other affected objects are queued.
 
 import type { KindId } from "#api/meta/index.ts";
 

@@ -40,7 +40,7 @@ export interface StepsOptions {
   readonly logger: Logger;
   /** False for objects of other shards. */
   readonly serves: (object: Live) => boolean;
-  /** Told when a pass has undone what somebody else had done to a child. */
+  /** Called when a pass has reverted another client's change to a child. */
   readonly contested: (key: ObjectKey) => void;
 }
 
@@ -156,7 +156,7 @@ export class Steps {
     }
   }
 
-  /** Events about what was done to children, and peace for whom somebody fights with. */
+  /** Records Events about changed children, and backs off if another client keeps changing them. */
   tell(pass: Pass, changeSet: ChangeSet): void {
     const { contested, informers, limits } = this.#options;
     const remade = changeSet.changes.filter((one) => one.again === true);

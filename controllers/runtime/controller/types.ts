@@ -19,7 +19,7 @@ export interface Reader {
   get<T extends object>(kind: Kind<T>, key: ObjectKey): Live<T> | undefined;
   /** Objects of a kind, sorted by namespace and name. */
   list<T extends object>(kind: Kind<T>, filter?: ListFilter): readonly Live<T>[];
-  /** Objects of a kind that carry this inventory label, whoever made them, sorted likewise. */
+  /** Objects of a kind that carry this inventory label, from any creator, sorted likewise. */
   owned<T extends object>(kind: Kind<T>, ownerUid: string): readonly Live<T>[];
   /**
    * What is cached of a cluster beside the manager's own: the child kinds that are declared with
@@ -148,11 +148,11 @@ export interface Change {
   readonly namespace: string;
   readonly name: string;
   /**
-   * `Reverted` is `Configured` where our own desired state had not changed: somebody else had
+   * `Reverted` is `Configured` where our own desired state had not changed: another client had
    * touched a field of ours. `Kept` is a child that left the set but may not be deleted.
    */
   readonly action: "Created" | "Configured" | "Reverted" | "Unchanged" | "Deleted" | "Kept";
-  /** Of `Created`: we had made it before, and somebody has deleted it. */
+  /** Of `Created`: we had made it before, and another client has deleted it. */
   readonly again?: boolean;
   /** Not given for the manager's own cluster. */
   readonly cluster?: string;
@@ -238,7 +238,7 @@ export interface ChildKind {
   readonly matters?: Matters<never>;
 }
 
-/** A kind that the controller reads besides its own and its children, and whom a change wakes. */
+/** A kind that the controller reads besides its own and its children, and the keys it wakes. */
 export interface WatchedKind<T extends object = object> {
   readonly kind: Kind<T>;
   /** Narrows the watch; also narrows what `Reader` sees of this kind. */

@@ -67,7 +67,7 @@ export class WriteLimits {
     return this.#status.waitMs(key);
   }
 
-  /** Children were changed though nobody had edited anything; how long to leave them alone now. */
+  /** Children were changed without an edit of the parent; how long to leave them alone now. */
   changedChildren(key: string, changeSet: ChangeSet): number {
     const changed = changeSet.changes.filter((one) => one.action === "Configured");
     if (changed.length === 0 || this.#children.take(key)) return 0;
@@ -81,7 +81,7 @@ export class WriteLimits {
   /**
    * Children were made again that had been there. True if that goes on and on, so that their owner
    * may be gone and the garbage collector takes what is made for it: time to look whether the cache
-   * is right. Not more often than every five minutes, for it may as well be somebody who deletes.
+   * is right. At most every five minutes, because another client may be the one that deletes them.
    */
   remadeChildren(key: string, remade: ChangeSet["changes"]): boolean {
     if (this.#remade.take(key)) return false;

@@ -1,5 +1,5 @@
 // From decoded JSON to an object that may be cached. managedFields is 78 % of the heap of a small
-// object, so only who manages what kind of fields is kept, shared between objects.
+// object, so only the managers and the kind of their fields are kept, shared between objects.
 
 import type { KindId } from "#api/meta/index.ts";
 import { apiVersionOf } from "#api/meta/index.ts";

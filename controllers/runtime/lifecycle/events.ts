@@ -81,7 +81,7 @@ export class EventRecorder {
   readonly #pending: (() => Promise<void>)[] = [];
   #running: Promise<void> | undefined;
   #cancelSweep: CancelTimer | undefined;
-  /** Aborted while somebody waits for the queue: then every write is tried once. */
+  /** Aborted while a caller waits for the queue: then every write is tried once. */
   #patience = new AbortController();
 
   constructor(options: EventRecorderOptions) {
@@ -270,7 +270,7 @@ export class EventRecorder {
     }
   }
 
-  /** A write that nobody has refused is tried again, until there is no more time for it. */
+  /** Retries a write that the server has not refused, until time runs out. */
   async #try(write: () => Promise<void>): Promise<void> {
     const { timers, rng } = this.#options.world;
     for (let tries = 0; ; tries++) {

@@ -140,7 +140,7 @@ export class LeaderElector {
           : await client.replace(KINDS.Lease, this.#document(spec, record), this.#call());
       this.#keep(answer);
     } catch (cause) {
-      // 409: somebody was faster, which the watch will show.
+      // 409: another replica was faster, which the watch will show.
       const late = cause instanceof ApiError && cause.status === 409;
       if (!late) logger.warn("lease not acquired", { cause: errorMessage(cause) });
       return false;
@@ -170,7 +170,7 @@ export class LeaderElector {
     }
   }
 
-  /** False if somebody else holds it. */
+  /** False if another replica holds it. */
   async #renew(): Promise<boolean> {
     const { client, identity, metrics, leaseName } = this.#options;
     const held = this.#held;
@@ -200,7 +200,7 @@ export class LeaderElector {
     const { client, fence, logger } = this.#options;
     const held = this.#held;
     if (held === undefined) return;
-    // Before the request: somebody else may lead before its answer is here.
+    // Before the request: another replica may lead before its answer is here.
     fence.close();
     const spec = { ...held.spec, ...this.#spec(), holderIdentity: "", leaseDurationSeconds: 1 };
     try {

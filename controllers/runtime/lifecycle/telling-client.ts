@@ -9,7 +9,7 @@ import { Client } from "../client/client.ts";
 import type { RestClient } from "../client/rest-client.ts";
 import type { Kind, KubeObject, Live, ObjectKey } from "../kinds/kind.ts";
 
-/** Writer of such changes in the caches; everybody is woken by them. */
+/** Writer of such changes in the caches; they wake every controller. */
 const WRITER = "direct call";
 
 /** See the head of this file. */

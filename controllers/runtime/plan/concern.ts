@@ -30,7 +30,7 @@ export function concernOf(plan: PlanResult): {
   };
 }
 
-/** The change, who renders it, and so on to the top. */
+/** The change, its parent, and so on to the root. */
 function* ancestry(
   change: PlannedChange,
   byName: ReadonlyMap<string, PlannedChange>,

@@ -120,7 +120,7 @@ class PlanRun {
     this.#signal = options.signal ?? new AbortController().signal;
   }
 
-  /** Who had a pass, by controller and key. */
+  /** The objects that had a pass, by controller and key. */
   get woken(): readonly Woken[] {
     return [...this.#woken.values()];
   }
@@ -335,7 +335,7 @@ class PlanRun {
     await this.#prune(controller, parent, this.#context(controller), []);
   }
 
-  /** Puts an object into the world and wakes whom it concerns, unless nothing would change. */
+  /** Puts an object into the world and wakes the affected objects, unless nothing would change. */
   async #apply(write: {
     readonly kind: Kind;
     readonly object: KubeObject;
@@ -401,7 +401,7 @@ class PlanRun {
     this.#wake(kind, await this.#world.put(kind, object));
   }
 
-  /** Queues whom a real change would wake. */
+  /** Queues the objects that a real change would wake. */
   #wake(kind: Kind, live: Live): void {
     const { controllers } = this.#options;
     for (const controller of controllers) {

@@ -1,5 +1,5 @@
-// A plan for people: a tree of who makes what, one sign per object as in a diff, fields below it,
-// and at the end what is refused, what is waited for, and the sum. Pure.
+// A plan for people: a tree of parents and children, one sign per object as in a diff, fields below
+// it, and at the end what is refused, what is waited for, and the sum. Pure.
 
 import { concernOf } from "./concern.ts";
 import type { PlannedChange, PlannedObject, PlanResult } from "./types.ts";

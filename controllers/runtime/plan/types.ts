@@ -26,7 +26,7 @@ export interface PlannedChange extends PlannedObject {
   readonly action: "Create" | "Configure" | "Delete" | "Keep" | "Unchanged";
   /** Name of the controller; empty for objects that the user has given. */
   readonly by: string;
-  /** Who renders it; not given for objects that the user has given. */
+  /** The object that renders it; not given for objects that the user has given. */
   readonly parent?: PlannedObject;
   /** Of `Configure`, sorted by path. */
   readonly fields: readonly PlannedField[];
@@ -66,6 +66,6 @@ export interface PlanResult {
   readonly refusals: readonly PlannedRefusal[];
   readonly waits: readonly PlannedWait[];
   readonly calls: readonly PlannedCalls[];
-  /** What limits the answer, such as an object of a kind that nobody knows. */
+  /** Caveats, such as an object of an unknown kind. */
   readonly notes: readonly string[];
 }

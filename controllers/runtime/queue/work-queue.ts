@@ -154,7 +154,7 @@ export class WorkQueue {
     this.#later.delete(key);
   }
 
-  /** The pass had to undo what somebody else keeps doing. */
+  /** The pass had to revert a change that another client keeps making. */
   contested(key: string): void {
     const count = (this.#fights.get(key)?.count ?? 0) + 1;
     this.#fights.set(key, { count, atMs: this.#options.world.clock.monotonicMs() });
@@ -256,7 +256,7 @@ export class WorkQueue {
   }
 
   /**
-   * Hands keys to those who wait, once the present turn is over: one change often wakes a key in
+   * Hands keys to waiting workers, once the present turn is over: one change often wakes a key in
    * several ways, and the pass that begins with the first must not be followed by one for the rest.
    */
   #serve(): void {

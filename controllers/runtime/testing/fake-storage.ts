@@ -51,13 +51,13 @@ export interface HistoryEntry {
   /** The new state, or the last one with the version of the deletion. */
   readonly stored: Stored;
   readonly previous: Stored | undefined;
-  /** `client` for requests, else who was said to write: `kubectl`, `garbage-collector`. */
+  /** `client` for requests, else the given actor: `kubectl`, `garbage-collector`. */
   readonly actor: string;
 }
 
-/** Nobody has seen what was before. */
+/** No client has seen an earlier version. */
 const FIRST_VERSION = 100;
-/** A restored backup goes on so far beyond every version that anybody can have seen. */
+/** A restored backup goes on so far beyond every version that a client can have seen. */
 const RESTORE_BUMP = 1_000_000;
 
 interface KindObjects {
@@ -117,7 +117,7 @@ export class FakeStorage {
     return this.#byUid.size;
   }
 
-  /** Does `deed` in the name of somebody. */
+  /** Does `deed` in the name of `actor`. */
   as<T>(actor: string, deed: () => T): T {
     const before = this.#actor;
     this.#actor = actor;
@@ -224,7 +224,7 @@ export class FakeStorage {
 
   /**
    * Everything as it was: objects have their old versions again, the next change has a version that
-   * nobody has seen, and no watch may resume. So `etcdutl snapshot restore --bump-revision
+   * no client has seen, and no watch may resume. So `etcdutl snapshot restore --bump-revision
    * --mark-compacted` leaves it. With `rewinds` it is done without these: the versions since the
    * backup are given out once more, to other states. Listeners are told of each difference in the
    * name of `restore`.

@@ -39,7 +39,7 @@ export class FakeWatch {
   /** Lines that wait for their time. */
   #late = 0;
   #lateUntilMs = 0;
-  /** Nothing up to this version is told: who resumes has seen it. */
+  /** Nothing up to this version is sent: a resuming client has seen it. */
   #after = 0;
   #failure: Error | undefined;
   #wake: () => void = () => undefined;

@@ -1,6 +1,6 @@
-// Server-side apply as far as operators use it: who owns which part, what a new apply takes over,
-// what it lets go. Sets of fields have the shape of fieldsV1: `f:<field>`, `k:<keys>` for elements
-// of list maps, `v:<value>` for elements of sets, and a mark for the place itself.
+// Server-side apply as far as operators use it: which manager owns which part, what a new apply
+// takes over, what it lets go. Sets of fields have the shape of fieldsV1: `f:<field>`, `k:<keys>`
+// for elements of list maps, `v:<value>` for elements of sets, and a mark for the place itself.
 // Source: Kubernetes docs "Server-Side Apply" and structured-merge-diff; held to the real server by
 // test/conformance/apiserver.
 
@@ -19,7 +19,7 @@ export interface ManagerFields {
   readonly fields: FieldSet;
 }
 
-/** A field that somebody else owns with another value. */
+/** A field that another manager owns with another value. */
 export interface Conflict {
   readonly manager: string;
   /** As the server writes it: `.spec.containers[name="a"].image`. */
@@ -35,7 +35,7 @@ export type Applied =
 const ATOMIC_ELEMENTS = new Set(["ownerReferences"]);
 /** References that have one owner as a whole. */
 const ATOMIC_FIELDS = new Set(["involvedObject", "regarding"]);
-/** Structures of Kubernetes' own kinds that are always there and so nobody's. */
+/** Structures of Kubernetes' own kinds that always exist and so have no owner. */
 const STRUCTURES = new Set([
   "metadata",
   "resources",
@@ -46,7 +46,7 @@ const STRUCTURES = new Set([
   "updateStrategy",
 ]);
 
-/** Metadata that the server alone sets and that nobody owns. */
+/** Metadata that the server alone sets and that no manager owns. */
 const SYSTEM_METADATA = new Set([
   "creationTimestamp",
   "deletionGracePeriodSeconds",
@@ -170,7 +170,7 @@ export function parseFields(document: Json): FieldSet {
   return parts.size === 0 ? LEAF : { self, parts };
 }
 
-/** The top of an object: type and what the server sets in metadata are nobody's. */
+/** The top of an object: type and what the server sets in metadata have no owner. */
 function isOwnable(depth: "top" | "metadata" | "below", name: string): boolean {
   if (depth === "top") return name !== "apiVersion" && name !== "kind";
   return depth === "below" || !SYSTEM_METADATA.has(name);

@@ -113,7 +113,7 @@ export function clientCredentials(own: OwnCertificate, serverIdentity: string): 
   });
 }
 
-/** Server credentials that demand a certificate of our CA; who is admitted is checked per call. */
+/** Server credentials that demand a certificate of our CA; admission is checked per call. */
 export function serverCredentials(own: OwnCertificate): ServerCredentials {
   return experimental.createCertificateProviderServerCredentials(own, own, true);
 }

@@ -56,7 +56,7 @@ export class MemberError extends PlatformError {
   }
 }
 
-/** Where a member is and who it must be. */
+/** The address of a member and its expected identity. */
 export type MemberAddress = Pick<MemberTarget, "address" | "identity">;
 
 /** A connection to one member. `onChange` fires after every change of `view`. */
@@ -75,7 +75,7 @@ export class MemberClient {
     this.target = target;
     this.#onChange = onChange;
     this.#client = new Client(target.address, clientCredentials(own, target.identity), {
-      // Members are called by address; a TLS server name must be a name. Who it is says its SAN.
+      // Members are called by address; a TLS server name must be a name. The SAN identifies it.
       "grpc.ssl_target_name_override": "member.oaas.internal",
       "grpc.keepalive_time_ms": 10_000,
       "grpc.keepalive_timeout_ms": 5_000,

@@ -1,7 +1,7 @@
-// Who may call a function of a class or use an entry of its objects: everybody, functions of its
-// package, or of the class itself.
+// Which callers may call a function of a class or use an entry of its objects: all, functions of
+// its package, or of the class itself.
 
-/** Whether functions of the class `caller`, undefined for whoever is outside, may do it. */
+/** Whether functions of the class `caller`, undefined for an external caller, may do it. */
 export function mayCall(access: string, cls: string, caller: string | undefined): boolean {
   // Unset is upstream's default; a modifier that we do not know is the narrowest.
   if (access === "Public" || access === "") return true;

@@ -4,7 +4,7 @@ import type { SessionIdentity } from "../raft/index.ts";
 import type { ObjectWrite } from "../store/index.ts";
 import { compareText } from "../store/index.ts";
 
-/** Who asks, so that the same request is recognised when it comes again. */
+/** Identifies a request, so that a retry is recognised. */
 export type CallIdentity =
   | SessionIdentity
   | {

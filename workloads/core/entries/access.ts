@@ -1,5 +1,5 @@
-// Entries that not everybody may use. Who calls is told by the credential of functions; what a
-// caller may not use is left out of whole objects, and refused where it is named.
+// Entries with restricted access. A function's credential identifies the caller; entries that it
+// may not use are left out of whole objects, and refused where they are named.
 import type { Access } from "#api/oaas/v1alpha1/index.ts";
 import { mayCall } from "#workloads/core/demand/index.ts";
 import type { Entry, ObjectWrite } from "#workloads/core/store/index.ts";
@@ -9,10 +9,10 @@ import type { ClassState } from "./class-state.ts";
 /** Entries that a caller may neither see nor write, with their access. */
 export type HiddenEntries = ReadonlyMap<string, Access>;
 
-/** For whom everything is open. */
+/** For callers that may use every entry. */
 export const NOTHING_HIDDEN: HiddenEntries = new Map();
 
-/** What is closed to functions of the class `caller`, undefined for whoever is outside. */
+/** Entries closed to functions of the class `caller`, undefined for an external caller. */
 export function hiddenFrom(state: ClassState, caller: string | undefined): HiddenEntries {
   const hidden = [...state.access].filter(([, access]) => !mayCall(access, state.cls, caller));
   return hidden.length === 0 ? NOTHING_HIDDEN : new Map(hidden);

@@ -207,7 +207,7 @@ export class Outbox {
     for (const { id, why } of dead) {
       const key = eventRecord(number, EVENT_RECORD.waiting, id);
       const stored = writer.get(key);
-      // It was settled before, by whoever gave events out then.
+      // An earlier dispatcher has already settled it.
       if (stored === undefined) continue;
       const letter = new ByteWriter();
       letter.text(why);

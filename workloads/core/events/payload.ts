@@ -66,8 +66,8 @@ export function eventPayload(
 }
 
 /**
- * An event as oprc.EventInfo tells of it. The same for each call: whoever remembers calls refuses a
- * key that comes with another payload.
+ * An event as oprc.EventInfo tells of it. The same for each call: the receiver refuses a key that
+ * comes with another payload.
  */
 export function eventInfo(source: EventSource, stored: StoredEvent) {
   const { kind, atMs, object, key, fn, context } = stored.event;

@@ -8,7 +8,7 @@ import { eventIdText } from "./event.ts";
 
 /**
  * How a try went. `failed`: the function says that it could not; `unreached`: it was not asked, or
- * nobody knows what came of it; `refused`: it would say the same each time.
+ * the outcome is unknown; `refused`: it would say the same each time.
  */
 export type Verdict = "taken" | "failed" | "unreached" | "refused";
 

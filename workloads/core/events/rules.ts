@@ -123,7 +123,7 @@ export function objectRules(bytes: Uint8Array | undefined): EventRules {
   return { data, functions };
 }
 
-/** Whoever wrote them may have sent anything that looks like a message. */
+/** The bytes come from a client and may be malformed. */
 function decodeTriggers(bytes: Uint8Array) {
   try {
     return fromBinary(ObjectEventSchema, bytes);

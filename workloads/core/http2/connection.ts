@@ -29,7 +29,7 @@ import { Streams } from "./streams.ts";
 
 /** The largest payload that we take. */
 const FRAME_BYTES = 64 * 1024;
-/** RFC 9113, 6.5.2: nobody should take fewer. */
+/** RFC 9113, 6.5.2: the recommended minimum. */
 const STREAMS_AT_FIRST = 100;
 /** The PING whose answer shows that a client has heard of the end. */
 const CLOSING_MARK = 1;
@@ -69,7 +69,7 @@ export class Connection {
     this.#greet();
   }
 
-  /** HEADERS and DATA frames so far: the peer said something that nobody had asked for by PING. */
+  /** HEADERS and DATA frames so far: traffic from the peer other than answers to PING. */
   get framesOfStreams(): number {
     return this.#framesOfStreams;
   }
@@ -225,7 +225,7 @@ export class Connection {
     else this.#streams.windowUpdate(id, uint32(payload, 0) & INT31_MAX);
   }
 
-  /** Nobody needs priorities (5.3.2), but they must be well-formed. */
+  /** Priorities are ignored (5.3.2), but they must be well-formed. */
   #onPriority(id: number, payload: Uint8Array): void {
     if (id === 0) this.#fail(Http2Code.protocolError, "a PRIORITY frame names no stream");
     else if (payload.length !== 5) {
@@ -268,7 +268,7 @@ export class Connection {
       return;
     }
     if (this.#isServer) return;
-    // First, so that who is refused does not come back to this connection.
+    // First, so that refused calls are not retried on this connection.
     this.#takeNoMore();
     this.#streams.refusedAfter(uint32(payload, 0) & INT31_MAX);
   }

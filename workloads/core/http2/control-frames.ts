@@ -30,7 +30,7 @@ export function writePong(writer: FrameWriter, payload: Uint8Array): void {
   writer.payload(payload);
 }
 
-/** The last stream that was looked at, why it ends, and a few words for who reads traces. */
+/** The last stream that was looked at, why it ends, and debug data. */
 export function writeGoaway(
   writer: FrameWriter,
   about: { readonly lastId: number; readonly code: number; readonly problem: string },

@@ -7,7 +7,7 @@ import type { FieldList } from "./hpack/index.ts";
 import { HpackDecoder } from "./hpack/index.ts";
 import { Flag, Http2Code } from "./protocol.ts";
 
-/** Who takes the lists. */
+/** Receives the decoded header lists. */
 export interface FieldBlocksHost {
   /** A whole list; undefined = it is longer than {@link LIST_BYTES}. */
   fields(id: number, isEnd: boolean, fields: FieldList | undefined): void;

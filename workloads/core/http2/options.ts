@@ -1,8 +1,8 @@
-// What a connection is told, and whom it tells.
+// The options of a connection, and its listener.
 import type { FieldList } from "./hpack/index.ts";
 import type { Stream, StreamListener } from "./stream.ts";
 
-/** What a connection tells whoever drives it. Must not throw. */
+/** Events that a connection reports to its driver. Must not throw. */
 export interface ConnectionListener {
   /** The peer opened a stream. Only servers hear of that. */
   opened(stream: Stream, fields: FieldList): StreamListener;

@@ -58,7 +58,7 @@ export const Setting = {
   maxHeaderListSize: 6,
 } as const;
 
-/** A window before anybody says otherwise (6.9.2). */
+/** The initial window, until a setting changes it (6.9.2). */
 export const DEFAULT_WINDOW_BYTES = 65_535;
 /** The smallest limit of a frame's payload that a peer may set, and the default (4.2). */
 export const DEFAULT_FRAME_BYTES = 16_384;

@@ -92,7 +92,7 @@ export class Sender {
     this.#isPumping = true;
     for (const stream of this.#waiting) {
       if (this.#isHeld) break;
-      // Who had its turn is now behind all others, also when the next window opens.
+      // A stream that has sent goes behind all others, also when the next window opens.
       if (this.#advance(stream) && this.#waiting.delete(stream)) this.#waiting.add(stream);
     }
     this.#isPumping = false;

@@ -7,13 +7,13 @@ import { UnsentQueue } from "./unsent.ts";
  * Hears what comes on a stream. Must not throw.
  *
  * A client hears `end` or `gone`, once. A server hears `end` when it has the whole request, and
- * `gone` if nobody waits for the answer any more, before or after that. Nothing is heard after
+ * `gone` if the client no longer waits for the answer, before or after that. Nothing is heard after
  * `gone`, after {@link Stream.reset}, or by a server whose answer is whole and has left.
  */
 export interface StreamListener {
   /** Fields after those that opened the stream: a response, or trailers. */
   fields?(fields: FieldList): void;
-  /** A view of what was received: to be copied by who keeps little of it for long. */
+  /** A view of the receive buffer: copy it to keep a small part for long. */
   data(bytes: Uint8Array): void;
   /** The peer has said everything. */
   end(): void;
@@ -22,8 +22,8 @@ export interface StreamListener {
   /** Everything that had to wait for the peer's window is on its way. */
   drained?(): void;
   /**
-   * The connection ends with its last stream, and both sides know: what would go on for long
-   * should end, and what comes after this was sent by somebody who knew.
+   * The connection ends with its last stream, and both sides know: long-running streams should end,
+   * and the peer sent any later data knowing this.
    */
   closing?(): void;
 }

@@ -1,5 +1,5 @@
-// The streams of a connection (RFC 9113, 5 and 8): who opens and closes them, what comes on them,
-// and how much of it may come.
+// The streams of a connection (RFC 9113, 5 and 8): opening and closing, incoming frames, and flow
+// control.
 import { expectLength, isLengthWrong, unpadded } from "./body.ts";
 import { ClosedStreams } from "./closed-streams.ts";
 import { writeReset, writeWindowUpdate } from "./control-frames.ts";
@@ -209,7 +209,7 @@ export class Streams implements StreamHost {
       this.#host.fail(Http2Code.protocolError, "a stream was reset that is not open yet");
       return;
     }
-    // Whoever has its answer may leave its request at that.
+    // A client that has its response may abandon its request.
     if (!this.#unwanted.has(stream) && !this.#mayWaste()) return;
     this.#forget(stream, false);
     this.#tellGone(stream, code);
@@ -234,7 +234,7 @@ export class Streams implements StreamHost {
     }
   }
 
-  /** Counts against the window of the connection, and renews it: who gets the bytes keeps them. */
+  /** Counts against the window of the connection, and renews it: the listener buffers the bytes. */
   #use(bytes: number): boolean {
     this.#receiveWindow -= bytes;
     if (this.#receiveWindow < 0) {
@@ -394,7 +394,9 @@ export class Streams implements StreamHost {
     this.#cut(oldest, Http2Code.noError);
   }
 
-  /** Whoever still sends after a quarter of a window or more has not understood. */
+  /**
+   * Cuts a peer that keeps sending unwanted data until less than a quarter of the window is left.
+   */
   #tireOf(stream: Stream): void {
     if (stream.receiveWindow * 4 >= this.#options.streamWindowBytes) return;
     this.#cut(stream, Http2Code.noError);

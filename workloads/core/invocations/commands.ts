@@ -10,15 +10,15 @@ import { readHead, readResult, readWork, writeHead, writeResult, writeWork } fro
 /** What is asked. Every one but `sweep` names the invocation. */
 export type InvocationCommand =
   /**
-   * A call with this id has come. With `work` nobody waits for it: it is queued. Else it begins, or
-   * begins again if whoever began it has not ended it.
+   * A call with this id has come. With `work` no caller waits for it: it is queued. Else it begins,
+   * or begins again if the last attempt has not ended.
    */
   | ({
       readonly kind: "open";
       readonly id: string;
       readonly work: InvocationWork | undefined;
     } & InvocationHead)
-  /** Somebody carries out what was queued at this time. */
+  /** A member starts the call that was queued at this time. */
   | { readonly kind: "start"; readonly id: string; readonly atMs: number }
   | {
       readonly kind: "end";
@@ -26,7 +26,7 @@ export type InvocationCommand =
       readonly attempt: number;
       readonly result: InvocationResult;
     }
-  /** Nobody will know what came of this attempt: the next call with the id is the first again. */
+  /** The outcome of this attempt stays unknown: the next call with the id starts afresh. */
   | { readonly kind: "drop"; readonly id: string; readonly attempt: number }
   /** Forgets what has expired; so does every other command, a few at a time. */
   | { readonly kind: "sweep" };

@@ -7,13 +7,13 @@ import { ByteReader, ByteWriter } from "#workloads/core/raft/index.ts";
 
 /** How far it has got. */
 export type InvocationState =
-  /** Accepted, and nobody waits: a member that leads the partition will carry it out. */
+  /** Accepted, and no caller waits: the leader of the partition will carry it out. */
   | "queued"
-  /** A function was called. Whoever called it may be gone; then it is called again. */
+  /** A function was called. The member that called it may be gone; then it is called again. */
   | "running"
   | "ended";
 
-/** What is called for somebody who does not wait. */
+/** The call to make for an asynchronous invocation. */
 export interface InvocationWork {
   /** On an object, or a function of the class. */
   readonly onObject: boolean;
@@ -25,7 +25,7 @@ export interface InvocationWork {
 export type InvocationResult =
   /** The encoded oprc.InvocationResponse. */
   | { readonly kind: "answered"; readonly response: Uint8Array }
-  /** The answer has too many bytes to be kept; who waited for it got it. */
+  /** The answer has too many bytes to be kept; only waiting callers got it. */
   | { readonly kind: "too-large"; readonly bytes: number }
   /** A gRPC status instead of an answer. */
   | {

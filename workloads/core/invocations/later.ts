@@ -8,7 +8,7 @@ import { forgetQueued, putQueued } from "./book.ts";
 
 /** Name of the function that hands such a call to its target; no binding can have it. */
 export const SEND_FUNCTION = "~send";
-/** Its end is of no use to anybody. */
+/** Its result is never read. */
 const RESULT_MS = 1;
 
 /** Queues the calls of a write to this object, or takes them back. */

@@ -9,8 +9,9 @@ import { normalise } from "./object.ts";
 import { laterStamp, msOfTime } from "./stamp.ts";
 
 /**
- * The join of what two replicas know of one object. What had ended on one side when the other was
- * written last, ends first: who wrote then may have purged it, and speaks of it no more.
+ * The join of what two replicas know of one object. Data that had expired on one side when the
+ * other was last written is expired first: the writing replica may have purged it and no longer
+ * lists it.
  */
 export function mergeObjects(
   one: ObjectState,

@@ -6,7 +6,7 @@
 export interface MetaState {
   /** Number of the newest generation; 0 = the collection was never bootstrapped. */
   readonly generation: bigint;
-  /** Its content, encoded; empty for generation 0. Never changed by anybody. */
+  /** Its content, encoded; empty for generation 0. Never modified. */
   readonly content: Uint8Array;
 }
 

@@ -62,7 +62,7 @@ export class SlotCopy {
     this.slotOfRecord = slotOfRecord;
   }
 
-  /** Changes that nobody has gathered yet. */
+  /** Changes that have not been gathered yet. */
   get changes(): number {
     return this.changedIds.size + this.changedKeys.size;
   }

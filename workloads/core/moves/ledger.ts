@@ -117,7 +117,7 @@ export class SlotLedger {
   }
 
   /**
-   * A move has the slot between its two ends: who serves it next decides what becomes of what has
+   * A move has the slot between its two ends: its next owner decides what becomes of what has
    * happened so far.
    */
   isOnItsWay(slot: number): boolean {

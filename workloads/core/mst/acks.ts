@@ -49,7 +49,7 @@ export class AckTable {
     return time <= Math.max(this.#promises.get(member) ?? 0, this.ack());
   }
 
-  /** Everything that anybody wrote up to this time is merged here. */
+  /** Everything that any replica wrote up to this time is merged here. */
   ack(): number {
     if (this.#others.length === 0) return this.#floor;
     const promises = this.#others.map((member) => this.#promises.get(member) ?? 0);

@@ -8,7 +8,7 @@ export class Heard {
   /** Number of the last pull that a member began here; a smaller one comes from its next life. */
   readonly #asked = new Map<string, number>();
 
-  /** Forgets who is no member any more. */
+  /** Forgets replicas that are no longer members. */
   keep(members: readonly string[]): void {
     for (const known of [this.#pulledMs, this.#level, this.#asked]) {
       for (const member of known.keys()) if (!members.includes(member)) known.delete(member);

@@ -15,7 +15,7 @@ export const CLOCK_BOUND_MS = 5_000;
  */
 export const RESERVE_AHEAD_MS = CLOCK_BOUND_MS - 1_000;
 
-/** Promised by who has yet to find what it wrote in an earlier life: no stamp is that early. */
+/** The promise of a replica that is still recovering its own writes: no stamp is that early. */
 export const WITHHELD = 1;
 
 /** A stamp, or why there is none now. */
@@ -78,7 +78,7 @@ export class HybridClock {
   }
 
   /**
-   * A stamp of somebody else: later stamps of ours will be after it. Stamps beyond
+   * A stamp of another replica: later stamps of ours will be after it. Stamps beyond
    * {@link CLOCK_BOUND_MS} are merged but do not drag our clock along; false for those.
    */
   observe(time: number, nowMs: number): boolean {

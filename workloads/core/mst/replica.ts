@@ -214,7 +214,7 @@ export class MstReplica {
 
   /**
    * Whether everything that `member` wrote up to this stamp time is here; undefined if it is no
-   * member of the generation, so that nobody can tell.
+   * member of the generation, so that the answer is unknown.
    */
   hasFrom(member: string, time: number): boolean | undefined {
     if (member === this.#self) return true;
@@ -256,7 +256,7 @@ export class MstReplica {
     return effects;
   }
 
-  /** A message of a member; of anybody else it is dropped. */
+  /** Handles a message of a member; drops those of other senders. */
   receive(from: string, message: MstMessage, now: Now): readonly MstEffect[] {
     if (!this.#members.includes(from)) return [];
     const isAnswer = message.kind !== "root" && message.kind !== "fetch";
@@ -320,7 +320,7 @@ export class MstReplica {
     // What it acknowledged it takes for complete: nothing of ours may come below that any more.
     this.clock.advance(header.ack);
     if (header.cut <= this.#mark.cut) return [];
-    // Everybody had acknowledged a cut before anybody purged. If we have not, we were not counted.
+    // All replicas acknowledge a cut before any purges. If we have not, we were not counted.
     if (this.#mark.joined && header.cut > this.#mark.ack) {
       this.#pulls.clear();
       return [{ kind: "resync" }];
@@ -336,7 +336,7 @@ export class MstReplica {
 
   #answerRoot(from: string, message: RootRequest, now: Now): MstEffect {
     const { pull, header } = message;
-    // Who learns anew may bring back what is newer than our cut: it must not move just then.
+    // A resyncing replica may restore data newer than our cut, so the cut must not move then.
     const isMoving = this.#purging !== undefined || this.#wanted.cut > this.#mark.cut;
     if (isMoving && header.ack === 0) return this.#refuse(from, pull, "Joining", now);
     const digest = this.#tree.root;
@@ -403,7 +403,7 @@ export class MstReplica {
     return this.#advance(from, pull, now);
   }
 
-  /** It may still hold what is purged here. Who was alone has cut and acknowledged nothing. */
+  /** It may still hold what is purged here. A lone replica cuts without acknowledging. */
   #isStale({ ack, cut }: Header): boolean {
     return Math.max(ack, cut) < this.#mark.cut;
   }

@@ -186,7 +186,7 @@ export class ByteReader {
 
 /**
  * Reads `kind u8 | ...`, of which `kinds` are the numbers. Asserts that the kind is known and that
- * nothing is missing or left over: whoever calls this has the bytes from a program like itself.
+ * nothing is missing or left over: the bytes must come from a trusted peer.
  */
 export function decodeKind<K extends string, T>(
   bytes: Uint8Array,

@@ -43,7 +43,7 @@ export function maybeCommit(core: GroupCore): boolean {
     stepDownIfRemoved(core);
   }
   if (!moved) return false;
-  // Who is being probed has nothing on its way that would tell it.
+  // A follower that is being probed has nothing on its way that would tell it.
   for (const progress of core.progress.values()) {
     if (progress.state === "probe") progress.mustSend = true;
   }
@@ -82,7 +82,7 @@ function commitLevel(core: GroupCore, entry: Entry): void {
   if (level > core.settings.supports) core.halted = "level";
 }
 
-/** A leader without a vote tells everybody what is committed, names a successor and goes. */
+/** A leader without a vote tells all members what is committed, names a successor and goes. */
 function stepDownIfRemoved(core: GroupCore): void {
   if (isVoter(core.config, core.self)) return;
   flushAll(core);

@@ -1,6 +1,6 @@
 // Digests of the applied state. Every replica takes one after each 10,000th entry and gives it to
 // the core; the leader logs its own; where the two differ, the replica is not what the log says.
-// Who of the two is wrong the log cannot tell: a driver whose replicas all differ from the leader
+// Which of the two is wrong the log cannot tell: a driver whose replicas all differ from the leader
 // must suspect the leader.
 import { assert } from "#api/base/index.ts";
 

@@ -1,4 +1,4 @@
-// Elections: who campaigns when, who votes for whom, and what winning and losing mean. Source: Raft
+// Elections: when a member campaigns, how it votes, and what winning and losing mean. Source: Raft
 // paper 5.2 and 5.4.1, dissertation 4.2.3 (disruptive members), 9.6 (PreVote), 3.10 (transfer).
 import { commitTo } from "./commit.ts";
 import type { GroupCore } from "./core.ts";
@@ -33,14 +33,14 @@ function startPreVote(core: GroupCore): void {
   recordPreVote(core, core.self, true);
 }
 
-/** Who still keeps the lease of the leader that was lost says nothing, and is free of it soon. */
+/** Asks again: a voter that still honours the lost leader's lease is silent until it expires. */
 export function tickPreCandidate(core: GroupCore): void {
   const { eagerElections, heartbeatTicks } = core.settings;
   if (core.role !== "pre-candidate" || !eagerElections) return;
   if (core.electionElapsed % heartbeatTicks === 0) askPreVotes(core);
 }
 
-/** Asks those who have not answered. */
+/** Asks the voters that have not answered. */
 function askPreVotes(core: GroupCore): void {
   for (const member of voters(core)) {
     if (member === core.self || core.votes.has(member)) continue;
@@ -64,7 +64,7 @@ function voters(core: GroupCore): readonly MemberId[] {
 }
 
 /**
- * True if a leader was heard so recently that nobody may be voted for. With lease reads a replica
+ * True if a leader was heard so recently that no vote may be granted. With lease reads a replica
  * that has just started may have promised that before, so it waits as long; and what it heard last
  * counts whatever became of the leader since.
  */
@@ -103,8 +103,8 @@ export function handleVote(core: GroupCore, message: MessageOf<"vote" | "pre-vot
 
 /**
  * Two that ask at the same moment would both hear yes, and then split the votes. Messages between
- * two members keep their order, so who yields hears the other's question before its answer. Once
- * only until there is a leader: the other one may not be heard by a majority.
+ * two members keep their order, so the one that yields hears the other's question before its
+ * answer. Once only until there is a leader: the other one may not be heard by a majority.
  */
 function maybeYield(core: GroupCore, other: MemberId): void {
   if (core.role !== "pre-candidate" || core.hasYielded || core.self > other) return;
@@ -113,8 +113,8 @@ function maybeYield(core: GroupCore, other: MemberId): void {
 }
 
 /**
- * Whoever asks has lost the leader, so have we, and our log is longer: what is left of our own
- * timeout would only be waited for. A pre-vote disturbs nobody, should the leader be there.
+ * The sender has lost the leader, so have we, and our log is longer: waiting for the rest of our
+ * own timeout would gain nothing. A pre-vote does no harm if the leader is still there.
  */
 function maybeRunInstead(core: GroupCore): void {
   const hasLost = core.role === "follower" && core.electionElapsed >= core.settings.electionTicks;

@@ -6,7 +6,7 @@ import { membersOf } from "./membership.ts";
 import type { MessageOf, Refetch } from "./messages.ts";
 import type { LogIndex, MemberId } from "./types.ts";
 
-/** A message of this term's leader: whoever we were, we are its follower. */
+/** A message of this term's leader: whatever our role was, we are its follower. */
 export function heardLeader(core: GroupCore, leader: MemberId): void {
   if (core.role !== "follower") core.becomeFollower(core.term, leader);
   core.lead = leader;

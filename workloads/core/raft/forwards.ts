@@ -47,7 +47,7 @@ export class ForwardQueue {
     return this.unsent[0]?.id ?? 0;
   }
 
-  /** The leader answered; false if nobody waits for it. */
+  /** The leader answered; false if no request waits for it. */
   settle(id: RequestId): boolean {
     return this.sent.delete(id);
   }

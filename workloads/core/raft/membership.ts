@@ -1,6 +1,6 @@
 // Changing the members of a group: from one configuration and a change to the next configuration,
-// or to the reason why not. Only values; who may propose a change and when it takes effect is in
-// proposals.ts and commit.ts. Source: Raft dissertation, section 4.3 (joint consensus).
+// or to the reason why not. Only values; when a change may be proposed and when it takes effect is
+// in proposals.ts and commit.ts. Source: Raft dissertation, section 4.3 (joint consensus).
 import { assertNever } from "#api/base/index.ts";
 
 import type { ConfigChange, MemberChange } from "./effects.ts";
@@ -11,7 +11,7 @@ export type ChangeResult =
   | { readonly kind: "changed"; readonly config: Configuration }
   | { readonly kind: "rejected"; readonly reason: string };
 
-/** Everybody who has a part in it, sorted. */
+/** All members of the configuration, sorted. */
 export function membersOf(config: Configuration): readonly MemberId[] {
   const all = new Set([...config.voters, ...config.outgoing, ...config.learners]);
   return [...all].sort();

@@ -39,7 +39,7 @@ export interface Standing {
 }
 
 /**
- * The last entry that who answers knows to be committed. A fact that never ceases to be one: who
+ * The last entry that the sender knows to be committed. This stays true for ever: a member that
  * holds this very entry may take everything up to it as committed. Without it a candidate that has
  * not heard of a committed change of members could wait for ever for the vote of a removed one.
  */

@@ -136,7 +136,7 @@ export class RaftNode {
 
   /**
    * To be called about every `tickMs`, with the monotonic clock. However late a call is, it counts
-   * as one tick, because a loop that stood still has heard nobody; one that is early counts as
+   * as one tick, because a stalled event loop has received no messages; one that is early counts as
    * none. The first call only starts the clock. True if a tick was counted.
    */
   tick(nowMs: number): boolean {

@@ -31,7 +31,7 @@ function isIdle(core: GroupCore): boolean {
   return true;
 }
 
-/** The leader sleeps. Whoever is not exactly as far wakes it by answering. */
+/** The leader sleeps. A follower whose log differs wakes it by answering. */
 export function handleQuiesce(core: GroupCore, message: MessageOf<"quiesce">): void {
   const { log } = core;
   const isSame =

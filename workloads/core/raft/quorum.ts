@@ -7,7 +7,7 @@ export type VoteResult = "won" | "lost" | "pending";
 
 /**
  * The highest value that a majority (of both halves, if joint) has reached. `reached` answers 0 for
- * a member that is not known. Infinity if nobody has a vote.
+ * a member that is not known. Infinity if there are no voters.
  */
 export function quorumValue(config: Configuration, reached: (member: MemberId) => number): number {
   const incoming = majorityValue(config.voters, reached);

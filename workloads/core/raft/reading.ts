@@ -57,7 +57,7 @@ export function confirmReads(core: GroupCore): void {
   }
 }
 
-/** A follower asks. Somebody who does not lead says nothing; the asker gives up by itself. */
+/** A follower asks. Only a leader answers; otherwise the request times out. */
 export function handleRead(core: GroupCore, message: MessageOf<"read">): void {
   if (core.role !== "leader" || !core.progress.has(message.from)) return;
   core.reads.ask({ kind: "remote", member: message.from, batch: message.batch });

@@ -5,7 +5,7 @@
 import type { ReadOutcome, RequestId } from "./effects.ts";
 import type { LogIndex, MemberId } from "./types.ts";
 
-/** Who waits: a read of this replica, or a batch of a follower. */
+/** A pending reader: a read of this replica, or a batch of a follower. */
 export type Reader =
   | { readonly kind: "local"; readonly id: RequestId }
   | { readonly kind: "remote"; readonly member: MemberId; readonly batch: number };
@@ -92,7 +92,7 @@ export class ReadQueue {
     return batch;
   }
 
-  /** Follower: the leader's answer; an answer nobody waits for is ignored. */
+  /** Follower: the leader's answer; one without a pending read is ignored. */
   answer(batch: number, index: LogIndex): void {
     for (const id of this.batches.get(batch)?.ids ?? []) {
       this.granted.push({ id, index, leaseUntilMs: undefined });

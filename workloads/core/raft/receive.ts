@@ -1,4 +1,4 @@
-// Every message of a peer enters here: first what its term means, then who handles it. Source: Raft
+// Every message of a peer enters here: first what its term means, then its handler. Source: Raft
 // paper figure 2, "Rules for Servers"; dissertation 4.2.3 and 9.6.
 import { assertNever } from "#api/base/index.ts";
 
@@ -66,7 +66,7 @@ function takeNewerTerm(core: GroupCore, message: Message): boolean {
       // It asks about a term that may never be.
       return true;
     case "pre-vote-reply":
-      // Granted, it carries the term we asked about; refused, the term of who refuses.
+      // Granted, it carries the term we asked about; refused, the term of the sender.
       if (!message.granted) core.becomeFollower(message.term, undefined);
       return true;
     case "append":
@@ -94,14 +94,14 @@ function takeNewerTerm(core: GroupCore, message: Message): boolean {
   }
 }
 
-/** What is left of an earlier term is dropped; but who still leads or asks there must learn. */
+/** Messages of an earlier term are dropped, but a stale leader or candidate must learn the term. */
 function answerOlderTerm(core: GroupCore, message: Message): void {
   const { from } = message;
   switch (message.kind) {
     case "append":
     case "heartbeat":
     case "quiesce":
-      // Otherwise a member whose term is ahead could never come back: nobody adopts its term.
+      // Otherwise a member whose term is ahead could never come back: no peer adopts its term.
       core.post(from, { kind: "newer-term" });
       return;
     case "pre-vote":

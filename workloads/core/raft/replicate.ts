@@ -94,7 +94,7 @@ function requestSnapshot(core: GroupCore, progress: Progress): void {
   });
 }
 
-/** A new round of heartbeats to everybody. */
+/** A new round of heartbeats to all followers. */
 export function sendHeartbeats(core: GroupCore): void {
   core.round += 1;
   core.lease.roundSent(core.round, core.nowMs);

@@ -42,7 +42,7 @@ export interface SessionIdentity {
   readonly settledBelow: number;
 }
 
-/** Who asks, and how a repetition is recognised. */
+/** Identifies a request, so that a retry is recognised. */
 export type RequestIdentity =
   | SessionIdentity
   | {
@@ -143,7 +143,7 @@ export class SessionTable {
       this.sessions.get(id)?.results.set(sequence, result);
     }
     for (const [key, record] of records.keys) this.keys.set(key, record);
-    // Who was used last comes last; in one millisecond the name decides, on every replica alike.
+    // Most recently used last; within one millisecond the name decides, on every replica alike.
     reorder(this.sessions, (session) => session.lastMs);
     reorder(this.keys, (record) => record.atMs);
   }

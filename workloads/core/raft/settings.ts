@@ -13,12 +13,12 @@ export interface RaftSettings {
   readonly electionTicks: number;
   /** Ask whether an election could be won before the term is raised. */
   readonly preVote: boolean;
-  /** A leader that hears no majority steps down; who hears a leader does not vote. */
+  /** A leader that hears no majority steps down; a member that hears a leader does not vote. */
   readonly checkQuorum: boolean;
   /**
-   * Pre-votes wait for nobody's timeout: they are asked again with every heartbeat that is missed,
-   * of two members that ask at the same moment one yields, and who refuses because its own log is
-   * longer campaigns itself. False is what etcd does.
+   * Pre-votes wait for no timeout: they are asked again with every heartbeat that is missed, of two
+   * members that ask at the same moment one yields, and a member that refuses because its own log
+   * is longer campaigns itself. False is what etcd does.
    */
   readonly eagerElections: boolean;
   /** Allows reads of mode `lease`. A replica then grants no vote in its first electionTicks. */

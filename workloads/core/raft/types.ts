@@ -28,7 +28,7 @@ export type LogIndex = number;
  */
 export type EntryKind = "command" | "empty" | "config" | "level" | "digest";
 
-/** One position of the log. `data` is never changed by anybody once the entry exists. */
+/** One position of the log. `data` is never modified once the entry exists. */
 export interface Entry {
   readonly index: LogIndex;
   readonly term: Term;
@@ -146,7 +146,7 @@ export function makeConfiguration(
 }
 
 /**
- * Where the log of a member begins that joins a group which exists: it knows nobody and waits for
+ * The start of the log of a member that joins an existing group: it knows no peers and waits for
  * the leader's snapshot.
  */
 export function joiningBase(): LogBase {

@@ -103,7 +103,7 @@ export type BodyFormat = "json" | "protobuf";
 
 /** Encoding by content type; undefined = unsupported (415). */
 export function parseBodyFormat(contentType: string | undefined): BodyFormat | undefined {
-  // As nearly everybody writes it.
+  // Fast path for the usual spelling.
   if (contentType === JSON_TYPE) return "json";
   const type = (contentType ?? "").split(";", 1)[0]?.trim().toLowerCase() ?? "";
   if (type === JSON_TYPE) return "json";

@@ -55,8 +55,8 @@ export interface Ending {
 }
 
 /**
- * Clears up after what has ended of the object at this time; undefined: nothing has. Who has read
- * the object's record gives it.
+ * Clears up after what has ended of the object at this time; undefined: nothing has. A caller that
+ * has already read the object's record passes it.
  */
 export function planEnding(
   reader: ObjectReader,

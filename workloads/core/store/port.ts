@@ -193,7 +193,7 @@ export interface KvEngine extends Store {
   /** What was lost has been fetched again from others. Durable when it resolves. */
   clearDamage(): Promise<void>;
   stats(): KvStats;
-  /** Calls back once if the store fails, also when nobody commits. */
+  /** Calls back once if the store fails, also when no commit is running. */
   whenFailed(callback: (cause: StoreError) => void): void;
 }
 

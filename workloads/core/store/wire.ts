@@ -36,7 +36,7 @@ export class WireReader {
   #valueAt = 0;
   #isSized = false;
   #isWhole = true;
-  /** Whoever reads the message around this one. */
+  /** The reader of the enclosing message. */
   readonly #around: WireReader | undefined;
 
   /** The message is all of the bytes, or those between `at` and `end`. */

@@ -143,7 +143,7 @@ const NO_EXTENSIONS: Extensions = new Map();
 
 /**
  * Reads the extensions that `header` announces. One that is mandatory and not among `known` is a
- * bad read; others are there for whoever knows them.
+ * bad read; others are optional.
  */
 export function readExtensions(
   reader: Reader,

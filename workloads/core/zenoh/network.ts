@@ -11,7 +11,7 @@ import { HAS_EXTENSIONS, Reader, readExtensions, Writer, writeExtensions } from 
 export interface WireKey {
   readonly scope: number;
   readonly suffix: string;
-  /** The number was declared by who sends this; else by who receives it. */
+  /** The number was declared by the sender; else by the receiver. */
   readonly isSenders: boolean;
 }
 
@@ -315,7 +315,7 @@ function readDeclare(reader: Reader, header: number): ReadMessage {
 /** By the number of the declaration; the fourth kind are liveliness tokens. */
 const DECLARED: readonly Declared[] = ["key", "subscriber", "queryable"];
 
-/** Somebody wants to hear of declarations. What a client declares, its router is told anyway. */
+/** A peer asks for declarations. What a client declares, its router is told anyway. */
 function readInterest(reader: Reader, header: number): ReadMessage {
   reader.integer(U32_MAX);
   const isEnd = (header & 0x60) === 0;

@@ -1,6 +1,6 @@
 // One connection of a client to a router: handshake, signs of life, messages both ways. Bytes and
-// time go in, what follows comes out. It ends once; who wants another opens one and declares
-// everything anew, for a router forgets a client whose connection has ended.
+// time go in, what follows comes out. It ends once; to reconnect, the caller opens a new session
+// and declares everything again, because a router forgets a client whose connection has ended.
 import { assert, assertNever } from "#api/base/index.ts";
 
 import { Assembly, BatchCutter, withLength } from "./batches.ts";
@@ -14,7 +14,7 @@ import { BATCH_BYTES_MAX, decodeBatch, encodeTransport, PROTOCOL_VERSION } from 
 export interface SessionSettings {
   /** Name of this client in the network, 16 random bytes. */
   readonly node: Uint8Array;
-  /** Who says nothing for so long is gone; the router is told. */
+  /** A peer that is silent for this long counts as gone; announced to the router. */
   readonly leaseMs: number;
   /** Time until the router has answered the handshake. */
   readonly openingMs: number;

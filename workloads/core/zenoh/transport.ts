@@ -41,7 +41,7 @@ export type TransportMessage =
       readonly kind: "open";
       /** That of the init message that is answered; an answer to this one has none. */
       readonly cookie: Uint8Array | undefined;
-      /** Who says nothing for so long is gone. */
+      /** A peer that is silent for this long counts as gone. */
       readonly leaseMs: number;
       readonly firstSequence: number;
     }

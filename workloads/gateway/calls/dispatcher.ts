@@ -113,8 +113,8 @@ export class Dispatcher implements Caller {
 const STRANGER = { cls: "an unknown class", namespace: "", isTrusted: false };
 
 /**
- * The call with who makes it. An invocation that is remembered is found by its id. One that nobody
- * waits for gets it here, so that it can be sent again.
+ * The call with its caller's identity. An invocation that is remembered is found by its id. An
+ * asynchronous one gets its id here, so that it can be retried.
  */
 function named(anyCall: GatewayCall, callerOf: DispatcherOptions["callerOf"]): GatewayCall {
   const { headers } = anyCall;

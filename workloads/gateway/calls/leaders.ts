@@ -1,5 +1,5 @@
-// The last reported leader of each partition. A hint, never the truth: a member that does not lead
-// says who does, so a wrong memory costs one more step.
+// The last reported leader of each partition. Only a hint: a member that does not lead names the
+// leader, so a stale entry costs one more hop.
 
 /** Partitions that are remembered; beyond, those longest unused are forgotten. */
 const PARTITIONS_MAX = 65_536;

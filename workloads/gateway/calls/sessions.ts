@@ -15,7 +15,7 @@ export interface PartitionName {
   readonly partition: number;
 }
 
-/** A partition, and how long whoever asks for a session of it can wait. */
+/** A partition, and how long the caller can wait for a session of it. */
 export interface Wanted extends PartitionName {
   readonly timeoutMs: number;
 }
@@ -31,7 +31,7 @@ export type OpenSession = (
 export interface Turn {
   /** Made anew for each attempt: what is settled moves on. */
   identity(): CallIdentity;
-  /** The answer of the write is known, or nobody will ask for it any more. */
+  /** The answer of the write is known, or the write will not be retried. */
   end(): void;
   /** The partition does not know the session (any more): no write gets it again. */
   expire(): void;

@@ -4,7 +4,8 @@ import { GrpcCode } from "#workloads/core/rest/index.ts";
 
 /**
  * Whether the failure was decided by the partition itself, which knows the write by its identity:
- * then it is also the answer of an earlier attempt. A deadline says by itself that nobody knows.
+ * then it is also the answer of an earlier attempt. A deadline error already implies an unknown
+ * outcome.
  */
 export function isVerdict({ code, reason }: CallFault): boolean {
   switch (code) {

@@ -13,7 +13,7 @@ import type { TlsFolder } from "#workloads/platform/tls/index.ts";
 
 import type { RouteTable } from "./table.ts";
 
-/** Whom to ask. */
+/** The routing server to watch. */
 export interface OperatorSourceOptions {
   /** host:port */
   readonly address: string;

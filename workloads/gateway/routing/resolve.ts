@@ -1,6 +1,5 @@
-// Where a call goes, decided from the table alone: validity, access, partition. Pure. The answer
-// for a caller who is wrong is the same on REST and gRPC; only "no partition given" is told by each
-// edge.
+// Where a call goes, decided from the table alone: validity, access, partition. Pure. The error for
+// an invalid call is the same on REST and gRPC; only "no partition given" is told by each edge.
 import type { Hasher } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { mayCall } from "#workloads/core/demand/index.ts";

@@ -1,5 +1,5 @@
 // One port for HTTP/1.1, prior-knowledge h2c and gRPC: the first bytes of a connection say which,
-// and the socket goes to who speaks it.
+// and the socket goes to that protocol's server.
 import type { AddressInfo, Server, Socket } from "node:net";
 
 import type { Logger } from "#api/base/index.ts";
@@ -18,7 +18,7 @@ export interface FrontHandlers {
   readonly http2: OnStream;
 }
 
-/** What clients may cost, and who hears of it. */
+/** Limits on clients, and where violations are reported. */
 export interface FrontOptions {
   readonly log: Logger;
   /** Connections at a time; more are closed at once. */

@@ -86,7 +86,7 @@ function headersOf(fields: FieldList): HeaderSource {
   for (let at = 0; at < fields.length; at += 2) {
     const name = fields[at] ?? "";
     const value = fields[at + 1] ?? "";
-    // Anybody may send a field that is called "constructor".
+    // A client may send a field that is called "constructor".
     const before = Object.hasOwn(headers, name) ? headers[name] : undefined;
     headers[name] = before === undefined ? value : joinedValues(name, before, value);
   }

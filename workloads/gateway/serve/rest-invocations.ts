@@ -1,5 +1,5 @@
-// Calls of functions over REST: the function's answer as it is, or, to who does not wait, where the
-// answer will be found.
+// Calls of functions over REST: the function's answer as it is, or, for an asynchronous call, where
+// the answer will be found.
 import { randomUUID } from "node:crypto";
 
 import type { MessageShape } from "@bufbuild/protobuf";

@@ -137,7 +137,7 @@ export class RestCall {
     this.headers = about.headers;
   }
 
-  /** Answers, and says so to who counts; later answers do nothing. */
+  /** Answers, and updates the metrics; later answers do nothing. */
   respond(status: number, headers: Headers = NO_HEADERS, body?: Uint8Array | string): void {
     if (this.#isAnswered) return;
     this.#isAnswered = true;

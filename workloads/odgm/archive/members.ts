@@ -129,7 +129,7 @@ function mayPass({ code, status: number }: GrpcFailure): boolean {
   return isNotDone(code) || number === status.UNAVAILABLE || number === status.DEADLINE_EXCEEDED;
 }
 
-/** Whoever does not lead has nothing to say about why the one that does cannot. */
+/** Prefers the leader's failure: a follower's refusal does not explain it. */
 function moreTelling(known: GrpcFailure | undefined, other: GrpcFailure): GrpcFailure {
   return known === undefined || known.code === "NOT_LEADER" ? other : known;
 }

@@ -17,7 +17,7 @@ export interface Timers {
   endOfTurn(run: () => void): void;
 }
 
-/** Clocks and timers of whoever runs by itself. */
+/** The clock and timers of a background task. */
 export interface Time {
   readonly clock: Clock;
   readonly timers: Timers;

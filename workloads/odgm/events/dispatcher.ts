@@ -109,7 +109,7 @@ export class Dispatcher {
     );
   }
 
-  /** An event that has rotted where nobody else has it must not keep back those behind it. */
+  /** A damaged event that has no other copy must not block those behind it. */
   #lose(key: Uint8Array): boolean {
     const { events, log, observer } = this.#options;
     if (!events.discard(key, () => this.#soon())) return false;
@@ -118,7 +118,7 @@ export class Dispatcher {
     return true;
   }
 
-  /** What is being tried ends by itself and is tried again by whoever comes next. */
+  /** Deliveries in flight end by themselves, and the next dispatcher retries them. */
   close(): void {
     this.#isClosed = true;
     this.#options.events.watch(undefined);

@@ -33,7 +33,7 @@ export interface EndHost {
   readonly time: Time;
 }
 
-/** Calls back once: when the end is on record, or with the reason why nobody knows. */
+/** Calls back once: when the end is on record, or with the reason why that is uncertain. */
 export function reportEnd(
   { call, time }: EndHost,
   end: End,

@@ -47,7 +47,7 @@ export interface EndedCall {
   readonly result: Uint8Array | GrpcFailure;
 }
 
-/** So often it is looked who hands out; what is new is handed out at once. */
+/** How often to check which replica delivers events; new events are delivered at once. */
 const POLL_MS = 500;
 /** An answer up to this length goes with its event. */
 const PAYLOAD_BYTES_MAX = 64 * 1024;
@@ -85,8 +85,8 @@ export class Events {
   }
 
   /**
-   * A function has ended: `answer` is called once that is on record, which is at once if nobody
-   * listens; with a failure if nobody knows whether it is.
+   * A function has ended: `answer` is called once that is on record, which is at once if no trigger
+   * matches; with a failure if the outcome is unknown.
    */
   ended(ended: EndedCall, answer: (failure: GrpcFailure | undefined) => void): void {
     const { collection, object, fn, call, result, partition } = ended;

@@ -1,6 +1,6 @@
-// Calls of functions that this member makes by itself, for an event, a timer or a caller who does
-// not wait. They take the way of every other call: to the owner of the object, with its limits, and
-// recognised by their id when they are made again.
+// Calls of functions that this member makes by itself, for an event, a timer or an asynchronous
+// invocation. They take the way of every other call: to the owner of the object, with its limits,
+// and recognised by their id when they are made again.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
@@ -99,7 +99,7 @@ function answered(bytes: Uint8Array | undefined): OwnOutcome {
   }
 }
 
-/** What may pass: nobody was there, nobody had time, or nobody knows. */
+/** Transient failures: the target was unreachable or busy, or the outcome is unknown. */
 const PASSING: ReadonlySet<string> = new Set([
   "FUNCTION_BUSY",
   "FUNCTION_UNAVAILABLE",

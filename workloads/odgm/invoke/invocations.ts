@@ -170,7 +170,7 @@ export class Invocations {
     return runUnconflicted(ofObject.call, respond, run);
   }
 
-  /** Gateways and members have looked at it; everybody else needs a credential. */
+  /** Gateways and members have already checked access; other callers need a credential. */
   #refuseStrangers(collection: ServedCollection, fn: CollectionFunction, call: DataCall): void {
     const { callers } = this.#host;
     if (callers === undefined || call.isFromMember || call.isOwn === true) return;
@@ -340,7 +340,7 @@ export class Invocations {
     return () => {
       isGone = true;
       leave();
-      // Nobody tells of the end of what was cancelled.
+      // A cancelled call does not report its end.
       cancel?.();
       release?.();
     };

@@ -32,7 +32,7 @@ interface Beginning {
 
 /** The lock of an object while one call holds it, with those that come back to it. */
 export class ObjectLock {
-  /** Known to whom the call has told it, and not to be guessed. */
+  /** Unguessable; known only to the functions that the call passes it to. */
   readonly #name = randomBytes(NAME_BYTES).toString("base64url");
   readonly #over: () => void;
   /** Of the call that holds it; the smaller, the older. */

@@ -10,7 +10,7 @@ import type { ServedCollection } from "../member/collection.ts";
 import type { Peers } from "../member/peers.ts";
 import { replicasOf } from "../meta/replicas.ts";
 
-/** Who does not answer in this time is not there. */
+/** A replica that does not answer within this time counts as unavailable. */
 const ANSWER_MS = 500;
 
 /** Of what the first one is sought. */
@@ -21,7 +21,7 @@ interface StandingBy {
 
 /**
  * Calls back once, in this turn or later, with the member that does it for this partition;
- * undefined: it is this one, or nobody who would come before it is there.
+ * undefined: it is this one, or no preferred member is available.
  */
 export function findActive(
   peers: Peers,
@@ -54,7 +54,7 @@ export function findActive(
   tell();
 }
 
-/** Who would do it rather than this member, best first. */
+/** The members that are preferred to this one, best first. */
 function comeBefore(
   collection: ServedCollection,
   { fn, partition }: StandingBy,

@@ -38,12 +38,12 @@ import type { Peers } from "./peers.ts";
 import type { ToOwnShard } from "./replica-group.ts";
 import { groupSlots, replicaGroup } from "./replica-group.ts";
 
-/** Who answers for a partition. */
+/** The member that serves a partition. */
 export type Owner =
   | { readonly kind: "local"; readonly shard: Shard }
   | {
       readonly kind: "remote";
-      /** Who is asked first. */
+      /** The member to try first. */
       readonly member: CollectionMember;
       /** Replicas that answer if the first cannot be reached. */
       readonly others: readonly CollectionMember[];
@@ -182,7 +182,7 @@ export class ServedCollection {
     throw refuse("NO_FUNCTION", `class ${this.name} has no ${which}`);
   }
 
-  /** Who owns this partition. Throws NO_PARTITION. */
+  /** The owner of this partition. Throws NO_PARTITION. */
   ownerOf(partition: number): Owner {
     const owner = this.#owners[partition];
     if (owner !== undefined) return owner;

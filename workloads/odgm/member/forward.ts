@@ -16,7 +16,7 @@ import type { Lead } from "../shards/shard.ts";
 import type { Owner, ServedCollection } from "./collection.ts";
 import type { Member } from "./member.ts";
 
-/** What is handed on, and to whom. */
+/** A call to forward, and its destination. */
 export interface Forwarding {
   readonly call: DataCall;
   readonly collection: ServedCollection;
@@ -38,7 +38,7 @@ export function forward(member: Member, forwarding: Forwarding, respond: Respond
   const leader = replicas.find(({ id }) => id === known);
   const candidates =
     leader === undefined ? replicas : [leader, ...replicas.filter(({ id }) => id !== known)];
-  // Who serves an older generation would look for a slot that has moved where it was.
+  // A member on an older generation would look for a moved slot in its old partition.
   const request = collection.isHashed
     ? withPartition(call.method, call.request, owner.partition)
     : call.request;
@@ -55,8 +55,8 @@ export interface CallForLeader {
 }
 
 /**
- * Hands the call to the replica that leads. Who asked for hints, or was handed on already, is told
- * instead: NOT_LEADER with the leader if one is known, else NO_LEADER.
+ * Hands the call to the replica that leads. A call that asked for hints, or was already forwarded,
+ * is refused instead: NOT_LEADER with the leader if one is known, else NO_LEADER.
  */
 export function toLeader(member: Member, wanted: CallForLeader, respond: Responder): Cancel {
   const { call, collection, partition, lead } = wanted;

@@ -3,7 +3,7 @@
 import type { Rope } from "#api/base/index.ts";
 import { WireWriter } from "#workloads/core/store/index.ts";
 
-/** What replicas of a partition say to each other, with who says it to whom. */
+/** A message between replicas of a partition, with sender and receiver. */
 export interface GroupMessageFields {
   readonly collection: string;
   readonly partition: number;

@@ -47,7 +47,7 @@ export type StoreView =
 /** Name of the owner of a store that may keep several collections. */
 export const STANDALONE_OWNER: Owner = { collection: "*", ordinal: 0 };
 
-/** Who ends takes no leadership any more ... */
+/** A member that shuts down accepts no more leadership ... */
 const RESIGN_MS = 60_000;
 /** ... and waits so long for others to take what it has, looking so often. */
 const HAND_OVER_MS = 1_500;
@@ -79,7 +79,7 @@ export class Member {
     return member;
   }
 
-  /** Empty, ready, somebody else's or not to be used. */
+  /** Empty, ready, foreign or unusable. */
   get storeView(): StoreView {
     const state = this.#state;
     switch (state.kind) {

@@ -1,7 +1,7 @@
 // The meta group of a collection on one member: a Raft group of 1, 3 or 5 voters. The member of
-// ordinal 0 founds it alone, with the first generation; whom a generation names as voters joins
-// when it is told of that generation, and leaves when the group has let go of it. What the first
-// releases kept as a record of ordinal 0 is taken over when the group is founded.
+// ordinal 0 founds it alone, with the first generation; a member that a generation names as voter
+// joins when it is told of that generation, and leaves when the group has removed it. What the
+// first releases kept as a record of ordinal 0 is taken over when the group is founded.
 import { assert } from "#api/base/index.ts";
 import type { CollectionSpec, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 import type { MetaCommand } from "#workloads/core/meta/index.ts";
@@ -88,7 +88,7 @@ export class MetaGroup implements MetaLog {
     return this.#serially(async () => {
       if (this.#group === undefined) {
         this.#requireFounder();
-        // Founding is for who knows that there is nothing yet.
+        // Only a proposer that expects no earlier generation may found the group.
         if (expected !== 0n) return { kind: "conflict", current: 0n };
         await this.#found();
       }
@@ -219,7 +219,7 @@ export class MetaGroup implements MetaLog {
     this.#options.onChange();
   }
 
-  /** The group once it leads; undefined if somebody else does, or nobody for too long. */
+  /** The group once it leads; undefined if another member leads, or none for too long. */
   #leading(): Promise<Group | undefined> {
     const group = this.#group;
     assert(group !== undefined, "a replica is open");
@@ -253,7 +253,7 @@ export class MetaGroup implements MetaLog {
   }
 
   #outcomeOf(outcome: CommandOutcome): ProposeOutcome {
-    // It may have been done or not: who asked looks again, and the numbers tell.
+    // The outcome is unknown: the proposer checks the generation number again.
     if (outcome.kind === "unknown") return { kind: "not-leader", leader: "" };
     if (outcome.kind === "refused") return { kind: "not-leader", leader: outcome.leader ?? "" };
     return decodeOutcome(outcome.result);

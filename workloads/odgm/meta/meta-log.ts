@@ -7,7 +7,7 @@ export type ProposeOutcome =
   | { readonly kind: "committed"; readonly generation: bigint }
   | { readonly kind: "conflict"; readonly current: bigint }
   | { readonly kind: "refused"; readonly problem: SpecProblem }
-  /** Nothing is known to be done: another voter leads, or nobody for now. */
+  /** Nothing is known to be done: another voter leads, or none for now. */
   | { readonly kind: "not-leader"; readonly leader: string };
 
 /** The log of generations of one collection. */

@@ -94,7 +94,7 @@ export class SlotMover {
     this.#look();
   }
 
-  /** Ends what is under way; the moves go on with whoever leads then. */
+  /** Ends what is under way; the moves go on with the next leader. */
   close(): void {
     this.#isClosed = true;
     this.#unwatch();

@@ -20,7 +20,7 @@ export interface ShardLag {
   readonly lagSeconds?: number;
 }
 
-/** What the gauges are read from when somebody asks. */
+/** The source from which gauges are read at each scrape. */
 export interface MetricsSource {
   readonly shards: readonly (ShardLag & {
     readonly collection: string;

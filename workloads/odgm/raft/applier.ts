@@ -61,9 +61,9 @@ export class Applier {
   }
 
   /**
-   * Applies entries in order until none is left or `isOver` says so after one, and tells who asked
-   * for them. Throws STORE_DAMAGED if the state cannot be read, and what the machine throws:
-   * the state is of no use then.
+   * Applies entries in order until none is left or `isOver` says so after one, and notifies their
+   * proposers. Throws STORE_DAMAGED if the state cannot be read, and what the machine throws: the
+   * state is of no use then.
    */
   apply(isOver: () => boolean): void {
     for (let entry = this.take(); entry !== undefined; entry = isOver() ? undefined : this.take()) {
@@ -108,7 +108,7 @@ export class Applier {
   /**
    * Cuts the log behind what is on disk as state: soon as far as every member has it, because then
    * most entries are gone before the store moves them to where they would rest; and when it has
-   * become long, whoever still needs it.
+   * become long, even if a member still needs it.
    */
   compactIfDue(): void {
     const { settings, storage } = this.replica;

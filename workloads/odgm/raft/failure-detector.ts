@@ -13,7 +13,7 @@ const PING_MS = 250;
 const PING_DOWN_MS = 500;
 /** ... and is down when nothing was heard for so long ... */
 const SILENCE_MS = 1_000;
-/** A loop that stood still for longer has heard nobody. */
+/** An event loop that stalled for longer has received no messages. */
 const GAP_MS = 100;
 /** Bytes without an answer beyond which nothing more is sent. */
 const UNANSWERED_BYTES_MAX = 8 << 20;
@@ -117,7 +117,7 @@ export class FailureDetector {
     return this.peers.get(member)?.note.disk ?? "room";
   }
 
-  /** True if anybody's disk is full. */
+  /** True if any peer's disk is full. */
   get isAnyFull(): boolean {
     for (const { note } of this.peers.values()) if (note.disk !== "room") return true;
     return false;
@@ -130,9 +130,7 @@ export class FailureDetector {
     return bytes;
   }
 
-  /**
-   * To be called on every tick. A loop that stood still has heard nobody, so its gap is no sign.
-   */
+  /** To be called on every tick. Time in which the event loop stalled is not held against peers. */
   look(nowMs: number, gapMs: number): PeerChanges {
     const down: MemberId[] = [];
     const toPing: MemberId[] = [];

@@ -56,8 +56,8 @@ export interface GroupCommand {
  */
 export interface GroupMachine {
   /**
-   * Applies a command: reads and changes the state, answers what came of it. The answer is told to
-   * who proposed the command, if that was here; it is not kept. Must not throw and must not look at
+   * Applies a command: reads and changes the state, answers what came of it. The answer goes to the
+   * proposer of the command, if that was here; it is not kept. Must not throw and must not look at
    * anything but its arguments and what it made of earlier commands.
    */
   apply(command: GroupCommand, state: GroupWriter): Uint8Array;
@@ -74,7 +74,7 @@ export interface GroupMachine {
 export type CommandOutcome =
   /** It was applied here just now: the state is that after the command, and not yet another one. */
   | { readonly kind: "applied"; readonly index: LogIndex; readonly result: Uint8Array }
-  /** It is surely not done and never will be; `leader` is who might do it. */
+  /** It is surely not done and never will be; `leader` is the member that might do it. */
   | {
       readonly kind: "refused";
       readonly reason: RefusalReason | "no-leader" | "closed" | "failed";

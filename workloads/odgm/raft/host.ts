@@ -49,12 +49,12 @@ const APPLY_MS = 1;
 const STEER_TICKS = 4;
 /** Ticks between two samples of how far groups have got. */
 const SAMPLE_TICKS = 20;
-/** Ticks between two questions of a replica that nobody seems to need. */
+/** Ticks between two checks by a replica that may have been removed. */
 const REMOVED_TICKS = 40;
 
 const PING: HostMessage = { kind: "ping" };
 
-/** In the commit: logs have no records of their own to seal, and who waits has asked for that. */
+/** In the commit: logs have no records of their own to seal, and waiters register themselves. */
 const LOG_MEMBER: GroupCommitMember = { sealBatch: () => [], batchDurable: () => undefined };
 
 /** See the top of the file. One per store. */
@@ -147,7 +147,7 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.reconsider();
   }
 
-  /** What its disk can take now: who is full leads only what nobody else can lead. */
+  /** Sets the disk's level: a full member leads only groups that no other member can lead. */
   setDisk(disk: DiskRoom): void {
     if (disk === this.disk) return;
     this.disk = disk;
@@ -249,7 +249,7 @@ export class GroupHost implements ReplicaHost<Replica> {
     }
     if (this.arePeersStale) this.refreshPeers();
     this.isRunning = false;
-    // Commands that were proposed while the turn told somebody of others are of the next one.
+    // Commands that were proposed by callbacks of this turn belong to the next one.
     if (this.node.hasEffects || this.withCommands.size > 0) this.schedule();
   }
 
@@ -468,7 +468,7 @@ export class GroupHost implements ReplicaHost<Replica> {
     for (const replica of this.toSteer) if (!replica.steer()) this.toSteer.delete(replica);
   }
 
-  /** Who hears of no leader asks the others: their answer, or that it asks, gets it out of that. */
+  /** A leaderless replica asks its peers: their answer, or the question itself, unblocks it. */
   private askWhetherRemoved(): void {
     for (const replica of this.replicas.values()) {
       const { mayBeRemoved, isStuckWithoutLeader, wanted } = replica.leading;
@@ -476,7 +476,7 @@ export class GroupHost implements ReplicaHost<Replica> {
       for (const member of wanted.members) {
         if (member === this.self) continue;
         this.speak(member, "control", { kind: "removed", group: replica.id }, (isSo) => {
-          // Who is wanted may only not be a member yet.
+          // A desired member may simply not have joined yet.
           if (isSo === true && mayBeRemoved) replica.markRemoved();
         });
       }

@@ -17,7 +17,7 @@ import type { FailureDetector } from "./failure-detector.ts";
 import type { GroupView, ReadReady, WantedGroup } from "./group.ts";
 import { isReached, nextStep } from "./steering.ts";
 
-/** Who is not the next to lead campaigns so many ticks later ... */
+/** A member that is not the next to lead campaigns this many ticks later ... */
 const DELAY_TICKS = 4;
 /** ... one whose disk is full so many ... */
 const FULL_TICKS = 12;
@@ -36,7 +36,7 @@ export interface LeadingReplica {
   view(): GroupView;
   read(mode: "quorum", done: (outcome: ReadReady) => void): void;
   step(input: Parameters<RaftNode["step"]>[1]): void;
-  /** The number of a proposal that nobody waits for. */
+  /** The number of a proposal without a waiter. */
   silentProposal(): RequestId;
   changed(): void;
 }
@@ -55,7 +55,7 @@ export class Leading {
   private readonly replica: LeadingReplica;
   private readonly host: LeadingHost;
   wanted: WantedGroup;
-  /** A majority knows the configuration: an election needs nobody who has left. */
+  /** A majority knows the configuration: an election needs no member that has left. */
   isConfigKnown = false;
   /** The leader has said that the group is without this member. */
   private isRemoved = false;
@@ -103,18 +103,18 @@ export class Leading {
   hasRemoved(member: MemberId, done: (isSo: boolean) => void): void {
     const { replica } = this;
     if (!replica.isLeading) {
-      // Who asks does not lead.
+      // A member that asks does not lead.
       if (replica.leader === member) replica.step({ kind: "campaign" });
       done(false);
       return;
     }
-    // Only who still leads may say so.
+    // Only a confirmed leader may answer yes.
     replica.read("quorum", (outcome) => {
       done(outcome.kind === "ready" && !membersOf(replica.config).includes(member));
     });
   }
 
-  /** Who has this has caught up: it was committed a second ago. */
+  /** Replicas at this index are caught up: it was committed a second ago. */
   get caughtUpAt(): LogIndex {
     return this.samples[0];
   }
@@ -128,7 +128,7 @@ export class Leading {
   roleChanged(): void {
     this.isConfigKnown = false;
     this.transferredAtMs = this.host.nowMs();
-    // Who was lost is still the one that will not lead next.
+    // After the leader is lost, keep the order in which it is not the successor.
     if (this.replica.leader !== undefined) this.prefer();
   }
 
@@ -136,12 +136,12 @@ export class Leading {
     this.isConfigKnown = false;
   }
 
-  /** Election timeouts by who shall lead. */
+  /** Sets the election timeout by this member's rank as successor. */
   prefer(): void {
     this.replica.step({ kind: "election-delay", ticks: this.delayTicks });
   }
 
-  /** Who shall lead when the present leader is gone: the first of the wanted but itself. */
+  /** The preferred successor: the first desired member other than the present leader. */
   private get next(): MemberId | undefined {
     const { leader } = this.replica;
     return this.wanted.members.find((member) => member !== leader);
@@ -184,7 +184,7 @@ export class Leading {
   /** Takes one step towards what is wanted; false if there is nothing left to do. */
   steer(): boolean {
     const { replica, host } = this;
-    // Who was just elected has its turn once something of its term is committed.
+    // A new leader acts only once an entry of its term is committed.
     if (!replica.isLeading) return replica.leader === host.self;
     const next = nextStep(replica.view(), this.wanted.members, {
       isResigned: (member) =>
@@ -193,7 +193,7 @@ export class Leading {
     });
     switch (next.kind) {
       case "settled":
-        // Who is full looks again: somebody with room may catch up.
+        // A full leader checks again: a member with room may catch up.
         if (this.isConfigKnown) return host.disk !== "room";
         this.makeKnown();
         return true;
@@ -219,7 +219,7 @@ export class Leading {
     this.replica.step({ kind: "transfer", target });
   }
 
-  /** Whoever answers a round of heartbeats has learned from it what is committed. */
+  /** A follower that answers a round of heartbeats has learned from it what is committed. */
   private makeKnown(): void {
     this.replica.read("quorum", (outcome) => {
       const { config } = this.replica.view();

@@ -174,7 +174,7 @@ export class Replica implements Group {
 
   /**
    * A log whose end was lost is cut there, and the replica is suspect until it has refetched it. If
-   * more was lost than that, all of it is given up and learned anew. With nobody to learn from
+   * more was lost than that, all of it is given up and learned anew. Without another replica
    * nothing is touched: what is left may still be read by other means.
    */
   private mend(lost: string | undefined): void {

@@ -103,7 +103,7 @@ export class Requests {
     return { id, data };
   }
 
-  /** A proposal that nobody waits for: what becomes of it is seen elsewhere. */
+  /** A proposal without a waiter: its outcome is observed elsewhere. */
   addSilent(): RequestId {
     const id = this.world.nextRequest();
     this.proposals.set(id, []);
@@ -186,7 +186,7 @@ export class Requests {
     }
   }
 
-  /** Who led does not any more: what waits may still come to be, for a while. */
+  /** The leader is lost: pending proposals may still commit, for a while. */
   leaderLost(): void {
     if (this.waiting.size > 0) this.lostAtTick = this.ticks;
   }
@@ -232,7 +232,7 @@ export class Requests {
     try {
       waiter.done(outcome);
     } catch (cause: unknown) {
-      // Whoever asked is at fault; the group goes on.
+      // The proposer's callback threw; the group continues.
       log.error("the outcome of a command was not taken", { error: errorReasons(cause) });
     }
   }

@@ -124,7 +124,7 @@ export class SnapshotSender {
       return index;
     } catch (cause: unknown) {
       if (!isDamage(cause)) throw cause;
-      // The state is learned anew from the others, and whoever leads then sends it.
+      // The state is recovered from the other replicas, and the next leader sends it.
       if (this.isCurrent(replica, request, state)) replica.stateDamaged(errorMessage(cause));
       return undefined;
     } finally {
@@ -210,7 +210,7 @@ export class SnapshotSender {
     readonly index: LogIndex;
   } {
     const state = replica.applied;
-    // A commit may be visible that nobody was told of yet: what it changed is among these.
+    // A commit may be visible before its callback has run: what it changed is among these.
     const keys = new Set([...rest.changed, ...state.unsettledKeys()]);
     let record = state.storedRecord();
     let parts = [...this.valuesOf(keys, state.number)];

@@ -55,7 +55,7 @@ export interface StateOptions {
   readonly store: Pick<Store, "get" | "scan">;
   readonly committer: GroupCommitter;
   readonly hasher: Hasher;
-  /** See {@link GroupMachine.seal}; undefined: the record is written by somebody else. */
+  /** See {@link GroupMachine.seal}; undefined: the record is written elsewhere. */
   readonly seal: (() => Uint8Array) | undefined;
   /** What the store holds must not be used. */
   readonly isVoid: boolean;

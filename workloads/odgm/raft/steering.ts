@@ -10,7 +10,7 @@ import type { GroupView } from "./group.ts";
 export interface OtherMembers {
   /** Members that take no leadership now. */
   isResigned(member: MemberId): boolean;
-  /** Members whose disk is full: they lead only if nobody else can. */
+  /** Members whose disk is full: they lead only if no other member can. */
   isFull(member: MemberId): boolean;
 }
 

@@ -16,7 +16,7 @@ export interface ReplicaFacts {
   readonly message: string;
   readonly wanted: WantedGroup;
   readonly isConfigKnown: boolean;
-  /** Who has this has caught up. */
+  /** Replicas at this index are caught up. */
   readonly caughtUpAt: LogIndex;
   isDown(member: MemberId): boolean;
 }

@@ -122,7 +122,7 @@ export function statusOf(member: Member, version: string): MemberStatus {
 function shardStatus(member: Member, shard: Shard, bytesPerObject: number): ShardStatus {
   const { standing } = shard;
   const isReady = standing.kind === "ready";
-  // Who leads speaks for the partition, everybody else for its own disk.
+  // The leader reports for the partition, every other replica for its own disk.
   const leads = shard instanceof RaftShard && shard.lead.kind === "here";
   const mayGrow = leads ? shard.hasRoom : member.mayGrow;
   const full = mayGrow ? "" : "the disk is full: only deletes pass";
@@ -204,7 +204,7 @@ function fingerprint(status: MemberStatus): string {
   ]);
 }
 
-/** A group without its indexes: who is in it, who leads, who has caught up. */
+/** A group without its indexes: its members, its leader, and which replicas are caught up. */
 function groupPrint(raft: RaftStatus | undefined): readonly unknown[] {
   if (raft === undefined) return [];
   const { role, term, leader, voters, learners, outgoing, members, reachedGeneration } = raft;

@@ -19,7 +19,7 @@ import { callerIn } from "../invoke/function-call.ts";
 
 const states = new WeakMap<CollectionSpec, { readonly state: ClassState | undefined }>();
 
-/** Undefined: the class leaves its entries to those who write them. */
+/** Undefined: the class has no rules for its entries. */
 export function classState(spec: CollectionSpec): ClassState | undefined {
   const known = states.get(spec);
   if (known !== undefined) return known.state;
@@ -29,8 +29,8 @@ export function classState(spec: CollectionSpec): ClassState | undefined {
 }
 
 /**
- * What whoever calls may neither see nor write. Without certificates nobody can be told apart, and
- * nothing is hidden.
+ * The entries that the caller may neither read nor write. Without certificates callers cannot be
+ * identified, and nothing is hidden.
  */
 export function hiddenFromCaller(
   spec: CollectionSpec,

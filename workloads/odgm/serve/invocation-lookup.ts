@@ -37,7 +37,7 @@ export function answerLookup(
     const { shardType } = collection.spec;
     throw refuse("UNSUPPORTED", `class ${clsId} is ${shardType}: it remembers no invocations`);
   }
-  // What was accepted a moment ago has to be found by whoever asks next, wherever.
+  // An invocation that was just accepted must be found by the next lookup, on any replica.
   whenReadable(shard, { ...NO_DEMAND, strong: true, waitMs: call.timeoutMs }, respond, () => {
     const elsewhere = shard.slots && refusalOfMark(shard.slots.markOf(place), shard.partition);
     if (elsewhere !== undefined) throw elsewhere;

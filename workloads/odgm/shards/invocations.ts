@@ -37,7 +37,7 @@ export interface ShardInvocations {
   run(ask: InvocationAsk, done: (outcome: InvocationOutcome | GrpcFailure) => void): void;
 }
 
-/** Somebody else has changed what the call had made sure of. */
+/** Another writer has changed data that the call depended on. */
 export function effectsOutdated(): GrpcFailure {
   return refuse(
     "VERSION_MISMATCH",

@@ -82,7 +82,7 @@ export class LocalEvents implements ShardEvents {
     this.#onEvents = onEvents;
   }
 
-  /** Whether anything may come of a write; most have nobody who listens. */
+  /** Whether a write can fire an event; most match no trigger. */
   mayFire(hasTriggers: boolean): boolean {
     return this.#outbox.watchesEntries || (hasTriggers && this.#outbox.isOn);
   }
@@ -141,7 +141,7 @@ export class LocalEvents implements ShardEvents {
     this.#host.whenDurable(() => done(undefined));
   }
 
-  /** Nobody else has it. */
+  /** No other replica has the event. */
   discard(key: Uint8Array, done: () => void): boolean {
     if (!isOutboxItem(key)) return false;
     this.#host.add([{ key, value: undefined }]);

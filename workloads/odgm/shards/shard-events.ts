@@ -22,7 +22,7 @@ export interface ShardEvents {
    * it is none, or is learned anew from other replicas.
    */
   discard(key: Uint8Array, done: () => void): boolean;
-  /** Who hears from now on that there are events to read. */
+  /** Sets the listener that is called when there are events to read. */
   watch(onEvents: OnEvents | undefined): void;
 }
 

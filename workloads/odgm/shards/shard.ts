@@ -58,10 +58,7 @@ export interface ReadWish extends ReadDemand {
  */
 export type WhenReadable = (failure: GrpcFailure | undefined, holds?: () => boolean) => void;
 
-/**
- * Who takes writes of the partition: this replica, the one of this incarnation, or nobody that is
- * known.
- */
+/** The writer of the partition: this replica, the one of this incarnation, or none known. */
 export type Lead =
   | { readonly kind: "here" }
   | { readonly kind: "elsewhere"; readonly incarnation: string }
@@ -103,9 +100,9 @@ export interface Shard {
   readonly places?: SlotPlaces;
   /** What its writes call, where that is served. */
   readonly events?: ShardEvents;
-  /** Invocations that it remembers, where it can: with several writers nobody would know. */
+  /** Its recorded invocations; absent with several writers, which cannot detect duplicates. */
   readonly invocations?: ShardInvocations;
-  /** Who takes writes; a replica that does not refuses them with NOT_LEADER or NO_LEADER. */
+  /** The replica that takes writes; the others refuse them with NOT_LEADER or NO_LEADER. */
   readonly lead: Lead;
   /**
    * How far the partition has got, as a reader here sees it. A read that demands this mark, here or

@@ -47,7 +47,7 @@ export interface ShardSlots extends SlotPlaces {
    * SHARD_NOT_READY while slots may not move.
    */
   run(command: MoveCommand, done: (outcome: MoveOutcome | GrpcFailure) => void): void;
-  /** Who hears of changes from now on. */
+  /** Sets the listener for changes. */
   watch(watcher: SlotWatcher | undefined): void;
   /** Calls back once everything that watchers have heard of can be read. */
   whenSettled(done: () => void): void;
@@ -77,7 +77,7 @@ export function stillMoving(partition: number): GrpcFailure {
   return refuse("SLOT_MOVING", `the object is still on its way to partition ${partition}`);
 }
 
-/** Which objects of a listing are served here: those that nobody else serves. */
+/** Which objects of a listing are served here: those that no other partition serves. */
 export function hasHere(
   slots: SlotPlaces,
   has: ((id: string) => boolean) | undefined,

@@ -12,8 +12,8 @@ export interface CommitMember {
   /** The member's own records, asked for once just before its batch is committed. */
   sealBatch(batch: number): readonly StoreWrite[];
   /**
-   * The batch is durable, or can be read if nobody wanted it synced. Called before the waiters of
-   * the batch.
+   * The batch is durable, or can be read if no sync was requested. Called before the waiters of the
+   * batch.
    */
   batchDurable(batch: number): void;
 }
@@ -24,7 +24,7 @@ interface Batch {
   readonly members: Set<CommitMember>;
   readonly waiters: (() => void)[];
   bytes: number;
-  /** Somebody wants it on the disk. */
+  /** At least one write requested a sync. */
   sync: boolean;
 }
 
@@ -127,7 +127,7 @@ export class Committer {
     try {
       await this.#store.commit([...batch.writes.values()], { sync: batch.sync });
     } catch (cause: unknown) {
-      // The store is over and its guard ends the process; nobody is answered.
+      // The store has failed and its guard ends the process; no waiter is answered.
       this.#failed = true;
       this.#log.error("commit failed", { error: errorReasons(cause) });
       return;

@@ -10,7 +10,7 @@ import { isDamage } from "#workloads/core/store/index.ts";
 /** See the top of the file. */
 export class DamageGuard {
   readonly #log: Logger;
-  /** Where there is nobody to learn from, it is met again at every look, and told once. */
+  /** Without a replica to recover from, the damage is hit on every run; it is logged once. */
   #told = "";
 
   constructor(log: Logger) {

@@ -66,7 +66,7 @@ export interface DamagedStore {
   readonly open: () => Promise<Extract<DataDirState, { kind: "ready" }>>;
 }
 
-/** Whom the folder must belong to. */
+/** The expected owner of the folder. */
 export interface Owner {
   readonly collection: string;
   readonly ordinal: number;
@@ -126,8 +126,8 @@ export class DataDir {
   }
 
   /**
-   * Formats an empty folder for this owner and draws its incarnation. Durable when it returns:
-   * only then may the incarnation be told to anybody.
+   * Formats an empty folder for this owner and draws its incarnation. Durable when it returns: only
+   * then may the incarnation be reported.
    */
   async format(owner: Owner, identity: string): Promise<Extract<DataDirState, { kind: "ready" }>> {
     const format: FormatRecord = {

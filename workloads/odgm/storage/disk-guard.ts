@@ -39,8 +39,8 @@ function bytesOf(writes: readonly StoreWrite[]): number {
 }
 
 /**
- * What a disk can take. Who is `full` had better not lead: data may grow without its vote.
- * `overfull` is so near to the end that whatever makes the data larger may cost the store.
+ * What a disk can take. A `full` member should not lead: data may grow without its vote. `overfull`
+ * is so near to the end that whatever makes the data larger may cost the store.
  */
 export type DiskRoom = "room" | "full" | "overfull";
 
@@ -57,7 +57,7 @@ const SAMPLE_SHARE = 0.005;
 
 /** What was full has room again below this part of the limit: not over and over with one write. */
 const ROOM_SHARE = 0.98;
-/** Overfull is who has used so much of what the limit leaves. */
+/** A disk is overfull once this share of the space above the limit is used. */
 const LEFT_SHARE = 2 / 3;
 
 /** Says whether writes may make the store larger. Deletes always may run. */
@@ -166,8 +166,8 @@ export class StorageGuard {
 }
 
 /**
- * What a disk at this level can take. `limit` is the share of the capacity from which it is full;
- * who was anything but `room` stays so until it is clearly below.
+ * What a disk at this level can take. `limit` is the share of the capacity from which it is full; a
+ * disk that was anything but `room` stays so until it is clearly below.
  */
 export function diskRoom(level: StorageLevel, limit: number, before: DiskRoom): DiskRoom {
   const { capacityBytes, usedBytes } = level;

@@ -1,15 +1,15 @@
 // The body of one request over HTTP, whatever version it came in.
 import { Gathering } from "./gathering.ts";
 
-/** How reading a body ended. After "gone" nobody waits for a response. */
+/** How reading a body ended. After "gone" the client no longer waits for a response. */
 export type BodyResult =
   | { readonly kind: "body"; readonly bytes: Buffer }
   | { readonly kind: "too-large" }
   | { readonly kind: "gone" };
 
 /**
- * Reads a body whole, within a limit. Who wants it asks before any of it comes: what nobody wants
- * is dropped, or it could grow for ever.
+ * Reads a body whole, within a limit. The handler must ask for it before data arrives: an
+ * unrequested body is dropped, or it could grow without bound.
  */
 export class RequestBody {
   /** What its sender says it has; undefined = nothing was said. */
@@ -28,7 +28,7 @@ export class RequestBody {
     return this.#isWhole;
   }
 
-  /** Somebody waits for what has not come. */
+  /** A reader waits for the rest of the body. */
   get isAwaited(): boolean {
     return this.#done !== undefined;
   }
@@ -41,7 +41,7 @@ export class RequestBody {
     else if (this.#isWhole) this.end();
   }
 
-  /** For who receives it: a piece, which must not change any more. */
+  /** Called by the transport: a piece, which must not change any more. */
   take(piece: Uint8Array): void {
     if (this.#done === undefined) return;
     const isTooLarge = this.#bytes.size + piece.length > this.#bytesMax;
@@ -49,18 +49,18 @@ export class RequestBody {
     else this.#bytes.add(piece, this.#declaredBytes ?? this.#bytesMax);
   }
 
-  /** For who receives it: that was all. */
+  /** Called by the transport: the body is complete. */
   end(): void {
     this.#isWhole = true;
     this.#finish({ kind: "body", bytes: this.#bytes.take() });
   }
 
-  /** For who receives it: the rest will not come. */
+  /** Called by the transport: the rest will not come. */
   gone(): void {
     this.#finish({ kind: "gone" });
   }
 
-  /** Nobody wants it any more. */
+  /** Discards the body. */
   drop(): void {
     this.#done = undefined;
     this.#bytes.take();

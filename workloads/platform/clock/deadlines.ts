@@ -17,10 +17,12 @@ export abstract class Timed {
 
 /** How late `expire` is called at most while the event loop is free. */
 const STEP_MS = 10;
-/** Whoever waits for longer than ten seconds is looked at every ten. */
+/** A deadline more than ten seconds away is checked every ten seconds. */
 const SLOTS = 1024;
 
-/** See the head of the file. Like a timer, it keeps the process alive while somebody waits. */
+/**
+ * See the head of the file. Like a timer, it keeps the process alive while a deadline is pending.
+ */
 export class Deadlines {
   /** The first of each list. */
   readonly #slots = new Array<Timed | undefined>(SLOTS).fill(undefined);

@@ -16,9 +16,9 @@ export class GroupSync {
   }
 
   /**
-   * Resolves once a sync that started after this call has ended. Rejects as that sync did, for
-   * everyone who waited for it. The sync starts after the current turn of the event loop, so that
-   * all requests read in this turn share it.
+   * Resolves once a sync that started after this call has ended. Rejects as that sync did, for all
+   * its waiters. The sync starts after the current turn of the event loop, so that all requests
+   * read in this turn share it.
    */
   wait(): Promise<void> {
     this.#next ??= this.#start(this.#running);

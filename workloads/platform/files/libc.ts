@@ -116,8 +116,8 @@ export function readCached(fd: number, buffer: Uint8Array, position: number): nu
 
 /**
  * Takes the pages of a file out of this process's read-only maps of it. They stay in the page
- * cache, and the next look at one maps it again. Nobody may end such a map meanwhile: its place
- * could be another's by then. Costs about a millisecond for each 32 MiB that were mapped.
+ * cache, and the next look at one maps it again. Such a map must not be unmapped meanwhile: its
+ * addresses could be reused. Costs about a millisecond for each 32 MiB that were mapped.
  */
 export function releaseMapped(path: string): void {
   const { madvise } = libc();

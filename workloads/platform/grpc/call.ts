@@ -16,7 +16,7 @@ export interface CallListener {
   message(bytes: Buffer): void;
   /** The caller has said everything. */
   end(): void;
-  /** Nobody waits any more: cancelled, too late, or the connection is gone. Not after our end. */
+  /** The client is gone: cancelled, too late, or the connection closed. Not after our end. */
   gone?(): void;
   /** The caller has taken everything that had to wait. */
   drained?(): void;
@@ -24,7 +24,7 @@ export interface CallListener {
   closing?(): void;
 }
 
-/** Starts to serve a call; answers who hears its messages. */
+/** Starts to serve a call; returns the listener for its messages. */
 export type GrpcMethod = (call: ServerCall) => CallListener;
 
 /** Methods by path, `/package.Service/Method`. */
@@ -53,7 +53,7 @@ export type OnCallEnd = (seen: {
 export interface CallOptions {
   readonly services: GrpcServices;
   readonly maxMessageBytes: number;
-  /** Why nobody on this connection is served; undefined = all are. */
+  /** Why no call on this connection is served; undefined = all are. */
   readonly refusal?: GrpcFailure | undefined;
   readonly onEnd?: OnCallEnd | undefined;
 }
@@ -65,7 +65,7 @@ const HEAD_FIELDS = [
 ];
 const HEAD = encodeFields(HEAD_FIELDS);
 const OK_TRAILERS = encodeFields(["grpc-status", "0"]);
-/** Waited beyond a deadline: whoever serves the call knows better what did not come in time. */
+/** Grace after a deadline: the handler can report more precisely what timed out. */
 const GRACE_MS = 10;
 
 /** Whether a request is gRPC, by its content type. */
@@ -123,7 +123,7 @@ export class ServerCall extends Timed implements StreamListener {
     } else this.#listener = method(this);
   }
 
-  /** True once a status was sent or nobody waits for one. */
+  /** True once a status was sent or the client is gone. */
   get hasEnded(): boolean {
     return this.#hasEnded;
   }

@@ -43,7 +43,7 @@ export class StreamAnswer implements AnswerListener {
 
   /**
    * Every message in order; after the last one throws a {@link GrpcFailure} if the call did not end
-   * well. The server is about a megabyte ahead at most. Whoever leaves early cancels the call.
+   * well. The server is about a megabyte ahead at most. Leaving the loop early cancels the call.
    */
   async *take(call: ClientCall): AsyncGenerator<Buffer, void, undefined> {
     try {

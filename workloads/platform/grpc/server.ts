@@ -23,7 +23,7 @@ import { status } from "./status.ts";
 export type GrpcListen =
   { readonly host: string; readonly port: number } | { readonly path: string };
 
-/** Where and for whom to listen. */
+/** Where to listen, and which clients to admit. */
 export interface GrpcServerOptions {
   readonly listen: GrpcListen;
   /** Mutual TLS; `admit` are the URI SANs that a client may have. Absent = plaintext. */
@@ -35,7 +35,7 @@ export interface GrpcServerOptions {
   };
   /** Largest message received; 16 MiB by default. */
   readonly maxMessageBytes?: number;
-  /** For clients that are not our own: whoever does not read its answers is cut. */
+  /** For external clients: a connection that does not read its responses is closed. */
   readonly unread?: UnreadOptions;
 }
 
@@ -52,7 +52,7 @@ export const GRPC_MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 
 /** As many as our own callers have in flight to one address. */
 const CALLS_PER_CONNECTION_MAX = 4096;
-/** Whoever has not said who it is by then is not waited for. */
+/** A client that has not completed the handshake by then is disconnected. */
 const HANDSHAKE_MS = 10_000;
 const NOT_GRPC = encodeFields([":status", "415"]);
 
@@ -92,7 +92,7 @@ export async function startGrpcServer(
   };
 }
 
-/** Those that are open, also before they have said who they are. */
+/** The open sockets, including those that are still in the handshake. */
 function socketsOf(server: Server): ReadonlySet<Socket> {
   const sockets = new Set<Socket>();
   server.on("connection", (socket) => {

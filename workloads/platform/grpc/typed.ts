@@ -73,7 +73,7 @@ export function shuttingDown(): GrpcFailure {
   return new GrpcFailure(status.UNAVAILABLE, "SHUTTING_DOWN", "the server is shutting down");
 }
 
-/** The context of a call; its signal is made when somebody asks for it. */
+/** The context of a call; its signal is created on first use. */
 class Context implements ServerContext {
   readonly deadlineAtMs: number;
   readonly header: (name: string) => string | undefined;

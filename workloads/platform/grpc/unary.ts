@@ -1,7 +1,7 @@
 // Methods that take one message.
 import type { CallListener, GrpcMethod, ServerCall } from "./call.ts";
 
-/** A method that takes one message; `serve` may answer what to run when nobody waits any more. */
+/** A method that takes one message; `serve` may return a callback for cancellation. */
 export function unaryMethod(
   serve: (request: Buffer, call: ServerCall) => (() => void) | undefined,
 ): GrpcMethod {

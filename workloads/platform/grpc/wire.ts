@@ -8,7 +8,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   u: 0.001,
   n: 0.000001,
 };
-/** A Node timer takes 2^31 - 1; whoever sets one for this may add to it. */
+/** A Node timer takes 2^31 - 1; this leaves room for a grace period. */
 const TIMEOUT_MS_MAX = 2_000_000_000;
 
 /** Milliseconds of a `grpc-timeout`, above 0; undefined if it is malformed. */

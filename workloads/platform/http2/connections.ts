@@ -6,7 +6,7 @@ import type { FieldList, Stream, StreamListener } from "#workloads/core/http2/in
 import { Http2Transport } from "./transport.ts";
 import type { Reader } from "./unread.ts";
 
-/** Takes a client's new stream; answers who hears of it. */
+/** Takes a client's new stream; returns its listener. */
 export type OnStream = (stream: Stream, fields: FieldList) => StreamListener;
 
 /** See the head of the file. */

@@ -5,7 +5,7 @@ import { connect as connectTls } from "node:tls";
 import type { TlsFolder } from "../tls/index.ts";
 import { serverCheck } from "../tls/index.ts";
 
-/** Whom to connect to. */
+/** The peer to connect to. */
 export interface DialTarget {
   /** host:port, an IPv6 address in brackets; or unix:PATH. */
   readonly address: string;
@@ -25,7 +25,7 @@ export function dial({ address, tls }: DialTarget): Socket {
   const at = address.lastIndexOf(":");
   const host = address.slice(0, at).replace(/^\[|\]$/g, "");
   const port = Number(address.slice(at + 1));
-  // Node throws then; an address that somebody told us is no reason to end.
+  // Node would throw; a bad address from a peer must not end the process.
   if (!Number.isInteger(port) || port < 0 || port > PORT_MAX) {
     return new Socket().destroy(new Error(`"${address}" has no port`));
   }

@@ -12,7 +12,7 @@ import { Connection } from "#workloads/core/http2/index.ts";
 export type TransportOptions =
   | {
       readonly role: "server";
-      /** A client's new stream; answers who hears of it. */
+      /** A client's new stream; returns its listener. */
       readonly opened: (stream: Stream, fields: FieldList) => StreamListener;
       /** Streams that the client may have open at once. */
       readonly streamsMax: number;
@@ -48,14 +48,14 @@ const SILENT_LOOKS_MAX = 20;
  */
 const PINGS_MAX = 2;
 /**
- * A client that is there and takes nothing of what waits for it is cut after so many times that,
- * five minutes: who works on what it reads may be slow.
+ * A live client that reads none of its pending data is disconnected after this many periods, five
+ * minutes: a client that processes what it reads may be slow.
  */
 const STALLS_MAX = 20;
 /** Time for a peer to close its half, once all was said. */
 const LINGER_MS = 1_000;
 
-/** Hears a stream of which nobody wants to know more. */
+/** A listener that ignores the rest of a stream. */
 export const NO_ONE: StreamListener = {
   data: () => undefined,
   end: () => undefined,

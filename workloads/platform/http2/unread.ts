@@ -1,6 +1,6 @@
 // Answers that clients do not read wait in memory. Each connection alone may hold what an honest
-// client asks for at once; what all of them hold together is bounded here. Who holds most goes
-// first: one cut makes the most room.
+// client asks for at once; what all of them hold together is bounded here. The connection that
+// holds most is closed first, which frees the most memory.
 import type { Logger } from "#api/base/index.ts";
 
 /** A connection, as far as it matters here. */
@@ -11,7 +11,7 @@ export interface Reader {
   destroy(problem: string): void;
 }
 
-/** What may wait, and who hears of it. */
+/** The limit on unread responses, and where closed connections are reported. */
 export interface UnreadOptions {
   /** Bytes of answers that wait for all clients together. */
   readonly bytesMax: number;

@@ -29,8 +29,8 @@ const COPY_PAGE = 2_000;
 const SUFFIX = ".compact";
 
 /**
- * Compacts the store in this folder, which nobody else has open. Throws STORE_REFUSED if it cannot
- * be opened whole or if the disk has no room for the copy; then it is as it was.
+ * Compacts the store in this folder, which must not be open elsewhere. Throws STORE_REFUSED if it
+ * cannot be opened whole or if the disk has no room for the copy; then it is as it was.
  */
 export async function compactStore(folder: string): Promise<CompactReport> {
   const path = join(folder, CHECKPOINT_FILE);

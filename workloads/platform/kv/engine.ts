@@ -63,7 +63,7 @@ export class LogEngine implements KvEngine {
   #thaw: { readonly promise: Promise<void>; readonly done: () => void } | undefined;
   #queue: Pending[] = [];
   #inflight: readonly Pending[] = [];
-  /** Indexes of what is accepted and cannot be read yet; kept only once somebody has asked. */
+  /** Indexes of what is accepted and cannot be read yet; built on first use. */
   #accepted: Map<string, number | undefined> | undefined;
   #isRunning = false;
   #maintenance: Promise<unknown> = Promise.resolve();

@@ -56,7 +56,7 @@ export async function sweepExpired(
     const writes = [...due.map(({ key }) => key), ...gone].map((key) => {
       return { key, value: undefined, index: 0 };
     });
-    // Nobody waits for it: what a crash brings back is swept again.
+    // No sync is needed: what a crash brings back is swept again.
     await engine.commitReserved(writes, { sync: false });
     start = `${last.text}\u0000`;
   }

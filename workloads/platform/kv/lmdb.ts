@@ -168,7 +168,7 @@ const EMPTY = Buffer.alloc(0);
 const PASSED_BYTES_MAX = 32 * 2 ** 20;
 /** Pages that one write may copy; those near the root are shared by all. */
 const PAGES_PER_WRITE = 2;
-/** For the list of free pages, and for others who write to the same disk meanwhile. */
+/** For the list of free pages, and for other writers to the same disk meanwhile. */
 const ROOM_BYTES = 1024 * 1024;
 
 /** Bytes that a transaction with these writes may add to a file with such pages. */

@@ -95,7 +95,7 @@ async function openWell(opening: Opening): Promise<KvEngine> {
   const { ground, found } = opening;
   const { offset } = placeOfPosition(found.end.position);
   const last = found.segments.at(-1);
-  // What was written is durable before anybody reads it, and what is cut cannot come back.
+  // Recovered data is durable before it is read, and truncated data cannot come back.
   if (found.tail.hasFrames) await last?.file.truncate(offset);
   for (const segment of found.tail.segments) await removeSegment(ground.disk, segment);
   await last?.file.sync();

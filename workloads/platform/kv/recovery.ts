@@ -39,7 +39,7 @@ export interface ReadLog {
   readonly end: Omit<FrameMark, "synced">;
   /**
    * What follows the end and was never durable as a whole. Other bytes may follow, too: of a torn
-   * frame, or of what the segment was before. Nobody takes them for frames of this log.
+   * frame, or of what the segment was before. They cannot be mistaken for frames of this log.
    */
   readonly tail: { readonly segments: readonly Segment[]; readonly hasFrames: boolean };
   /** Segments that the log needs no more. */

@@ -68,7 +68,7 @@ export class SegmentLog {
     );
   }
 
-  /** Calls back if a segment that is made ahead fails, while nobody may be writing. */
+  /** Calls back if a segment that is made ahead fails, even while no write is running. */
   whenFailed(callback: (cause: unknown) => void): void {
     this.#onFailure = callback;
   }
@@ -200,7 +200,7 @@ export class SegmentLog {
       this.#onFailure(cause);
       return Promise.reject(cause instanceof Error ? cause : new Error(errorMessage(cause)));
     });
-    // It has been told; whoever rotates meanwhile sees it, too.
+    // The failure was already reported; a rotation in the meantime sees it, too.
     this.#prepared.catch(() => undefined);
   }
 
@@ -253,7 +253,7 @@ export async function reuseSegment(
   number: number,
 ): Promise<Segment> {
   const { file } = segment;
-  // Under its old name nobody looks at its header any more.
+  // Under its old name its header is never read again.
   await file.write(0, encodeSegmentHeader(identity, number));
   await file.sync();
   await disk.rename(segmentName(segment.number), segmentName(number));

@@ -1,5 +1,5 @@
 // Counters and histograms for what happens thousands of times a second. prom-client looks up the
-// labels of every value, which costs more than what is counted: here who counts asks for the series
+// labels of every value, which costs more than what is counted: here the caller asks for the series
 // of its labels once, and keeps it. The names and lines at a scrape are prom-client's.
 import type {
   CounterConfiguration,
@@ -12,13 +12,13 @@ import { Counter } from "prom-client";
 /** Values of labels by name. */
 export type Labels = Readonly<Record<string, string | number>>;
 
-/** One series of a counter; who counts adds to it. */
+/** One series of a counter; the caller adds to it. */
 export interface Count {
   /** Since the last scrape. */
   added: number;
 }
 
-/** A counter whose series are kept by who counts. */
+/** A counter whose series are kept by the caller. */
 export class Counts {
   readonly #series: { readonly labels: Labels; added: number }[] = [];
 
@@ -106,7 +106,7 @@ export function addMeasured(
   registry.registerMetric({ ...about, get } as unknown as Histogram);
 }
 
-/** A histogram whose series are kept by who measures. */
+/** A histogram whose series are kept by the caller. */
 export class Timings {
   readonly #bounds: readonly number[];
   readonly #series: Timing[] = [];

@@ -19,8 +19,8 @@ export interface StreamCall extends CallExtras {
   /** The receiver must answer it itself. */
   readonly forwarded?: boolean;
   /**
-   * Somebody else can be asked, also if it was carried out: it is given up as soon as the peer is
-   * silent. Others wait for a peer that may only be held up.
+   * The call can be retried at another peer, even if it was carried out: it is given up as soon as
+   * the peer is silent. Others wait for a peer that may only be held up.
    */
   readonly elsewhere?: boolean;
   readonly headers?: Readonly<Record<string, string>>;

@@ -42,7 +42,7 @@ export interface CallExtras {
   readonly respondAsync?: boolean | undefined;
 }
 
-/** Who leads a partition. */
+/** The leader of a partition. */
 export interface LeaderHint {
   /** Id of the member in the generation. */
   readonly member: bigint;
@@ -71,7 +71,7 @@ export interface WireCall extends CallExtras {
   readonly partial?: boolean | undefined;
 }
 
-/** A call on its way out: nobody has to put its request into one array. */
+/** An outgoing call: its request need not be copied into one array. */
 export interface SentCall extends Omit<WireCall, "request"> {
   readonly request: Rope;
 }

@@ -22,7 +22,7 @@ const QUEUE_BYTES_MAX = 16 * 1024 * 1024;
 interface Pending {
   readonly onReply: OnReply;
   readonly deadlineAtMs: number;
-  /** Since when it waits, if somebody else can answer it. */
+  /** Since when it waits, if another peer can answer it. */
   readonly elsewhereSinceMs: number | undefined;
   sent: boolean;
 }
@@ -58,9 +58,9 @@ const GONE_MS = 7_000;
 const PROBE_SHARE = 0.4;
 /** A peer that runs speaks on all its connections: silent so long beside another, one is gone. */
 const PASSED_MS = 500;
-/** Whoever is not connected after so long is better asked last ... */
+/** A peer that is not connected after this long is tried last ... */
 const AWAY_AFTER_MS = 250;
-/** ... and so is who was lost just now, whatever its connection says. */
+/** ... and so is a peer that was lost just now, whatever its connection says. */
 const LOST_MS = 500;
 const SWEEP_MS = 25;
 const NO_HEADERS: Readonly<Record<string, string>> = {};
@@ -117,7 +117,7 @@ export class StreamLane {
     return performance.now() - sinceMs > AWAY_AFTER_MS;
   }
 
-  /** Whoever asks makes it connect: no call has to wait to find out that the peer is back. */
+  /** Checking starts a connection: no call has to wait to find out that the peer is back. */
   #isBack(): boolean {
     if (this.#closed) return false;
     const { isReady } = this.#usable();
@@ -147,7 +147,7 @@ export class StreamLane {
     this.#pending.set(id, { onReply, deadlineAtMs, elsewhereSinceMs, sent: false });
     this.#enqueue(id, call);
     this.#open();
-    // An answer that has arrived by now is read before anybody looks at deadlines.
+    // An answer that has arrived by now is read before deadlines are checked.
     this.#sweeper ??= setInterval(() => setImmediate(() => this.#sweep()), SWEEP_MS);
     return () => this.#abandon(id, failedReply(id, status.CANCELLED, "CANCELLED", "cancelled"));
   }

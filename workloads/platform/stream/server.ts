@@ -49,7 +49,7 @@ export function addExchange(
   services.add(methodPath(exchange), (call) => new Exchange(call, handler));
 }
 
-/** One call; whoever answers it does so through this. */
+/** One call, and the responder that its handler uses. */
 class Running extends Timed implements Responder {
   readonly id: number;
   readonly bytes: number;

@@ -15,7 +15,7 @@ const VALID_MS = 3_600_000;
 /** Credentials whose signature was looked at; the oldest is forgotten. */
 const SEEN_MAX = 1_000;
 
-/** A class whose function calls, and who says so. */
+/** A class whose function calls, and the signer of its credential. */
 export interface SaidCaller {
   readonly cls: string;
   /** URI names of the certificate that has signed it. */
@@ -50,7 +50,7 @@ export class CallerCredentials {
     return text;
   }
 
-  /** Who calls; undefined if nobody of ours says so, or too long ago. */
+  /** The caller; undefined if the credential is untrusted or expired. */
   read(text: string): SaidCaller | undefined {
     const nowMs = this.#clock.nowMs();
     const seen = this.#seen.get(text) ?? this.#check(text, nowMs);
@@ -83,7 +83,7 @@ export class CallerCredentials {
       const isSigned = isOurs && verify("sha256", said, certificate.publicKey, signature);
       return isSigned ? { ...caller, signers: uriNames(certificate.subjectAltName) } : undefined;
     } catch {
-      // It came from outside: what is no certificate names nobody.
+      // Untrusted input: an invalid certificate identifies no caller.
       return undefined;
     }
   }

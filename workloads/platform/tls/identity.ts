@@ -1,4 +1,4 @@
-// Who a peer is: the URI names in its certificate. Host names are never looked at.
+// The identity of a peer: the URI names in its certificate. Host names are never looked at.
 import type { PeerCertificate } from "node:tls";
 
 /**

@@ -27,7 +27,7 @@ const OPENING_MS = 10_000;
 /** Between rounds in which no router answered, doubled each time. */
 const PAUSE_MS = 100;
 const PAUSE_MS_MAX = 5_000;
-/** Who waits for the end of what runs looks so often. */
+/** Polling interval while waiting for running work to end. */
 const LOOK_MS = 20;
 
 /** Connects at once and again until it is closed. */
@@ -95,7 +95,7 @@ export class ZenohClient {
         const wasOpen = this.#isOpen;
         this.#isOpen = false;
         if (this.#isClosed) return;
-        // Who stays away is told of once.
+        // A router that stays unreachable is logged once.
         const text = wasOpen ? "lost a Zenoh router" : "no Zenoh router";
         if (this.#pauseMs === PAUSE_MS) log.warn(text, { router, why });
         else log.debug(text, { router, why });

@@ -23,7 +23,7 @@ export interface ZenohDeclaration {
   readonly key: string;
 }
 
-/** Somebody's question. To be ended once; replies after that, or after the connection, are lost. */
+/** An incoming query. To be ended once; replies after that, or after the connection, are lost. */
 export interface ZenohQuery {
   /** The key expression that is asked for, with wildcards if it has some. */
   readonly key: string;

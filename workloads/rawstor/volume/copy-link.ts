@@ -119,7 +119,7 @@ export class CopyLink {
     this.#map = map;
   }
 
-  /** Reaches the target and learns who it is, without installing anything. */
+  /** Reaches the target and learns its identity, without installing anything. */
   async greet(): Promise<void> {
     await this.#repeat(() => this.#connected());
   }

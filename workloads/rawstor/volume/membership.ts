@@ -11,7 +11,7 @@ import { CopyError, CopyLink, isSame } from "./copy-link.ts";
 import type { ChangeAnswer, Connect, MapService, VolumeTime, VolumeView } from "./ports.ts";
 import { pause } from "./ports.ts";
 
-/** Who opens the volume, and what for. */
+/** The client that opens the volume, and what for. */
 export interface MembershipOptions {
   readonly maps: MapService;
   readonly connect: Connect;

@@ -12,7 +12,7 @@ import { dialMds } from "./mds-dial.ts";
 import type { Connect, VolumeTime } from "./ports.ts";
 import { openRedundantVolume } from "./redundant-volume.ts";
 
-/** Which volume, and for whom. */
+/** Which volume, and for which client. */
 export interface OpenVolumeOptions {
   /** host:port of mds; in a cluster `MDS_ADDRESS` of api/workload/mds.ts. */
   readonly mds: string;

@@ -83,7 +83,7 @@ async function callObject(what: ObjectCall): Promise<Answer> {
 /** What a method has done elsewhere. */
 interface Seen {
   touched: boolean;
-  /** A call was refused so that nobody waits without end; the method may have caught it. */
+  /** A call was refused to prevent a deadlock; the method may have caught it. */
   conflict: Error | undefined;
 }
 

@@ -44,8 +44,8 @@ export class OaaSObject {
   }
 
   /**
-   * Has a method of this object called at a time, also if nobody is there until then. It is set
-   * with the state when the running method ends; a new one for the same method replaces it.
+   * Schedules a call of a method of this object; the alarm survives restarts. It is set with the
+   * state when the running method ends; a new one for the same method replaces it.
    */
   setAlarm(method: string, when: When, payload?: unknown): void {
     this.#later("setAlarm").setAlarm(this.ref, method, payload, when);

@@ -44,7 +44,7 @@ export class FaultInjector {
     server.listLag = () => this.#listLag();
   }
 
-  /** Counts a fault of somebody else, such as a crash. */
+  /** Counts a fault that was injected elsewhere, such as a crash. */
   count(name: string): void {
     this.counts[name] = (this.counts[name] ?? 0) + 1;
   }
@@ -110,7 +110,7 @@ export class FaultInjector {
     return this.#dice.int(0, this.collectorMsMax);
   }
 
-  /** The server answers nobody for so long. */
+  /** The server answers no request for this long. */
   outage(forMs: number): void {
     this.#downUntilMs = this.#clock.monotonicMs() + forMs;
   }

@@ -8,7 +8,7 @@ import type { Stored } from "../fake-storage.ts";
 import { keyOfStored } from "../fake-storage.ts";
 import type { SimWorld } from "./world.ts";
 
-/** Fields that are counted or drawn; none of them is what somebody wants. */
+/** Counters and random values, which are not part of the desired state. */
 const VOLATILE_FIELD =
   /^(creationTimestamp|lastTransitionTime|resourceVersion|uid|.*[gG]eneration)$/;
 const UID = /uid-\d+/g;
@@ -66,7 +66,7 @@ function settled(value: unknown, dropped: ReadonlySet<string>): unknown {
   return Object.fromEntries(kept.map(([field, part]) => [field, settled(part, dropped)]));
 }
 
-/** Maps by name: which writer came first is nobody's business. */
+/** Sorts maps by key: the order of writers does not matter. */
 function sorted(_field: string, value: unknown): unknown {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));

@@ -23,7 +23,7 @@ const ENDS = ["rest", "restart"] as const;
 const VIOLATIONS_MAX = 20;
 /** A new draw of how much goes wrong after this many steps. */
 const WEATHER_STEPS = 4;
-/** At so many of the steps somebody takes a backup, and so many of the faults restore the last one. */
+/** The share of steps that take a backup, and the share of faults that restore the last one. */
 const BACKUP_SHARE = 0.3;
 const RESTORE_SHARE = 0.15;
 /** Of the restored servers so many give the same versions out again. */
@@ -245,7 +245,7 @@ class Run<W> {
   }
 
   #troubles(): readonly string[] {
-    // Whoever takes over later may have something to write, and would not be at rest.
+    // A leader that takes over later may have something to write, and would not be at rest.
     const isLed = this.#sim.alive.some(({ manager }) => manager?.isLeading === true);
     if (!isLed) return ["nobody leads"];
     const troubles = this.#simulation.troubles?.(this.#world) ?? troublesOf(this.#sim);

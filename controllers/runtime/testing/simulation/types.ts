@@ -40,7 +40,7 @@ export interface Hand {
   note(what: string): void;
 }
 
-/** A simulation: what runs in it, who does what, and what must hold. */
+/** A simulation: what runs in it, its actors, and what must hold. */
 export interface Simulation<W> {
   /** The same seed gives the same run, to the last request. */
   readonly seed: number;
@@ -68,8 +68,8 @@ export interface Simulation<W> {
   /** Times of the leader election; those of the runtime if not given. */
   readonly lease?: LeaseTimes;
   /**
-   * Who writes nothing once everything is settled: the processes that there are, one that begins
-   * with empty memory, or first these and then that one, as if not given.
+   * Which processes must write nothing once everything is settled: the running ones, a restarted
+   * one, or both in that order (the default).
    */
   readonly ends?: readonly ("rest" | "restart")[];
   /** False: nothing fails; true if not given. */

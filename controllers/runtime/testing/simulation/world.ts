@@ -17,7 +17,9 @@ import { FaultInjector } from "./faults.ts";
 import { SimProcess } from "./process.ts";
 import type { Host, LeaseTimes, Sabotage } from "./host.ts";
 
-/** Metrics that count nothing: nobody reads them, and counting would take a twentieth of a run. */
+/**
+ * Metrics that count nothing: they are never read, and counting would take a twentieth of a run.
+ */
 const METRICS = silentMetrics();
 
 /** Something that watches controllers from inside a process. */
@@ -102,7 +104,7 @@ export class SimWorld {
     return this.#lease.renewDeadlineMs ?? LEASE.renewDeadlineMs;
   }
 
-  /** True while somebody else than an operator writes. */
+  /** True while a client other than an operator writes. */
   get foreignHand(): boolean {
     return this.#acting > 0;
   }
@@ -137,7 +139,7 @@ export class SimWorld {
     return true;
   }
 
-  /** True if nobody can be expected yet to know what a restored server has. */
+  /** True if no process can be expected yet to know what a restored server has. */
   get isJustRestored(): boolean {
     return this.clock.monotonicMs() - this.restoredAtMs < RESTORE_GRACE_MS + this.renewDeadlineMs;
   }

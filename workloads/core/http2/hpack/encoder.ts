@@ -15,7 +15,10 @@ const NEVER_INDEXED = 0x10;
 const NOT_INDEXED = 0x00;
 const LITERAL_MASK = 0x0f;
 
-/** Proxies must not index them either: who can add fields could guess them (section 7.1.3). */
+/**
+ * Proxies must not index them either: an attacker that adds fields could guess them (section
+ * 7.1.3).
+ */
 const SECRET: ReadonlySet<string> = new Set(["authorization", "cookie"]);
 
 /**

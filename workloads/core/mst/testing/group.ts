@@ -80,7 +80,7 @@ export class Group {
     this.members.set(node, { node, disk, clockOffsetMs, highWater: 0, replica, pending: [] });
   }
 
-  /** Everybody learns who belongs to the group; those named in `late` learn it later. */
+  /** All members learn the membership; those named in `late` learn it later. */
   announce(late: readonly string[] = []): void {
     this.generation += 1;
     for (const member of this.members.values()) {
@@ -161,7 +161,7 @@ export class Group {
     this.#run(member, member.replica.receive(flight.from, flight.message, this.now(member)));
   }
 
-  /** Without faults, until everybody has what everybody had. */
+  /** Runs without faults until all replicas have converged. */
   settle(rounds = 8): void {
     this.isCalm = true;
     for (const { node } of this.members.values()) this.commit(node);

@@ -32,7 +32,9 @@ import { checkLogMatching, Promises } from "./promises.ts";
 import { stateAfter } from "./state.ts";
 import type { AppliedState } from "./state.ts";
 
-/** Who asks the members for something, and what they hear of it. Numbers of requests are unique. */
+/**
+ * The clients that send requests to the members, and their results. Numbers of requests are unique.
+ */
 export interface ClusterClients {
   /** Data of the proposal `id`, which a member is about to make. */
   command(id: RequestId, member: MemberId, nowMs: number): Uint8Array;
@@ -76,7 +78,7 @@ interface Node {
 
 interface Flight {
   readonly message: Message;
-  /** Who must hear what became of the snapshot in this message. */
+  /** The member that must hear what became of the snapshot in this message. */
   readonly report: MemberId | undefined;
 }
 
@@ -112,7 +114,7 @@ export class Cluster {
   private readonly settings: RaftSettings;
   private readonly clients: ClusterClients | undefined;
   private readonly trace: ((line: string) => void) | undefined;
-  /** Highest index that anybody applied: what a client may have been told. */
+  /** Highest index that any member applied: what a client may have been told. */
   acknowledged = 1;
   /** Counts of what happened, so that a test can see that it did. */
   readonly seen = {
@@ -228,7 +230,7 @@ export class Cluster {
     return fit[a % Math.max(1, fit.length)];
   }
 
-  /** Two times out of three somebody who leads, if there is one. */
+  /** Two times out of three a leader, if there is one. */
   private likelyLeader(a: number, b: number): Node {
     const leader = this.oneOf(a, ({ raft }) => raft?.isLeader === true);
     return leader !== undefined && b % 3 > 0 ? leader : this.node(pick(UNIVERSE, a));
@@ -328,8 +330,8 @@ export class Cluster {
   }
 
   /**
-   * A change that somebody has in its log and somebody else does not know to be committed, or that
-   * is on its way to the leader.
+   * A change that one member has in its log and another does not know to be committed, or that is
+   * on its way to the leader.
    */
   private isChangeUnderWay(voters: readonly MemberId[]): boolean {
     const isAsked = this.flights.some(
@@ -410,7 +412,7 @@ export class Cluster {
     while (node.writes.length > 0) this.finishWrite(node);
   }
 
-  /** The configuration of whoever knows the latest. */
+  /** The newest configuration that any member knows. */
   private config(): ReturnType<RaftGroup["status"]> {
     let best: ReturnType<RaftGroup["status"]> | undefined;
     for (const { raft } of this.nodes.values()) {

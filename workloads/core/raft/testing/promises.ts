@@ -10,12 +10,12 @@ export interface NamedLog {
   readonly log: MemoryLog;
 }
 
-/** Remembers who led and what was applied. */
+/** Remembers the leaders and the applied entries. */
 export class Promises {
   private readonly leaders = new Map<Term, MemberId>();
   private readonly chosen = new Map<LogIndex, Entry>();
 
-  /** The entry that everybody applies at this index, once somebody has. */
+  /** The entry that all members apply at this index, once one has. */
   chosenAt(index: LogIndex): Entry | undefined {
     return this.chosen.get(index);
   }

@@ -63,7 +63,7 @@ export class DurableInvocations {
       waiter(resultAgain(known.result), true);
       return undefined;
     }
-    // The function runs on if its caller goes: who comes again shall find the result.
+    // The function runs on if its caller goes: a retry must find the result.
     if (running === undefined) this.#run(call, command, waiter);
     else running.waiters.add(waiter);
     return () => this.#running.get(nameOf(call))?.waiters.delete(waiter);
@@ -96,7 +96,7 @@ export class DurableInvocations {
     return true;
   }
 
-  /** What the exclusive call with this token has written and nobody else sees; if it runs here. */
+  /** The staged writes of the exclusive call with this token, if it runs here. */
   stagedOf(token: HeldToken): StagedCall | undefined {
     const staged = this.#staged.get(`${token.cls}/${token.object}`);
     const { term, sequence } = staged?.token ?? {};

@@ -43,7 +43,7 @@ export interface DurableCall {
   readonly bound: number;
   /** Why the function is not called: then the invocation ends with it. */
   readonly refusal?: GrpcFailure | undefined;
-  /** It ends if nobody knows what the function did, instead of being forgotten or begun again. */
+  /** It ends if the function's outcome is unknown, instead of being forgotten or begun again. */
   readonly endsUnknown?: boolean;
 }
 
@@ -52,11 +52,11 @@ export interface DurableHost extends CallingHost {
   readonly locks: ObjectLocks;
   /** A call has ended that has queued others. */
   readonly queued: () => void;
-  /** Who reads and writes with this token sees what the call has written. */
+  /** Reads and writes with this token see what the call has written. */
   stage(token: HeldToken, call: StagedCall): () => void;
 }
 
-/** How it ended. `repeated`: the function ran for somebody else, or before. */
+/** How it ended. `repeated`: the function ran for another caller, or before. */
 export type DurableEnd = (result: Uint8Array | GrpcFailure, repeated: boolean) => void;
 
 /** See the top of the file. */
@@ -137,7 +137,7 @@ export class DurableRun {
     }
   }
 
-  /** It has ended meanwhile, or it was queued: then it is carried out now, for who waits. */
+  /** It has ended meanwhile, or it was queued: then it runs now, for the waiting caller. */
   #known(): void {
     const { invocations, id } = this.#call;
     const known = findInvocation(invocations.reader, id, systemClock.nowMs());
@@ -164,7 +164,7 @@ export class DurableRun {
     });
   }
 
-  /** A macro runs as it was when its run was accepted, whoever asks for the run. */
+  /** A macro runs as it was when its run was accepted, whichever call resumes it. */
   #request(): Uint8Array {
     const { fn, id, invocations, request } = this.#call;
     if (fn.macro === "") return request;
@@ -208,7 +208,7 @@ export class DurableRun {
     });
   }
 
-  /** Nobody knows what would have come of it: the next call with this id runs it again. */
+  /** The outcome is unknown: the next call with this id runs it again. */
   #drop(attempt: number): void {
     const { invocations, object, id } = this.#call;
     const command = { kind: "drop" as const, id, attempt };
@@ -242,7 +242,7 @@ export function keyReused(id: string): GrpcFailure {
   return refuse("KEY_REUSED", `idempotency key "${id}" came with another request before`);
 }
 
-/** Nothing of this attempt counts; whoever asks again is told what does. */
+/** This attempt is discarded; a retry gets the result of the valid one. */
 function elsewhere(id: string): GrpcFailure {
   return refuse("NO_LEADER", `another member runs invocation "${id}" out`);
 }

@@ -25,7 +25,7 @@ export function withInvocationId(response: Uint8Array, id: string): Uint8Array {
   return Buffer.concat([response, new WireWriter().bytes(INVOCATION_ID, utf8Encode(id)).finish()]);
 }
 
-/** What a caller gets who comes after the end: the answer, or the failure, that it had. */
+/** The response to a retry of a finished call: its stored answer or failure. */
 export function resultAgain(result: InvocationResult): Uint8Array | GrpcFailure {
   switch (result.kind) {
     case "answered":
@@ -39,7 +39,7 @@ export function resultAgain(result: InvocationResult): Uint8Array | GrpcFailure 
   }
 }
 
-/** What a caller gets who does not wait. */
+/** The response to an asynchronous call. */
 export function acceptance(id: string, invocation: Invocation): Uint8Array {
   const headers = {
     [INVOCATION_STATE_HEADER]: stateOf(invocation).toLowerCase(),

@@ -104,7 +104,7 @@ export class ZenohServing {
     const target = parseKey(key);
     const respond: Responder = {
       ok: done,
-      // Nobody waits for an answer; the metrics have counted it.
+      // A publication gets no reply; the metrics have counted the failure.
       fail: ({ code, message }) => {
         this.#host.log.debug("a publication had no effect", { key, code, reason: message });
         done();
@@ -165,8 +165,8 @@ export class ZenohServing {
 }
 
 /**
- * A replica that is behind leaves questions to the others. While nobody leads it replies all the
- * same, with an error: to be without any reply looks as if the object did not exist.
+ * A replica that is behind leaves questions to the others. Without a leader it still replies, with
+ * an error: no reply at all would look as if the object did not exist.
  */
 function isUpToDate({ standing, lead }: Shard): boolean {
   return standing.kind === "ready" || lead.kind === "nobody";

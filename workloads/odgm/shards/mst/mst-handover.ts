@@ -38,7 +38,7 @@ export class MstHandover {
     this.#shard = shard;
   }
 
-  /** Who takes writes, as seen from here. */
+  /** The replica that takes writes, as seen from here. */
   get lead(): Lead {
     return this.#leaving?.lead ?? HERE;
   }
@@ -60,7 +60,7 @@ export class MstHandover {
 
   /** Goes by this generation from now on, as the replica does already. */
   configure(group: ReplicaGroup): void {
-    // Who was to go may have written again in a generation between the two.
+    // A retiring replica may have written again in a generation between the two.
     if (group.generation !== this.#group.generation) this.#inherited = new Map();
     this.#group = group;
     const { members, retiring } = group;

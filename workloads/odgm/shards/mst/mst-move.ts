@@ -95,8 +95,8 @@ export class MstMove {
 
   /**
    * Target: the slots are served here. After the cut-over it waits for every replica of the source
-   * to give them up and to hand over the rest, so that nobody misses what he has just written; one
-   * that is away comes later, unless the class wants all of it (`waits`).
+   * to give them up and to hand over the rest, so that clients read their own writes; one that is
+   * away comes later, unless the class wants all of it (`waits`).
    */
   isOpen(waits: boolean): boolean {
     if (this.#move.state === "copying") return false;
@@ -166,7 +166,7 @@ export class MstMove {
     const group = this.#group;
     if (group === undefined || !this.#isFilled) return;
     if (this.role === "source") {
-      // Who has it that nothing more comes serves, and what happens there is later.
+      // The target serves once it learns that no more data follows, so its events come later.
       if (this.#events.isDone) group.retire();
       return;
     }

@@ -133,7 +133,7 @@ export class MstObjects implements CommitMember {
     const stored = options.store.get(shardKey(options.number));
     this.#counters = this.#durable =
       stored === undefined ? options.first : decodeCounters(stored.value);
-    // The first counters say who may serve; a crash must not forget that.
+    // The first counters decide whether the replica may serve; a crash must not forget that.
     if (stored === undefined) this.commit();
     const { number, store } = options;
     const source = {

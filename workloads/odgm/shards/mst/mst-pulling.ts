@@ -6,7 +6,7 @@ const HINT_MS = 20;
 
 /** The shard, as far as it asks. */
 interface AskingShard {
-  /** Until then it asks nobody. */
+  /** Until then it pulls from no replica. */
   isReady(): boolean;
   /** Before the others are asked at an interval. */
   tick(): void;
@@ -36,7 +36,7 @@ export class MstPulling {
     });
   }
 
-  /** Once, for all who want it until then. */
+  /** Schedules one pull for all requests until then. */
   soon(): void {
     this.#stopHint ??= this.#timers.after(HINT_MS, () => {
       this.#stopHint = undefined;

@@ -42,7 +42,7 @@ const EMPTYING = ["no", "removing", "setting-aside"] as const;
 /** Of a replica that has everything to learn. */
 export const BLANK_MARK: DurableMark = { ack: 0, cut: 0, joined: false };
 
-/** Who begins with the partition has nothing to learn; who comes later has. */
+/** A founder of the partition has nothing to catch up on; a replica that joins later has. */
 export function firstCounters(group: ReplicaGroup): MstCounters {
   const isFounder =
     group.members.length === 1 ||

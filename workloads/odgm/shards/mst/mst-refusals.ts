@@ -16,7 +16,7 @@ interface WrittenShard extends Pick<Shard, "partition" | "standing" | "lead"> {
 /** What counts for a write beside the state of the shard. */
 export interface WriteTerms extends Pick<WriteOptions, "identity"> {
   readonly skew: MstReplica["skew"];
-  /** A version check counts here: nobody else writes, or the collection wants it so. */
+  /** A version check counts here: no other replica writes, or the collection wants it so. */
   readonly checksVersions: boolean;
 }
 

@@ -79,7 +79,7 @@ export class MstShard implements Shard {
   #replica: MstReplica;
   #isLoaded = false;
   #isClosed = false;
-  /** The partition is not this member's any more: who hears when nothing of it is left. */
+  /** Set once the partition has left this member: called when its data is deleted. */
   #onGone: (() => void) | undefined;
 
   constructor(options: MstShardOptions) {
@@ -274,7 +274,7 @@ export class MstShard implements Shard {
     const message = decodeMstMessage(payload);
     if (message === undefined) throw refuse("INVALID_REQUEST", "malformed message of a replica");
     if (!this.#isLoaded) throw refuse("SHARD_NOT_READY", "reading what is stored");
-    // Who has learned from a replica that is to go has all of it.
+    // A replica that syncs from a retiring one must get all of its writes.
     if (this.handover.isSettling)
       throw refuse("SHARD_NOT_READY", "the last writes are on their way");
     const isDifferent = message.kind === "root" && message.digest !== this.#replica.root;
@@ -435,8 +435,8 @@ export class MstShard implements Shard {
   }
 
   /**
-   * Everything goes: the others hold what is alive of it. Until it has, nobody is answered; then it
-   * is learned anew, unless the partition has left this member.
+   * Everything goes: the others hold what is alive of it. Until it has, no request is answered;
+   * then it is fetched again, unless the partition has left this member.
    */
   #beginAnew(why?: string): void {
     if (why !== undefined) this.#log.warn(`this replica ${why}: learning everything anew`);

@@ -115,7 +115,7 @@ export class MstSlots implements SlotPlaces {
   takes(id: string): boolean {
     if (this.ledger.isPlain) return true;
     const slot = slotOf(xxh3, id);
-    // Until all has been handed over whoever of the source has not heard of it may still write.
+    // Until the handover is complete, a source replica that has not heard of it may still write.
     const isLeaving = this.#moves.some((move) => move.state !== "activated" && move.isIn(slot));
     return isLeaving || this.#markOf(slot).kind !== "gone";
   }

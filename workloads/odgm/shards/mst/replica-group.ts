@@ -11,9 +11,9 @@ export interface ReplicaGroup {
   readonly since: bigint;
   /** Incarnations, this member's included, those that are to go last. */
   readonly members: readonly string[];
-  /** Of these who is to go: it takes no writes and hands over what it has. */
+  /** The members that are leaving: they take no writes and hand over their data. */
   readonly retiring: readonly string[];
-  /** Who has gone so: whoever serves has everything that they wrote. */
+  /** The members that have left this way: every serving replica has all their writes. */
   readonly retired: readonly string[];
   /** Undefined where callers choose partitions. */
   readonly slots?: GroupSlots | undefined;

@@ -15,7 +15,7 @@ export function reportingDamage<T>(group: Pick<Group, "stateDamaged">, look: () 
   }
 }
 
-/** The state as it is now, for those who look when they want to; throws as {@link mending}. */
+/** A reader of the current state that can be used at any time; throws as {@link mending}. */
 export function damageReportingReader(group: Pick<Group, "state" | "stateDamaged">): GroupReader {
   return {
     get number() {

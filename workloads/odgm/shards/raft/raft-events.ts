@@ -128,7 +128,7 @@ function triggersOf(state: Pick<GroupReader, "number" | "get">, id: string) {
 interface ProposedRules {
   readonly text: string;
   readonly term: Term;
-  /** Who waits for them, in their order. */
+  /** Callbacks that wait for them, in their order. */
   readonly behind: ((outcome: CommandOutcome) => void)[];
 }
 
@@ -188,7 +188,7 @@ export class RaftEvents implements ShardEvents {
     }
     if (group.level < EVENTS_LEVEL) return;
     const { role, term } = group.view();
-    // Who was just elected takes writes before anything of its term is committed.
+    // A new leader takes writes before anything of its term is committed.
     if (role !== "leader") return;
     // What was proposed in an earlier term may never be in the log.
     if (this.proposed?.text === wanted && this.proposed.term === term) return this.proposed;
@@ -218,7 +218,7 @@ export class RaftEvents implements ShardEvents {
     rules.behind.push((outcome) => {
       if (outcome.kind === "applied") group.propose(data, done);
       else if (outcome.kind === "refused") done(outcome);
-      // Nobody knows of the rules, but this was surely not logged.
+      // The outcome for the rules is unknown, but this was surely not logged.
       else done({ kind: "refused", reason: "no-leader", leader: undefined });
     });
   }
@@ -232,7 +232,7 @@ export class RaftEvents implements ShardEvents {
     return this.machine.isHere(object);
   }
 
-  /** The group has been told of it by whoever read it. */
+  /** The read that found the damage has already reported it to the group. */
   discard(): boolean {
     return false;
   }

@@ -7,7 +7,7 @@ import { refuse } from "../../base/errors.ts";
 import type { CommandOutcome } from "../../raft/group.ts";
 import type { PartitionOutcome } from "./raft-commands.ts";
 
-/** Why a command was not carried out, or that nobody knows. */
+/** Why a command was not carried out, or that its outcome is unknown. */
 export function refusalOfCommand(
   outcome: Exclude<CommandOutcome, { kind: "applied" }>,
   at: { readonly partition: number; readonly standingMessage: string },

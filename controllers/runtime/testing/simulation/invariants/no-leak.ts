@@ -6,7 +6,7 @@ import { FOREGROUND, ORPHAN } from "../../fake-storage.ts";
 import type { Invariant } from "../types.ts";
 import type { SimWorld } from "../world.ts";
 
-/** Whether somebody is asked before it goes; what the garbage collector waits for asks nobody. */
+/** Whether a controller's finalizer holds it; those of the garbage collector do not count. */
 function isHeld({ finalizers = [] }: Pick<StoredMeta, "finalizers">): boolean {
   return finalizers.some((one) => one !== FOREGROUND && one !== ORPHAN);
 }
@@ -18,9 +18,9 @@ export const noLeak: Invariant<SimWorld> = {
   begin(world, violated) {
     const orphans = new Set<string>();
     /**
-     * Owners that a restored backup does not know, or that it does not hold as they were held:
-     * whoever still served them left children, or was not asked when they went. Also those that were
-     * let go before every cache showed which of their children had come back.
+     * Owners that a restored backup does not know, or that it does not hold as they were held: the
+     * operator that still served them left children, or was not asked when they went. Also those
+     * that were let go before every cache showed which of their children had come back.
      */
     const undone = new Set<string>();
     world.server.storage.subscribe(({ type, stored, previous, actor }) => {
