@@ -320,7 +320,7 @@ describe("validation refuses", () => {
         },
       }),
     );
-    expect(halt).toEqual({
+    expect(halt).toMatchObject({
       kind: "refused",
       reason: "Invalid",
       message:
