@@ -174,7 +174,7 @@ spec:
                   message: "volumeClaimTemplate.storageClassName is immutable: drain this target and make another"
                   fieldPath: .volumeClaimTemplate.storageClassName
             status:
-              description: "Observed state. Conditions: Ready, DiskHealthy, Registered, Drained."
+              description: "Observed state. Conditions: Ready, DiskHealthy, Registered, Drained, LastCopy."
               type: object
               properties:
                 acceptedGeneration:

@@ -28,6 +28,8 @@ export const LABELS = {
   function: "oaas.io/function",
   target: "rawstor.io/target",
   volume: "rawstor.io/volume",
+  /** "true" on the pod of a target that a degraded volume cannot do without. */
+  lastCopy: "rawstor.io/last-copy",
   /** The inventory: uid of the object of ours that renders this one. */
   oaasOwnerUid: "oaas.io/owner-uid",
   rawstorOwnerUid: "rawstor.io/owner-uid",

@@ -113,6 +113,16 @@ export function copiesIn(
   return spec.copies.filter((copy) => copy.state === state);
 }
 
+/**
+ * Targets without which a degraded volume would stop. A volume with all its copies has none, even
+ * with one copy only: waiting would not make it safer.
+ */
+export function lastCopyTargets(spec: RawstorMapSpec): readonly string[] {
+  const current = copiesIn(spec, "Current").map(({ target }) => target);
+  const { copies, minCopies } = spec.policy;
+  return current.length < copies && current.length <= minCopies ? current : [];
+}
+
 /** What `change` makes of a map. */
 export function changeMap(spec: RawstorMapSpec, change: MapChange): MapOutcome {
   switch (change.kind) {

@@ -8,6 +8,7 @@ import { ostHealthPaths, ostPorts, refusalOfExitCode, settingsOfEnv } from "#api
 import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
+import { lastCopyOf } from "./last-copies.ts";
 import type { Observed, TargetDefaults, TargetPod } from "./plan/plan.ts";
 import { HOSTNAME_LABEL, TEMPLATE_ANNOTATION } from "./plan/plan.ts";
 import { parseRecord } from "./plan/record.ts";
@@ -49,6 +50,7 @@ export async function observe(
     // Of the pod that was asked: another one has not said anything yet.
     seen: live?.metadata.uid === asked?.metadata.uid ? seen : { kind: "absent" },
     othersDown: othersDown(key.name, reader, port, namespace),
+    lastCopyOf: lastCopyOf(key.name, reader),
     ...(node === undefined ? {} : { nodeLabels: node.metadata.labels ?? {} }),
     ...(live === undefined ? {} : { pod: observePod(live, port) }),
     ...(identity === undefined ? {} : { record: parseRecord(identity.data) }),
@@ -128,6 +130,7 @@ function observePod(pod: Live<Pod>, port: TargetPort): TargetPod {
     deleting: isGoing(pod, port),
     template: pod.metadata.annotations?.[TEMPLATE_ANNOTATION] ?? "",
     mayFormat: mayFormat(pod),
+    isProtected: pod.metadata.labels?.[LABELS.lastCopy] === "true",
     ...(refusal === undefined ? {} : { refusal }),
     ...(trouble === undefined ? {} : { trouble }),
   };

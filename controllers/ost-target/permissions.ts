@@ -13,9 +13,9 @@ export function permissions(namespace: string): readonly {
     {
       apiGroups: [""],
       resources: ["pods"],
-      verbs: ["delete"],
+      verbs: ["delete", "patch"],
       namespaces: [namespace],
-      reason: "targets restart one failure domain at a time",
+      reason: "targets restart one at a time, and a label protects a last copy from eviction",
     },
   ];
 }

@@ -1,6 +1,6 @@
 // What the OstTarget controller needs from outside Kubernetes: the programs' own words, and the
 // calls that are no apply.
-import type { CloseDisk, OpenDisk, OstSeen, RestartPod } from "./plan/plan.ts";
+import type { CloseDisk, OpenDisk, OstSeen, ProtectPod, RestartPod } from "./plan/plan.ts";
 
 /** The port; the operator implements it. */
 export interface TargetPort {
@@ -20,6 +20,8 @@ export interface TargetPort {
   restarted(pod: { readonly name: string; readonly uid: string }): boolean;
   /** Deletes a pod if it still is this one. Whether it went is seen, or it is asked again. */
   restartPod(pod: Omit<RestartPod, "kind">): Promise<void>;
+  /** Sets the label that the disruption budgets select by. A pod that is gone is no failure. */
+  protectPod(pod: ProtectPod): Promise<void>;
   /**
    * Durably has the program take no new objects, or take them again. What it says afterwards is
    * asked at once and wakes the target. Rejects if the program did not do it.

@@ -10,7 +10,7 @@ import { parse } from "yaml";
 
 import type { Condition } from "#api/meta/index.ts";
 import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
-import { OST_TARGET } from "#api/rawstor/v1alpha1/index.ts";
+import { OST_TARGET, RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import type { OstStatus } from "#api/workload/ost.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS, Manager } from "#controllers/runtime/index.ts";
@@ -21,7 +21,7 @@ import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";
 
 import { ACCEPT_DATA_LOSS } from "./plan/finalize.ts";
-import type { CloseDisk, OpenDisk, RestartPod, TargetDefaults } from "./plan/plan.ts";
+import type { CloseDisk, OpenDisk, ProtectPod, RestartPod, TargetDefaults } from "./plan/plan.ts";
 import type { TargetPort } from "./port.ts";
 import { ostTargetController } from "./reconcile.ts";
 import { targetNames } from "./render.ts";
@@ -84,6 +84,12 @@ class FakePort implements TargetPort {
     return Promise.resolve();
   }
 
+  protectPod({ namespace, name, isProtected }: ProtectPod): Promise<void> {
+    const labels = { "rawstor.io/last-copy": String(isProtected) };
+    world.server.userPatch(KINDS.Pod, { namespace, name }, { metadata: { labels } });
+    return Promise.resolve();
+  }
+
   turnDisk(order: CloseDisk | OpenDisk): Promise<void> {
     this.orders.push(order);
     if (this.status === undefined) return Promise.reject(new Error("connection refused"));
@@ -95,7 +101,7 @@ class FakePort implements TargetPort {
 
 function start() {
   const world = fakeWorld();
-  const server = new FakeApiServer({ clock: world.clock, kinds: [OST_TARGET] });
+  const server = new FakeApiServer({ clock: world.clock, kinds: [OST_TARGET, RAWSTOR_MAP] });
   const port = new FakePort();
   const manager = new Manager({
     name: "rawstor-operator",
@@ -211,6 +217,41 @@ describe("a new target", () => {
     await world.settled();
     await world.settled();
     expect(world.server.log).toEqual([]);
+  });
+});
+
+describe("a target with the last current copy of a volume", () => {
+  async function otherCopiesAre(...states: readonly string[]): Promise<void> {
+    const others = states.map((state, index) => ({ target: `other-${index}`, state }));
+    const copies = [{ target: KEY.name, state: "Current" }, ...others];
+    const policy = { copies: copies.length, minCopies: 1 };
+    world.server.userApply(RAWSTOR_MAP, {
+      ...{ apiVersion: "rawstor.io/v1alpha1", kind: "RawstorMap", metadata: { name: "id" } },
+      spec: { epoch: 2, policy, copies, volume: { namespace: "shop", name: "data" } },
+    } as KubeObject);
+    await world.settled();
+  }
+  const label = () =>
+    world.server.read(KINDS.Pod, inSystem(`${names.statefulSet}-0`))?.metadata.labels?.[
+      "rawstor.io/last-copy"
+    ];
+
+  it("names it, and is neither evicted nor restarted until another copy is current", async () => {
+    await becomeReady();
+    await otherCopiesAre("Syncing");
+    world.server.userApply(OST_TARGET, targetWith({ image: "ost:next" }));
+    await world.settled();
+    expect(conditionOf("LastCopy")?.message).toContain("shop/data");
+    expect([label(), world.port.restarts.length]).toEqual(["true", 1]);
+    await otherCopiesAre("Current");
+    expect(conditionOf("LastCopy")).toBeUndefined();
+    expect([label(), world.port.restarts.length]).toEqual(["false", 2]);
+  });
+
+  it("is not held by a volume that wants one copy only", async () => {
+    await becomeReady();
+    await otherCopiesAre();
+    expect([label(), conditionOf("LastCopy")]).toEqual([undefined, undefined]);
   });
 });
 

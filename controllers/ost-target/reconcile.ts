@@ -7,6 +7,7 @@ import type { AnyController } from "#controllers/runtime/index.ts";
 import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
 
 import { served, unserved } from "./fields.ts";
+import { lastCopiesWatch } from "./last-copies.ts";
 import { finalize } from "./plan/finalize.ts";
 import { observe, TARGET, targetsOf } from "./observe.ts";
 import { permissions } from "./permissions.ts";
@@ -59,6 +60,7 @@ export function ostTargetController(defaults: TargetDefaults, port: TargetPort):
         labelSelector: `${LABELS.component}=${COMPONENT}`,
         wakes: targetsOf,
       }),
+      lastCopiesWatch,
       watch<Node>({
         kind: KINDS.Node,
         wakes: (node, reader) =>
@@ -87,7 +89,9 @@ export function ostTargetController(defaults: TargetDefaults, port: TargetPort):
     calls: (next) => next.calls,
     act: async (list, at) => {
       for (const call of list) {
-        await (call.kind === "restart-pod" ? at.restartPod(call) : at.turnDisk(call));
+        if (call.kind === "restart-pod") await at.restartPod(call);
+        else if (call.kind === "protect-pod") await at.protectPod(call);
+        else await at.turnDisk(call);
       }
     },
     computeStatus: (observed, next) => computeStatus(observed, next, next.isOutdated),

@@ -142,6 +142,18 @@ function registered(plan: TargetPlan): ConditionDraft {
   return { type, status: "False", reason: REASONS.Pending, message: "the disk was never seen" };
 }
 
+const VOLUMES_NAMED_MAX = 3;
+
+function lastCopy({ lastCopyOf = [] }: Observed): readonly ConditionDraft[] {
+  if (lastCopyOf.length === 0) return [];
+  const more = lastCopyOf.length - VOLUMES_NAMED_MAX;
+  const names = lastCopyOf.slice(0, VOLUMES_NAMED_MAX).join(", ");
+  const message =
+    "its pod is not evicted or restarted until these volumes have another current copy: " +
+    (more > 0 ? `${names} and ${more} more` : names);
+  return [{ type: conditions.LAST_COPY, status: "True", reason: REASONS.Degraded, message }];
+}
+
 function drained(observed: Observed): ConditionDraft {
   const type = conditions.DRAINED;
   if (observed.seen.kind !== "known") {
@@ -172,6 +184,7 @@ export function computeStatus(
       disk,
       registered(plan),
       drained(observed),
+      ...lastCopy(observed),
       progress(disk, summary, isOutdated),
     ],
   };
@@ -190,6 +203,7 @@ function progress(
   if (status !== "True") return { type, status: "True", reason, message };
   if (!isOutdated) return { type, status: "False", reason, message };
   const waits =
-    "its pod serves as before the last change; it restarts once all other targets serve";
+    "its pod serves as before the last change; it restarts once all other targets serve " +
+    "and it holds no last copy";
   return { type, status: "True", reason: REASONS.Progressing, message: waits };
 }

@@ -89,6 +89,7 @@ function targetPort(): TargetPort {
     start: () => () => undefined,
     restarted: () => false,
     restartPod: () => Promise.reject(new Error(NOBODY)),
+    protectPod: () => Promise.reject(new Error(NOBODY)),
     turnDisk: () => Promise.reject(new Error(NOBODY)),
   };
 }

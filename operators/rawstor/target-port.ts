@@ -3,13 +3,20 @@
 // pods; the API server hears only of changes.
 import type { Clock, Logger } from "#api/base/index.ts";
 import { errorMessage, PlatformError } from "#api/base/index.ts";
+import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import type { OstStatus } from "#api/workload/ost.ts";
 import { ostHealthPaths } from "#api/workload/ost.ts";
-import type { CloseDisk, OpenDisk, OstSeen } from "#controllers/ost-target/plan/plan.ts";
+import type {
+  CloseDisk,
+  OpenDisk,
+  OstSeen,
+  ProtectPod,
+} from "#controllers/ost-target/plan/plan.ts";
 import type { TargetPort } from "#controllers/ost-target/port.ts";
 import type { CancelTimer, Client, ExactObject, Timers } from "#controllers/runtime/index.ts";
 import {
   deleteExactly,
+  isStatus,
   KINDS,
   sleep,
   systemClock,
@@ -122,6 +129,20 @@ export class OperatorTargetPort implements TargetPort {
     if (outcome !== "going") return;
     this.#restarted.delete(pod.name);
     this.#restarted.set(pod.name, { uid: pod.uid, atMs: this.#world.clock.monotonicMs() });
+  }
+
+  async protectPod({ namespace, name, uid, isProtected }: ProtectPod): Promise<void> {
+    const metadata = { namespace, name, labels: { [LABELS.lastCopy]: String(isProtected) } };
+    const pod = { apiVersion: "v1", kind: "Pod", metadata };
+    try {
+      await this.#client.apply(KINDS.Pod, pod, {
+        fieldManager: FIELD_MANAGERS.ostTarget,
+        expect: { uid },
+      });
+    } catch (cause: unknown) {
+      // The pod is gone; its successor wakes the target.
+      if (!isStatus(cause, 409) && !isStatus(cause, 422)) throw cause;
+    }
   }
 
   async turnDisk(order: CloseDisk | OpenDisk): Promise<void> {

@@ -142,7 +142,7 @@ export interface TargetTopology {
   readonly zone?: LabelValue;
 }
 
-/** Observed state. Conditions: Ready, DiskHealthy, Registered, Drained. */
+/** Observed state. Conditions: Ready, DiskHealthy, Registered, Drained, LastCopy. */
 export interface OstTargetStatus extends StatusBase {
   /**
    * Numeric IPv4 and port of its Service, the location that clients use.

@@ -10,3 +10,19 @@ spec:
   selector:
     matchLabels:
       app.kubernetes.io/component: ost
+    # The API server refuses to judge a pod that two budgets select.
+    matchExpressions:
+      - { key: rawstor.io/last-copy, operator: NotIn, values: ["true"] }
+---
+# The operator labels the pod of a target that a degraded volume cannot do without.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: ost-last-copy
+spec:
+  maxUnavailable: 0
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/component: ost
+      rawstor.io/last-copy: "true"

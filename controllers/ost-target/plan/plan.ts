@@ -29,6 +29,8 @@ export interface TargetPod {
   readonly template: string;
   /** True if it was made with permission to format a blank disk. */
   readonly mayFormat: boolean;
+  /** It has the label by which a disruption budget refuses its eviction. */
+  readonly isProtected?: boolean;
   /** The program's own reason for refusing the disk, until a later run is ready. */
   readonly refusal?: OstRefusal;
   /** Why it does not run otherwise, in the kubelet's or scheduler's words. */
@@ -65,6 +67,8 @@ export interface Observed {
   readonly volumeHostname?: string;
   /** Names of the other targets that were made and do not serve now. */
   readonly othersDown: readonly string[];
+  /** Degraded volumes that would stop without this target, sorted. */
+  readonly lastCopyOf?: readonly string[];
 }
 
 /** Settings of the operator. */
@@ -86,6 +90,12 @@ export interface RestartPod {
   readonly uid: string;
 }
 
+/** Refuses or allows the eviction of the pod, if it still is this one. */
+export interface ProtectPod extends Omit<RestartPod, "kind"> {
+  readonly kind: "protect-pod";
+  readonly isProtected: boolean;
+}
+
 /** The program of `target` shall take no new objects, for the end that `holder` names. */
 export interface CloseDisk {
   readonly kind: "close-disk";
@@ -101,7 +111,7 @@ export interface OpenDisk {
 }
 
 /** One call outside of server-side apply. */
-export type TargetCall = RestartPod | CloseDisk | OpenDisk;
+export type TargetCall = RestartPod | ProtectPod | CloseDisk | OpenDisk;
 
 /** The plan. */
 export interface TargetPlan {
@@ -185,15 +195,22 @@ function recordProblem({ record, claim, seen, target }: Observed): Problem | und
 }
 
 /**
- * Calls of a plan: a disk that was closed for the end of an earlier target is opened, and at most
- * one restart. See {@link restart}.
+ * Calls of a plan: a disk that was closed for the end of an earlier target is opened, the pod
+ * with a last copy is protected, and at most one restart. See {@link restart}.
  */
 export function calls(
   observed: Observed,
   next: TargetPlan,
   template: string,
 ): readonly TargetCall[] {
-  return [...open(observed, next), ...restart(observed, next, template)];
+  return [...open(observed, next), ...protect(observed), ...restart(observed, next, template)];
+}
+
+function protect({ pod, lastCopyOf = [] }: Observed): readonly TargetCall[] {
+  const isProtected = lastCopyOf.length > 0;
+  if (pod === undefined || pod.deleting || isProtected === (pod.isProtected ?? false)) return [];
+  const { namespace, name, uid } = pod;
+  return [{ kind: "protect-pod", namespace, name, uid, isProtected }];
 }
 
 function open({ seen, target }: Observed, next: TargetPlan): readonly TargetCall[] {
@@ -216,9 +233,11 @@ export function isOutdated({ pod }: Observed, next: TargetPlan, template: string
  * restarted container would format a swapped disk too.
  */
 function restart(observed: Observed, next: TargetPlan, template: string): readonly TargetCall[] {
-  const { pod, othersDown } = observed;
+  const { pod, othersDown, lastCopyOf = [] } = observed;
   if (pod === undefined || pod.deleting || !isOutdated(observed, next, template)) return [];
   if (pod.ready && !pod.mayFormat && othersDown.length > 0) return [];
+  // The target that restarted before this one is ready long before its copies have caught up.
+  if (pod.ready && !pod.mayFormat && lastCopyOf.length > 0) return [];
   const { namespace, name, uid } = pod;
   return [{ kind: "restart-pod", namespace, name, uid }];
 }

@@ -250,6 +250,10 @@ class Targets implements TargetPort {
     return Promise.resolve();
   }
 
+  protectPod(): Promise<void> {
+    return Promise.resolve();
+  }
+
   turnDisk({ kind, target, holder }: Parameters<TargetPort["turnDisk"]>[0]): Promise<void> {
     if (kind === "close-disk") this.#closedFor.set(target, holder);
     else this.#closedFor.delete(target);

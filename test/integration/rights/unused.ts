@@ -105,6 +105,13 @@ export const UNUSED: readonly UnusedRights[] = [
     verbs: ["delete"],
     reason: "kinds of children are pruned alike, and the identity record outlives its target",
   },
+  {
+    operator: RAWSTOR,
+    part: "own",
+    resources: ["pods"],
+    verbs: ["patch"],
+    reason: "only the pod with the last copy of a volume is labelled (test/e2e/claim-database)",
+  },
   { operator: RAWSTOR, part: "own", resources: ["pods"], verbs: ["delete"], reason: RESTARTS },
   { operator: RAWSTOR, part: "served", verbs: ["get"], reason: NAME },
   { operator: RAWSTOR, part: "served", verbs: ["list"], reason: LIST },
