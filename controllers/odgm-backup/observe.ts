@@ -114,9 +114,10 @@ function observed(
 function collectionOf(name: string, namespace: string, reader: Reader): ObservedCollection {
   const found = reader.get(COLLECTIONS, { namespace, name });
   if (found === undefined) return { name, collection: undefined, nodes: 0 };
+  const { nodes, shardType } = effectiveOdgmCollection(found.spec);
   return {
-    ...{ name, collection: found.spec.collection },
-    nodes: found.status?.nodeCount ?? effectiveOdgmCollection(found.spec).nodes,
+    ...{ name, shardType, collection: found.spec.collection },
+    nodes: found.status?.nodeCount ?? nodes,
   };
 }
 

@@ -60,6 +60,18 @@ const FAILED = {
   report: { kind: "failed", message: "the disk is full" },
 } as const;
 
+it.each([
+  ["a backup", backup()],
+  ["a backup that is not due yet", backup({ schedule: "0 3 1 6 *" })],
+  ["a restore", restore({})],
+])("%s of an Mst collection is refused at once", (_name, observed) => {
+  const collections = observed.collections.map((one) => ({ ...one, shardType: "Mst" }));
+  const { start, refused } = plan({ ...observed, collections }, NOW);
+  expect(start).toBeUndefined();
+  expect(refused?.reason).toBe("Unsupported");
+  expect(refused?.message).toContain("spec.collections: OdgmCollection cart has shardType Mst");
+});
+
 describe("a backup without a schedule", () => {
   it("is made once for each generation of its spec", () => {
     expect(plan(backup(), NOW).start).toEqual({ dueMs: NOW.getTime() });

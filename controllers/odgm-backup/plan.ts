@@ -48,6 +48,7 @@ export interface ObservedCollection {
   readonly collection: string | undefined;
   /** Data pods. */
   readonly nodes: number;
+  readonly shardType?: string;
 }
 
 /** One Job. */
@@ -100,6 +101,8 @@ export function plan(observed: Observed, now: Date): RunPlan {
   const isOver = due.dueMs === undefined && due.nextMs === undefined;
   const held = isOver ? undefined : heldBy(observed);
   if (held !== undefined) return { ...idle, outdated, held };
+  const refused = isOver ? undefined : refusalOf(observed);
+  if (refused !== undefined) return { ...idle, outdated, refused };
   const isRunning = runs.some(({ state }) => state === "running");
   const start = isRunning || due.dueMs === undefined ? undefined : { dueMs: due.dueMs };
   return { ...idle, outdated, start };
@@ -143,6 +146,14 @@ function heldBy({ task, collections }: Observed): RunPlan["held"] {
   if (missing === undefined) return undefined;
   const what = `there is no OdgmCollection ${missing.name} in this namespace`;
   return { reason, message: `spec.collections: ${what}` };
+}
+
+function refusalOf({ task, collections }: Observed): RunPlan["refused"] {
+  const merging = collections.find(({ shardType }) => shardType === "Mst");
+  if (merging === undefined) return undefined;
+  const what = `OdgmCollection ${merging.name} has shardType Mst, which a ${task.kind} does not support`;
+  const fix = "name only collections of shardType Basic or Raft";
+  return { reason: "Unsupported", message: `spec.collections: ${what}; ${fix}` };
 }
 
 function outdatedRuns(runs: readonly ObservedRun[]): RunPlan["outdated"] {
