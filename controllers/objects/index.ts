@@ -4,7 +4,7 @@ export type { NetworkPolicyInput, PeerInput, PortInput, ServiceInput } from "./n
 export { atOrigins, refusalAtOrigins, refusedFields, statusProblems } from "./field-origins.ts";
 export type { FieldOrigin, FieldRefusal } from "./field-origins.ts";
 export { lastWords, oneLine } from "./one-line.ts";
-export { podTrouble, refusedPods } from "./pod-trouble.ts";
+export { lastingCrash, podTrouble, refusedPods } from "./pod-trouble.ts";
 export type { PodTrouble } from "./pod-trouble.ts";
 export { container, mergeEnv, podTemplate, pullPolicyOf } from "./pods.ts";
 export type { ContainerInput, PodInput } from "./pods.ts";

@@ -5,12 +5,18 @@ import { REASONS } from "#api/meta/index.ts";
 import type { Reason } from "#api/meta/index.ts";
 
 import { lastWords, oneLine, TOLD_MAX } from "./one-line.ts";
+import { PROGRESS_DEADLINE_SECONDS } from "./workloads.ts";
 
 /** One reason and one sentence for people. */
 export interface PodTrouble {
   readonly reason: Reason;
   readonly message: string;
+  /** See {@link lastingCrash}. */
+  readonly isLasting?: true;
 }
+
+/** Fewer crashes may be those of a pod that has waited long for its node or image. */
+const LASTING_RESTARTS_MIN = 3;
 
 const REASONS_OF_WAITING: ReadonlyMap<string, Reason> = new Map([
   ["ErrImagePull", REASONS.ImagePullFailed],
@@ -49,6 +55,25 @@ export function podTrouble(
   if (pod.status?.phase !== "Failed") return undefined;
   const why = [pod.status.reason, pod.status.message].filter((x) => x !== undefined).join(": ");
   return { reason: REASONS.PodsRejected, message: oneLine(why === "" ? "the pod failed" : why) };
+}
+
+/**
+ * The crash of a container that was started when its pod had been unready for longer than a rollout
+ * may take. It holds through the kubelet's further restarts, until the pod is ready. All times are
+ * the pod's own, so no timer is needed.
+ */
+export function lastingCrash({ metadata, status }: Pod): PodTrouble | undefined {
+  const ready = status?.conditions?.find(({ type }) => type === "Ready");
+  if (ready?.status !== "False" || metadata?.deletionTimestamp !== undefined) return undefined;
+  const deadlineMs = Date.parse(ready.lastTransitionTime ?? "") + PROGRESS_DEADLINE_SECONDS * 1000;
+  for (const container of status?.containerStatuses ?? []) {
+    const ended = container.state?.terminated ?? container.lastState?.terminated;
+    const isLate = Date.parse(ended?.startedAt ?? "") > deadlineMs;
+    if (isLate && container.restartCount >= LASTING_RESTARTS_MIN) {
+      return { ...crashTrouble(container, ended), isLasting: true };
+    }
+  }
+  return undefined;
 }
 
 function containerTrouble(container: ContainerStatus): PodTrouble | undefined {

@@ -8,7 +8,7 @@ import { effectiveOdgmCollection, ODGM_COLLECTION } from "#api/oaas/v1alpha1/ind
 import { classAddressName, parseClassAddress } from "#api/workload/class-address.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
 import { ODGM_PORTS } from "#api/workload/odgm.ts";
-import { podTrouble } from "#controllers/objects/index.ts";
+import { lastingCrash, podTrouble } from "#controllers/objects/index.ts";
 import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
@@ -156,7 +156,8 @@ function observePod(pod: Live<Pod>): ObservedPod {
     (entry) => entry.type === "Ready" && entry.status === "True",
   );
   // A member that has died once is back in a moment: what it holds is told by its partitions.
-  const trouble = podTrouble(pod, ({ state }) => !STARTING.has(state?.waiting?.reason));
+  const trouble =
+    lastingCrash(pod) ?? podTrouble(pod, ({ state }) => !STARTING.has(state?.waiting?.reason));
   return {
     name: pod.metadata.name,
     uid: pod.metadata.uid,

@@ -166,6 +166,35 @@ const table: readonly {
     kstatus: "Failed",
   },
   {
+    name: "a pod that has begun to crash",
+    picture: { pods: [pod(0, { ready: false, trouble: trouble("CrashLooping") })] },
+    ready: "False CrashLooping",
+    says: "pod cart-0: CrashLooping",
+    data: "False CrashLooping",
+    kstatus: "InProgress",
+  },
+  {
+    name: "a pod that crashes for longer than a rollout may take",
+    picture: {
+      pods: [pod(0, { ready: false, trouble: { ...trouble("CrashLooping"), isLasting: true } })],
+    },
+    ready: "False CrashLooping",
+    says: "0 of 4 partitions serve; pod cart-0: CrashLooping",
+    data: "False CrashLooping",
+    kstatus: "Failed",
+  },
+  {
+    name: "a rollout that a missing image stops while all partitions serve",
+    picture: {
+      ...{ identity: formatted, members: serving(), set: { replicas: 2, updateRevision: "r2" } },
+      pods: [pod(0, { ready: false, revision: "r2", trouble: trouble("ImagePullFailed") }), pod(1)],
+    },
+    ready: "False ImagePullFailed",
+    says: "4 of 4 partitions serve; pod cart-0: ImagePullFailed",
+    data: "True Available",
+    kstatus: "Failed",
+  },
+  {
     name: "pods that a LimitRange has just refused",
     picture: { pods: [], refusal: { message: LIMIT, sinceMs: now.getTime() - 5_000 } },
     ready: "False PodsRejected",

@@ -188,31 +188,36 @@ interface Judged {
   readonly isStuck: boolean;
 }
 
+/** The pod for which work would wait for ever, even while the other replicas serve. */
+function blockingPod({ pods }: Observed, summary: Summary): Told | undefined {
+  const trouble = pods
+    .map((pod) => (pod.deleting ? undefined : pod.trouble))
+    .find((one) => one?.isLasting === true || one?.reason === REASONS.ImagePullFailed);
+  if (trouble === undefined) return undefined;
+  const counts = `${summary.serving} of ${summary.total} partitions serve`;
+  return { reason: trouble.reason, message: `${counts}; ${trouble.message}` };
+}
+
 function drafts(
   observed: Observed,
   plan: CollectionPlan,
   { data, summary, isStuck }: Judged,
 ): readonly ConditionDraft[] {
   const busy = isStuck ? undefined : work(observed, plan, data, summary);
+  const blocked =
+    busy === undefined || plan.nodes === 0 ? undefined : blockingPod(observed, summary);
+  // Only a person can end a member's trouble.
+  const stalled = plan.troubles.length > 0 || isStuck ? data : blocked;
+  const type = stalled === undefined ? conditions.RECONCILING : conditions.STALLED;
+  const told = stalled ?? busy;
   return [
-    readyCondition(plan, data),
+    readyCondition(plan, blocked === undefined ? data : { ...data, ...blocked, status: "False" }),
     data,
     fullyReplicated(observed, data, summary),
     rebalancing(plan, summary),
-    ...(busy === undefined
+    ...(told === undefined
       ? []
-      : [
-          {
-            type: conditions.RECONCILING,
-            status: "True" as const,
-            reason: busy.reason,
-            message: busy.message,
-          },
-        ]),
-    // Only a person can end a member's trouble.
-    ...(plan.troubles.length === 0 && !isStuck
-      ? []
-      : [{ ...data, type: conditions.STALLED, status: "True" as const }]),
+      : [{ type, status: "True" as const, reason: told.reason, message: told.message }]),
   ];
 }
 

@@ -5,6 +5,7 @@ import { LABELS, labelValue, REASONS } from "#api/meta/index.ts";
 import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET } from "#api/rawstor/v1alpha1/index.ts";
 import { ostHealthPaths, ostPorts, refusalOfExitCode, settingsOfEnv } from "#api/workload/ost.ts";
+import { lastingCrash } from "#controllers/objects/index.ts";
 import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
@@ -149,6 +150,10 @@ function mayFormat(pod: Live<Pod>): boolean {
 }
 
 function troubleOf(pod: Live<Pod>): TargetPod["trouble"] {
+  const crash = lastingCrash(pod);
+  if (crash !== undefined) {
+    return { ...crash, message: `pod ${pod.metadata.name}: ${crash.message}` };
+  }
   const waiting = pod.status?.containerStatuses?.[0]?.state?.waiting;
   const reason = WAITING_REASONS[waiting?.reason ?? ""];
   if (reason !== undefined) {

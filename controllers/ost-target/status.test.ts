@@ -121,6 +121,7 @@ describe("a target that serves", () => {
 });
 
 const noImage = { reason: "ImagePullFailed", message: "no such tag" };
+const crash = { reason: "CrashLooping", message: "ended with code 1" };
 const cases: readonly (readonly [string, Observed, string, KStatus])[] = [
   ["nothing exists yet", without("pod"), "WaitingForPods", "InProgress"],
   [
@@ -140,6 +141,18 @@ const cases: readonly (readonly [string, Observed, string, KStatus])[] = [
     "its image cannot be pulled",
     serving({ pod: podOf({ ready: false, trouble: noImage }), seen: silent }),
     "ImagePullFailed",
+    "Failed",
+  ],
+  [
+    "its pod has begun to crash",
+    serving({ pod: podOf({ ready: false, trouble: crash }), seen: silent }),
+    "CrashLooping",
+    "InProgress",
+  ],
+  [
+    "its pod crashes for longer than a rollout may take",
+    serving({ pod: podOf({ ready: false, trouble: { ...crash, isLasting: true } }), seen: silent }),
+    "CrashLooping",
     "Failed",
   ],
   ["it has another disk", serving(saying({ target: "else" })), "WrongDisk", "Failed"],

@@ -177,6 +177,11 @@ export function computeStatus(
 ): { readonly fields: TargetFields; readonly conditions: readonly ConditionDraft[] } {
   const disk = diskHealthy(observed, plan);
   const summary = ready(observed, disk);
+  // A bad disk, image or program needs a person; any other trouble may pass by itself.
+  const isStuck =
+    disk.status === "False" ||
+    summary.reason === REASONS.ImagePullFailed ||
+    observed.pod?.trouble?.isLasting === true;
   return {
     fields: fieldsOf(observed, plan),
     conditions: [
@@ -185,20 +190,16 @@ export function computeStatus(
       registered(plan),
       drained(observed),
       ...lastCopy(observed),
-      progress(disk, summary, isOutdated),
+      progress(summary, { isStuck, isOutdated }),
     ],
   };
 }
 
-/** A bad disk or image waits for a person; anything else that is not well may come by itself. */
 function progress(
-  disk: ConditionDraft,
   { status, reason, message }: ConditionDraft,
-  isOutdated: boolean,
+  { isStuck, isOutdated }: { readonly isStuck: boolean; readonly isOutdated: boolean },
 ): ConditionDraft {
-  if (disk.status === "False" || reason === REASONS.ImagePullFailed) {
-    return { type: conditions.STALLED, status: "True", reason, message };
-  }
+  if (isStuck) return { type: conditions.STALLED, status: "True", reason, message };
   const type = conditions.RECONCILING;
   if (status !== "True") return { type, status: "True", reason, message };
   if (!isOutdated) return { type, status: "False", reason, message };

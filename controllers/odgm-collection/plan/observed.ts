@@ -22,7 +22,12 @@ export interface ObservedPod {
   readonly revision: string;
   readonly deleting: boolean;
   /** Why it does not run, in the kubelet's or scheduler's words. */
-  readonly trouble?: { readonly reason: string; readonly message: string };
+  readonly trouble?: {
+    readonly reason: string;
+    readonly message: string;
+    /** It has crashed for longer than a rollout may take. */
+    readonly isLasting?: true;
+  };
 }
 
 /** The StatefulSet. */

@@ -34,7 +34,12 @@ export interface TargetPod {
   /** The program's own reason for refusing the disk, until a later run is ready. */
   readonly refusal?: OstRefusal;
   /** Why it does not run otherwise, in the kubelet's or scheduler's words. */
-  readonly trouble?: { readonly reason: string; readonly message: string };
+  readonly trouble?: {
+    readonly reason: string;
+    readonly message: string;
+    /** It has crashed for longer than a rollout may take. */
+    readonly isLasting?: true;
+  };
 }
 
 /** What is on record about a target's disk. */
