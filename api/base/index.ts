@@ -2,6 +2,8 @@
 export { ANY_HOST, hostToBind } from "./any-host.ts";
 export { assert, assertNever, AssertionError } from "./assert.ts";
 export type { Brand } from "./brand.ts";
+export { Circuit } from "./circuit.ts";
+export type { Admission } from "./circuit.ts";
 export { errorMessage, PlatformError } from "./errors.ts";
 export type { Retry } from "./errors.ts";
 export { errorReasons, lineFields } from "./log-line.ts";

@@ -4,8 +4,8 @@
 // own, which an operator can do without. It runs on the injected clock, so that the simulator owns
 // it.
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import type { Admission, Logger } from "#api/base/index.ts";
+import { Circuit, errorMessage } from "#api/base/index.ts";
 
 import type { World } from "../base/timers.ts";
 import { backoffMs } from "../base/timers.ts";
@@ -35,14 +35,12 @@ const PAUSE = { baseMs: 2_000, maxMs: 30_000 };
 /** See the head of this file. Any answer counts as one, whatever its status. */
 export class BreakerTransport implements Transport {
   readonly #options: BreakerOptions;
+  readonly #circuit: Circuit;
   #failures = 0;
-  /** While the circuit is open: from when on a probe may go out. */
-  #probeAtMs: number | undefined;
-  #probing = false;
-  #opened = 0;
 
   constructor(options: BreakerOptions) {
     this.#options = options;
+    this.#circuit = new Circuit((failed) => backoffMs(PAUSE, failed, options.world.rng));
   }
 
   get host(): string {
@@ -51,7 +49,7 @@ export class BreakerTransport implements Transport {
 
   /** False while the cluster does not answer. */
   get isClosed(): boolean {
-    return this.#probeAtMs === undefined;
+    return this.#circuit.isClosed;
   }
 
   request(request: ApiRequest): Promise<ApiResponse> {
@@ -67,7 +65,7 @@ export class BreakerTransport implements Transport {
   }
 
   async #guard<T>(request: ApiRequest, send: (limited: ApiRequest) => Promise<T>): Promise<T> {
-    const isProbe = this.#admit();
+    const admission = this.#admit();
     const timeoutMs = request.timeoutMs ?? this.#options.timeoutMs ?? TIMEOUT_MS;
     try {
       const answer = await send({ ...request, timeoutMs });
@@ -75,45 +73,35 @@ export class BreakerTransport implements Transport {
       return answer;
     } catch (cause) {
       // A caller that gives up says nothing about the cluster.
-      if (cause instanceof TransportError && !cause.aborted) this.#failed(cause);
+      if (cause instanceof TransportError && !cause.aborted) this.#failed(admission, cause);
       throw cause;
     } finally {
-      if (isProbe) this.#probing = false;
+      this.#circuit.release(admission);
     }
   }
 
-  /** True if this request is the probe; throws while the circuit is open. */
-  #admit(): boolean {
-    if (this.#probeAtMs === undefined) return false;
-    const leftMs = this.#probeAtMs - this.#options.world.clock.monotonicMs();
-    if (leftMs > 0 || this.#probing) {
-      throw new CircuitOpenError(this.#options.cluster, Math.max(leftMs, PAUSE.baseMs / 2));
-    }
-    this.#probing = true;
-    return true;
+  /** Throws while the circuit is open. */
+  #admit(): Admission {
+    const nowMs = this.#options.world.clock.monotonicMs();
+    const admission = this.#circuit.admit(nowMs);
+    if (admission !== undefined) return admission;
+    const retryMs = Math.max(this.#circuit.pauseLeftMs(nowMs), PAUSE.baseMs / 2);
+    throw new CircuitOpenError(this.#options.cluster, retryMs);
   }
 
   #answered(): void {
     this.#failures = 0;
-    this.#opened = 0;
-    if (this.#probeAtMs === undefined) return;
-    this.#probeAtMs = undefined;
+    if (!this.#circuit.answered()) return;
     const { logger, cluster, onChange } = this.#options;
     logger.info("cluster answers again", { cluster });
     onChange?.(false);
   }
 
-  #failed(cause: TransportError): void {
+  #failed(admission: Admission, cause: TransportError): void {
     this.#failures++;
-    if (this.#failures < (this.#options.failuresMax ?? FAILURES_MAX)) return;
-    const { world, logger, cluster, onChange } = this.#options;
-    const wasOpen = this.#probeAtMs !== undefined;
-    // Requests that were under way when it opened are no probes and prolong nothing.
-    if (wasOpen && !this.#probing) return;
-    const pauseMs = backoffMs(PAUSE, this.#opened, world.rng);
-    this.#opened++;
-    this.#probeAtMs = world.clock.monotonicMs() + pauseMs;
-    if (wasOpen) return;
+    const { world, logger, cluster, onChange, failuresMax = FAILURES_MAX } = this.#options;
+    const isTooMany = this.#failures >= failuresMax;
+    if (!this.#circuit.failed(admission, isTooMany, world.clock.monotonicMs())) return;
     logger.warn("cluster does not answer", { cluster, cause: errorMessage(cause) });
     onChange?.(true);
   }

@@ -81,9 +81,9 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
   {
     id: "circuit-probes-in-crowds",
     breaks: "all objects at once find out whether a cluster is there again",
-    file: "controllers/runtime/client/breaker.ts",
-    find: "if (leftMs > 0 || this.#probing)",
-    replace: "if (leftMs > 0)",
+    file: "api/base/circuit.ts",
+    find: " > 0 || this.#isProbing)",
+    replace: " > 0)",
     killers: [
       inBreaker("a circuit lets one probe through at a time, and closes with the first answer"),
     ],

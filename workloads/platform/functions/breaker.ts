@@ -1,8 +1,9 @@
-// Keeps calls away from an endpoint that cannot be reached, and lets one through now and then to
-// see whether it is back. What a function answers, a failure of its own too, shows that it is
-// there.
-import CircuitBreaker from "opossum";
+// Rejects calls to a function endpoint while most recent calls could not reach it. Any answer, an
+// error of the function included, shows that the endpoint is up.
+import type { Admission, Clock } from "#api/base/index.ts";
+import { Circuit } from "#api/base/index.ts";
 
+import { systemClock } from "../clock/index.ts";
 import { GrpcFailure, status } from "../grpc/index.ts";
 
 /** When it opens, and for how long. */
@@ -24,43 +25,73 @@ export const BREAKER_SETTINGS: BreakerSettings = {
   openMs: 1_000,
 };
 
-type Start = () => Promise<Uint8Array>;
+/** The window moves in this many steps. */
+const BUCKETS = 10;
+
+interface Bucket {
+  readonly sinceMs: number;
+  calls: number;
+  failures: number;
+}
 
 /** One endpoint. */
 export class Breaker {
-  readonly #circuit: CircuitBreaker<[Start], Uint8Array>;
+  readonly #settings: BreakerSettings;
+  readonly #clock: Pick<Clock, "monotonicMs">;
+  readonly #circuit: Circuit;
+  #window: Bucket[] = [];
 
-  constructor(settings: BreakerSettings) {
-    this.#circuit = new CircuitBreaker((start: Start) => start(), {
-      timeout: false,
-      volumeThreshold: settings.callsMin,
-      rollingCountTimeout: settings.windowMs,
-      errorThresholdPercentage: settings.failedPercent,
-      resetTimeout: settings.openMs,
-      rollingPercentilesEnabled: false,
-      enableSnapshots: false,
-      errorFilter: (cause: unknown) => !isAway(cause),
-    });
+  constructor(settings: BreakerSettings, clock: Pick<Clock, "monotonicMs"> = systemClock) {
+    this.#settings = settings;
+    this.#clock = clock;
+    this.#circuit = new Circuit(() => settings.openMs);
   }
 
-  /** False while calls are kept away. */
-  get isClosed(): boolean {
-    return !this.#circuit.opened;
+  /** Starts the call synchronously, or rejects with FUNCTION_UNAVAILABLE without starting it. */
+  async run(start: () => Promise<Uint8Array>): Promise<Uint8Array> {
+    const nowMs = this.#clock.monotonicMs();
+    const admission = this.#circuit.admit(nowMs);
+    if (admission === undefined) {
+      const text = "the function could not be reached just now: calls of it are held back";
+      throw new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", text);
+    }
+    this.#bucketAt(nowMs).calls += 1;
+    try {
+      const answer = await start();
+      this.#answered();
+      return answer;
+    } catch (cause) {
+      if (isAway(cause)) this.#failed(admission);
+      // Any other end of an older call, such as a cancellation, does not show a recovery.
+      else if (admission === "probe") this.#answered();
+      throw cause;
+    } finally {
+      this.#circuit.release(admission);
+    }
   }
 
-  /** Starts the call, or rejects with what {@link isKeptAway} knows. */
-  run(start: Start): Promise<Uint8Array> {
-    return this.#circuit.fire(start);
+  #answered(): void {
+    if (this.#circuit.answered()) this.#window = [];
   }
 
-  close(): void {
-    this.#circuit.shutdown();
+  #failed(admission: Admission): void {
+    const nowMs = this.#clock.monotonicMs();
+    this.#bucketAt(nowMs).failures += 1;
+    const calls = this.#window.reduce((sum, bucket) => sum + bucket.calls, 0);
+    const failures = this.#window.reduce((sum, bucket) => sum + bucket.failures, 0);
+    const { callsMin, failedPercent } = this.#settings;
+    const isTooMany = calls >= callsMin && failures * 100 > calls * failedPercent;
+    this.#circuit.failed(admission, isTooMany, nowMs);
   }
-}
 
-/** Whether the call was never started. */
-export function isKeptAway(cause: unknown): boolean {
-  return CircuitBreaker.isOurError(cause as Error);
+  #bucketAt(nowMs: number): Bucket {
+    const { windowMs } = this.#settings;
+    const last = this.#window.at(-1);
+    if (last !== undefined && nowMs - last.sinceMs < windowMs / BUCKETS) return last;
+    const bucket = { sinceMs: nowMs, calls: 0, failures: 0 };
+    this.#window = [...this.#window.filter(({ sinceMs }) => nowMs - sinceMs < windowMs), bucket];
+    return bucket;
+  }
 }
 
 /** A deadline says as much about the caller as about the function. */

@@ -7,7 +7,7 @@ import { invocationWithNumber } from "#workloads/core/store/index.ts";
 
 import { ClientConnection, GrpcFailure, methodPath, status, UnaryAnswer } from "../grpc/index.ts";
 import type { BreakerSettings } from "./breaker.ts";
-import { Breaker, BREAKER_SETTINGS, isKeptAway } from "./breaker.ts";
+import { Breaker, BREAKER_SETTINGS } from "./breaker.ts";
 import { CONNECT_MS, CONNECT_MS_MAX } from "./connect-time.ts";
 import { functionFailure } from "./failure.ts";
 import { HttpCalls } from "./http-calls.ts";
@@ -290,7 +290,6 @@ export class FunctionPool {
   #remove(name: string): void {
     const upstream = this.#upstreams.get(name);
     this.#upstreams.delete(name);
-    upstream?.breaker.close();
     for (const { connection } of upstream?.places ?? []) connection.destroy();
   }
 }
@@ -310,10 +309,6 @@ function retire(upstream: Upstream, nowMs: number): void {
 }
 
 function failureOf(cause: unknown): GrpcFailure {
-  if (isKeptAway(cause)) {
-    const text = "the function could not be reached just now: calls of it are held back";
-    return new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", text);
-  }
   if (!(cause instanceof GrpcFailure)) throw cause;
   return cause;
 }

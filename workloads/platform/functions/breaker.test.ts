@@ -1,0 +1,52 @@
+import { describe, expect, it } from "@jest/globals";
+
+import { GrpcFailure, status } from "../grpc/index.ts";
+import { Breaker } from "./breaker.ts";
+
+const ENDS = {
+  ok: () => Promise.resolve(new Uint8Array()),
+  down: () => Promise.reject(new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", "down")),
+  late: () =>
+    Promise.reject(new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", "late")),
+};
+
+/** A call that ends in this way, one that never ends, or a pause in milliseconds. */
+type Step = keyof typeof ENDS | "hangs" | number;
+
+async function isAdmittedAfter(steps: readonly Step[]): Promise<boolean> {
+  let nowMs = 0;
+  const settings = { callsMin: 3, windowMs: 10_000, failedPercent: 50, openMs: 1_000 };
+  const breaker = new Breaker(settings, { monotonicMs: () => nowMs });
+  for (const step of steps) {
+    if (typeof step === "number") nowMs += step;
+    else if (step === "hangs") void breaker.run(() => new Promise(() => undefined));
+    else await Promise.allSettled([breaker.run(ENDS[step])]);
+  }
+  const [last] = await Promise.allSettled([breaker.run(ENDS.ok)]);
+  return last.status === "fulfilled";
+}
+
+describe("the breaker of a function", () => {
+  const opened: Step[] = ["down", "down", "down"];
+
+  it.each<[string, Step[]]>([
+    ["too few calls", ["down", "down"]],
+    ["half of the calls failed", ["ok", "ok", "down", "down"]],
+    ["timeouts", ["late", "late", "late"]],
+    ["failures that left the window", ["down", "down", 10_000, "down"]],
+    ["the pause", [...opened, 1_000]],
+    ["a failed probe and another pause", [...opened, 1_000, "down", 1_000]],
+    ["a recovery and one more failure", [...opened, 1_000, "ok", "down"]],
+  ])("admits a call after %s", async (_, steps) => {
+    expect(await isAdmittedAfter(steps)).toBe(true);
+  });
+
+  it.each<[string, Step[]]>([
+    ["most calls of the window failed", ["ok", "down", 9_000, "down"]],
+    ["a part of the pause", [...opened, 999]],
+    ["a probe that is still running", [...opened, 1_000, "hangs"]],
+    ["a failed probe", [...opened, 1_000, "down", 999]],
+  ])("rejects a call after %s", async (_, steps) => {
+    expect(await isAdmittedAfter(steps)).toBe(false);
+  });
+});
