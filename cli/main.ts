@@ -25,7 +25,7 @@ function say(lines: readonly string[]): void {
 function commands(programOf: ProgramOf): Command {
   const program = new Command("oaas")
     .description("Classes in TypeScript whose fields are durable state.")
-    .showHelpAfterError("(--help shows what can be given)");
+    .showHelpAfterError("(--help lists the commands and options)");
   program
     .command("init <name>")
     .description('adds a class to this folder: "cart", or "shop.Cart" with the name of the package')
@@ -35,11 +35,11 @@ function commands(programOf: ProgramOf): Command {
     });
   program
     .command("dev")
-    .description("serves the classes of this folder, and serves them anew when a file is saved")
+    .description("serves the classes of this folder and reloads them when a file is saved")
     .option("-p, --port <port>", "port on this machine", portOf, 8080)
     .option(
       "--inspect [port]",
-      "a debugger can be attached; further classes have the next ports",
+      "listen for a debugger; each further class uses the next port",
       portOf,
     )
     .action(

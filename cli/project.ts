@@ -57,7 +57,7 @@ export async function openProject(folder: string): Promise<Project> {
   const packageName = await packageNameOf(folder);
   if (packageName === undefined) {
     throw new Problem(
-      `${folder} is no project: package.json gives no name`,
+      `${folder} is not a project: package.json has no name`,
       `make one with "${command("init NAME")}", or change to the folder of one`,
     );
   }

@@ -18,7 +18,7 @@ import { DIMENSIONS, ENFORCEMENT_MODES, TEMPLATES } from "./words.ts";
 export function convertClassRuntime(fields: Fields): ClassRuntime | undefined {
   fields.get("apiVersion");
   fields.get("kind");
-  fields.leave("it is observed, not declared", "status");
+  fields.leave("this is status, which the operator writes", "status");
   const metadata = fields.get("metadata")?.fields();
   const name = dnsLabel(metadata?.get("name"), "the name of an object");
   const namespace = dnsLabel(metadata?.get("namespace"), "a namespace");
@@ -85,7 +85,7 @@ function calledOf(field: Field | undefined): Called {
       function: route.get("function_key")?.text(),
       stateless: route.get("stateless")?.boolean(),
     });
-    route.leave("the operator chooses who calls", "active_group");
+    route.leave("the operator chooses the calling members", "active_group");
     route.done();
     return [binding];
   });

@@ -43,7 +43,7 @@ export function convertClass(field: Field, context: PackageContext): OPackageCla
   const removal = fields.get("markForRemoval", "mark_for_removal");
   if (removal?.boolean() === true) removal.refuse("remove the class from the document instead");
   fields.leave("the API server versions objects", "_rev");
-  fields.leave("every object is of one kind here", "objectType", "object_type");
+  fields.leave("object types are not supported", "objectType", "object_type");
   fields.leave("write it as requirements of a deployment or function", "qos", "requirements");
   fields.done();
   return name === undefined ? undefined : { name, ...spec };

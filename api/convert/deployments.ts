@@ -39,7 +39,7 @@ export function convertDeployment(
   const grid = gridOf(fields, target?.text(), context);
   const functions = fields.get("functions");
   if (functions !== undefined && functions.items().length > 0) {
-    functions.refuse("functions of a deployment are the package's here: put them there");
+    functions.refuse("functions belong to the package, not to a deployment: move them there");
   }
   const shardType = grid.shardType?.word(SHARD_TYPES);
   const replicas = grid.replicas?.integer({ min: 1, max: 9 });
@@ -137,7 +137,7 @@ function placesOf(fields: Fields): Places {
       availableEnvironments: nonEmpty(names),
     });
   }
-  if (names.length > 0) available?.warn("left out: target_envs already says where");
+  if (names.length > 0) available?.warn("left out: target_envs already lists the environments");
   if (templates.length === 0) return { environments };
   for (const [name, template] of templates) {
     if (!environments.includes(name)) template.refuse(`${name} is not in target_envs`);

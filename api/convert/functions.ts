@@ -55,7 +55,7 @@ export function convertFunction(
     constraints: constraints(fields.get("constraints")),
     state: fields.get("state")?.word(FUNCTION_STATES),
   });
-  fields.leave("it is observed, not declared", "status", "available_location", "_rev");
+  fields.leave("this is status, which the operator writes", "status", "available_location", "_rev");
   fields.done();
   if (kind === "Wasm") {
     return field.refuse("a WASM module runs inside upstream's data grid; make an image of it");
@@ -213,7 +213,7 @@ function dockerProvision(fields: Fields, config: readonly EnvVar[]): Provisioned
 
 /** What Java's provisions say of CPU and memory, and of HTTP/2. */
 function javaResources(fields: Fields): ContainerParts["resources"] | undefined {
-  fields.leave("say protocol of the provision, if it is not the default", "http2");
+  fields.leave("set protocol of the provision instead, if it is not the default", "http2");
   return resources({
     requestCpu: fields.get("requestsCpu", "requests_cpu"),
     requestMemory: fields.get("requestsMemory", "requests_memory"),

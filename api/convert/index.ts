@@ -67,7 +67,7 @@ function convertDocument(field: Field): readonly (OPackage | ClassRuntime | Odgm
     return runtime === undefined ? [] : [runtime];
   }
   if (kind !== undefined) {
-    field.refuse(`kind ${kind} is none of upstream's documents; apply it as it is`);
+    field.refuse(`kind ${kind} is not an upstream document; apply it as it is`);
     return [];
   }
   if (fields.has("partition_count") || fields.has("shard_type")) {
@@ -75,7 +75,7 @@ function convertDocument(field: Field): readonly (OPackage | ClassRuntime | Odgm
     return collection === undefined ? [] : [collection];
   }
   if (!fields.has("name")) {
-    field.refuse("is no package (no name), no collection and no ClassRuntime");
+    field.refuse("is not a package (it has no name), a collection or a ClassRuntime");
     return [];
   }
   const converted = convertPackage(fields);

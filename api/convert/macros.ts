@@ -17,11 +17,7 @@ export function macroOf(field: Field | undefined): Macro | undefined {
   const given = fields.get("output", "export")?.text();
   const output = given !== undefined && names.has(given) ? resultOf(given) : given;
   fields.leave("every step is durable by itself", "atomic");
-  fields.leave(
-    "write what the answer shall hold as output, a template",
-    "bodyTemplate",
-    "respBody",
-  );
+  fields.leave("describe the result as a template in output", "bodyTemplate", "respBody");
   fields.done();
   if (steps === undefined || steps.length === 0) return fields.field.refuse("has no steps");
   return present<Macro>({ steps, output });

@@ -116,7 +116,7 @@ function routeOf(name: string, field: Field, disabled: boolean): FunctionRoute |
   if (wasm !== undefined && wasm.text() !== "") {
     wasm.refuse("a WASM module runs inside upstream's data grid; make an image of it");
   }
-  fields.leave("the route's name says it", "function_key");
+  fields.leave("it follows from the name of the route", "function_key");
   fields.done();
   if (!disabled && route.url === undefined) return field.refuse("has no url");
   if (route.url !== undefined && !/^(https?|grpcs?):\/\/[^\s/?#@]+(\/\S*)?$/.test(route.url)) {

@@ -171,5 +171,5 @@ function logLevelOf(field: Field | undefined): LogLevel | undefined {
 
 /** Fields that upstream's services write; they are observed here, not declared. */
 export function leaveObserved(fields: Fields, ...names: readonly string[]): void {
-  fields.leave("it is observed, not declared", ...names);
+  fields.leave("this is status, which the operator writes", ...names);
 }

@@ -164,7 +164,7 @@ export class Fields {
     });
     const [first, second] = found;
     if (first !== undefined && second !== undefined && !sameValue(first.source, second.source)) {
-      second.refuse(`says something else than ${first.path}`);
+      second.refuse(`contradicts ${first.path}`);
     }
     return first;
   }

@@ -4,7 +4,7 @@
 
 import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 
-/** One custom resource: what every kind of ours looks like. */
+/** The common shape of this project's custom resources. */
 export interface KubeResource<Spec, Status> {
   readonly apiVersion: string;
   readonly kind: string;
@@ -101,7 +101,7 @@ export type Time = string;
 /** One observation about an object. */
 export interface Condition {
   /**
-   * What is observed, as an adjective or past participle.
+   * Type of the condition, such as Ready.
    *
    * @pattern ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
    * @maxLength 63
@@ -111,10 +111,10 @@ export interface Condition {
   readonly status: ConditionStatus;
   /** The generation of spec that this observation is about. */
   readonly observedGeneration?: Int64;
-  /** When status, reason or message last changed. */
+  /** When the status of the condition last changed. */
   readonly lastTransitionTime: Time;
   /**
-   * One CamelCase word for why.
+   * Cause of the status, as one CamelCase word.
    *
    * @pattern ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
    * @minLength 1
@@ -122,7 +122,7 @@ export interface Condition {
    */
   readonly reason: string;
   /**
-   * What a person should know, with the field path where a field is at fault.
+   * Human-readable details, with the path of the field at fault, if any.
    *
    * @maxLength 4096
    */
@@ -157,7 +157,7 @@ export interface FieldProblem {
   readonly message: string;
 }
 
-/** What the status of every kind begins with. */
+/** Status fields that all kinds share. */
 export interface StatusBase {
   /**
    * The generation of spec that this status is about; -1 until a controller has seen the object.
@@ -171,7 +171,7 @@ export interface StatusBase {
   /** The last generation that was valid and served; children follow this one. */
   readonly acceptedGeneration?: Int64;
   /**
-   * Ready is always there; Reconciling and Stalled only while they hold.
+   * Ready is always present; Reconciling and Stalled only while they are true.
    *
    * @maxItems 16
    * @x-kubernetes-list-type map
@@ -200,13 +200,13 @@ export interface NamedValue {
 /** Compute resources, as in core/v1. */
 export interface ResourceRequirements {
   /**
-   * What the scheduler reserves, by resource name.
+   * Amounts that the scheduler reserves, by resource name.
    *
    * @maxProperties 8
    */
   readonly requests?: { readonly [resource: string]: Quantity };
   /**
-   * What the kernel or the device plugin enforces, by resource name.
+   * Maximum amounts, by resource name.
    *
    * @maxProperties 8
    */
@@ -258,7 +258,7 @@ export interface LabelSelectorRequirement {
  */
 export type LabelValue = string;
 
-/** Names an object of a kind that the field's name tells. */
+/** Reference to an object by name; the field determines its kind. */
 export interface LocalObjectReference {
   /** Name of the object. */
   readonly name: DnsName;

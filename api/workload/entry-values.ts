@@ -19,7 +19,7 @@ export const ENTRY_WANTED: Readonly<Record<KeyType, string>> = {
   Bytes: "any bytes",
   Counter: "a whole number between -(2^53-1) and 2^53-1",
   Map: "a JSON object",
-  CrdtMap: "a document of the library",
+  CrdtMap: "an Automerge document",
   File: "a file",
 };
 

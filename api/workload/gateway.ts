@@ -218,7 +218,7 @@ function readCors(read: Reader): Pick<GatewayConfig, "corsOrigins" | "corsCreden
     .filter((origin) => origin !== "");
   for (const origin of corsOrigins) {
     if (origin === "*" || isOrigin(origin)) continue;
-    read.problems.push(`${name}: "${origin}" is no origin such as https://shop.example`);
+    read.problems.push(`${name}: "${origin}" is not an origin such as https://shop.example`);
   }
   const isAny = corsOrigins.includes("*");
   if (isAny && corsOrigins.length > 1) read.problems.push(`${name}: "*" must be the only entry`);
@@ -285,7 +285,7 @@ function checkSecurity(read: Reader, config: GatewayConfig): void {
   if (config.targets.kind !== "routed") return;
   if (config.tlsDir === undefined) {
     read.problems.push(
-      "tls-dir is missing: links to members are mTLS (or say insecure on loopback)",
+      "tls-dir is missing: links to members are mTLS (or set insecure on loopback)",
     );
   }
   const { routing, routingIdentity, routingIdentityFile } = config.targets;

@@ -74,7 +74,7 @@ export function addCallCommands(program: Command): void {
       await withGateway(process.cwd(), options, (gateway) => setFields(gateway, name, values));
     });
   withTarget(objects.command("list <class>").description("prints the ids of the objects"))
-    .option("--prefix <text>", "only ids that begin with it", "")
+    .option("--prefix <text>", "list only ids with this prefix", "")
     .action(async (cls: string, options: TargetOptions & { readonly prefix: string }) => {
       const name = await nameOf(cls);
       await withGateway(process.cwd(), options, async (gateway) => {

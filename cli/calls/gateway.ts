@@ -118,10 +118,10 @@ function faultOf(text: string): { readonly code: string; readonly message: strin
 
 function adviceOn(status: number, code: string): string {
   if (code === "NO_CLASS") {
-    return `see what is served: kubectl get classruntimes; to deploy: ${command("deploy")}`;
+    return `list the deployed classes: kubectl get classruntimes; to deploy: ${command("deploy")}`;
   }
   if (code === "NO_FUNCTION") return "only methods with @method() can be called";
-  if (code === "NO_OBJECT") return `see which there are: ${command("object list CLASS")}`;
+  if (code === "NO_OBJECT") return `list the objects: ${command("object list CLASS")}`;
   if (status === 422) return "the method refused the call; nothing was changed";
   if (status >= 500) return `read the log of the class: ${command("logs CLASS")}`;
   return "correct the request and send it again";

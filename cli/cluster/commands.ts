@@ -59,7 +59,7 @@ export function addClusterCommands(program: Command, programOf: ProgramOf): void
     .option("-n, --namespace <name>", "namespace of the package")
     .option("--timeout <seconds>", "how long to wait until it is served", secondsOf, DEPLOY_SECONDS)
     .option("--force", "take over fields that another program has written", false)
-    .option("--print", "print the package in place of applying it")
+    .option("--print", "print the package instead of applying it")
     .action(
       async (
         options: ClusterFlags & {
@@ -92,7 +92,7 @@ export function addClusterCommands(program: Command, programOf: ProgramOf): void
     .option("--context <name>", "context of the kubeconfig")
     .option("-n, --namespace <name>", "namespace of the package")
     .option("-f, --follow", "print new lines as they are logged", false)
-    .option("--tail <lines>", "newest lines of each pod", linesOf, LINES)
+    .option("--tail <lines>", "number of recent lines to print for each pod", linesOf, LINES)
     .action(
       async (
         cls: string,

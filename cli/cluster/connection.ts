@@ -130,7 +130,7 @@ export function clusterProblem(config: KubeConfig, cause: unknown): Problem {
   }
   const advice =
     code === 401 || code === 403
-      ? `ask for the right, or choose another context than "${context}" with --context`
+      ? `ask for the permission, or choose a context other than "${context}" with --context`
       : "correct the field that the API server names";
   return new Problem(message, advice, { cause });
 }

@@ -98,7 +98,7 @@ export async function startClass(child: ChildProcess, version: ClassVersion): Pr
   let timer = setTimeout(giveUp("the process of the class does not start"), START_MS);
   const watchLoading = (): void => {
     clearTimeout(timer);
-    const text = `not loaded within ${LOAD_MS / 1000} s: is there a loop without end?`;
+    const text = `not loaded within ${LOAD_MS / 1000} s: check for an infinite loop`;
     timer = setTimeout(giveUp(text), LOAD_MS);
   };
   signal.addEventListener("abort", giveUp("there is a newer version"), { once: true });

@@ -44,7 +44,9 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
     port: options.port,
     log,
     onStoreFailure: (cause) => {
-      log.error("the state cannot be written; oaas dev ends", { error: errorReasons(cause) });
+      log.error("the state cannot be written; oaas dev is stopping", {
+        error: errorReasons(cause),
+      });
       process.exit(4);
     },
   });

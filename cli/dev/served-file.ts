@@ -171,7 +171,8 @@ export class ServedFile {
   }
 
   #tellRefused(problem: string): void {
-    const rest = this.name === undefined ? "" : `\n  ${this.name} goes on with the last version`;
+    const rest =
+      this.name === undefined ? "" : `\n  ${this.name} keeps running the previous version`;
     this.#host.tell(`${problem}${rest}`);
   }
 }

@@ -9,7 +9,7 @@ import type { CertificateKeeper } from "./keeper.ts";
 export function exposeExpiry(registry: Registry, keeper: Pick<CertificateKeeper, "expiry">): void {
   new Gauge({
     name: "oaas_certificate_expiry_timestamp_seconds",
-    help: "When the certificate in this Secret ends",
+    help: "Expiry time of the certificate in this Secret",
     labelNames: ["secret"],
     registers: [registry],
     collect() {

@@ -73,7 +73,9 @@ function decodePair(data: SecretData, prefix: string): KeyPair | string {
   if (certificate === undefined) return `key ${prefix}.crt holds no certificate`;
   try {
     const matches = certificate.checkPrivateKey(createPrivateKey(privateKeyPem));
-    return matches ? { certificatePem, privateKeyPem } : `${prefix}.key is not of ${prefix}.crt`;
+    return matches
+      ? { certificatePem, privateKeyPem }
+      : `${prefix}.key does not match ${prefix}.crt`;
   } catch {
     return `key ${prefix}.key holds no private key`;
   }

@@ -83,11 +83,11 @@ export function unsupportedValues(spec: ClassRuntimeSpec): readonly Problem[] {
   found.push(...timerProblems(timers, "spec.resolvedClass"));
   if (triggers.length + timers.length > 0 && !hasData) {
     const name = triggers.length > 0 ? "triggers" : "timers";
-    const message = "events wait beside the objects of their class, and it has none; add odgm";
+    const message = "events are stored in data pods, and this class has none; add odgm";
     found.push(unsupported(`spec.resolvedClass.${name}`, message));
   }
   if ((spec.standbyFunctions ?? []).length > 0 && !hasData) {
-    const message = "functions stand by where data pods call them, and there are none; add odgm";
+    const message = "standby functions are called by data pods, and this class has none; add odgm";
     found.push(unsupported("spec.standbyFunctions", message));
   }
   if (spec.resolvedClass?.persistent === false && shardType === "Raft") {
@@ -99,7 +99,7 @@ export function unsupportedValues(spec: ClassRuntimeSpec): readonly Problem[] {
     found.push(...unsupportedFunctionValues(fn, path));
     const isInner = fn.type === "Macro" || fn.type === "Builtin";
     if (isInner && !hasData) {
-      const where = "run where the objects are, and there are none; add odgm";
+      const where = "run in data pods, and this class has none; add odgm";
       const message = `${fn.type} functions ${where}`;
       found.push(unsupported(`${path}.type`, message));
     }

@@ -309,7 +309,7 @@ describe("functions in status", () => {
         condition: "Running",
         ready: true,
         url: "http://example.com/",
-        message: "runs elsewhere; it is not watched from here",
+        message: "runs at an external URL; its health is not monitored",
       },
     ]);
   });

@@ -100,8 +100,8 @@ function judgeFunction(observed: ObservedRuntime, fn: FunctionPlan): JudgedFunct
       url: fn.url,
       message:
         fn.url === undefined
-          ? "the data pods carry it out"
-          : "runs elsewhere; it is not watched from here",
+          ? "runs inside the data pods"
+          : "runs at an external URL; its health is not monitored",
     });
     return { status, health: undefined };
   }
@@ -185,7 +185,7 @@ function dataCondition(plan: RuntimePlan, collection: OdgmCollection | undefined
     return draft("True", REASONS.Available, "a class without data");
   }
   if (plan.collection.nodes === 0) {
-    return draft("True", REASONS.Disabled, "the data rests in its claims");
+    return draft("True", REASONS.Disabled, "the data pods are stopped; their claims keep the data");
   }
   if (collection === undefined) {
     return draft("False", REASONS.WaitingForData, "the collection is not created yet");

@@ -125,7 +125,7 @@ describe("watches", () => {
     watch("plants", undefined, "one");
     await clock.advance(1_000);
     expect(events).toEqual(["ADDED /p"]);
-    expect(lines.some(({ message }) => message.includes("in no namespace"))).toBe(true);
+    expect(lines.some(({ message }) => message.includes("cluster-scoped"))).toBe(true);
     await engine.stop();
   });
 
@@ -189,7 +189,7 @@ describe("handlers", () => {
     apply("a");
     await clock.advance(61_000);
     expect(lines.map(({ message }) => message)).toContain(
-      "handler is still at work after a minute",
+      "handler is still running after a minute",
     );
     let isStopped = false;
     const stopping = engine.stop().then(() => (isStopped = true));
@@ -237,7 +237,7 @@ describe("status", () => {
     await clock.advance(5_000);
     const refused: unknown = await writing;
     expect(refused).toBeInstanceOf(ApiError);
-    expect(String(refused)).toContain("another one has its name now");
+    expect(String(refused)).toContain("it was replaced by a new object of the same name");
     expect(api.read(WIDGET, { namespace: "n", name: "a" })?.status).toBeUndefined();
     await engine.stop();
   });

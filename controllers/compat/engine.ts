@@ -122,7 +122,7 @@ export class Engine {
   #scope(kind: KindId, { namespace, plural }: WatchRequest): Pick<InformerRequest, "namespaces"> {
     if (namespace === undefined) return {};
     if (kind.namespaced) return { namespaces: [namespace] };
-    this.#logger.warn("objects of this kind are in no namespace; all are watched", {
+    this.#logger.warn("this kind is cluster-scoped; all its objects are watched", {
       plural,
       namespace,
     });
@@ -155,13 +155,13 @@ export class Engine {
     const meta = ResourceMetaImpl.createWithPlural(watch.request.plural, object);
     const what = { event: delivery.type, object: `${watch.request.plural} ${key}` };
     const endTimer = this.#world.timers.schedule(SLOW_HANDLER_MS, () =>
-      this.#logger.warn("handler is still at work after a minute", what),
+      this.#logger.warn("handler is still running after a minute", what),
     );
     try {
       await watch.request.onEvent({ meta, type: delivery.type, object });
     } catch (cause) {
       const waitMs = Math.round(this.#queue.addFailed(text));
-      this.#logger.error("handler failed and is called again", {
+      this.#logger.error("handler failed and will be retried", {
         ...what,
         cause: errorMessage(cause),
         waitMs,

@@ -145,7 +145,8 @@ export class ObjectWrites {
     const key = { namespace: meta.namespace ?? "", name: meta.name };
     const live = await client.get(kindOf(meta), key, { signal });
     if (live === undefined || (uid !== undefined && live.metadata.uid !== uid)) {
-      const reason = live === undefined ? "it is gone" : "another one has its name now";
+      const reason =
+        live === undefined ? "it is gone" : "it was replaced by a new object of the same name";
       throw new ApiError({ status: 404, body: reason, what: `write to ${pathOf(meta)}` });
     }
     const { resourceVersion, finalizers } = live.metadata;

@@ -143,7 +143,7 @@ export function keyProblems(
 /** What is wrong with the state type of the class at `path`. */
 export function stateTypeProblems(type: StateType | undefined, path: string): readonly Problem[] {
   if (type !== "Collection") return [];
-  const message = "objects that list others are not served yet; use Normal";
+  const message = "stateType Collection is not served yet; use Normal";
   return [unsupported(`${path}.stateType`, message)];
 }
 
@@ -164,7 +164,7 @@ export function bindingProblems(
     const { concurrency = "Shared", condition } = binding;
     const found: Problem[] = [];
     if (binding === second) {
-      const message = "another function is the default already, and a class has one";
+      const message = "another function is already the default route; a class can have only one";
       found.push(invalid(`${at}.defaultRoute`, message));
     }
     const problem = condition === undefined ? undefined : conditionProblem(condition);
@@ -178,9 +178,10 @@ export function bindingProblems(
 }
 
 function defaultMessage(type: KeyType, given: string): string {
-  if (type === "CrdtMap") return "a CrdtMap has no default: every document begins with its writer";
+  if (type === "CrdtMap")
+    return "a CrdtMap cannot have a default: the first writer creates the document";
   const form = DEFAULT_FORMS[type] ?? ENTRY_WANTED[type];
-  return `${JSON.stringify(given)} is no ${type} in JSON: write ${form}`;
+  return `${JSON.stringify(given)} is not a valid ${type} in JSON: write ${form}`;
 }
 
 /** Types whose JSON is not their value. */

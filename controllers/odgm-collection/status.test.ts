@@ -251,7 +251,7 @@ const table: readonly {
       members: serving((n) => (n === 1 ? { identity: "else" } : {})),
     },
     ready: "False WrongDisk",
-    says: "member 1: its store is of identity else",
+    says: "member 1: its store has identity else",
     data: "False WrongDisk",
     kstatus: "Failed",
   },
@@ -332,7 +332,7 @@ describe("status of", () => {
     });
     expect(fields.troubledPartitions?.[0]).toMatchObject({
       state: "Unavailable",
-      message: "no member that answers holds it: member 0 is not formatted",
+      message: "no reachable member holds it: member 0 is not formatted",
     });
     expect(conditions[0]?.message).toContain(
       "2 of 4 partitions serve; member 0: its store is empty but held incarnation i0",
@@ -448,11 +448,11 @@ describe("status of", () => {
         "member 1 is still fetching the last writes of member 0",
     });
     // The cause comes first: member 0 cannot fetch from one that does not serve.
-    const starting = withShards(ShardState.STARTING, "reading what is stored");
+    const starting = withShards(ShardState.STARTING, "loading stored data");
     expect(
       replicated((n) => (n === 0 ? fetching(ShardState.READY, n) : { shards: starting })),
     ).toMatchObject({
-      message: "0 of 4 partitions have all 2 replicas; reading what is stored",
+      message: "0 of 4 partitions have all 2 replicas; loading stored data",
     });
   });
 

@@ -179,9 +179,9 @@ describe("quickstart", () => {
         shardType: "Basic",
         achievedAvailability: "0.99",
         why: [
-          "environments default: the deployment says so",
-          "partitions 4: the deployment says so",
-          "replicas 1: nothing asks for more",
+          "environments default: set in the deployment",
+          "partitions 4: set in the deployment",
+          "replicas 1: no requirement needs more",
           "shardType Basic: consistency None, 1 replica",
         ],
       },

@@ -46,14 +46,14 @@ describe("wrong options end the process with a message that names them", () => {
 
   it.each([
     ["no image and no pod", ["--kubeconfig", "k"], {}, "--odgm-image"],
-    ["a bad pull secret", ["--image-pull-secrets", "a,B_"], pod, '"B_" is no name'],
+    ["a bad pull secret", ["--image-pull-secrets", "a,B_"], pod, '"B_" is not a valid'],
     ["two storage classes", ["--storage-class", "a,b"], pod, "one StorageClass"],
     ["an unknown flag", [...image, "--odgm-imge", "y"], pod, "--odgm-imge"],
     ["neither pod nor kubeconfig", image, {}, "--kubeconfig FILE"],
     ["a port too high", [...image, "--health-listen", ":70000"], pod, "HOST:PORT"],
     ["a life of nothing", [...image, "--certificate-lifetime-hours", "0"], pod, "at least 0.1"],
     ["a life that is no number", [...image, "--authority-lifetime-hours", "x"], pod, "at least"],
-    ["a bad namespace", [...image, "--watch-namespaces", "a,B_"], pod, '"B_" is no name'],
+    ["a bad namespace", [...image, "--watch-namespaces", "a,B_"], pod, '"B_" is not a valid'],
     ["a bad log level", [...image, "--log-level", "loud"], pod, "--log-level"],
   ])("%s", (_name, args, env, says) => {
     let text = "";

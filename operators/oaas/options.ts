@@ -92,8 +92,18 @@ function command(env: Environment): Command {
       parseUrl,
     )
     .option("--routing-listen <host:port>", "routes, mTLS", parseListen, parseListen(":8083"))
-    .option("--certificate-lifetime-hours <n>", "life of a leaf", parseHours, 30 * 24)
-    .option("--authority-lifetime-hours <n>", "life of the CA", parseHours, 365 * 24);
+    .option(
+      "--certificate-lifetime-hours <n>",
+      "validity period of issued certificates",
+      parseHours,
+      30 * 24,
+    )
+    .option(
+      "--authority-lifetime-hours <n>",
+      "validity period of the CA certificate",
+      parseHours,
+      365 * 24,
+    );
 }
 
 function parseStorageClass(text: string): string {

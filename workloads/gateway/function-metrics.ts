@@ -85,12 +85,12 @@ export class FunctionMetrics {
     add(
       "oaas_function_calls_total",
       "counter",
-      "Calls by how they ended: ok, function_error (its own answer) or system_error",
+      "Calls by outcome: ok, function_error (returned by the function) or system_error",
       ({ counts, seconds: { labels } }) =>
         OUTCOMES.map((outcome) => ({ labels: { ...labels, outcome }, value: counts[outcome] })),
     );
     const duration = "oaas_function_duration_seconds";
-    add(duration, "histogram", "Time of the calls with outcome ok", ({ seconds }) =>
+    add(duration, "histogram", "Duration of calls with outcome ok", ({ seconds }) =>
       seconds.lines(duration),
     );
     add(
@@ -100,7 +100,7 @@ export class FunctionMetrics {
       ({ goalMs, overGoal, seconds: { labels } }) =>
         goalMs === 0 ? [] : [{ labels, value: overGoal }],
     );
-    add("oaas_function_in_flight", "gauge", "Calls that run now", (series) => [
+    add("oaas_function_in_flight", "gauge", "Calls in progress", (series) => [
       { labels: series.seconds.labels, value: series.inFlight },
     ]);
   }

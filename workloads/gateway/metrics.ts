@@ -53,12 +53,12 @@ export class GatewayMetrics {
     });
     this.retries = new Counter({
       name: "oaas_gateway_retries_total",
-      help: "Further attempts of calls",
+      help: "Retries of calls",
       registers,
     });
     this.cuts = new Counter({
       name: "oaas_gateway_connections_cut_total",
-      help: "Client connections that were too many, or whose answers were not read",
+      help: "Client connections closed for exceeding the limit or not reading responses",
       labelNames: ["reason"],
       registers,
     });
@@ -163,7 +163,7 @@ function restRequests(registry: Registry): Endings {
 function grpcCalls(registry: Registry): Endings {
   return new Endings({
     counter: { name: "grpc_server_handled_total", help: "gRPC calls answered" },
-    histogram: { name: "grpc_server_handling_seconds", help: "Time of a gRPC call" },
+    histogram: { name: "grpc_server_handling_seconds", help: "Duration of a gRPC call" },
     labels: ["path"],
     how: "code",
     buckets: SECONDS,

@@ -61,7 +61,7 @@ export interface ClassRuntime extends KubeResource<ClassRuntimeSpec, ClassRuntim
 }
 
 /**
- * The class, its functions, the shape of its data, what it shall reach.
+ * The class, its functions, the layout of its data, and its goals.
  *
  * @immutable [
  *   {field: "class", mend: "delete this ClassRuntime and make one for the other class"},
@@ -114,11 +114,11 @@ export interface ClassRuntimeSpec {
    * @maxLength 192
    */
   readonly class: string;
-  /** The class with everything inherited in it. */
+  /** The class, including everything that it inherits. */
   readonly resolvedClass?: ResolvedClass;
   /** The environment it runs in. Immutable. Default: default. */
   readonly environment?: DnsLabel;
-  /** Template to use. Default: by the NFRs, then by the environment. */
+  /** Template to use. Default: chosen from the requirements, then from the environment. */
   readonly templateHint?: Template;
   /**
    * Addons of the class. Default: Odgm, a data grid; an empty list means functions without data.
@@ -145,26 +145,25 @@ export interface ClassRuntimeSpec {
    */
   readonly disabledFunctions?: readonly FunctionName[];
   /**
-   * Functions that stand by: one replica of a partition calls them at a time, the first that is
-   * there.
+   * Standby functions: only the first available replica of a partition calls them.
    *
    * @maxItems 64
    * @x-kubernetes-list-type set
    */
   readonly standbyFunctions?: readonly FunctionName[];
-  /** Shape of the data. */
+  /** Partitions, replicas and storage of the data. */
   readonly collection?: CollectionShape;
-  /** Targets. */
+  /** Goals for throughput, latency and availability. */
   readonly requirements?: Requirements;
   /** Limits. */
   readonly constraints?: Constraints;
-  /** Whether measured gaps are acted upon. */
+  /** Whether the operator acts on missed goals. */
   readonly enforcement?: Enforcement;
-  /** OpenTelemetry. */
+  /** OpenTelemetry settings. */
   readonly telemetry?: Telemetry;
-  /** Fate of the data when this object is deleted. Default Retain. */
+  /** Whether the data is kept when this object is deleted. Default Retain. */
   readonly deletionPolicy?: DeletionPolicy;
-  /** Nothing is reconciled; running pods stay. */
+  /** Pauses reconciliation; pods keep running. */
   readonly suspend?: boolean;
 }
 
@@ -183,7 +182,7 @@ export interface ClassRuntimeStatus extends StatusBase {
   /** The template in use. */
   readonly template?: Template;
   /**
-   * Why that one.
+   * Why this template was chosen.
    *
    * @maxLength 512
    */
@@ -210,7 +209,7 @@ export interface ClassRuntimeStatus extends StatusBase {
    * @x-kubernetes-list-map-keys ["name"]
    */
   readonly methods?: readonly MethodStatus[];
-  /** The data. */
+  /** Summary of the OdgmCollection. */
   readonly collection?: CollectionSummary;
   /** Measurements and what follows from them. */
   readonly nfr?: NfrStatus;
@@ -226,13 +225,13 @@ export interface MethodStatus {
   readonly readonly?: boolean;
 }
 
-/** A function as seen. */
+/** Observed state of a function. */
 export interface FunctionStatus {
   /** Its name. */
   readonly name: FunctionName;
-  /** How it is. */
+  /** Current state. */
   readonly condition?: DeploymentCondition;
-  /** Whether every wanted pod answers. */
+  /** Whether all desired pods are ready. */
   readonly ready?: boolean;
   /**
    * Why it is not ready.
@@ -240,18 +239,18 @@ export interface FunctionStatus {
    * @maxLength 128
    */
   readonly reason?: string;
-  /** Wanted pods. */
+  /** Desired number of pods. */
   readonly replicas?: Int32;
-  /** Pods that answer. */
+  /** Number of ready pods. */
   readonly readyReplicas?: Int32;
   /**
-   * Where it is called.
+   * URL at which the function is called.
    *
    * @maxLength 1024
    */
   readonly url?: string;
   /**
-   * Explanation for people.
+   * Human-readable details.
    *
    * @maxLength 1024
    */
@@ -280,19 +279,19 @@ export interface FunctionRollback {
   readonly time: Time;
 }
 
-/** The data as seen. */
+/** Observed state of the data. */
 export interface CollectionSummary {
   /** Name of the OdgmCollection. */
   readonly name: DnsLabel;
-  /** Partitions wanted. */
+  /** Desired number of partitions. */
   readonly partitions?: Int32;
   /** Partitions that serve. */
   readonly readyPartitions?: Int32;
-  /** Replicas of each. */
+  /** Replicas of each partition. */
   readonly replicas?: Int32;
   /** Data pods. */
   readonly nodes?: Int32;
-  /** How replicas agree. */
+  /** Replication protocol. */
   readonly shardType?: ShardType;
 }
 

@@ -9,7 +9,7 @@ import type { ClassRef } from "./function-spec.ts";
 /** Fields of a class of a package and of a resolved class. */
 export interface ClassBody {
   /**
-   * For people.
+   * Free text; not interpreted.
    *
    * @maxLength 1024
    */
@@ -22,28 +22,29 @@ export interface ClassBody {
   /** Guarantee for readers. Default None. */
   readonly consistency?: Consistency;
   /**
-   * Most by which a read may lag behind; with BoundedStaleness only.
+   * Maximum staleness of a read; with BoundedStaleness only.
    *
    * @minimum 1
    * @maximum 86400
    */
   readonly stalenessBoundSeconds?: Int32;
   /**
-   * Whether a write is on the disk before it is acknowledged. False: it gets there with the next
-   * sync, so the last ones may be lost with the power, not with the process. Not on Raft shards.
-   * Default true.
+   * Whether a write is synced to disk before it is acknowledged. If false, a power failure can lose
+   * the latest writes, but a process crash cannot. Must be true on Raft shards. Default true.
    */
   readonly persistent?: boolean;
   /**
-   * How long an object lives after its last write; then it is gone for every reader, as if deleted.
-   * A change counts from each object's next write on. Default: for ever.
+   * Time after its last write at which an object expires. A new value applies from each object's
+   * next write. Default: no expiry.
    *
    * @minimum 1
    */
   readonly ttlSeconds?: Int32;
   /** Where the data is kept. */
   readonly storage?: Storage;
-  /** How objects find their partition; cannot be changed while data is there. Default Hashed. */
+  /**
+   * How objects are assigned to partitions; cannot be changed while data exists. Default Hashed.
+   */
   readonly partitioning?: Partitioning;
   /**
    * Declared entries of the state; undeclared ones are allowed.
@@ -95,19 +96,19 @@ export type StateType = "Normal" | "Collection" | "Singleton";
 /** Guarantee for readers. */
 export type Consistency = "None" | "ReadYourWrites" | "BoundedStaleness" | "Strong";
 
-/** How objects find their partition. */
+/** How objects are assigned to partitions. */
 export type Partitioning = "Hashed" | "Explicit";
 
 /** Where data is kept. */
 export interface Storage {
   /**
-   * Volume: a claim per data pod. Memory: a data pod begins empty whenever it is made; only with
-   * persistent false. Default Volume.
+   * Volume: one claim per data pod. Memory: a recreated data pod starts empty; needs persistent
+   * false. Default Volume.
    */
   readonly provider?: StorageProvider;
   /**
-   * Volume: size of the claim of each data pod; may grow. Memory: how much of it each may fill; may
-   * change, which makes the pods anew. Default 1Gi.
+   * Volume: size of each data pod's claim; can only grow. Memory: limit per data pod; a change
+   * recreates the pods. Default 1Gi.
    */
   readonly size?: Quantity;
   /**
@@ -123,7 +124,7 @@ export interface Storage {
 export type StorageProvider = "Volume" | "Memory";
 
 /**
- * Name of an entry of an object; case counts.
+ * Name of an entry of an object; case-sensitive.
  *
  * @pattern ^[A-Za-z0-9._:-]+$
  * @maxLength 160
@@ -135,16 +136,16 @@ export interface KeySpec {
   /** Name, unique in the class. */
   readonly name: KeyName;
   /**
-   * Type of the value; writes of another are refused. A value is the text of its type: of a String
-   * the text itself, of Integer, Double, Boolean and Json what JSON writes. Counter, Map and
-   * CrdtMap merge, on Mst shards. Default Bytes: anything.
+   * Type of the value; writes of another type are refused. A String is stored as plain text;
+   * Integer, Double, Boolean and Json as JSON. Counter, Map and CrdtMap merge and need Mst shards.
+   * Default Bytes: any value.
    */
   readonly type?: KeyType;
-  /** Whether an object cannot be created without it, nor lose it by a deletion. Default false. */
+  /** Whether the entry must be set at creation and cannot be deleted alone. Default false. */
   readonly required?: boolean;
   /**
-   * Value that reads return while an object lacks the entry, in the JSON of its type: a String in
-   * quotes, Bytes as base64 in quotes. It is not stored: a change counts at once.
+   * Value that reads return while an object lacks the entry, as JSON: a String in quotes, Bytes as
+   * base64 in quotes. It is not stored, so a change applies immediately.
    *
    * @maxLength 4096
    */
@@ -181,7 +182,7 @@ export type Access = "Public" | "Internal" | "Private";
 export interface ReferenceSpec {
   /** Name, unique in the class. */
   readonly name: KeyName;
-  /** Class of what is referred to. */
+  /** Class of the referenced object. */
   readonly class: ClassRef;
   /** Functions that may follow it. Default Public: all callers. */
   readonly access?: Access;
@@ -215,8 +216,8 @@ export interface FunctionBinding {
   /** Class of the object that it creates. Default: the function's. */
   readonly outputClass?: ClassRef;
   /**
-   * Calls on one object. Shared: side by side. Exclusive: one after another. Reentrant: Exclusive,
-   * but a call may come back to its own object. Default Shared.
+   * How calls on one object run. Shared: concurrently. Exclusive: one at a time. Reentrant: like
+   * Exclusive, but a call may call its own object again. Default Shared.
    */
   readonly concurrency?: Concurrency;
   /**
@@ -231,7 +232,7 @@ export interface FunctionBinding {
   readonly defaultRoute?: boolean;
   /**
    * CEL over `request.function`, `request.options` and `object.id` (empty for calls of the class);
-   * calls of which it is not true are refused.
+   * a call is refused unless it evaluates to true.
    *
    * @minLength 1
    * @maxLength 1024
@@ -242,7 +243,7 @@ export interface FunctionBinding {
 /** Concurrency of calls on one object. */
 export type Concurrency = "Exclusive" | "Shared" | "Reentrant";
 
-/** A call that a change or the end of a function starts. */
+/** A function call that is started by a changed entry or a completed function. */
 export interface Trigger {
   /** Name, unique in the class. */
   readonly name: DnsLabel;
@@ -271,17 +272,17 @@ export interface Trigger {
  */
 export interface TriggerSource {
   /**
-   * Entry whose changes count; a final `*` stands for any rest.
+   * Entry to watch for changes; a trailing `*` matches any suffix.
    *
    * @pattern ^[A-Za-z0-9._:-]*\*?$
    * @minLength 1
    * @maxLength 160
    */
   readonly key?: string;
-  /** Binding whose end counts. */
+  /** Binding to watch for completed calls. */
   readonly function?: BindingName;
   /**
-   * Which events.
+   * Event types that fire the trigger.
    *
    * @minItems 1
    * @maxItems 5
@@ -337,7 +338,7 @@ export interface Timer {
   /** Name, unique in the class. */
   readonly name: DnsLabel;
   /**
-   * Five fields of cron, in UTC.
+   * Cron expression with five fields, in UTC.
    *
    * @pattern ^(\S+ ){4}\S+$
    * @maxLength 128
@@ -367,7 +368,7 @@ export interface EventPolicy {
    */
   readonly maxDepth?: Int32;
   /**
-   * Time for one dispatch. Default 30000.
+   * Timeout of one dispatch. Default 30000.
    *
    * @minimum 1
    * @maximum 3600000
@@ -382,11 +383,11 @@ export interface EventPolicy {
   readonly maxConcurrent?: Int32;
   /** Log every event. Default true. */
   readonly logging?: boolean;
-  /** How the payload of a triggered call is written. Default Json. */
+  /** Encoding of the payload of a triggered call. Default Json. */
   readonly payloadFormat?: PayloadFormat;
 }
 
-/** How the payload of a triggered call is written. */
+/** Encoding of the payload of a triggered call. */
 export type PayloadFormat = "Json" | "Protobuf";
 
 /**

@@ -30,11 +30,11 @@ export interface CollectionShape {
    */
   readonly nodes?: Int32;
   /**
-   * How replicas agree. Basic: one replica. Mst: merging replicas. Raft: one log. Cannot be
-   * changed. Default Basic.
+   * Replication protocol. Basic: one replica. Mst: merging replicas. Raft: a replicated log. Cannot
+   * be changed. Default Basic.
    */
   readonly shardType?: ShardType;
-  /** How objects find their partition. Cannot be changed. Default Hashed. */
+  /** How objects are assigned to partitions. Cannot be changed. Default Hashed. */
   readonly partitioning?: Partitioning;
   /**
    * Further options of the data pods, such as those of upstream's collections.
@@ -46,7 +46,7 @@ export interface CollectionShape {
   readonly options?: readonly NamedValue[];
   /** Where the data is kept. */
   readonly storage?: Storage;
-  /** On which nodes the data pods run. */
+  /** Nodes on which the data pods may run. */
   readonly placement?: Placement;
   /**
    * Members of each partition: one entry per partition, in their order. Default: the operator
@@ -60,10 +60,10 @@ export interface CollectionShape {
   readonly group?: ReplicationGroup;
 }
 
-/** How replicas agree. */
+/** Replication protocol. */
 export type ShardType = "Basic" | "Mst" | "Raft";
 
-/** On which nodes data pods run. */
+/** Nodes on which data pods may run. */
 export interface Placement {
   /**
    * Labels that a node must have.
@@ -79,7 +79,7 @@ export interface Placement {
    */
   readonly tolerations?: readonly Toleration[];
   /**
-   * Label of nodes whose values tell failure domains apart. Default kubernetes.io/hostname.
+   * Node label that identifies failure domains. Default kubernetes.io/hostname.
    *
    * @minLength 1
    * @maxLength 317

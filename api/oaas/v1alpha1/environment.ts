@@ -96,14 +96,14 @@ export interface EnvironmentSpec {
    */
   readonly prometheusUrl?: string;
   /**
-   * host:port of Zenoh routers, best first: the objects of classes here are served in their
-   * network, too, over TCP.
+   * host:port of Zenoh routers (TCP), in order of preference. The classes of this environment are
+   * also served over Zenoh.
    *
    * @maxItems 8
    * @x-kubernetes-list-type atomic
    */
   readonly zenohRouters?: readonly HostPort[];
-  /** Template for what names none. Default: by tier. */
+  /** Template for classes that specify none. Default: by tier. */
   readonly defaultTemplate?: Template;
   /** Share of time in which it is available. Default: the observed share. */
   readonly availability?: Ratio;
@@ -142,7 +142,7 @@ export interface KubeconfigSecretRef {
 export interface EnvironmentStatus extends StatusBase {
   /** Nodes that belong to it. */
   readonly nodes?: Int32;
-  /** Of those, the ready and schedulable ones. */
+  /** Nodes that are ready and schedulable. */
   readonly readyNodes?: Int32;
   /**
    * Resources that all pods together may request, by name.
@@ -152,11 +152,11 @@ export interface EnvironmentStatus extends StatusBase {
   readonly allocatable?: { readonly [resource: string]: Quantity };
   /** The availability that planning uses. */
   readonly availability?: DecimalString;
-  /** Where that number is from. */
+  /** Source of the availability figure. */
   readonly availabilitySource?: "Declared" | "Observed" | "Assumed";
   /** The operator that works there. */
   readonly operator?: OperatorInfo;
-  /** The template used for what names none. */
+  /** The template used for classes that specify none. */
   readonly defaultTemplate?: Template;
   /** ClassRuntimes placed here. */
   readonly runtimes?: Int32;

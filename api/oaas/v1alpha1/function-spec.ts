@@ -52,13 +52,13 @@ export interface FunctionSpec {
   /** Name, unique in the package. */
   readonly name: FunctionName;
   /**
-   * Type of the function. Task: a workload of the user. Builtin: part of the data grid; its name or
-   * the part behind the last dot, is new, get, update or delete. Macro: a flow of other functions.
+   * Type of the function. Task: a workload of the user. Builtin: part of the data grid; its name,
+   * after the last dot if any, is new, get, update or delete. Macro: a flow of other functions.
    * Logical: a contract that a subclass must bind. Default Task.
    */
   readonly type?: FunctionType;
   /**
-   * For people.
+   * Free text; not interpreted.
    *
    * @maxLength 1024
    */
@@ -80,7 +80,7 @@ export interface FunctionSpec {
   /** Number of pods and how it changes. */
   readonly scale?: Scale;
   /**
-   * Time for one call. Default 30000.
+   * Timeout of one call. Default 30000.
    *
    * @minimum 1
    * @maximum 3600000
@@ -121,7 +121,7 @@ export interface Variable {
    */
   readonly name: string;
   /**
-   * For people.
+   * Free text; not interpreted.
    *
    * @maxLength 1024
    */
@@ -258,9 +258,9 @@ export interface MacroStep {
   /** Binding of the target's class. */
   readonly function: FunctionName;
   /**
-   * The object it is called on: a JSONPath template that gives an id, or "Class/partition/id" for
-   * one of another class, "$.self" for the macro's own. Default: a call of the macro's class
-   * without an object; "Class/partition" is one of another class.
+   * The object to call, as a JSONPath template that yields an id, "Class/partition/id" for another
+   * class, or "$.self" for the macro's own object. "Class/partition" calls another class without an
+   * object. Default: the macro's class without an object.
    *
    * @maxLength 1024
    */
@@ -274,7 +274,7 @@ export interface MacroStep {
    */
   readonly args?: readonly MacroArgument[];
   /**
-   * Steps that must have ended before.
+   * Steps that must finish first.
    *
    * @maxItems 64
    * @x-kubernetes-list-type set
@@ -283,7 +283,7 @@ export interface MacroStep {
   /** Retries after a failure. Default: the macro fails. */
   readonly retry?: Retry;
   /**
-   * Time for the step. Default: the called function's.
+   * Timeout of the step. Default: that of the called function.
    *
    * @minimum 1
    * @maximum 3600000
@@ -308,17 +308,17 @@ export interface MacroArgument {
   readonly value: string;
 }
 
-/** Repetition of a failed step. */
+/** Retries of a failed step. */
 export interface Retry {
   /**
-   * Tries in all. Default 1.
+   * Total number of attempts. Default 1.
    *
    * @minimum 1
    * @maximum 100
    */
   readonly maxAttempts?: Int32;
   /**
-   * Wait before the second try; doubles, with jitter. Default 100.
+   * Delay before the first retry; doubles each time, with jitter. Default 100.
    *
    * @maximum 600000
    */

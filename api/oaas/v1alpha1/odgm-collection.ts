@@ -144,15 +144,16 @@ export interface OdgmCollectionSpec extends CollectionShape {
    */
   readonly routes?: readonly FunctionRoute[];
   /**
-   * host:port of Zenoh routers, best first: the objects are served in their network, too, over TCP.
+   * host:port of Zenoh routers (TCP), in order of preference. The objects are also served over
+   * Zenoh.
    *
    * @maxItems 8
    * @x-kubernetes-list-type atomic
    */
   readonly zenohRouters?: readonly HostPort[];
   /**
-   * CPU and memory of each data pod. Default: the operator's. With storage.provider Memory its size
-   * is added.
+   * CPU and memory of each data pod. Default: the operator's. With storage.provider Memory,
+   * storage.size is added to the memory.
    */
   readonly resources?: ResourceRequirements;
   /**
@@ -164,9 +165,9 @@ export interface OdgmCollectionSpec extends CollectionShape {
   readonly image?: string;
   /** OpenTelemetry of the data pods. */
   readonly telemetry?: Telemetry;
-  /** Fate of the data when this object is deleted. Default Retain. */
+  /** Whether the data is kept when this object is deleted. Default Retain. */
   readonly deletionPolicy?: DeletionPolicy;
-  /** Nothing is reconciled; running pods stay. */
+  /** Pauses reconciliation; pods keep running. */
   readonly suspend?: boolean;
 }
 
@@ -201,13 +202,13 @@ export interface FunctionRoute {
   /** It needs no object. Default false. */
   readonly stateless?: boolean;
   /**
-   * One replica of a partition calls it at a time: the first that is there. Calls of Exclusive
-   * functions and calls that are remembered stay with the leader. Default false.
+   * Only the first available replica of a partition calls the function. Exclusive and durable calls
+   * are still made by the leader. Default false.
    */
   readonly standby?: boolean;
   /**
-   * Members that call it before the others while it stands by (`standby`), by their number: 1 is
-   * the pod that ends in `-0`. Default: none is preferred.
+   * Members that are preferred as callers of a `standby` function, by number: 1 is the pod whose
+   * name ends in `-0`. Default: no preference.
    *
    * @maxItems 256
    * @x-kubernetes-list-type set
@@ -216,7 +217,7 @@ export interface FunctionRoute {
   /** It is not served. Default false. */
   readonly disabled?: boolean;
   /**
-   * Time for one call. Default 30000.
+   * Timeout of one call. Default 30000.
    *
    * @minimum 1
    * @maximum 3600000
@@ -262,14 +263,14 @@ export interface OdgmCollectionStatus extends StatusBase {
   /** Partitions by state. */
   readonly partitions?: PartitionCounts;
   /**
-   * The worst partitions.
+   * Unhealthy partitions, worst first.
    *
    * @maxItems 32
    * @x-kubernetes-list-type map
    * @x-kubernetes-list-map-keys ["partition"]
    */
   readonly troubledPartitions?: readonly TroubledPartition[];
-  /** Whether no pod leads two partitions more than another. */
+  /** Whether the numbers of partitions that the pods lead differ by at most one. */
   readonly leadersBalanced?: boolean;
   /** Generation of the assignment that the pods serve by. */
   readonly assignmentGeneration?: Int64;
@@ -277,7 +278,7 @@ export interface OdgmCollectionStatus extends StatusBase {
   readonly bytes?: Int64;
   /** Objects, over all partitions. */
   readonly objects?: Int64;
-  /** Raft: committed entries that the replica lacks which is farthest behind. Unset: none. */
+  /** Raft: committed entries that the slowest replica lacks. Unset: none. */
   readonly lagEntries?: Int64;
   /** Mst: longest time, in milliseconds, since a replica heard from another. Unset: none. */
   readonly lagMs?: Int64;
@@ -287,19 +288,19 @@ export interface OdgmCollectionStatus extends StatusBase {
 
 /** Partitions by state. */
 export interface PartitionCounts {
-  /** All. */
+  /** Number of partitions. */
   readonly total: Int32;
-  /** Those that answer. */
+  /** Partitions that serve requests. */
   readonly serving: Int32;
-  /** Those that answer with fewer replicas than wanted. */
+  /** Partitions that serve with fewer replicas than desired. */
   readonly degraded?: Int32;
-  /** Those that do not answer. */
+  /** Partitions that do not serve requests. */
   readonly unavailable?: Int32;
-  /** Those that move. */
+  /** Partitions that are being moved. */
   readonly moving?: Int32;
 }
 
-/** A partition that is not well. */
+/** An unhealthy partition. */
 export interface TroubledPartition {
   /**
    * Its number.
@@ -307,10 +308,10 @@ export interface TroubledPartition {
    * @maximum 65535
    */
   readonly partition: Int32;
-  /** How it is. */
+  /** Current state. */
   readonly state: "Degraded" | "Unavailable" | "Moving";
   /**
-   * Why.
+   * Cause of the problem.
    *
    * @maxLength 512
    */

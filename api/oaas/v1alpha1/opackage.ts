@@ -68,19 +68,19 @@ export interface OPackageSpec {
    */
   readonly version?: string;
   /**
-   * For people.
+   * Free text; not interpreted.
    *
    * @maxLength 1024
    */
   readonly description?: string;
   /**
-   * For people.
+   * Free text; not interpreted.
    *
    * @maxLength 256
    */
   readonly author?: string;
   /**
-   * For people and tools.
+   * Keywords; not interpreted.
    *
    * @maxItems 32
    * @x-kubernetes-list-type set
@@ -96,7 +96,7 @@ export interface OPackageSpec {
   readonly dependencies?: readonly PackageDependency[];
   /** Disabled: nothing is served, data stays. Default Enabled. */
   readonly state?: EnabledState;
-  /** Nothing is reconciled; running pods stay. */
+  /** Pauses reconciliation; pods keep running. */
   readonly suspend?: boolean;
   /**
    * The classes.
@@ -187,10 +187,10 @@ export interface OPackageClass extends ClassBody {
    */
   readonly parents?: readonly ClassRef[];
   /**
-   * The class in TypeScript. Its decorated methods can be called without a binding; a binding of a
-   * method's name sets access and the like. Consistency defaults to ReadYourWrites, calls on one
-   * object run in turn, and a class that no deployment names is deployed under its name in lower
-   * case.
+   * The class in TypeScript. Its decorated methods can be called without a binding; a binding with
+   * a method's name sets access and other options. Consistency defaults to ReadYourWrites, calls on
+   * one object run one at a time, and a class that no deployment names is deployed under its name
+   * in lower case.
    */
   readonly code?: ClassCode;
   /** Disabled: not served, data stays. Default Enabled. */
@@ -232,7 +232,7 @@ export interface OPackageDeployment {
   /** The class that is deployed: of this package, or "package.Class". */
   readonly class: ClassRef;
   /**
-   * Environments in which it runs. Default: planned.
+   * Environments in which it runs. Default: chosen by the operator.
    *
    * @minItems 1
    * @maxItems 32
@@ -240,7 +240,7 @@ export interface OPackageDeployment {
    */
   readonly environments?: readonly DnsLabel[];
   /**
-   * The same with settings per environment.
+   * Alternative to environments, with settings for each environment.
    *
    * @minItems 1
    * @maxItems 32
@@ -257,20 +257,20 @@ export interface OPackageDeployment {
    */
   readonly availableEnvironments?: readonly DnsLabel[];
   /**
-   * Partitions of the data. Default: planned.
+   * Partitions of the data. Default: chosen by the operator.
    *
    * @minimum 1
    * @maximum 4096
    */
   readonly partitions?: Int32;
   /**
-   * Replicas of each partition. Default: planned.
+   * Replicas of each partition. Default: chosen by the operator.
    *
    * @minimum 1
    * @maximum 9
    */
   readonly replicas?: Int32;
-  /** How replicas agree. Default: by the class's consistency. */
+  /** Replication protocol. Default: by the class's consistency. */
   readonly shardType?: ShardType;
   /**
    * Members of each partition by id: one entry per partition, in their order.
@@ -287,15 +287,15 @@ export interface OPackageDeployment {
    * @x-kubernetes-list-map-keys ["name"]
    */
   readonly options?: readonly NamedValue[];
-  /** Targets. */
+  /** Goals for throughput, latency and availability. */
   readonly requirements?: Requirements;
   /** Limits. */
   readonly constraints?: Constraints;
-  /** Whether measured gaps are acted upon. */
+  /** Whether the operator acts on missed goals. */
   readonly enforcement?: Enforcement;
-  /** OpenTelemetry. */
+  /** OpenTelemetry settings. */
   readonly telemetry?: Telemetry;
-  /** Fate of the data when the deployment is removed. Default Retain. */
+  /** Whether the data is kept when the deployment is removed. Default Retain. */
   readonly deletionPolicy?: DeletionPolicy;
 }
 
@@ -310,7 +310,7 @@ export interface DeploymentMember {
   /** Its environment. */
   readonly environment: DnsLabel;
   /**
-   * Most replicas of partitions that it holds; -1: no limit. Default -1.
+   * Maximum number of partition replicas that it holds; -1: no limit. Default -1.
    *
    * @asType integer
    * @format int32
@@ -328,14 +328,13 @@ export interface DeploymentMember {
    */
   readonly disabledFunctions?: readonly FunctionName[];
   /**
-   * Functions that stand by: one replica of a partition calls them at a time, the first that is
-   * there.
+   * Standby functions: only the first available replica of a partition calls them.
    *
    * @maxItems 64
    * @x-kubernetes-list-type set
    */
   readonly standbyFunctions?: readonly FunctionName[];
-  /** Template there. Default: by the NFRs, then by the environment. */
+  /** Template in this environment. Default: chosen from the requirements, then by environment. */
   readonly template?: Template;
 }
 
@@ -375,7 +374,7 @@ export interface ClassStatus {
    */
   readonly name: string;
   /**
-   * Members that come from elsewhere.
+   * Inherited members.
    *
    * @maxItems 256
    * @x-kubernetes-list-type atomic
@@ -399,14 +398,14 @@ export interface InheritedMember {
   readonly from: ClassRef;
 }
 
-/** A deployment as seen. */
+/** Observed state of a deployment. */
 export interface DeploymentStatus {
   /** Its name. */
   readonly name: DnsLabel;
-  /** The worst of its environments. */
+  /** The worst state among its environments. */
   readonly condition?: DeploymentCondition;
   /**
-   * Explanation for people.
+   * Human-readable details.
    *
    * @maxLength 1024
    */
@@ -428,12 +427,12 @@ export interface DeploymentStatus {
   readonly replicas?: Int32;
   /** Partitions. */
   readonly partitions?: Int32;
-  /** How replicas agree. */
+  /** Replication protocol. */
   readonly shardType?: ShardType;
-  /** Availability of the plan, by formula. */
+  /** Calculated availability of the plan. */
   readonly achievedAvailability?: DecimalString;
   /**
-   * Why these numbers, one sentence per decision.
+   * Reasons for the planned values, one sentence per decision.
    *
    * @maxItems 16
    * @x-kubernetes-list-type atomic
@@ -448,7 +447,7 @@ export interface DeploymentStatus {
  */
 export type Explanation = string;
 
-/** How a deployment or function is, in one word. */
+/** State of a deployment or function. */
 export type DeploymentCondition = "Pending" | "Deploying" | "Running" | "Down" | "Deleted";
 
 /** An object that was made. */

@@ -29,8 +29,8 @@ export interface ClassCode {
    */
   readonly source?: string;
   /**
-   * Where the module is instead: a ConfigMap in the same namespace, with the label
-   * oaas.io/class-source. A change of it rolls out like one of `source`.
+   * Alternative to `source`: a ConfigMap in the same namespace, with the label
+   * oaas.io/class-source. A change of the ConfigMap is rolled out like a change of `source`.
    */
   readonly configMapKeyRef?: SourceSelector;
   /**
@@ -124,7 +124,7 @@ export interface ContainerParts {
   readonly envFrom?: readonly EnvFromSource[];
   /** CPU, memory and other resources of the container. */
   readonly resources?: ResourceRequirements;
-  /** How the kubelet judges the container. Default: gRPC health or a TCP connect on `port`. */
+  /** Health checks of the container. Default: gRPC health or a TCP connect on `port`. */
   readonly probes?: Probes;
   /**
    * Volumes and where they are mounted.
@@ -255,7 +255,7 @@ export interface FieldSelector {
  */
 export interface EnvFromSource {
   /**
-   * Put before each key.
+   * Prefix for each variable name.
    *
    * @pattern ^[-._a-zA-Z][-._a-zA-Z0-9]*$
    * @maxLength 128
@@ -275,9 +275,9 @@ export interface OptionalReference {
   readonly optional?: boolean;
 }
 
-/** How the kubelet judges the container. */
+/** Health checks of the container. */
 export interface Probes {
-  /** Whether calls may go there. */
+  /** Whether the container can receive calls. */
   readonly readiness?: Probe;
   /** Whether the container must be restarted. */
   readonly liveness?: Probe;
@@ -303,7 +303,7 @@ export interface Probe {
   readonly httpGet?: HttpProbe;
   /** A TCP connect. */
   readonly tcpSocket?: TcpProbe;
-  /** A command that ends with 0. */
+  /** A command that must exit with 0. */
   readonly exec?: ExecProbe;
   /** Wait before the first probe. */
   readonly initialDelaySeconds?: Int32;
@@ -314,19 +314,19 @@ export interface Probe {
    */
   readonly periodSeconds?: Int32;
   /**
-   * Time for one probe. Default 1.
+   * Timeout of one probe. Default 1.
    *
    * @minimum 1
    */
   readonly timeoutSeconds?: Int32;
   /**
-   * Successes in a row that make it well again. Default 1.
+   * Consecutive successes after which the probe passes again. Default 1.
    *
    * @minimum 1
    */
   readonly successThreshold?: Int32;
   /**
-   * Failures in a row that make it bad. Default 3.
+   * Consecutive failures after which the probe fails. Default 3.
    *
    * @minimum 1
    */
@@ -430,7 +430,7 @@ export interface FunctionVolume {
 export interface EmptyDirVolume {
   /** Memory: on tmpfs, counted as the container's memory. Default: the node's disk. */
   readonly medium?: "Memory";
-  /** Most that may be in it. */
+  /** Maximum size of the contents. */
   readonly sizeLimit?: Quantity;
 }
 

@@ -14,7 +14,7 @@ export interface FunctionRequirements {
 
 /** Limits of a function. */
 export interface FunctionConstraints {
-  /** Calls that take longer are ended. */
+  /** Calls that take longer are aborted. */
   readonly hardLatencyMs?: Int32;
   /**
    * Calls of one function at the same time from one data pod, or one gateway if it is stateless;
@@ -58,13 +58,13 @@ export type PlaceName = string;
 /** Limits of a deployment of a class. */
 export interface Constraints extends FunctionConstraints {
   /**
-   * Most pods of one function in one environment, and most replicas of data.
+   * Maximum pods of one function in one environment, and maximum replicas of data.
    *
    * @minimum 1
    * @maximum 1000
    */
   readonly maxReplicas?: Int32;
-  /** Most that all pods together may request, over all environments. */
+  /** Maximum total resource requests of all pods, over all environments. */
   readonly budget?: Budget;
   /**
    * Regions in which data and functions may be; empty: everywhere.
@@ -85,7 +85,7 @@ export interface Budget {
   readonly storage?: Quantity;
 }
 
-/** Whether measured gaps are acted upon. */
+/** Whether the operator acts on missed goals. */
 export interface Enforcement {
   /** Disabled, Observe (recommend in status), Enforce (act). Default Observe. */
   readonly mode?: EnforcementMode;
@@ -120,7 +120,7 @@ export interface Enforcement {
   readonly maxDeltaPercent?: Int32;
 }
 
-/** Whether measured gaps are acted upon. */
+/** Whether the operator acts on missed goals. */
 export type EnforcementMode = "Disabled" | "Observe" | "Enforce";
 
 /** Settings that enforcement may change. */
@@ -161,8 +161,8 @@ export interface Telemetry {
 /** The finest level that is logged. */
 export type LogLevel = "Debug" | "Info" | "Warn" | "Error";
 
-/** Fate of data when its owner is deleted. Default Retain. */
+/** Whether data is kept when its owner is deleted. Default Retain. */
 export type DeletionPolicy = "Retain" | "Delete";
 
-/** A set of objects for one environment. Default: by the NFRs, then by the environment. */
+/** Deployment preset. Default: chosen from the requirements, then from the environment. */
 export type Template = "Dev" | "Edge" | "Cloud" | "Knative";

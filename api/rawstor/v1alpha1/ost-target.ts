@@ -45,7 +45,7 @@ export interface OstTarget extends KubeResource<OstTargetSpec, OstTargetStatus> 
 }
 
 /**
- * Which disk of which node, how much of it, and what shall happen to it.
+ * Node, disk, usable capacity and maintenance state of a target.
  *
  * @immutable [
  *   {field: "nodeName", mend: "drain this target and make another on that node"},
@@ -103,7 +103,7 @@ export interface OstTargetSpec {
    * @maximum 1000
    */
   readonly weight?: Int32;
-  /** Where it stands. Default: from the node's labels. */
+  /** Rack and zone. Default: from the node's labels. */
   readonly topology?: TargetTopology;
   /** Cordon: nothing new is put here. Drain: everything is moved away. Default None. */
   readonly maintenance?: Maintenance;
@@ -134,7 +134,7 @@ export interface TargetClaim {
   readonly size: Quantity;
 }
 
-/** Where a target stands. */
+/** Rack and zone of a target. */
 export interface TargetTopology {
   /** Rack. Default: label topology.rawstor.io/rack of the node. */
   readonly rack?: LabelValue;
@@ -167,7 +167,7 @@ export interface OstTargetStatus extends StatusBase {
    * @x-kubernetes-list-type atomic
    */
   readonly lastErrors?: readonly DiskError[];
-  /** Where it stands, as found. */
+  /** Rack and zone in effect. */
   readonly topology?: TargetTopology;
 }
 
@@ -197,6 +197,6 @@ export interface DiskError {
    * @maxLength 512
    */
   readonly message?: string;
-  /** How often in a row. */
+  /** Number of consecutive occurrences. */
   readonly count?: Int32;
 }

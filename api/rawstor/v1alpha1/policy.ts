@@ -83,7 +83,7 @@ export type Compression = "None" | "Lz4" | "Zstd";
  */
 export interface Redundancy {
   /**
-   * Copies of each chunk; 1: none to spare.
+   * Copies of each chunk; 1 means no redundancy.
    *
    * @minimum 1
    * @maximum 8

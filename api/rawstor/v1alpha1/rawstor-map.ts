@@ -112,7 +112,7 @@ export type CopyState = "Current" | "Syncing" | "Out";
 /** The client that may write. */
 export interface MapLease {
   /**
-   * Drawn by the client when it opens the volume.
+   * Random id that the client chooses when it opens the volume.
    *
    * @minLength 1
    * @maxLength 63

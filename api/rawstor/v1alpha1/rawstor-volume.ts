@@ -110,14 +110,14 @@ export interface RawstorVolumeSpec {
   readonly source?: VolumeSource;
   /** How it is offered to clients that do not speak Rawstor. Default: not at all. */
   readonly export?: VolumeExport;
-  /** Fate of the data when this object is deleted. Default Retain. */
+  /** Whether the data is kept when this object is deleted. Default Retain. */
   readonly deletionPolicy?: VolumeDeletionPolicy;
 }
 
 /** Whether a volume is written more than once. */
 export type VolumeMode = "Mutable" | "Immutable";
 
-/** Fate of the data when its owner is deleted. */
+/** Whether the data is kept when its owner is deleted. */
 export type VolumeDeletionPolicy = "Retain" | "Delete";
 
 /** Limits. */
@@ -219,11 +219,11 @@ export interface VolumeCopy {
 
 /** Chunks by how many copies they have. */
 export interface RedundancyCounts {
-  /** With all. */
+  /** Chunks with all their copies. */
   readonly whole: Int64;
-  /** With fewer. */
+  /** Chunks that lack a copy. */
   readonly degraded: Int64;
-  /** With none that is current. */
+  /** Chunks without a current copy. */
   readonly lost: Int64;
 }
 
@@ -233,6 +233,6 @@ export interface RebuildProgress {
   readonly totalBytes: Int64;
   /** Bytes copied. */
   readonly doneBytes: Int64;
-  /** The same as a share. */
+  /** Fraction of the bytes that is copied. */
   readonly ratio?: Ratio;
 }

@@ -47,7 +47,7 @@ export function planGeneration(observed: Observed, input: GenerationInput): Gene
   // With zero nodes there is no member to call: changes are proposed after scaling up.
   if (effectiveOdgmCollection(observed.collection.spec).nodes === 0) return { calls: [] };
   if (meta.adopt !== undefined) {
-    const message = `the meta group goes on from what member ${meta.adopt.from.ordinal} serves`;
+    const message = `the meta group is being restored from member ${meta.adopt.from.ordinal}`;
     const call: CollectionCall = { kind: "adopt-generation", ...meta.adopt };
     return { calls: [call], progress: { reason: REASONS.Progressing, message } };
   }

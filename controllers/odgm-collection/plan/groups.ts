@@ -111,7 +111,7 @@ export function groupsTold(
   return groupsSeen(observed, spec, total).map((group) =>
     reports.has(group.partition)
       ? group
-      : { ...group, message: `no member that answers holds it${why}` },
+      : { ...group, message: `no reachable member holds it${why}` },
   );
 }
 
@@ -329,7 +329,7 @@ function raftReplica(
         ? `member ${ordinal} has not joined yet`
         : known?.active === true
           ? `member ${ordinal} is ${lagEntries} entries behind`
-          : `its leader does not hear member ${ordinal}`;
+          : `its leader has no contact with member ${ordinal}`;
   return { ...seen, lagEntries, caughtUp, message };
 }
 

@@ -81,9 +81,9 @@ export function storesProgress(observed: Observed): {
   const [first] = awaited;
   const message =
     first === undefined
-      ? "no store is one to rebuild the identity record from: bring the right volumes back"
+      ? "no store can be used to rebuild the identity record: bring the right volumes back"
       : `waiting for stores to rebuild the identity record from: ${awaited.length} of ` +
-        `${observed.claims.length} have not been heard, the first is behind claim ${first.name}`;
+        `${observed.claims.length} have not responded, the first is behind claim ${first.name}`;
   return { reason: REASONS.WaitingForPods, message };
 }
 

@@ -103,7 +103,7 @@ function planMember(
       return emptyStore(observed, record, known, { target, ...context });
     case StoreState.READY:
       if (status.identity !== record.identity) {
-        return foreign(`its store is of identity ${status.identity}`);
+        return foreign(`its store has identity ${status.identity}`);
       }
       if (known?.kind === "formatted") {
         const { incarnation } = known;

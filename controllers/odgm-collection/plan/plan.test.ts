@@ -277,7 +277,7 @@ describe("data is never taken for something else", () => {
     it("is rebuilt once these stores have been asked, which takes their pods", () => {
       const some = adopted(new Map([[0, ready(0)]]));
       expect([some.nodes, some.identity]).toEqual([4, undefined]);
-      expect(some.progress?.message).toContain("2 of 4 have not been heard");
+      expect(some.progress?.message).toContain("2 of 4 have not responded");
       expect(some.progress?.message).toContain("data-cart-2");
     });
 

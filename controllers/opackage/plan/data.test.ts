@@ -99,10 +99,10 @@ describe("planData", () => {
         shardType: "Basic",
         problems: [],
         why: [
-          "partitions 1: nothing asks for more",
+          "partitions 1: no requirement needs more",
           "replicas 1: shardType Basic has one, although replicas 3: requirements.availability " +
             "0.999 at 0.99 per place",
-          "shardType Basic: the deployment says so",
+          "shardType Basic: set in the deployment",
           "requirements.availability 0.999 is not reached: 0.99 with 1 replica",
         ],
       },

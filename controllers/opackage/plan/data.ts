@@ -90,7 +90,7 @@ function wantedReplicas(input: DataInput): Decision<number> {
   const { deployment, path, memory } = input;
   if (deployment.replicas !== undefined) {
     const value = deployment.replicas;
-    return { value, why: `replicas ${value}: the deployment says so`, path: `${path}.replicas` };
+    return { value, why: `replicas ${value}: set in the deployment`, path: `${path}.replicas` };
   }
   const planned = plannedReplicas(input);
   const limit = deployment.constraints?.maxReplicas ?? DATA_REPLICAS_MAX;
@@ -104,7 +104,7 @@ function wantedReplicas(input: DataInput): Decision<number> {
         };
   const there = memory?.replicas ?? 1;
   if (there <= limited.value) return limited;
-  const why = `replicas ${there}: that many are there; lowering takes an explicit replicas`;
+  const why = `replicas ${there}: the current count; set replicas explicitly to lower it`;
   return { value: there, why, path: limited.path };
 }
 
@@ -114,7 +114,7 @@ function plannedReplicas(input: DataInput): Decision<number> {
   const places = Array.from({ length: DATA_REPLICAS_MAX }, () => availability);
   const base: Decision<number> =
     target === undefined
-      ? { value: 1, why: "replicas 1: nothing asks for more", path: `${path}.replicas` }
+      ? { value: 1, why: "replicas 1: no requirement needs more", path: `${path}.replicas` }
       : {
           value: replicasForTarget(places, target).replicas,
           why:
@@ -143,7 +143,7 @@ function shardTypeOf(input: DataInput, replicas: Decision<number>): Decision<Sha
   const { deployment, memory, consistency, consistencyPath, path } = input;
   if (deployment.shardType !== undefined) {
     const value = deployment.shardType;
-    return { value, why: `shardType ${value}: the deployment says so`, path: `${path}.shardType` };
+    return { value, why: `shardType ${value}: set in the deployment`, path: `${path}.shardType` };
   }
   const planned = shardTypeFor(consistency, replicas.value);
   const cause = consistency === "Strong" ? consistencyPath : replicas.path;
@@ -175,14 +175,14 @@ function partitionsOf(input: DataInput): Decision<number> {
   const { deployment, path, memory } = input;
   if (deployment.partitions !== undefined) {
     const value = deployment.partitions;
-    const why = `partitions ${value}: the deployment says so`;
+    const why = `partitions ${value}: set in the deployment`;
     return { value, why, path: `${path}.partitions` };
   }
   const there = memory?.partitions ?? 1;
   const asked = deployment.requirements?.throughputRps;
   const why =
     asked === undefined
-      ? `partitions ${there}: nothing asks for more`
+      ? `partitions ${there}: no requirement needs more`
       : `partitions ${there}: the capacity of a partition for ${asked} calls/s is not measured yet`;
   return { value: there, why, path: `${path}.requirements.throughputRps` };
 }

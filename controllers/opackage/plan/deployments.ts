@@ -179,23 +179,23 @@ function resolvedProblems(
   const found: Problem[] = [];
   const at = (field: string): string => new Map(resolution.paths).get(field) ?? `${path}.class`;
   if (consistency === "Strong" && !persistent) {
-    const message = "with what it inherits: consistency Strong needs persistent true";
+    const message = "after inheritance: consistency Strong needs persistent true";
     found.push(invalid(at("persistent"), message));
   }
   if (storage.provider === "Memory" && persistent) {
-    const message = "with what it inherits: storage.provider Memory needs persistent false";
+    const message = "after inheritance: storage.provider Memory needs persistent false";
     found.push(invalid(at("storage"), message));
   }
   const functions = resolution.resolved.functions ?? [];
   if (functions.length > BINDINGS_MAX) {
-    const message = `with what it inherits it has ${functions.length} functions`;
+    const message = `after inheritance it has ${functions.length} functions`;
     found.push(invalid(at("functions[0]"), `${message}; at most ${BINDINGS_MAX}`));
   }
   const defaults = defaultRoutes(functions).map(({ name }) => name);
   if (defaults.length > 1) {
-    const message = `with what it inherits it has the default functions ${defaults.join(" and ")}`;
+    const message = `after inheritance it has the default functions ${defaults.join(" and ")}`;
     const field = `functions[${functions.findIndex(({ name }) => name === defaults[0])}]`;
-    found.push(invalid(at(field), `${message}; bind all but one anew, without defaultRoute`));
+    found.push(invalid(at(field), `${message}; override all but one without defaultRoute`));
   }
   return found;
 }
@@ -302,7 +302,7 @@ function environmentProblems(
   });
   if (placed.placements.length > 1) {
     const field = deployment.members === undefined ? "environments" : "members";
-    const message = "data in several environments needs Mst or Raft, which are not served yet";
+    const message = "several environments for one deployment are not served yet; list one";
     found.push(unsupported(`${path}.${field}`, message));
   }
   return found;

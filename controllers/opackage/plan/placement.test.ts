@@ -101,7 +101,7 @@ describe("placement by name", () => {
     const places = [place("a"), place("default", { availability: 1 })];
     const { placements, why } = placeDeployment(deployment({ environments: ["a"] }), places, []);
     expect(placements.map((p) => p.place.name)).toEqual(["a"]);
-    expect(why).toEqual(["environments a: the deployment says so"]);
+    expect(why).toEqual(["environments a: set in the deployment"]);
   });
 
   it("does not put anything new into a cordoned place, and says so", () => {

@@ -64,7 +64,7 @@ function placeMembers(
   return {
     placements,
     pending: waiting.length === 0 ? undefined : waiting.join("; "),
-    why: [`environments ${names}: the deployment says so`],
+    why: [`environments ${names}: set in the deployment`],
   };
 }
 
@@ -81,7 +81,7 @@ function placeByPlan(
   });
   if (there.length > 0) {
     const names = there.map((placement) => placement.place.name).join(", ");
-    const why = `environments ${names}: it runs there already; moving takes an explicit list`;
+    const why = `environments ${names}: it already runs there; list environments to move it`;
     return { placements: there, pending: undefined, why: [why] };
   }
   const candidates = candidatesOf(deployment, places);

@@ -244,7 +244,7 @@ const cases: readonly (Given & { readonly name: string; readonly want: readonly 
       deployments: [{ name: "d", class: "Safe" }],
     },
     want: [
-      "spec.classes[0].storage: with what it inherits: storage.provider Memory needs " +
+      "spec.classes[0].storage: after inheritance: storage.provider Memory needs " +
         "persistent false",
     ],
   },
@@ -264,8 +264,8 @@ const cases: readonly (Given & { readonly name: string; readonly want: readonly 
     },
     want: [
       "spec.classes[0].functions[0].condition: it is string, not true or false",
-      "spec.classes[0].functions[1].defaultRoute: another function is the default already, and a " +
-        "class has one",
+      "spec.classes[0].functions[1].defaultRoute: another function is already the default route; a " +
+        "class can have only one",
     ],
   },
   {
@@ -282,8 +282,8 @@ const cases: readonly (Given & { readonly name: string; readonly want: readonly 
       deployments: [{ name: "d", class: "New" }],
     },
     want: [
-      "spec.classes[1].functions[0]: with what it inherits it has the default functions g and f; " +
-        "bind all but one anew, without defaultRoute",
+      "spec.classes[1].functions[0]: after inheritance it has the default functions g and f; " +
+        "override all but one without defaultRoute",
     ],
   },
   {
@@ -326,7 +326,7 @@ describe("validation refuses", () => {
       message:
         "spec.classes[0].functions[0].name: there is no function f in spec.functions; " +
         "spec.deployments[0].class: there is no class p.Nope; " +
-        "spec.classes[0].stateType: objects that list others are not served yet; use Normal",
+        "spec.classes[0].stateType: stateType Collection is not served yet; use Normal",
     });
   });
 });

@@ -158,7 +158,7 @@ function decide(
 }
 
 /** Why a child with {@link PolicyChild.basedOn} waits. */
-export const CHANGED = "has changed while it was looked at";
+export const CHANGED = "changed during the reconcile";
 
 /** Paths at which the live object is not as desired; empty if it is. */
 function mismatch(

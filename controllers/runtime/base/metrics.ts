@@ -100,17 +100,18 @@ export function createMetrics(): Metrics {
     ...clientMetrics(counter, histogram),
     ...cacheMetrics(counter, gauge, histogram),
     ...clusterMetrics(counter, gauge),
-    leader: gauge("leader_election_master_status", "1 while this process leads.", ["name"]),
+    leader: gauge("leader_election_master_status", "1 while this process is the leader.", ["name"]),
     leaderSlowpath: counter(
       "leader_election_slowpath_total",
       "Renewals that had to read the Lease first.",
       ["name"],
     ),
-    applySkipped: counter("apply_skipped_total", "Children that were as desired.", ["controller"]),
-    driftReverted: counter("drift_reverted_total", "Foreign changes of our fields undone.", [
-      "controller",
-      "kind",
-    ]),
+    applySkipped: counter("apply_skipped_total", "Children that needed no update.", ["controller"]),
+    driftReverted: counter(
+      "drift_reverted_total",
+      "Reverted changes that other clients made to managed fields.",
+      ["controller", "kind"],
+    ),
     pruned: counter("pruned_total", "Children deleted as no longer desired.", [
       "controller",
       "kind",
@@ -120,10 +121,12 @@ export function createMetrics(): Metrics {
     ]),
     restless: counter(
       "reconcile_restless_total",
-      "Writes and passes put off because an object keeps changing.",
+      "Writes and reconciles delayed because an object keeps changing.",
       ["controller", "what"],
     ),
-    stuck: gauge("reconcile_stuck", "Passes that still run after their timeout.", ["controller"]),
+    stuck: gauge("reconcile_stuck", "Reconciles still running after their timeout.", [
+      "controller",
+    ]),
     eventsDropped: counter("events_dropped_total", "Events not written, by reason.", ["reason"]),
   };
 }
@@ -144,20 +147,22 @@ function controllerMetrics(counter: MakeCounter, gauge: MakeGauge, histogram: Ma
     reconcileErrors: counter(`${p}_reconcile_errors_total`, "Passes that failed.", ["controller"]),
     terminalErrors: counter(
       `${p}_terminal_reconcile_errors_total`,
-      "Passes refused until an edit.",
+      "Reconciles that failed until the object is edited.",
       ["controller"],
     ),
-    panics: counter(`${p}_reconcile_panics_total`, "Passes that met a bug.", ["controller"]),
-    timeouts: counter(`${p}_reconcile_timeouts_total`, "Passes that exceeded their timeout.", [
+    panics: counter(`${p}_reconcile_panics_total`, "Reconciles that hit an internal error.", [
+      "controller",
+    ]),
+    timeouts: counter(`${p}_reconcile_timeouts_total`, "Reconciles that exceeded their timeout.", [
       "controller",
     ]),
     reconcileSeconds: histogram(
       `${p}_reconcile_time_seconds`,
-      "Length of a pass.",
+      "Duration of a reconcile.",
       ["controller"],
       SECONDS,
     ),
-    maxConcurrent: gauge(`${p}_max_concurrent_reconciles`, "Limit of concurrent passes.", [
+    maxConcurrent: gauge(`${p}_max_concurrent_reconciles`, "Limit of concurrent reconciles.", [
       "controller",
     ]),
     activeWorkers: gauge(`${p}_active_workers`, "Passes running now.", ["controller"]),
@@ -175,13 +180,13 @@ function queueMetrics(
     queueAdds: counter("workqueue_adds_total", "Keys added.", ["name", "controller"]),
     queueSeconds: histogram(
       "workqueue_queue_duration_seconds",
-      "Time from adding a key to its pass.",
+      "Time that a key waits in the queue.",
       ["name", "controller"],
       QUEUE_SECONDS,
     ),
     workSeconds: histogram(
       "workqueue_work_duration_seconds",
-      "Length of the work on a key.",
+      "Time spent processing a key.",
       ["name", "controller"],
       QUEUE_SECONDS,
     ),
@@ -191,7 +196,7 @@ function queueMetrics(
     ]),
     longestRunningSeconds: gauge(
       "workqueue_longest_running_processor_seconds",
-      "The oldest work in progress.",
+      "Age of the oldest work in progress.",
       ["name", "controller"],
     ),
     queueRetries: counter("workqueue_retries_total", "Keys added again after a failure.", [
@@ -211,7 +216,7 @@ function clientMetrics(counter: MakeCounter, histogram: MakeHistogram) {
     ]),
     requestSeconds: histogram(
       `${p}_request_duration_seconds`,
-      "Length of a request.",
+      "Duration of a request.",
       ["verb", "host"],
       SECONDS,
     ),
@@ -245,7 +250,7 @@ function cacheMetrics(counter: MakeCounter, gauge: MakeGauge, histogram: MakeHis
   return {
     cacheLagSeconds: histogram(
       "cache_lag_seconds",
-      "From an event's arrival to its handlers' return.",
+      "Time from the arrival of an event until its handlers return.",
       ["kind"],
       SECONDS,
     ),
@@ -261,12 +266,12 @@ function clusterMetrics(counter: MakeCounter, gauge: MakeGauge) {
   return {
     credentialReads: counter(
       "certwatcher_read_certificate_total",
-      "Readings of tokens and certificates.",
+      "Reloads of tokens and certificates.",
       [],
     ),
     credentialErrors: counter(
       "certwatcher_read_certificate_errors_total",
-      "Readings of tokens and certificates that failed; the last good ones stay.",
+      "Failed reloads of tokens and certificates; the last valid ones stay in use.",
       [],
     ),
     clusterUp: gauge("cluster_up", "0 while another cluster does not answer.", ["cluster"]),

@@ -241,7 +241,9 @@ export class Reflector {
       const isUnknown = isRejected(cause);
       if (!isUnknown && !isOpen) throw cause;
       if (isUnknown) this.#streamingList = false;
-      this.#log.info("no streaming list here, paging instead", { cause: errorMessage(cause) });
+      this.#log.info("streaming lists are not supported, paging instead", {
+        cause: errorMessage(cause),
+      });
       return false;
     }
   }

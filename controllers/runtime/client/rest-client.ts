@@ -205,7 +205,7 @@ export class RestClient {
     const code = failure instanceof ApiError ? String(failure.status) : "<error>";
     metrics.requestRetries.inc({ code, verb, host: transport.host });
     metrics.rateLimiterSeconds.observe({ verb, host: transport.host }, waitMs / 1000);
-    logger.debug("request is tried again", { verb, path: request.path, code, waitMs });
+    logger.debug("retrying the request", { verb, path: request.path, code, waitMs });
     await sleep(world.timers, waitMs, request.signal);
     if (request.signal?.aborted === true) throw failure;
   }

@@ -50,7 +50,7 @@ describe("lintStatus", () => {
     {
       name: "abnormal conditions that are not True",
       given: object([READY, { ...STALLED, status: "False" }]),
-      want: ["Stalled: is there although it is not True"],
+      want: ["Stalled: is present although it is not True"],
     },
     {
       name: "well and stuck at once",
@@ -63,7 +63,7 @@ describe("lintStatus", () => {
         metadata: { generation: 2 },
         status: { observedGeneration: 2, conditions: [READY], phase: "Running" },
       } as WithStatus,
-      want: ["phase: conditions are there for that"],
+      want: ["phase: use conditions instead"],
     },
   ])("finds in $name what there is", ({ given, want }) => {
     expect(lintStatus(given)).toEqual(want);
@@ -79,7 +79,11 @@ describe("lintStatusWrite", () => {
       after: object([{ ...READY, status: "False", lastTransitionTime: later }]),
       want: [],
     },
-    { name: "nothing", after: object([READY]), want: ["it was written although it was so"] },
+    {
+      name: "nothing",
+      after: object([READY]),
+      want: ["the status was written although it had not changed"],
+    },
     {
       name: "a time alone",
       after: object([{ ...READY, lastTransitionTime: later }]),

@@ -37,7 +37,7 @@ export function lintStatus(object: WithStatus): readonly string[] {
   const { observedGeneration, conditions = [] } = status;
   if (observedGeneration === undefined) found.push("observedGeneration is missing");
   else if (observedGeneration > generation) found.push("observedGeneration is ahead of generation");
-  if ("phase" in status) found.push("phase: conditions are there for that");
+  if ("phase" in status) found.push("phase: use conditions instead");
   const seen = new Set<string>();
   for (const condition of conditions) {
     if (seen.has(condition.type)) found.push(`${condition.type}: twice`);
@@ -68,7 +68,7 @@ export function lintStatusWrite(
   }
   if (before.metadata.uid !== after.metadata.uid || before.status === undefined) return found;
   if (exactDifferences(after.status ?? {}, before.status).length === 0) {
-    found.push("it was written although it was so");
+    found.push("the status was written although it had not changed");
   }
   const was = before.status.observedGeneration ?? -1;
   if ((after.status?.observedGeneration ?? -1) < was) found.push("observedGeneration went back");
@@ -110,6 +110,6 @@ function lintCondition(condition: Condition, generation: number): readonly strin
   rule(TIME.test(lastTransitionTime), "lastTransitionTime is not in whole seconds of UTC");
   rule((observedGeneration ?? 0) <= generation, "observedGeneration is ahead of generation");
   const whileTrue = type === types.RECONCILING || type === types.STALLED;
-  rule(!whileTrue || status === "True", "is there although it is not True");
+  rule(!whileTrue || status === "True", "is present although it is not True");
   return found;
 }

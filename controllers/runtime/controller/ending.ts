@@ -100,7 +100,7 @@ export class Ending {
   async #abandon(pass: Pass, signal: AbortSignal): Promise<void> {
     const { applier, teller } = this.#options;
     const { name } = this.#steps.finalizer;
-    let note = "let go by annotation; its children stay";
+    let note = "released by annotation; its children stay";
     if (!isOrphaning(pass.live)) {
       const which = this.#steps.spec.finalizer === undefined ? "out-of-reach" : "all";
       const result = await applier.prune(this.#steps.parent(pass), which, signal);
@@ -112,9 +112,9 @@ export class Ending {
             ? result.refusal.message
             : result.message;
       const told = left === undefined ? "its children were deleted" : `left behind: ${left}`;
-      note = `let go by annotation; ${told}`;
+      note = `released by annotation; ${told}`;
     }
-    pass.log.warn("finalizer given up by annotation", { finalizer: name, note });
+    pass.log.warn("finalizer skipped by annotation", { finalizer: name, note });
     teller.abandoned(pass.live, note);
   }
 

@@ -24,7 +24,7 @@ export class LeaseFence implements WriteFence {
   }
 
   check(): void {
-    if (!this.isOpen) throw new NotLeaderError("this process does not lead");
+    if (!this.isOpen) throw new NotLeaderError("this process is not the leader");
   }
 
   get isOpen(): boolean {

@@ -51,7 +51,7 @@ export function parseListen(text: string): ListenAddress {
 export function parseNames(text: string): readonly string[] {
   const names = text.split(",").map((name) => name.trim());
   const bad = names.find((name) => !/^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$/.test(name));
-  if (bad !== undefined) throw new InvalidArgumentError(`"${bad}" is no name of an object`);
+  if (bad !== undefined) throw new InvalidArgumentError(`"${bad}" is not a valid object name`);
   return names;
 }
 
@@ -59,7 +59,7 @@ export function parseNames(text: string): readonly string[] {
 function parseNamespaces(text: string): readonly string[] {
   const names = text.split(",").map((name) => name.trim());
   const bad = names.find((name) => !/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(name));
-  if (bad !== undefined) throw new InvalidArgumentError(`"${bad}" is no name of a namespace`);
+  if (bad !== undefined) throw new InvalidArgumentError(`"${bad}" is not a valid namespace name`);
   return names;
 }
 
@@ -82,10 +82,10 @@ export function addShardFlags(command: Command): Command {
   return command
     .option(
       "--shard <i/n>",
-      "serve only part i, from 0 on, of n; one deployment each; stop all before changing n",
+      "serve only shard i (from 0) of n; one Deployment each; stop all before changing n",
       parseShard,
     )
-    .option("--shard-label <key>", "objects with one value of this label share a part");
+    .option("--shard-label <key>", "objects with the same value of this label share a shard");
 }
 
 /** The shard that the flags name, if any. Throws InvalidArgumentError for a lone label. */
@@ -118,7 +118,7 @@ export function addOperatorFlags(
     )
     .option("--identity <name>", "name of this process in Leases and Events", identity)
     .option("--watch-namespaces <a,b>", "serve only these namespaces", parseNamespaces)
-    .option("--no-leader-elect", "lead at once; for one process only")
+    .option("--no-leader-elect", "skip leader election; safe only with a single process")
     .option("--health-listen <host:port>", "health and metrics", parseListen, parseListen(":9090"))
     .addOption(
       new Option("--log-level <level>", "lowest level that is logged")

@@ -226,7 +226,7 @@ describe("planChanges", () => {
         } as KubeObject,
       ],
     });
-    expect(plan.notes).toEqual(["Widget shop/w does not come to rest"]);
+    expect(plan.notes).toEqual(["Widget shop/w does not converge"]);
   });
 
   it("leaves no value of a Secret in the answer", async () => {

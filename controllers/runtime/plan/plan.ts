@@ -169,7 +169,7 @@ class PlanRun {
     this.#passes.set(id, passes);
     this.#woken.set(id, { controller, key: keyText(key) });
     if (passes > PASSES_MAX) {
-      this.#notes.add(`${controller.kind.kind} ${keyText(key)} does not come to rest`);
+      this.#notes.add(`${controller.kind.kind} ${keyText(key)} does not converge`);
       return;
     }
     const live = await this.#world.get(controller.kind, key);

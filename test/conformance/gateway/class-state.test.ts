@@ -58,8 +58,12 @@ it("an entry of another type, or without a required one, is 400 INVALID_ENTRY", 
   const entries = { title: valueOf("t"), amount: valueOf("1") };
   expect((await put("a", { entries })).status).toBe(200);
   const refused: readonly (readonly [string, object, string])[] = [
-    ["a/entries/amount", valueOf("seven"), `entry "amount": "seven" is no Integer`],
-    ["a", { entries: { ...entries, amount: valueOf("1.5") } }, `entry "amount": "1.5" is no`],
+    ["a/entries/amount", valueOf("seven"), `entry "amount": "seven" is not a valid Integer`],
+    [
+      "a",
+      { entries: { ...entries, amount: valueOf("1.5") } },
+      `entry "amount": "1.5" is not a valid`,
+    ],
     ["b", { entries: { amount: valueOf("1") } }, `entry "title"`],
   ];
   for (const [path, body, why] of refused) {

@@ -217,7 +217,7 @@ describe("a client over HTTP/1.1", () => {
     const [head = "", body = ""] = (await said).split("\r\n\r\n");
     expect(head).toMatch(/^HTTP\/1.1 400 Bad Request\r\ncontent-type: application\/json\r\n/);
     expect(JSON.parse(body)).toEqual({
-      error: { code: "MALFORMED_REQUEST", message: "this is no HTTP request" },
+      error: { code: "MALFORMED_REQUEST", message: "this is not an HTTP request" },
     });
   });
 

@@ -382,7 +382,7 @@ describe("the end", () => {
     expect((await fetch(`${ending.url}/healthz`)).status).toBe(200);
     expect(await ending.stop()).toBe(0);
     await closed;
-    expect(ending.lines.some((line) => line.includes("were cut"))).toBe(false);
+    expect(ending.lines.some((line) => line.includes("were aborted"))).toBe(false);
     idle.destroy();
   });
 

@@ -72,11 +72,11 @@ describe.each(["Basic", "Mst", "Raft"])("a class on %s shards", (shardType) => {
   });
 
   it.each([
-    ["amount", "seven", `"seven" is no Integer, which is a whole number`],
-    ["amount", "1.5", `"1.5" is no Integer`],
-    ["open", "", "an empty value is no Boolean, which is true or false"],
-    ["weight", "NaN", `"NaN" is no Double`],
-    ["zone", "{a: 1}", `"{a: 1}" is no Json`],
+    ["amount", "seven", `"seven" is not a valid Integer, which is a whole number`],
+    ["amount", "1.5", `"1.5" is not a valid Integer`],
+    ["open", "", "an empty value is not a valid Boolean, which is true or false"],
+    ["weight", "NaN", `"NaN" is not a valid Double`],
+    ["zone", "{a: 1}", `"{a: 1}" is not a valid Json`],
   ])(
     "refuses %s = %j and names class, entry, what came and what is wanted",
     async (key, came, why) => {

@@ -213,7 +213,7 @@ describe("three replicas", () => {
       );
     const other = await failureOf(write(new Uint8Array(16)));
     expect(other).toMatchObject({ code: "VERSION_MISMATCH" });
-    expect(other.message).toMatch(/has another content here/);
+    expect(other.message).toMatch(/has different content on this replica/);
     await write(digest);
     await everywhere("tagged", { text: "y" });
   });

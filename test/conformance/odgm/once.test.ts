@@ -75,7 +75,7 @@ describe("a request with an idempotency key", () => {
     await member.client.raw.set(write("one"), keyed("p-1"));
     const failure = await failureOf(member.client.raw.set(write("two"), keyed("p-1")));
     expect(failure).toMatchObject({ status: status.FAILED_PRECONDITION, code: "KEY_REUSED" });
-    expect(failure.message).toMatch(/"p-1" came with another request before/);
+    expect(failure.message).toMatch(/"p-1" was already used for another request/);
     expect(await member.client.get("apart")).toEqual({ k: "one" });
   });
 

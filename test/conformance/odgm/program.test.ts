@@ -63,7 +63,7 @@ describe("the folder", () => {
     const other = await startStandalone([{ name: "other" }], { dataDir });
     const reader = new DataClient(other.at("grpc"), cls);
     expect(await reader.get("a")).toEqual({ k: "v" });
-    expect(other.log()).toMatch(/keeps other collections than those given/);
+    expect(other.log()).toMatch(/stored collections differ from the given ones/);
     expect(await failureOf(new DataClient(other.at("grpc"), "other").get("a"))).toMatchObject({
       code: "NO_CLASS",
     });

@@ -163,8 +163,13 @@ describe("what makes no sense", () => {
   it.each([
     { what: "a payload that is no object", key: "objects/a/set", payload: wrong, says: /ObjData/ },
     { what: "an id that cannot be", key: "objects/a b", payload: undefined, says: /object id/ },
-    { what: "wildcards", key: "objects/*", payload: undefined, says: /one thing/ },
-    { what: "an unknown word", key: "objects/a/size", payload: undefined, says: /one thing/ },
+    { what: "wildcards", key: "objects/*", payload: undefined, says: /a single resource/ },
+    {
+      what: "an unknown word",
+      key: "objects/a/size",
+      payload: undefined,
+      says: /a single resource/,
+    },
   ])("$what is an error with a text", async ({ key, payload, says }) => {
     const replies = await node.get(`${ROOT}/${key}`, payload);
     expect(replies).toEqual([expect.stringMatching(says)]);

@@ -90,11 +90,14 @@ export function readCallHeaders(get: (name: string) => string | undefined): Call
   if (typeof demand === "string") return invalid("INVALID_CONSISTENCY", demand);
   const session = sessionText === undefined ? undefined : decodeSessionToken(sessionText);
   if (sessionText !== undefined && session === undefined) {
-    return invalid("INVALID_SESSION_TOKEN", `${SESSION_HEADER} is no session token`);
+    return invalid("INVALID_SESSION_TOKEN", `${SESSION_HEADER} is not a valid session token`);
   }
   const token = tokenText === undefined ? undefined : parseExclusiveToken(tokenText);
   if (tokenText !== undefined && token === undefined) {
-    return invalid("INVALID_REQUEST", `${EXCLUSIVE_HEADER} is no token of an exclusive call`);
+    return invalid(
+      "INVALID_REQUEST",
+      `${EXCLUSIVE_HEADER} is not a valid token of an exclusive call`,
+    );
   }
   const respondAsync = prefer !== undefined && RESPOND_ASYNC.test(prefer);
   const headers = { idempotencyKey: key, demand, session, token, respondAsync };

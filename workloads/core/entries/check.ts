@@ -22,7 +22,7 @@ export function checkWrite(state: ClassState, write: ObjectWrite): CheckedWrite 
     const type = state.types.get(key);
     const came = type === undefined ? undefined : misfit(type, value);
     if (type === undefined || came === undefined) continue;
-    const text = `${came} is no ${type}, which is ${ENTRY_WANTED[type]}`;
+    const text = `${came} is not a valid ${type}, which is ${ENTRY_WANTED[type]}`;
     return { kind: "invalid", message: `class ${state.cls}, entry "${key}": ${text}` };
   }
   const deleted = write.deletes.find((key) => state.required.has(key));
@@ -64,7 +64,7 @@ function misfit(type: KeyType, value: Uint8Array): string | undefined {
   if (valueType === CRDT_MAP) return "a CRDT map";
   if (isEntryValue(type, data)) return undefined;
   const text = utf8Decode(data);
-  if (text === undefined) return `a value of ${data.byteLength} bytes that are no text`;
+  if (text === undefined) return `a binary value of ${data.byteLength} bytes`;
   if (text === "") return "an empty value";
   return text.length > SHOWN ? `${JSON.stringify(text.slice(0, SHOWN))}...` : JSON.stringify(text);
 }

@@ -46,12 +46,14 @@ describe("checkWrite", () => {
   );
 
   it.each([
-    ["bytes that are no text", val(new Uint8Array([0xff])), "a value of 1 bytes that are no text"],
+    ["bytes that are no text", val(new Uint8Array([0xff])), "a binary value of 1 bytes"],
     ["a CRDT map", val(utf8Encode("1"), 1), "a CRDT map"],
     ["a long text", val(utf8Encode("x".repeat(99))), `"${"x".repeat(40)}"...`],
   ])("says in words that %s came", (_, value, came) => {
     const checked = checkWrite(state, write({ n: value }));
-    expect(checked.kind === "invalid" && checked.message).toContain(`entry "n": ${came} is no`);
+    expect(checked.kind === "invalid" && checked.message).toContain(
+      `entry "n": ${came} is not a valid`,
+    );
   });
 
   it("gives along which required entry is missing, and nothing if none is", () => {

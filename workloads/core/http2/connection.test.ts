@@ -185,7 +185,7 @@ describe("a peer that breaks a rule of the connection", () => {
     expect(said.at(-1)).toBe("GOAWAY 1 enhanceYourCalm");
     expect(server.heard.slice(2)).toEqual([
       "1 gone lost",
-      "ended: the peer asks and does not read",
+      "ended: the peer sends requests without reading the responses",
     ]);
   });
 
@@ -215,7 +215,7 @@ describe("a peer that breaks a rule of the connection", () => {
     many(100);
     expect(server.heard.filter((line) => line.startsWith("ended"))).toEqual([]);
     many(1);
-    expect(server.heard.at(-1)).toBe("ended: too many streams are opened and given up");
+    expect(server.heard.at(-1)).toBe("ended: too many streams were opened and reset");
   });
 });
 

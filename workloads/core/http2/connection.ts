@@ -180,7 +180,7 @@ export class Connection {
 
   readonly #onFrame = (type: number, flags: number, id: number, payload: Uint8Array): void => {
     if (this.#blocks.isInside && type !== FrameType.continuation) {
-      this.#fail(Http2Code.protocolError, "a list of fields was interrupted");
+      this.#fail(Http2Code.protocolError, "a header block was interrupted");
       return;
     }
     if (!this.#hasSettings && (type !== FrameType.settings || (flags & Flag.ack) !== 0)) {
@@ -209,7 +209,7 @@ export class Connection {
       case FrameType.ping:
       case FrameType.goaway:
         if (id === 0) this.#onControl(type, flags, payload);
-        else this.#fail(Http2Code.protocolError, "a frame of the connection names a stream");
+        else this.#fail(Http2Code.protocolError, "a connection-level frame has a stream id");
         return;
       case FrameType.pushPromise:
         this.#fail(Http2Code.protocolError, "push is not allowed");
@@ -220,7 +220,7 @@ export class Connection {
 
   #onStreamControl(type: number, id: number, payload: Uint8Array): void {
     if (payload.length !== 4) {
-      this.#fail(Http2Code.frameSizeError, "a frame of 4 bytes has another size");
+      this.#fail(Http2Code.frameSizeError, "the frame must have 4 bytes");
     } else if (type === FrameType.rstStream) this.#streams.peerReset(id, uint32(payload, 0));
     else this.#streams.windowUpdate(id, uint32(payload, 0) & INT31_MAX);
   }
@@ -229,7 +229,7 @@ export class Connection {
   #onPriority(id: number, payload: Uint8Array): void {
     if (id === 0) this.#fail(Http2Code.protocolError, "a PRIORITY frame names no stream");
     else if (payload.length !== 5) {
-      this.#fail(Http2Code.frameSizeError, "a PRIORITY frame has 5 bytes");
+      this.#fail(Http2Code.frameSizeError, "a PRIORITY frame must have 5 bytes");
     } else if ((uint32(payload, 0) & INT31_MAX) === id) {
       this.#fail(Http2Code.protocolError, "a stream depends on itself");
     }
@@ -247,7 +247,8 @@ export class Connection {
 
   #onSettings(isAck: boolean, payload: Uint8Array): void {
     if (isAck) {
-      if (payload.length > 0) this.#fail(Http2Code.frameSizeError, "an acknowledgement is empty");
+      if (payload.length > 0)
+        this.#fail(Http2Code.frameSizeError, "an acknowledgement must be empty");
       return;
     }
     const settings = readSettings(payload, this.#streams.peer);
@@ -264,7 +265,7 @@ export class Connection {
 
   #onGoaway(payload: Uint8Array): void {
     if (payload.length < 8) {
-      this.#fail(Http2Code.frameSizeError, "a GOAWAY has at least 8 bytes");
+      this.#fail(Http2Code.frameSizeError, "a GOAWAY must have at least 8 bytes");
       return;
     }
     if (this.#isServer) return;
@@ -277,7 +278,7 @@ export class Connection {
   #mayAnswer(): boolean {
     if (this.#state === "ended") return false;
     if (!this.#isCongested || this.#abuse.mayAsk()) return true;
-    this.#fail(Http2Code.enhanceYourCalm, "the peer asks and does not read");
+    this.#fail(Http2Code.enhanceYourCalm, "the peer sends requests without reading the responses");
     return false;
   }
 

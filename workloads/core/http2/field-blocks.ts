@@ -68,7 +68,7 @@ export class FieldBlocks {
     this.#parts.push(payload);
     this.#bytes += payload.length + PART_BYTES;
     if (this.#bytes > BLOCK_BYTES) {
-      this.#host.fail(Http2Code.enhanceYourCalm, "a list of fields is too long");
+      this.#host.fail(Http2Code.enhanceYourCalm, "a header block is too long");
       return;
     }
     if ((flags & Flag.endHeaders) === 0) return;

@@ -28,14 +28,14 @@ export function fieldsProblem(fields: FieldList, of: FieldsOf): string | undefin
     if (name.charCodeAt(0) === COLON) {
       if (regular) return `${name} comes after other fields`;
       const bit = of === "trailers" ? undefined : PSEUDO[of][name];
-      if (bit === undefined) return `${name} is not for here`;
+      if (bit === undefined) return `${name} is not allowed here`;
       if ((seen & bit) !== 0) return `${name} comes twice`;
       seen |= bit;
       if (value.includes(" ") || value.includes("\t")) return `${name} has a space`;
     } else {
       regular = true;
       if (!isWellFormed(name)) return "a name is malformed";
-      if (OF_CONNECTIONS.has(name)) return `${name} is not for HTTP/2`;
+      if (OF_CONNECTIONS.has(name)) return `${name} is not allowed in HTTP/2`;
       if (name === "te" && value !== "trailers") return "te may be trailers only";
     }
     if (!isValue(value)) return `the value of ${name} is malformed`;
@@ -115,7 +115,7 @@ function missing(fields: FieldList, of: "request" | "response", seen: number): s
   if (of === "response") return seen === 0 ? ":status is missing" : undefined;
   if ((seen & METHOD) === 0) return ":method is missing";
   if (fieldOf(fields, ":method") === "CONNECT") {
-    return (seen & (SCHEME | PATH)) === 0 ? undefined : "CONNECT has no path and no scheme";
+    return (seen & (SCHEME | PATH)) === 0 ? undefined : "CONNECT must not have a path or a scheme";
   }
   if ((seen & (SCHEME | PATH)) !== (SCHEME | PATH)) return ":scheme or :path is missing";
   return fieldOf(fields, ":path") === "" ? ":path is empty" : undefined;

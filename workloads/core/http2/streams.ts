@@ -219,7 +219,7 @@ export class Streams implements StreamHost {
   /** Takes a WINDOW_UPDATE frame. */
   windowUpdate(id: number, bytes: number): void {
     if (id === 0) {
-      if (bytes === 0) this.#host.fail(Http2Code.protocolError, "a window grows by nothing");
+      if (bytes === 0) this.#host.fail(Http2Code.protocolError, "a window increment is 0");
       else if (!this.#sender.widen(bytes)) {
         this.#host.fail(Http2Code.flowControlError, "the window is too large");
       }
@@ -227,7 +227,8 @@ export class Streams implements StreamHost {
     }
     const stream = this.#open.get(id);
     if (stream === undefined) {
-      if (this.#isIdle(id)) this.#host.fail(Http2Code.protocolError, "a window of no stream");
+      if (this.#isIdle(id))
+        this.#host.fail(Http2Code.protocolError, "WINDOW_UPDATE on an idle stream");
     } else if (bytes === 0) this.#abort(stream, Http2Code.protocolError);
     else if (!this.#sender.widenStream(stream, bytes)) {
       this.#abort(stream, Http2Code.flowControlError);
@@ -238,7 +239,7 @@ export class Streams implements StreamHost {
   #use(bytes: number): boolean {
     this.#receiveWindow -= bytes;
     if (this.#receiveWindow < 0) {
-      this.#host.fail(Http2Code.flowControlError, "the peer sent more than it may");
+      this.#host.fail(Http2Code.flowControlError, "the peer exceeded the flow-control window");
       return false;
     }
     this.#usedBytes += bytes;
@@ -418,7 +419,7 @@ export class Streams implements StreamHost {
 
   #mayWaste(): boolean {
     if (!this.#isServer || this.#abuse.mayWaste()) return true;
-    this.#host.fail(Http2Code.enhanceYourCalm, "too many streams are opened and given up");
+    this.#host.fail(Http2Code.enhanceYourCalm, "too many streams were opened and reset");
     return false;
   }
 

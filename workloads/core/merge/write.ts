@@ -200,7 +200,11 @@ function count(draft: Draft, entryKey: string, delta: number): Failure | undefin
   const plus = part.plus + Math.max(delta, 0) + (isNew ? 1 : 0);
   const minus = part.minus + Math.max(-delta, 0) + (isNew ? 1 : 0);
   if (plus > COUNT_MAX || minus > COUNT_MAX) {
-    return { kind: "invalid", key: entryKey, why: "the counter would leave the exact integers" };
+    return {
+      kind: "invalid",
+      key: entryKey,
+      why: "the counter would exceed the range of safe integers",
+    };
   }
   const parts = new Map(cell.parts).set(id, { ...part, stamp, plus, minus });
   draft.cells.set(cellKey("counter", entryKey), { kind: "counter", parts });
@@ -247,7 +251,7 @@ function parseMap(value: Uint8Array): ReadonlyMap<string, Uint8Array> | undefine
 
 function setDocument(draft: Draft, set: EntrySet): Failure | undefined {
   if (!draft.documents.isValid(set.value)) {
-    return { kind: "invalid", key: set.key, why: "the bytes are no document of the library" };
+    return { kind: "invalid", key: set.key, why: "the bytes are not an Automerge document" };
   }
   const key = cellKey("document", set.key);
   const cell = draft.cells.get(key);

@@ -28,5 +28,5 @@ export function refusedBy(
     objectId = "",
   } = fromBinary(ObjectInvocationRequestSchema, invocationWithNumber(request));
   const problem = condition({ request: { function: fnId, options }, object: { id: objectId } });
-  return problem && `the condition of function "${fnId}" does not let this call pass: ${problem}`;
+  return problem && `the condition of function "${fnId}" rejects this call: ${problem}`;
 }

@@ -141,7 +141,10 @@ export function parsePrecondition(headers: {
   if (ifMatch === undefined) return { kind: "ok", value: { kind: "none" } };
   const tag = parseEtag(ifMatch);
   if (tag === undefined) {
-    return fault("INVALID_PRECONDITION", 'If-Match takes one strong tag of ours, such as "7"');
+    return fault(
+      "INVALID_PRECONDITION",
+      'If-Match takes one strong ETag from this server, such as "7"',
+    );
   }
   return { kind: "ok", value: { kind: "content", tag } };
 }

@@ -189,7 +189,7 @@ function tick(state: SessionState, effects: SessionEffect[], nowMs: number): voi
     return;
   }
   if (nowMs - state.heardAtMs >= state.leaseMs) {
-    end(state, effects, `nothing was heard for ${state.leaseMs} ms`);
+    end(state, effects, `nothing was received for ${state.leaseMs} ms`);
   } else if (nowMs - state.sentAtMs >= leaseMs / SIGNS_PER_LEASE) {
     write(state, effects, nowMs, { kind: "keep-alive" });
   }
@@ -236,7 +236,7 @@ function receive(
     take(state, effects, { message, nowMs });
   }
   // What follows a message that cannot be read cannot be found.
-  if (messages === undefined) refuse(state, effects, { why: "bytes that make no sense", nowMs });
+  if (messages === undefined) refuse(state, effects, { why: "a malformed message", nowMs });
 }
 
 function refuse(
@@ -260,7 +260,7 @@ function take(
       return;
     case "open":
       if (state.phase !== "open" || message.cookie !== undefined) {
-        refuse(state, effects, { why: "an open message that was not due", nowMs });
+        refuse(state, effects, { why: "an unexpected open message", nowMs });
         return;
       }
       state.phase = "running";
@@ -295,7 +295,7 @@ function answerInit(
   const { cookie, sequenceBits, batchBytesMax, version } = init;
   const isFit = sequenceBits <= SEQUENCE_BITS && batchBytesMax > 2 * FRAGMENT_HEAD_BYTES;
   if (state.phase !== "init" || cookie === undefined || !isFit || version !== PROTOCOL_VERSION) {
-    refuse(state, effects, { why: "an init message that does not fit", nowMs });
+    refuse(state, effects, { why: "an unexpected or incompatible init message", nowMs });
     return;
   }
   state.phase = "open";
@@ -322,7 +322,8 @@ function assemble(
   if (assembled.kind !== "whole") return;
   const reader = new Reader(assembled.bytes);
   const message = readMessage(reader);
-  if (reader.failed) effects.push({ kind: "passed-over", why: "fragments of no message" });
+  if (reader.failed)
+    effects.push({ kind: "passed-over", why: "fragments that do not form a message" });
   else hear(state, effects, message);
 }
 

@@ -116,7 +116,7 @@ export class OperatorSource {
       }
       return "the operator ended it";
     } catch (cause: unknown) {
-      return silence.signal.aborted ? `no word for ${FIRST_WORD_MS} ms` : errorMessage(cause);
+      return silence.signal.aborted ? `no message for ${FIRST_WORD_MS} ms` : errorMessage(cause);
     } finally {
       clearTimeout(limit);
       close();

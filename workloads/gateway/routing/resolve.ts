@@ -77,12 +77,12 @@ export function resolveStandalone(
 ): Destination {
   const { cls, namespace } = subject;
   if (namespace !== undefined) {
-    const message = `the odgm behind this gateway knows no namespaces: ask for "${cls}" without`;
+    const message = `a standalone odgm has no namespaces: request "${cls}" without a namespace`;
     return refuse(GrpcCode.notFound, "NO_CLASS", message);
   }
   const invokesClass = subject.method === Method.INVOKE_FN;
   if (subject.partition === undefined && !invokesClass && !findsPartitions) {
-    const message = "the odgm behind this gateway is asked by partition: name it";
+    const message = "a standalone odgm needs the partition in the request";
     return refuse(GrpcCode.invalidArgument, "PARTITION_REQUIRED", message);
   }
   return {
@@ -124,7 +124,7 @@ export function resolveCall(routes: Routes, subject: CallSubject, hash: Hasher):
   const isRemembered = route.links.some((link) => link !== "");
   if (isRemembered) return resolveOwner(route, subject, hash, { ...fn, stateless: false });
   if (fn.immutable) return resolveOwner(route, { ...subject, invocation: undefined }, hash, fn);
-  const message = `class "${route.name}" keeps no state in which a call could be remembered`;
+  const message = `class "${route.name}" has no data pods to record the call in`;
   return refuse(GrpcCode.unimplemented, "UNSUPPORTED", message);
 }
 

@@ -128,7 +128,7 @@ export async function startFront(
     close: (graceMs) => {
       return new Promise((resolve) => {
         const cut = setTimeout(() => {
-          log.warn("requests were cut at the end", { connections: sockets.size });
+          log.warn("requests were aborted at shutdown", { connections: sockets.size });
           for (const socket of sockets) socket.destroy();
         }, graceMs);
         http1.close(() => {

@@ -165,7 +165,7 @@ export class Http1Server extends Server<typeof Http1Message> {
 const STATUS_BY_CODE: Readonly<Partial<Record<string, readonly [number, string, string]>>> = {
   HPE_HEADER_OVERFLOW: [431, "HEADERS_TOO_LARGE", `the headers are over ${HEAD_BYTES_MAX} bytes`],
   HPE_CHUNK_EXTENSIONS_OVERFLOW: [413, "PAYLOAD_TOO_LARGE", "the chunk extensions are too large"],
-  ERR_HTTP_REQUEST_TIMEOUT: [408, "REQUEST_TIMEOUT", "the request did not come in time"],
+  ERR_HTTP_REQUEST_TIMEOUT: [408, "REQUEST_TIMEOUT", "the request timed out"],
 };
 
 /** Tells a client that its request cannot be read, and reads no more of what it sends. */
@@ -173,7 +173,7 @@ function refuse(error: NodeJS.ErrnoException, socket: Socket): void {
   // Called again for everything that still comes.
   if (!socket.writable) return;
   const known = STATUS_BY_CODE[error.code ?? ""];
-  const [status, code, text] = known ?? [400, "MALFORMED_REQUEST", "this is no HTTP request"];
+  const [status, code, text] = known ?? [400, "MALFORMED_REQUEST", "this is not an HTTP request"];
   const body = renderFault(restFault(status, code, text));
   socket.end(
     `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\ncontent-type: application/json\r\n` +

@@ -328,7 +328,7 @@ export function serveRest(
 function answerPreflight(call: RestCall): void {
   const headers = preflightHeaders(call.options.cors, call.exchange.headers);
   if (headers !== undefined) call.respond(204, headers);
-  else call.fault(restFault(403, "ORIGIN_NOT_ALLOWED", "--cors-origins does not list this page"));
+  else call.fault(restFault(403, "ORIGIN_NOT_ALLOWED", "--cors-origins does not list this origin"));
 }
 
 function aboutHeaders({ sessionToken, repeated }: ReplyAbout): Headers {

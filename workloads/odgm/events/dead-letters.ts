@@ -32,7 +32,7 @@ export function answerDeadLetters(member: Member, call: DataCall, respond: Respo
   const { shard } = owner;
   const after = cursor.byteLength === 0 ? undefined : decodeEventId(cursor);
   if (cursor.byteLength > 0 && after === undefined) {
-    throw refuse("INVALID_CURSOR", "this cursor is of no list of dead letters");
+    throw refuse("INVALID_CURSOR", "the cursor is not from a list of dead letters");
   }
   const count = limit === 0 ? PAGE_MAX : Math.min(limit, PAGE_MAX);
   const letters =

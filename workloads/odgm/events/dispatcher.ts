@@ -201,7 +201,7 @@ export class Dispatcher {
     };
     const answers = stint.queue.answersTo(stored);
     if (event.depth <= policy.maxDepth) deliver({ stored, answers }, policy, told);
-    else told("refused", `longer than ${policy.maxDepth} events that start each other`);
+    else told("refused", `a chain of triggered events is longer than ${policy.maxDepth}`);
   }
 
   /** Puts on record what became of events, all of a turn together. */
@@ -263,7 +263,15 @@ export class Dispatcher {
       const { object, key, fn, kind, target } = stored.event;
       const called = `${target.cls}/${target.fn}`;
       const event = eventIdText(stored.id);
-      log.warn("event given up: a dead letter", { event, kind, object, key, fn, called, why });
+      log.warn("event delivery failed; stored as a dead letter", {
+        event,
+        kind,
+        object,
+        key,
+        fn,
+        called,
+        why,
+      });
       observer.eventDead();
       stint.dead.push(stored.id);
     }

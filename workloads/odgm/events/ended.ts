@@ -65,10 +65,10 @@ export function reportEnd(
 
 /** Puts the end of a function on record where writes are decided. Throws the refusal. */
 export function answerEvent(member: Member, call: DataCall, respond: Responder): Cancel {
-  if (!call.isFromMember) throw refuse("UNSUPPORTED", "events are told over the link only");
+  if (!call.isFromMember) throw refuse("UNSUPPORTED", "events are accepted over the link only");
   const { collection: name, partition, payload } = decodeMessage(call.request);
   const command = decodeOutboxCommand(payload);
-  if (command?.kind !== "ended") throw refuse("INVALID_REQUEST", "no end of a function");
+  if (command?.kind !== "ended") throw refuse("INVALID_REQUEST", "malformed function completion");
   const collection = member.collection(name);
   const { object } = command;
   const right = object === undefined ? partition : collection.partitionOf(object, partition);

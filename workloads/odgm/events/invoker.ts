@@ -94,7 +94,7 @@ function answered(bytes: Uint8Array | undefined): OwnOutcome {
     const response = fromBinary(InvocationResponseSchema, bytes ?? new Uint8Array(0));
     return { kind: "answered", response };
   } catch (cause: unknown) {
-    const text = `the answer is no InvocationResponse: ${errorMessage(cause)}`;
+    const text = `the answer is not an InvocationResponse: ${errorMessage(cause)}`;
     return { kind: "failed", failure: refuse("INTERNAL", text, { cause }), again: false };
   }
 }

@@ -207,14 +207,14 @@ export class Invocations {
     const { collection, shard } = at;
     const { invocations } = shard;
     if (invocations === undefined) {
-      const text = "a repeated call can come to another replica, which would not know it";
+      const text = "a retry could reach another replica, which could not detect the duplicate";
       throw refuse(
         "UNSUPPORTED",
         `class ${collection.name} is ${collection.spec.shardType}: ${text}`,
       );
     }
     if (collection.spec.shardType === "Basic" && !this.#host.member.mayGrow) {
-      throw refuse("STORAGE_FULL", "the disk of this partition is full: only deletes pass");
+      throw refuse("STORAGE_FULL", "the disk of this partition is full: only deletes are accepted");
     }
     const { method, request, headers } = call;
     const ttlMs = fn.resultTtlSeconds === 0 ? RESULT_TTL_MS : fn.resultTtlSeconds * 1000;
@@ -288,10 +288,13 @@ export class Invocations {
     if (lock.isFull) throw refuse("CALL_CYCLE", `${text}, and for too many others`);
     const token = fn.concurrency === "Reentrant" ? lock.token : undefined;
     if (token === undefined) {
-      throw refuse("CALL_CYCLE", `${text}: with concurrency Reentrant of both it may come back`);
+      throw refuse(
+        "CALL_CYCLE",
+        `${text}: set concurrency Reentrant on both functions to allow this`,
+      );
     }
     if (isDurableCall(call, fn, at.collection)) {
-      throw refuse("UNSUPPORTED", `${text}, and is remembered with it: leave the key out`);
+      throw refuse("UNSUPPORTED", `${text}, and is recorded with it: omit the idempotency key`);
     }
     const end = lock.enter();
     const headers = { ...call.headers, [EXCLUSIVE_HEADER]: token };
@@ -325,7 +328,7 @@ export class Invocations {
           return;
         }
         if (isGone || timeoutMs < 1) {
-          const text = "the call was given up while it waited for its turn";
+          const text = "the call was cancelled while it waited for the object lock";
           ending.fail(new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text));
           return;
         }
@@ -447,7 +450,7 @@ function refuseUnserved(
   const name = `function "${fn.name}" of class ${collection.name}`;
   if (fn.disabled) throw refuse("FUNCTION_DISABLED", `${name} is disabled`);
   if (needsObjectLock(fn) && call.method !== Method.INVOKE_OBJ) {
-    const text = `${name}: concurrency ${fn.concurrency} is of calls on an object`;
+    const text = `${name}: concurrency ${fn.concurrency} applies only to calls on an object`;
     throw refuse("UNSUPPORTED", text);
   }
   if (!hasWorkload(fn)) throw refuse("NO_FUNCTION", `${name} has no workload`);

@@ -27,7 +27,7 @@ export function isLockConflict(result: Uint8Array | GrpcFailure): result is Grpc
 
 /** Refuses to let a call wait for this object. */
 export function lockConflict(object: string): GrpcFailure {
-  const text = `"${object}" is held by an older call, which may wait for one that waits here`;
+  const text = `"${object}" is locked by an older call, and waiting for it could deadlock`;
   return refuse("LOCK_CONFLICT", text);
 }
 

@@ -12,7 +12,8 @@ import type { Member } from "./member.ts";
 
 /** Hands a message of another replica to its shard. Throws the refusal. */
 export function answerGroup(member: Member, call: DataCall, respond: Responder): void {
-  if (!call.isFromMember) throw refuse("UNSUPPORTED", "replicas speak over the link only");
+  if (!call.isFromMember)
+    throw refuse("UNSUPPORTED", "replica messages are accepted over the link only");
   const { collection, partition, from, to, payload } = decodeGroupMessage(call.request);
   if (to !== member.incarnation) {
     throw refuse("INCARNATION_MISMATCH", `this store is not ${to} but another one`);

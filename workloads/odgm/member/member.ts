@@ -245,7 +245,10 @@ export class Member {
       if (spec.generation < current) return current;
       if (served !== undefined && spec.generation === current) {
         if (contentDigest(spec) === served.digest) return current;
-        throw refuse("GENERATION_CONFLICT", `generation ${current} has another content here`);
+        throw refuse(
+          "GENERATION_CONFLICT",
+          `generation ${current} has different content on this member`,
+        );
       }
       const problem = checkSpec(spec);
       if (problem !== undefined) throw refuse(problem.reason, problem.message);

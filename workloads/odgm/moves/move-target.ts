@@ -147,7 +147,7 @@ export function answerMove(member: Member, call: DataCall, respond: Responder): 
   }
   const command = decodeMoveCommand(payload);
   if (command?.kind !== "take" && command?.kind !== "arrive") {
-    throw refuse("INVALID_REQUEST", "a source sends parts and says that they are everything");
+    throw refuse("INVALID_REQUEST", "a move accepts only data parts and their completion");
   }
   const { slots, lead } = shard;
   if (slots === undefined) throw refuse("UNSUPPORTED", `slots of ${name} do not move`);
@@ -163,7 +163,7 @@ export function answerMove(member: Member, call: DataCall, respond: Responder): 
 }
 
 function diskFull(partition: number): GrpcFailure {
-  return refuse("STORAGE_FULL", `the disk of partition ${partition} is full: no slots come here`);
+  return refuse("STORAGE_FULL", `the disk of partition ${partition} is full: it accepts no slots`);
 }
 
 function decodeMessage(bytes: Uint8Array) {

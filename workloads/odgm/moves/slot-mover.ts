@@ -181,7 +181,7 @@ class Moving {
       if (!(cause instanceof Interrupted) && !(cause instanceof GrpcFailure)) {
         log.error("a move of slots failed", { error: errorReasons(cause) });
       } else {
-        log.info("a move of slots is begun anew", { reason: cause.message });
+        log.info("a move of slots is restarted", { reason: cause.message });
       }
     } finally {
       slots.watch(undefined);

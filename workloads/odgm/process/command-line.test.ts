@@ -101,11 +101,14 @@ describe("ODGM_COLLECTION", () => {
     { given: {}, want: /\$: must be a list/ },
     { given: ["a"], want: /\$\[0\]: must be an object/ },
     { given: [{ name: "" }], want: /\$\[0\]\.name: is required/ },
-    { given: [{ name: 7 }], want: /\$\[0\]\.name: must be a text/ },
+    { given: [{ name: 7 }], want: /\$\[0\]\.name: must be a string/ },
     { given: [{ name: "a", partition_count: 0 }], want: /partition_count: 1 to/ },
     { given: [{ name: "a", partition_count: 1.5 }], want: /must be a whole number/ },
-    { given: [{ name: "a", replica_count: 3 }], want: /3 replicas are not served/ },
-    { given: [{ name: "a", shard_type: "paxos" }], want: /"paxos" is not served alone/ },
+    { given: [{ name: "a", replica_count: 3 }], want: /3 replicas are not supported/ },
+    {
+      given: [{ name: "a", shard_type: "paxos" }],
+      want: /"paxos" is not supported in standalone mode/,
+    },
     { given: [{ name: "a", options: { nope: "1" } }], want: /options\.nope: unknown option/ },
     {
       given: [{ name: "a", partitions: 4 }],
@@ -119,7 +122,7 @@ describe("ODGM_COLLECTION", () => {
       given: [{ name: "a", invocations: { fn_routes: { f: { url: "u", stateles: true } } } }],
       want: /fn_routes\.f\.stateles: unknown field; did you mean stateless\?/,
     },
-    { given: [{ name: "a", options: { mst_sync_interval: 5 } }], want: /must be a text/ },
+    { given: [{ name: "a", options: { mst_sync_interval: 5 } }], want: /must be a string/ },
     {
       given: [{ name: "a", invocations: { fn_routes: { f: { url: "wasm://f" } } } }],
       want: /fn_routes\.f: WASM functions are not served/,

@@ -65,7 +65,7 @@ export class OdgmMetrics implements CommitObserver, GroupObserver, EventObserver
     this.#calls = callsOf(this.registry);
     this.#commitSeconds = new Histogram({
       name: "odgm_commit_seconds",
-      help: "Time of a group commit until it was durable",
+      help: "Duration of a group commit, including the sync",
       buckets: SECONDS,
       registers,
     });
@@ -76,15 +76,21 @@ export class OdgmMetrics implements CommitObserver, GroupObserver, EventObserver
     });
     this.#invocationSeconds = new Histogram({
       name: "odgm_invocation_seconds",
-      help: "Time of calls of functions by function and gRPC code",
+      help: "Duration of function calls, by function and gRPC code",
       labelNames: ["function", "code"],
       buckets: SECONDS,
       registers,
     });
     const counter = (name: string, help: string): Counter => new Counter({ name, help, registers });
     this.#proposals = counter("odgm_raft_proposals_total", "Commands proposed to Raft groups");
-    this.#entries = counter("odgm_raft_entries_total", "Log entries with these commands");
-    this.#proposedBytes = counter("odgm_raft_proposed_bytes_total", "Bytes of these commands");
+    this.#entries = counter(
+      "odgm_raft_entries_total",
+      "Log entries with proposed commands",
+    );
+    this.#proposedBytes = counter(
+      "odgm_raft_proposed_bytes_total",
+      "Bytes of proposed commands",
+    );
     this.#leaderChanges = counter(
       "odgm_raft_leader_changes_total",
       "Leader changes seen by replicas of this member",
@@ -107,7 +113,7 @@ export class OdgmMetrics implements CommitObserver, GroupObserver, EventObserver
       labelNames: ["result"],
       registers,
     });
-    this.#deadEvents = counter("odgm_dead_letters_total", "Events that were given up");
+    this.#deadEvents = counter("odgm_dead_letters_total", "Events whose delivery was abandoned");
     this.#connectionsCut = counter(
       "odgm_connections_cut_total",
       "Client connections closed because unread answers filled the memory",
@@ -158,16 +164,22 @@ export class OdgmMetrics implements CommitObserver, GroupObserver, EventObserver
     gauge("odgm_storage_used_bytes", "Used bytes", (source) => source.storage.usedBytes);
     const raft = (name: string, help: string, value: (stats: HostStats) => number): void =>
       gauge(name, help, ({ groups }) => (groups === undefined ? 0 : value(groups)));
-    raft("odgm_raft_groups", "Replicas of Raft groups here", ({ groups }) => groups);
+    raft("odgm_raft_groups", "Raft replicas on this member", ({ groups }) => groups);
     raft("odgm_raft_groups_awake", "Those that tick", ({ awake }) => awake);
+    raft("odgm_raft_groups_leading", "Raft leaders on this member", ({ leading }) => leading);
     raft(
-      "odgm_raft_groups_leading",
-      "Replicas of Raft groups here that lead",
-      ({ leading }) => leading,
+      "odgm_raft_apply_lag",
+      "Entries committed but not yet applied on this member",
+      ({ applyLag }) => applyLag,
     );
-    raft("odgm_raft_apply_lag", "Entries committed, not applied here", ({ applyLag }) => applyLag);
-    raft("odgm_raft_queue_bytes", "Bytes sent to members, unanswered", (stats) => stats.queueBytes);
-    gauge("odgm_storage_full", "1 while growth is refused", (source) => (source.full ? 1 : 0));
+    raft(
+      "odgm_raft_queue_bytes",
+      "Unacknowledged bytes sent to other members",
+      (stats) => stats.queueBytes,
+    );
+    gauge("odgm_storage_full", "1 while the disk is too full to accept new data", (source) =>
+      source.full ? 1 : 0,
+    );
     const ofShards = (
       name: string,
       help: string,

@@ -169,7 +169,7 @@ async function prepareStandalone(
   }
   const kept = member.collections.map(({ digest }) => digest).join();
   if (kept !== wanted.map(contentDigest).join()) {
-    log.warn("the store keeps other collections than those given; the store's count", {
+    log.warn("the stored collections differ from the given ones; the stored ones are used", {
       collections: member.collections.map(({ name }) => name),
     });
   }

@@ -55,7 +55,7 @@ const FLAGS: readonly Flag[] = [
     flags: "--member <collection>",
     key: "member",
     env: ODGM_ENV.collectionName,
-    help: "be a member of this collection, formatted and told what to serve by an operator",
+    help: "run as a member of this collection, managed by an operator",
   },
   {
     flags: "--ordinal <number>",

@@ -66,12 +66,16 @@ function parseCollection(value: unknown, path: string): CollectionSpec {
     );
   }
   if (replicas > 1) {
-    throw new CollectionsError(`${path}.replica_count: ${replicas} replicas are not served alone`);
+    throw new CollectionsError(
+      `${path}.replica_count: ${replicas} replicas are not supported in standalone mode`,
+    );
   }
   const typeName = asText(item["shard_type"] ?? "", `${path}.shard_type`);
   const shardType = SHARD_TYPES.get(typeName);
   if (shardType === undefined) {
-    throw new CollectionsError(`${path}.shard_type: "${typeName}" is not served alone`);
+    throw new CollectionsError(
+      `${path}.shard_type: "${typeName}" is not supported in standalone mode`,
+    );
   }
   return create(CollectionSpecSchema, {
     collection,
@@ -168,7 +172,7 @@ function asList(value: unknown, path: string): readonly unknown[] {
 
 function asText(value: unknown, path: string): string {
   if (typeof value === "string") return value;
-  throw new CollectionsError(`${path}: must be a text`);
+  throw new CollectionsError(`${path}: must be a string`);
 }
 
 /** As a route says it: gRPC is left out. */

@@ -486,7 +486,7 @@ export class GroupHost implements ReplicaHost<Replica> {
   private lookAround(nowMs: number, lateMs: number): void {
     const { down, toPing } = this.detector.look(nowMs, lateMs);
     for (const member of down) {
-      this.world.log.warn("member is not heard", { member });
+      this.world.log.warn("member is unreachable", { member });
       this.node.peerDown(member);
     }
     for (const member of toPing) this.tell(member, PING);

@@ -183,7 +183,7 @@ export class Replica implements Group {
     const at = damagedAt ?? log.lastIndex() + 1;
     const why = lost ?? `the log is damaged at entry ${at}`;
     if (!storage.hasOtherMember(log.base().config)) {
-      this.fail(`${why}; there is no other replica to learn from`);
+      this.fail(`${why}; there is no other replica to recover from`);
       return;
     }
     this.log.error("replica is damaged", { why, at, applied: this.appliedIndex });
@@ -434,7 +434,7 @@ export class Replica implements Group {
   private rebuild(why: string): void {
     const { storage } = this;
     if (!storage.hasOtherMember(this.raft?.status().config ?? storage.log.base().config)) {
-      this.fail(`${why}; there is no other replica to learn from`);
+      this.fail(`${why}; there is no other replica to recover from`);
       return;
     }
     this.log.error("replica is rebuilt", { why });

@@ -233,7 +233,7 @@ export class Requests {
       waiter.done(outcome);
     } catch (cause: unknown) {
       // The proposer's callback threw; the group continues.
-      log.error("the outcome of a command was not taken", { error: errorReasons(cause) });
+      log.error("the callback of a command failed", { error: errorReasons(cause) });
     }
   }
 }

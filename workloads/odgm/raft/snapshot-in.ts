@@ -110,7 +110,7 @@ export class SnapshotReceiver {
     const record = decodeStateRecord(part.record);
     if (record.digest !== state.digest || record.bytes !== state.bytes) {
       const { applied, bytes, digest } = record;
-      this.log.error("snapshot is not whole", {
+      this.log.error("snapshot is incomplete", {
         ...{ group: part.group, snapshot: part.snapshot, applied },
         wanted: { bytes, digest: String(digest) },
         found: { bytes: state.bytes, digest: String(state.digest) },

@@ -61,7 +61,7 @@ function nextChange(view: GroupView, wanted: readonly MemberId[]): Step | undefi
   if (lagging.length > 0) return { kind: "wait", why: `${lagging.join(", ")} catches up` };
   const staying = wanted.filter((member) => member === view.self || isReady(view, member));
   if (staying.length * 2 <= wanted.length) {
-    return { kind: "wait", why: "a majority of the wanted members is not there" };
+    return { kind: "wait", why: "a majority of the desired members is unavailable" };
   }
   return changeOf([
     ...rising.map((member) => ({ kind: "add-voter" as const, member })),
@@ -85,7 +85,7 @@ function nextLeader(view: GroupView, wanted: readonly MemberId[], around: OtherM
   const isOut = (member: MemberId): boolean => around.isResigned(member) || around.isFull(member);
   if (first === undefined || first === view.self || isOut(first)) return { kind: "settled" };
   if (canLead(first)) return { kind: "transfer", target: first };
-  return { kind: "wait", why: `${first} shall lead and is not ready` };
+  return { kind: "wait", why: `the preferred leader ${first} is not ready` };
 }
 
 function isReady(view: GroupView, member: MemberId): boolean {

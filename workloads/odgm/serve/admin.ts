@@ -125,7 +125,7 @@ function shardStatus(member: Member, shard: Shard, bytesPerObject: number): Shar
   // The leader reports for the partition, every other replica for its own disk.
   const leads = shard instanceof RaftShard && shard.lead.kind === "here";
   const mayGrow = leads ? shard.hasRoom : member.mayGrow;
-  const full = mayGrow ? "" : "the disk is full: only deletes pass";
+  const full = mayGrow ? "" : "the disk is full: only deletes are accepted";
   const open = mayGrow ? ShardState.READY : ShardState.STORAGE_FULL;
   const view = shard instanceof RaftShard ? shard.view() : undefined;
   const closed = view?.standing === "failed" ? ShardState.FAILED : ShardState.STARTING;

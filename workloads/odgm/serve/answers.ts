@@ -95,7 +95,7 @@ export function responseOf(
       const { expected, actual } = outcome;
       const text =
         expected === actual
-          ? `version mismatch: version ${actual} has another content here`
+          ? `version mismatch: version ${actual} has different content on this replica`
           : `version mismatch: expected ${expected}, got ${actual}`;
       throw refuse("VERSION_MISMATCH", text);
     }
@@ -103,13 +103,13 @@ export function responseOf(
       throw refuse("CRDT_UNSUPPORTED", `entry "${outcome.key}": merging CRDT maps is not served`);
     case "entry-missing": {
       const object = `class ${at.collection.name}: object "${at.id}" does not exist`;
-      const text = `${object}, and none is created without entry "${outcome.key}"`;
+      const text = `${object}, and cannot be created without entry "${outcome.key}"`;
       throw refuse("INVALID_ENTRY", text);
     }
     case "refused":
       throw outcome.failure;
     case "growth-refused":
-      throw refuse("STORAGE_FULL", "the disk of this partition is full: only deletes pass");
+      throw refuse("STORAGE_FULL", "the disk of this partition is full: only deletes are accepted");
     default:
       return assertNever(outcome);
   }

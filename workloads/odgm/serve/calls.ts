@@ -174,7 +174,7 @@ export class Calls {
     const queues = write.kind === "mutate" && write.terms?.later !== undefined;
     if (queues) this.#refuseQueueing(collection, shard, call);
     if (write.expectedDigest !== undefined && collection.spec.shardType !== "Mst") {
-      throw refuse("VERSION_MISMATCH", "the entity tag is of an object of another kind");
+      throw refuse("VERSION_MISMATCH", "the ETag comes from another shard type");
     }
     const elsewhere = collection.refusalAt(shard, write.id);
     if (elsewhere !== undefined) {
@@ -215,7 +215,7 @@ export class Calls {
       throw refuse("ACCESS_DENIED", `only functions of class ${name} may queue calls with a write`);
     }
     if (invocations !== undefined) return;
-    const text = "no partition of it remembers calls: its replicas have several writers";
+    const text = "its partitions have several writers and do not record calls";
     throw refuse("UNSUPPORTED", `class ${name} cannot queue calls: ${text}`);
   }
 

@@ -99,7 +99,7 @@ function decodeSpans(bytes: Uint8Array): readonly SlotSpan[] {
   }
   const isFit = ({ first, last }: SlotSpan): boolean => first <= last && last < ODGM_SLOTS.count;
   if (!reader.failed && spans.every(isFit)) return spans;
-  throw refuse("INVALID_REQUEST", "the slots are no pairs of first and last");
+  throw refuse("INVALID_REQUEST", "slots must be pairs of first and last");
 }
 
 /** Decodes Set, Merge, Delete, SetValue, DeleteValue, BatchSetValues. Throws the refusal. */
@@ -224,7 +224,7 @@ function pageOf(request: ListRequest, scope: CursorScope): Page {
   const after =
     cursor === undefined || cursor.byteLength === 0 ? undefined : decodeCursor(scope, cursor);
   if (cursor !== undefined && cursor.byteLength > 0 && after === undefined) {
-    throw refuse("INVALID_CURSOR", "the cursor is not one of this listing");
+    throw refuse("INVALID_CURSOR", "the cursor is not from this listing");
   }
   return { prefix, after, limit: pageLimit(limit) };
 }

@@ -35,7 +35,7 @@ export function answerLookup(
   const { invocations } = shard;
   if (invocations === undefined) {
     const { shardType } = collection.spec;
-    throw refuse("UNSUPPORTED", `class ${clsId} is ${shardType}: it remembers no invocations`);
+    throw refuse("UNSUPPORTED", `class ${clsId} is ${shardType}: it does not record invocations`);
   }
   // An invocation that was just accepted must be found by the next lookup, on any replica.
   whenReadable(shard, { ...NO_DEMAND, strong: true, waitMs: call.timeoutMs }, respond, () => {
@@ -43,7 +43,7 @@ export function answerLookup(
     if (elsewhere !== undefined) throw elsewhere;
     const found = findInvocation(invocations.reader, id, systemClock.nowMs());
     if (found !== undefined) return [statusMessage(id, found)];
-    throw refuse("NO_INVOCATION", `there is no invocation "${id}" here, or its time is over`);
+    throw refuse("NO_INVOCATION", `there is no invocation "${id}" here, or its record has expired`);
   });
   return undefined;
 }

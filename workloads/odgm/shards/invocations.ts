@@ -41,6 +41,6 @@ export interface ShardInvocations {
 export function effectsOutdated(): GrpcFailure {
   return refuse(
     "VERSION_MISMATCH",
-    "the object was changed by others while the function ran: nothing of the call was done",
+    "the object was modified while the function ran: the call's writes were discarded",
   );
 }

@@ -99,7 +99,10 @@ function requestOf(
     const bytes = toBinary(method.input, create(method.input, message));
     return { path, message: bytes, headers, timeoutMs, signal };
   } catch (cause: unknown) {
-    throw malformed(`the request is no ${method.input.typeName}: ${errorMessage(cause)}`, cause);
+    throw malformed(
+      `the request is not a valid ${method.input.typeName}: ${errorMessage(cause)}`,
+      cause,
+    );
   }
 }
 
@@ -107,7 +110,10 @@ function answerOf(method: DescMethod, bytes: Buffer): MessageShape<DescMethod["o
   try {
     return fromBinary(method.output, bytes);
   } catch (cause: unknown) {
-    throw malformed(`the answer is no ${method.output.typeName}: ${errorMessage(cause)}`, cause);
+    throw malformed(
+      `the answer is not a valid ${method.output.typeName}: ${errorMessage(cause)}`,
+      cause,
+    );
   }
 }
 

@@ -131,7 +131,7 @@ function requestOf(method: DescMethod, bytes: Buffer, call: ServerCall): Message
   try {
     return fromBinary(method.input, bytes);
   } catch (cause: unknown) {
-    const text = `the request is no ${method.input.typeName}: ${errorMessage(cause)}`;
+    const text = `the request is not a valid ${method.input.typeName}: ${errorMessage(cause)}`;
     call.fail(new GrpcFailure(status.INVALID_ARGUMENT, "MALFORMED_REQUEST", text, { cause }));
     return undefined;
   }

@@ -114,7 +114,7 @@ it("gives up a client that is there and takes nothing of its answer", async () =
   await pass(19);
   expect(ends).toEqual([]);
   await pass(2);
-  expect(ends).toEqual(["the peer takes nothing of what it asked for"]);
+  expect(ends).toEqual(["the peer does not read its responses"]);
 });
 
 it("reads what has come while this process did not run before it judges a peer", async () => {

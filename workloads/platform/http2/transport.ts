@@ -173,7 +173,7 @@ export class Http2Transport {
     if (this.#isAsked && this.#silentLooks >= SILENT_LOOKS_MAX) {
       this.destroy("the peer is silent");
     } else if (this.#isStalled()) {
-      this.destroy("the peer takes nothing of what it asked for");
+      this.destroy("the peer does not read its responses");
     } else if (!this.#isAsked && this.#silentLooks >= SILENT_LOOKS && this.#mayAsk()) {
       this.#isAsked = true;
       this.connection.ping();

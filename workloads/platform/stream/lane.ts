@@ -138,7 +138,7 @@ export class StreamLane {
       return () => undefined;
     }
     if (this.#outbox.queuedBytes > this.#queueBytesMax) {
-      onReply(failedReply(id, status.RESOURCE_EXHAUSTED, "LINK_BUSY", "too much waits to be sent"));
+      onReply(failedReply(id, status.RESOURCE_EXHAUSTED, "LINK_BUSY", "the send queue is full"));
       return () => undefined;
     }
     const nowMs = performance.now();

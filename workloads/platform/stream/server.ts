@@ -142,7 +142,7 @@ class Exchange implements CallListener {
       else this.#take(call);
     }
     if (this.#assemblies.bytes > PARTIAL_BYTES_MAX) {
-      const text = "too many requests are in pieces at once";
+      const text = "too many fragmented requests are in progress";
       this.#end(new GrpcFailure(status.RESOURCE_EXHAUSTED, "LINK_BUSY", text));
     }
     this.#pauseIfBusy();

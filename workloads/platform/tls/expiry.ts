@@ -8,7 +8,7 @@ import type { TlsFolder } from "./folder.ts";
 /** Adds the gauge to a registry. */
 export function exposeExpiry(registry: Registry, folder: Pick<TlsFolder, "current">): void {
   const name = "oaas_certificate_expiry_timestamp_seconds";
-  const help = "When the certificate in use ends";
+  const help = "Expiry time of the certificate in use";
   addMeasured(registry, { name, help, type: "gauge" }, () => [
     { labels: {}, value: folder.current().expiresAtMs / 1000 },
   ]);

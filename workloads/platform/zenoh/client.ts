@@ -90,7 +90,7 @@ export class ZenohClient {
         this.#pauseMs = PAUSE_MS;
         this.#connection?.declare(this.#declarations);
       },
-      onPassedOver: (why) => log.warn("a Zenoh message was passed over", { router, why }),
+      onPassedOver: (why) => log.warn("a Zenoh message was ignored", { router, why }),
       onEnd: (why) => {
         const wasOpen = this.#isOpen;
         this.#isOpen = false;

@@ -54,5 +54,5 @@ function targetCall(
 function delayOf(when: When): number {
   const ms = "after" in when ? when.after : Number(when.at) - Date.now();
   if (Number.isFinite(ms) && ms <= DELAY_MS_MAX) return Math.max(0, ms);
-  throw new OaaSError(`${JSON.stringify(when)} is no time within ten years: give after or at`);
+  throw new OaaSError(`${JSON.stringify(when)} is not a time within ten years: give after or at`);
 }

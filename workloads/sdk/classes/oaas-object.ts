@@ -22,7 +22,7 @@ export function bind(object: object, binding: Binding): void {
 function bindingOf(object: object): Binding {
   const binding = bindings.get(object);
   if (binding === undefined) {
-    throw new Error("ref, object() and log() are there in methods, not in the constructor");
+    throw new Error("ref, object() and log() are available in methods, not in the constructor");
   }
   return binding;
 }

@@ -22,7 +22,7 @@ export class ObjectRef {
   static from(cls: string, partition: number, id: string): ObjectRef {
     for (const [name, text] of Object.entries({ class: cls, "object id": id })) {
       if (text === "" || text.includes("/")) {
-        throw new OaaSError(`${name} ${JSON.stringify(text)}: must have a character and no "/"`);
+        throw new OaaSError(`${name} ${JSON.stringify(text)}: must not be empty or contain "/"`);
       }
     }
     if (!Number.isInteger(partition) || partition < 0 || partition > PARTITION_MAX) {

@@ -33,7 +33,8 @@ export function textsOf(target: object): StateTexts {
   return new Map(
     Object.entries(target).map(([name, value]) => {
       const text = JSON.stringify(value ?? null) as string | undefined;
-      if (text === undefined) throw new Error(`field ${name}: ${typeof value} is no JSON`);
+      if (text === undefined)
+        throw new Error(`field ${name}: ${typeof value} cannot be stored as JSON`);
       return [name, text];
     }),
   );
@@ -58,7 +59,7 @@ export function largeFields(
   return large.map(([name, text]) => {
     told.add(name);
     const size = `${Math.round(text.length / 1024)} KiB`;
-    return `field ${name} has ${size}, which each change of it writes: move parts to other objects`;
+    return `field ${name} has ${size}, and every change rewrites it: move parts to other objects`;
   });
 }
 

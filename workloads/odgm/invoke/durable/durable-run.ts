@@ -239,10 +239,10 @@ function resultOf(told: Uint8Array | GrpcFailure): InvocationResult {
 
 /** The id came with another call before. */
 export function keyReused(id: string): GrpcFailure {
-  return refuse("KEY_REUSED", `idempotency key "${id}" came with another request before`);
+  return refuse("KEY_REUSED", `idempotency key "${id}" was already used for another request`);
 }
 
 /** This attempt is discarded; a retry gets the result of the valid one. */
 function elsewhere(id: string): GrpcFailure {
-  return refuse("NO_LEADER", `another member runs invocation "${id}" out`);
+  return refuse("NO_LEADER", `another member is running invocation "${id}"`);
 }

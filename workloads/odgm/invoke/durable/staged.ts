@@ -73,7 +73,7 @@ export class StagedCall implements ObjectView {
     const fingerprint = identity?.kind === "key" ? identity.fingerprint : "";
     const before = name === undefined ? undefined : this.#answered.get(name);
     if (before !== undefined && before.fingerprint !== fingerprint) {
-      const text = "the idempotency key came with another request before";
+      const text = "the idempotency key was already used for another request";
       return { kind: "refused", failure: refuse("KEY_REUSED", text) };
     }
     if (before !== undefined) return before.outcome;

@@ -78,7 +78,7 @@ function entriesOf({ collection }: InnerHost, { request }: InnerJob) {
     if (data !== undefined) return [key, { data }] as const;
     throw refuse(
       "INVALID_ENTRY",
-      `entry "${key}": ${JSON.stringify(entry)} is no ${type ?? "JSON"}`,
+      `entry "${key}": ${JSON.stringify(entry)} is not a valid ${type ?? "JSON"}`,
     );
   });
   return Object.fromEntries(entries);

@@ -59,7 +59,7 @@ export function withRun(
   const run: DurableRun = looks ? { macro, state: stateOf(collection, object()) } : { macro };
   const options = encodeDefaultArgs({ [RUN_OPTION]: JSON.stringify(run) });
   if (options.byteLength > RUN_BYTES_MAX) {
-    const text = `a run keeps its flow and the object that it looks at: ${options.byteLength}`;
+    const text = `a macro run stores its flow and its input object: ${options.byteLength}`;
     throw refuse("INVALID_REQUEST", `${text} bytes, at most ${RUN_BYTES_MAX} are possible`);
   }
   return Buffer.concat([request, options]);

@@ -19,7 +19,7 @@ export function send({ routes, log }: InnerHost, job: InnerJob, done: CallEnded)
   const invoker = routes.serves(cls) ? routes.here : routes.elsewhere;
   const target = { cls, function: fn, object: objectId };
   if (invoker === undefined) {
-    log.error("a sent call is given up: no gateway is known", target);
+    log.error("a sent call was dropped: no gateway is known", target);
     done(new Uint8Array(0), "decided");
     return () => undefined;
   }

@@ -91,7 +91,7 @@ function decode<D extends DescMessage>(schema: D, payload: Uint8Array): MessageS
   try {
     return fromBinary(schema, payload);
   } catch (cause: unknown) {
-    const text = `the payload is no ${schema.name}: ${errorMessage(cause)}`;
+    const text = `the payload is not a valid ${schema.name}: ${errorMessage(cause)}`;
     throw refuse("INVALID_REQUEST", text, { cause });
   }
 }

@@ -77,7 +77,7 @@ export class ZenohServing {
   #answer(query: ZenohQuery): void {
     const target = parseKey(query.key);
     if (target === undefined || target.op === "invoke-async") {
-      query.fail(`"${query.key}" does not name one thing that can be asked for`);
+      query.fail(`"${query.key}" does not name a single resource that can be queried`);
       query.end();
       return;
     }
@@ -139,7 +139,7 @@ export class ZenohServing {
       return { ...asked, timeoutMs };
     }
     if (target.op !== "invoke-async" || payload === undefined) {
-      throw refuse("INVALID_REQUEST", "this can be asked for, not published");
+      throw refuse("INVALID_REQUEST", "this key accepts queries, not publications");
     }
     const call = { ...requestOf(target, payload), timeoutMs };
     const { spec } = this.#host.member.collection(target.cls);

@@ -172,7 +172,7 @@ export class BasicShard implements Shard, CommitMember {
       done(undefined);
       return;
     }
-    const text = `partition ${this.partition} began anew since the session wrote to it`;
+    const text = `partition ${this.partition} was reset after the session wrote to it`;
     done(refuse("SESSION_LOST", text));
   }
 
@@ -328,7 +328,7 @@ export class BasicShard implements Shard, CommitMember {
     done: (outcome: WriteOutcome) => void,
   ): void {
     if (fingerprint !== identity.fingerprint) {
-      const text = `idempotency key "${identity.key}" came with another request before`;
+      const text = `idempotency key "${identity.key}" was already used for another request`;
       done({ kind: "refused", failure: refuse("KEY_REUSED", text) });
       return;
     }

@@ -79,18 +79,18 @@ export class MstReads {
       const known = this.#replica().hasFrom(incarnation, index);
       const has = known ?? (this.#hasGone(incarnation) || undefined);
       if (has === undefined) {
-        const text = "the replica that took the session's write is no member any more";
+        const text = "the replica that accepted the session's write is no longer a member";
         return { failure: refuse("SESSION_LOST", text), mayCome: false };
       }
       if (has) continue;
-      const text = `partition ${this.#partition}: the session's writes have not come here yet`;
+      const text = `partition ${this.#partition}: the session's writes have not arrived yet`;
       return { failure: refuse("REPLICA_BEHIND", text), mayCome: true };
     }
     const { boundMs } = wish;
     const nowMs = this.#time.clock.monotonicMs();
     if (boundMs === undefined) return undefined;
     if (!this.#isOwed() && this.#replica().isFresh(boundMs, nowMs)) return undefined;
-    const text = `partition ${this.#partition}: another replica was not heard for ${boundMs} ms`;
+    const text = `partition ${this.#partition}: no contact with another replica for ${boundMs} ms`;
     return { failure: refuse("STALE", text), mayCome: true };
   }
 }

@@ -30,13 +30,16 @@ export function refusalOfWrite(
   const elsewhere = places.refusalOf(write.id);
   if (elsewhere !== undefined) return elsewhere;
   if (lead.kind !== "here") {
-    return refuse("NOT_LEADER", `partition ${partition} leaves this member: others take writes`);
+    return refuse(
+      "NOT_LEADER",
+      `partition ${partition} is leaving this member: other replicas accept writes`,
+    );
   }
   if (standing.kind === "starting") {
     return refuse("SHARD_NOT_READY", `partition ${partition}: ${standing.message}`);
   }
   if (identity !== undefined) {
-    const text = "a repeated request can come to another Mst replica, which would not know it";
+    const text = "a retry could reach another Mst replica, which could not detect the duplicate";
     return refuse("UNSUPPORTED", text);
   }
   if (skew.isSkewed()) {

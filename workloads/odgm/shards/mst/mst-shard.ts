@@ -164,7 +164,7 @@ export class MstShard implements Shard {
   }
 
   get standing(): Standing {
-    if (!this.#isLoaded) return { kind: "starting", message: "reading what is stored" };
+    if (!this.#isLoaded) return { kind: "starting", message: "loading stored data" };
     const isWhole = this.#replica.mark.joined && !this.#remains.isOwed;
     if (isWhole) return { kind: "ready", unheard: this.#replica.unheard };
     return { kind: "starting", message: "learning from the other replicas" };
@@ -273,7 +273,7 @@ export class MstShard implements Shard {
   receive(from: string, payload: Uint8Array, answer: (payload: Uint8Array) => void): void {
     const message = decodeMstMessage(payload);
     if (message === undefined) throw refuse("INVALID_REQUEST", "malformed message of a replica");
-    if (!this.#isLoaded) throw refuse("SHARD_NOT_READY", "reading what is stored");
+    if (!this.#isLoaded) throw refuse("SHARD_NOT_READY", "loading stored data");
     // A replica that syncs from a retiring one must get all of its writes.
     if (this.handover.isSettling)
       throw refuse("SHARD_NOT_READY", "the last writes are on their way");
@@ -439,7 +439,7 @@ export class MstShard implements Shard {
    * then it is fetched again, unless the partition has left this member.
    */
   #beginAnew(why?: string): void {
-    if (why !== undefined) this.#log.warn(`this replica ${why}: learning everything anew`);
+    if (why !== undefined) this.#log.warn(`this replica ${why}: starting a full resync`);
     this.#isLoaded = false;
     this.#purge.stop();
     this.#remains.stop();

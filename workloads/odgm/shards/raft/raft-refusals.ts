@@ -48,14 +48,14 @@ const REASONS: Readonly<
     readonly [Reason, string]
   >
 > = {
-  token: ["INTERNAL", "a token came of a write"],
-  move: ["INTERNAL", "a move came of a write"],
-  invocation: ["INTERNAL", "an invocation came of a write"],
-  expired: ["INTERNAL", "an end of objects came of a write"],
-  "session-expired": ["SESSION_EXPIRED", "the session is not known (any more)"],
+  token: ["INTERNAL", "a write unexpectedly returned a token"],
+  move: ["INTERNAL", "a write unexpectedly returned a move"],
+  invocation: ["INTERNAL", "a write unexpectedly returned an invocation"],
+  expired: ["INTERNAL", "a write unexpectedly returned an expiry"],
+  "session-expired": ["SESSION_EXPIRED", "the session is unknown or has expired"],
   "request-settled": ["REQUEST_SETTLED", "the client has confirmed the answer already"],
-  "key-reused": ["KEY_REUSED", "the idempotency key came with another request before"],
-  "window-full": ["WINDOW_FULL", "too many answers are remembered"],
+  "key-reused": ["KEY_REUSED", "the idempotency key was already used for another request"],
+  "window-full": ["WINDOW_FULL", "too many responses are stored for retries"],
   "token-stale": ["TOKEN_STALE", "a later exclusive call of the object has begun"],
 };
 

@@ -119,7 +119,9 @@ export class RaftShard implements Shard {
           return;
         }
         if (!this.hasRoom && ask.command.kind === "open") {
-          done(refuse("STORAGE_FULL", "the disk of this partition is full: only deletes pass"));
+          done(
+            refuse("STORAGE_FULL", "the disk of this partition is full: only deletes are accepted"),
+          );
           return;
         }
         this.events.propose(encodeCommand({ kind: "invocation", ...ask }), 0, (outcome) => {
@@ -287,7 +289,7 @@ export class RaftShard implements Shard {
   private whenSeen(wish: ReadWish, done: (failure: GrpcFailure | undefined) => void): void {
     const { history } = this.options;
     if (wish.marks.some(({ incarnation }) => incarnation !== history)) {
-      const text = `partition ${this.partition} began anew since the session wrote to it`;
+      const text = `partition ${this.partition} was reset after the session wrote to it`;
       done(refuse("SESSION_LOST", text));
       return;
     }
@@ -301,7 +303,7 @@ export class RaftShard implements Shard {
       done,
       stop: this.options.timers.after(wish.waitMs, () => {
         this.behind.delete(behind);
-        const text = `partition ${this.partition}: this replica has not got to entry ${index}`;
+        const text = `partition ${this.partition}: this replica has not reached entry ${index}`;
         done(refuse("REPLICA_BEHIND", text));
       }),
     };
@@ -457,7 +459,7 @@ export class RaftShard implements Shard {
   }
 
   receive(): void {
-    throw refuse("UNSUPPORTED", "replicas of a Raft shard speak through their hosts");
+    throw refuse("UNSUPPORTED", "Raft messages must be sent to the Raft host");
   }
 
   /** Deletes what is here; see {@link Group.remove}. */

@@ -43,14 +43,14 @@ function parseCount(value: Uint8Array | undefined): number {
   const text = Buffer.from(value).toString("utf8");
   const count = /^-?\d+$/.test(text) ? Number(text) : Number.NaN;
   if (Number.isSafeInteger(count)) return count;
-  throw new FunctionError("APP_ERROR", `entry "${ENTRY}" holds "${text}", which is no count`);
+  throw new FunctionError("APP_ERROR", `entry "${ENTRY}" holds "${text}", which is not a count`);
 }
 
 function refOf(call: Invocation): ObjectRef {
   if (call.object !== undefined) {
     return { class: call.class, partition: call.partition, object: call.object };
   }
-  throw new FunctionError("INVALID_REQUEST", "the counter is called on an object");
+  throw new FunctionError("INVALID_REQUEST", "the counter must be called on an object");
 }
 
 /** Adds until the write meets the version that was read, or the caller no longer waits. */
