@@ -7,7 +7,7 @@ import { MethodSchema } from "#api/gen/oaas-stream_pb.ts";
 import type { CallFault } from "#workloads/core/rest/index.ts";
 import { GrpcCode } from "#workloads/core/rest/index.ts";
 import type { Ending } from "#workloads/platform/metrics/index.ts";
-import { Endings, Kept } from "#workloads/platform/metrics/index.ts";
+import { Endings, LazyMap } from "#workloads/platform/metrics/index.ts";
 
 import type { CallWatch } from "./calls/options.ts";
 import { FunctionMetrics } from "./function-metrics.ts";
@@ -36,11 +36,11 @@ export class GatewayMetrics {
   readonly operatorPresent: Gauge;
   readonly #errors: Counter;
   /** By path template and method. */
-  readonly #requests: Kept<string, Kept<string, Ending>>;
-  readonly #grpc: Kept<string, Ending>;
+  readonly #requests: LazyMap<string, LazyMap<string, Ending>>;
+  readonly #grpc: LazyMap<string, Ending>;
   readonly #functions: FunctionMetrics;
   /** By namespace, class, function and method. */
-  readonly #calls: Kept<string, Kept<string, Kept<string, Kept<Method, Ending>>>>;
+  readonly #calls: LazyMap<string, LazyMap<string, LazyMap<string, LazyMap<Method, Ending>>>>;
 
   constructor() {
     const registers = [this.registry];
@@ -68,17 +68,20 @@ export class GatewayMetrics {
       registers,
     });
     const requests = restRequests(this.registry);
-    this.#requests = new Kept((route) => new Kept((method) => requests.of({ method, route })));
+    this.#requests = new LazyMap(
+      (route) => new LazyMap((method) => requests.of({ method, route })),
+    );
     const grpc = grpcCalls(this.registry);
-    this.#grpc = new Kept((path) => grpc.of({ path }));
+    this.#grpc = new LazyMap((path) => grpc.of({ path }));
     this.#functions = new FunctionMetrics(this.registry, SECONDS);
     const calls = innerCalls(this.registry);
     const ofMethod = (namespace: string, cls: string, fn: string) => (method: Method) => {
       const name = METHOD_NAMES.get(method) ?? "unknown";
       return calls.of({ class: cls, function: fn, method: name, namespace });
     };
-    this.#calls = new Kept(
-      (namespace) => new Kept((cls) => new Kept((fn) => new Kept(ofMethod(namespace, cls, fn)))),
+    this.#calls = new LazyMap(
+      (namespace) =>
+        new LazyMap((cls) => new LazyMap((fn) => new LazyMap(ofMethod(namespace, cls, fn)))),
     );
   }
 

@@ -6,7 +6,7 @@ import type { Logger } from "#api/base/index.ts";
 import type { RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { parseObjectId } from "#workloads/core/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
-import { connectWith, PATIENCE_MS, systemTime } from "#workloads/rawstor/volume/open-volume.ts";
+import { connectWith, RETRY_FOR_MS, systemTime } from "#workloads/rawstor/volume/open-volume.ts";
 import type { MapService, VolumeView } from "#workloads/rawstor/volume/ports.ts";
 import { pause } from "#workloads/rawstor/volume/ports.ts";
 import { openRedundantVolume } from "#workloads/rawstor/volume/redundant-volume.ts";
@@ -64,7 +64,7 @@ export class Repair {
       holder: randomUUID(),
       node: this.#node,
       isBackground: true,
-      patienceMs: PATIENCE_MS,
+      retryForMs: RETRY_FOR_MS,
       timeoutMs: TIMEOUT_MS,
       rebuildBytesPerSecond: BYTES_PER_SECOND,
     });

@@ -16,7 +16,7 @@ import type { OstStore } from "./store.ts";
 import type { KeyRing } from "./volumes/keys.ts";
 import { Wakefulness } from "./wakefulness.ts";
 import { VolumeSession } from "./volumes/session.ts";
-import { Turns } from "./volumes/turns.ts";
+import { WriteGrants } from "./volumes/write-grants.ts";
 
 /** What to serve, and where. */
 export interface ServerOptions {
@@ -43,7 +43,7 @@ export class OstServer {
   readonly #server: Server;
   /** A connection has a session from its first byte on, which tells the protocol. */
   readonly #sessions = new Map<Socket, Session | VolumeSession | undefined>();
-  readonly #turns = new Turns();
+  readonly #grants = new WriteGrants();
   #awakeUntilMs = 0;
   #spinning = false;
   #answers = 0;
@@ -112,7 +112,7 @@ export class OstServer {
       const shared = { socket, buffers, metrics, logger, answered };
       const session =
         chunk[0] === (VOLUME_MAGIC & 0xff)
-          ? new VolumeSession({ ...shared, store, keys, turns: this.#turns })
+          ? new VolumeSession({ ...shared, store, keys, grants: this.#grants })
           : new Session({ ...shared, store, limits });
       this.#sessions.set(socket, session);
       socket.on("data", (next: Buffer) => {

@@ -82,7 +82,7 @@ export class EventRecorder {
   #running: Promise<void> | undefined;
   #cancelSweep: CancelTimer | undefined;
   /** Aborted while a caller waits for the queue: then every write is tried once. */
-  #patience = new AbortController();
+  #retries = new AbortController();
 
   constructor(options: EventRecorderOptions) {
     this.#options = options;
@@ -128,9 +128,9 @@ export class EventRecorder {
   /** Resolves when everything told so far was tried once, the counts of series included. */
   async flushed(): Promise<void> {
     for (const series of this.#series.values()) this.#write(series);
-    this.#patience.abort();
+    this.#retries.abort();
     while (this.#running !== undefined) await this.#running;
-    this.#patience = new AbortController();
+    this.#retries = new AbortController();
   }
 
   /** No more timers; what is still queued is given up. */
@@ -138,7 +138,7 @@ export class EventRecorder {
     this.#cancelSweep?.();
     this.#cancelSweep = undefined;
     this.#pending.length = 0;
-    this.#patience.abort();
+    this.#retries.abort();
   }
 
   #continue(series: Series, nowMs: number): void {
@@ -278,7 +278,7 @@ export class EventRecorder {
         await write();
         return;
       } catch (cause) {
-        const { signal } = this.#patience;
+        const { signal } = this.#retries;
         if (!isPassing(cause) || signal.aborted || tries + 1 >= TRIES_MAX) throw cause;
         await sleep(timers, backoffMs(RETRY, tries, rng), signal);
       }

@@ -1,5 +1,5 @@
 // Runs controllers: one transport, one set of caches, one lease, one health port. Standbys keep
-// their caches warm. A stop closes the intake, lets passes end, gives the lease back, and only then
+// their caches warm. A stop closes the queues, lets passes end, gives the lease back, and only then
 // ends the watches.
 
 import { assert, errorMessage } from "#api/base/index.ts";

@@ -6,7 +6,7 @@ import { testsOf } from "../killer.ts";
 
 const CLIENT = "workloads/rawstor/volume";
 const inSimulation = testsOf("test/simulation/volume/simulation.test.ts");
-const inTurns = testsOf("workloads/ost/volumes/turns.test.ts");
+const inGrants = testsOf("workloads/ost/volumes/write-grants.test.ts");
 const lossy = inSimulation(
   "does not go on with a copy that lost answered writes while the other one is cut off",
 );
@@ -102,19 +102,19 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
   {
     id: "late-writes-land",
     breaks: "a write of a broken connection lands on top of a later one",
-    file: "workloads/ost/volumes/turns.ts",
+    file: "workloads/ost/volumes/write-grants.ts",
     find: "if (!this.#isOver) return this.#running.run(change);",
     replace: "if (this.#running !== undefined) return this.#running.run(change);",
     killers: [
-      inTurns("a new connection waits for the changes of the old one, which makes no more"),
+      inGrants("a new connection waits for the changes of the old one, which makes no more"),
     ],
   },
   {
     id: "old-changes-not-awaited",
     breaks: "a write that is under way on a closed connection lands after later ones",
-    file: "workloads/ost/volumes/turns.ts",
+    file: "workloads/ost/volumes/write-grants.ts",
     find: "    await this.#running.ended();\n",
     replace: "",
-    killers: [inTurns("a closed connection is waited for, too")],
+    killers: [inGrants("a closed connection is waited for, too")],
   },
 ];

@@ -92,7 +92,7 @@ export class VolumeWorld {
         holder,
         node,
         isBackground: false,
-        patienceMs: 3_000,
+        retryForMs: 3_000,
         timeoutMs: TIMEOUT_MS,
         rebuildBytesPerSecond: 100_000_000,
       });

@@ -13,8 +13,8 @@ export type BackupClient = GrpcClient<typeof Backup>;
 
 /** One short call. */
 export const CALL = { timeoutMs: 30_000 };
-/** So long it is tried again without any success. */
-const PATIENCE_MS = 120_000;
+/** How long a call is retried without any success. */
+const RETRY_FOR_MS = 120_000;
 const PAUSE_MS = 500;
 
 /** See the top of the file. */
@@ -80,7 +80,7 @@ export class Members {
     addresses: () => readonly string[],
     run: (client: BackupClient, address: string) => Promise<T>,
   ): Promise<T> {
-    const endMs = performance.now() + PATIENCE_MS;
+    const endMs = performance.now() + RETRY_FOR_MS;
     for (;;) {
       let last: GrpcFailure | undefined;
       for (const address of addresses()) {

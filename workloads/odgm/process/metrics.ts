@@ -5,7 +5,7 @@ import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { Verdict } from "#workloads/core/events/index.ts";
 import { statusName } from "#workloads/platform/index.ts";
 import type { Count } from "#workloads/platform/metrics/index.ts";
-import { Counts, Kept } from "#workloads/platform/metrics/index.ts";
+import { Counts, LazyMap } from "#workloads/platform/metrics/index.ts";
 
 import type { EventObserver } from "../events/dispatcher.ts";
 import type { GroupObserver } from "../raft/ports.ts";
@@ -43,7 +43,7 @@ const SECONDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5
 export class OdgmMetrics implements CommitObserver, GroupObserver, EventObserver {
   readonly registry = new Registry();
   /** By method and code. */
-  readonly #calls: Kept<Method, Kept<number, Count>>;
+  readonly #calls: LazyMap<Method, LazyMap<number, Count>>;
   readonly #commitSeconds: Histogram;
   readonly #commitWrites: Counter;
   readonly #invocationSeconds: Histogram<"function" | "code">;
@@ -83,14 +83,8 @@ export class OdgmMetrics implements CommitObserver, GroupObserver, EventObserver
     });
     const counter = (name: string, help: string): Counter => new Counter({ name, help, registers });
     this.#proposals = counter("odgm_raft_proposals_total", "Commands proposed to Raft groups");
-    this.#entries = counter(
-      "odgm_raft_entries_total",
-      "Log entries with proposed commands",
-    );
-    this.#proposedBytes = counter(
-      "odgm_raft_proposed_bytes_total",
-      "Bytes of proposed commands",
-    );
+    this.#entries = counter("odgm_raft_entries_total", "Log entries with proposed commands");
+    this.#proposedBytes = counter("odgm_raft_proposed_bytes_total", "Bytes of proposed commands");
     this.#leaderChanges = counter(
       "odgm_raft_leader_changes_total",
       "Leader changes seen by replicas of this member",
@@ -257,15 +251,15 @@ export class OdgmMetrics implements CommitObserver, GroupObserver, EventObserver
   }
 }
 
-function callsOf(registry: Registry): Kept<Method, Kept<number, Count>> {
+function callsOf(registry: Registry): LazyMap<Method, LazyMap<number, Count>> {
   const calls = new Counts({
     name: "odgm_calls_total",
     help: "Calls of the data plane by method and gRPC code",
     labelNames: ["method", "code"],
     registers: [registry],
   });
-  return new Kept((number) => {
+  return new LazyMap((number) => {
     const method = METHOD_NAMES.get(number) ?? "UNKNOWN";
-    return new Kept((code) => calls.of({ method, code: statusName(code) }));
+    return new LazyMap((code) => calls.of({ method, code: statusName(code) }));
   });
 }

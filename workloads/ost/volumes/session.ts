@@ -29,7 +29,7 @@ import type { Answer } from "./commands.ts";
 import { serveVolume } from "./commands.ts";
 import { FencedError } from "./gate.ts";
 import type { KeyRing } from "./keys.ts";
-import type { Turn, Turns } from "./turns.ts";
+import type { WriteGrant, WriteGrants } from "./write-grants.ts";
 
 /** A connection and what serves it. */
 export interface VolumeSessionOptions {
@@ -37,7 +37,7 @@ export interface VolumeSessionOptions {
   readonly store: OstStore;
   readonly buffers: BufferPool;
   readonly keys: KeyRing;
-  readonly turns: Turns;
+  readonly grants: WriteGrants;
   readonly metrics: OstMetrics;
   readonly logger: Logger;
   /** Called after every answer. */
@@ -51,7 +51,7 @@ const empty = new Uint8Array(0);
 type Stage =
   | { readonly kind: "greeting" }
   | { readonly kind: "proving"; readonly hello: HelloBody; readonly nonce: string }
-  | { readonly kind: "open"; readonly hello: HelloBody; readonly turn: Turn };
+  | { readonly kind: "open"; readonly hello: HelloBody; readonly grant: WriteGrant };
 
 /** Commands that a late repetition would do harm with. */
 const CHANGES: ReadonlySet<VolumeCommand> = new Set(["write", "discard", "fill", "clean"]);
@@ -136,7 +136,7 @@ export class VolumeSession {
     if (stage.kind === "open") {
       const serve = (): Answer | Promise<Answer> =>
         serveVolume(this.#options.store.volumes, stage.hello, request);
-      return CHANGES.has(request.command) ? stage.turn.run(serve) : serve();
+      return CHANGES.has(request.command) ? stage.grant.run(serve) : serve();
     }
     if (request.command === "hello" && stage.kind === "greeting") return this.#greet(request);
     if (request.command === "auth" && stage.kind === "proving") return this.#prove(request, stage);
@@ -165,11 +165,11 @@ export class VolumeSession {
       if (typeof proof !== "string" || !isSameProof(proof, volumeProof(key, "client", nonces))) {
         continue;
       }
-      const { socket, turns } = this.#options;
+      const { socket, grants } = this.#options;
       const client = `${hello.volume} ${hello.client}`;
-      const turn = await turns.begin(client);
-      this.#stage = { kind: "open", hello, turn };
-      const end = (): void => void turns.end(client, turn);
+      const grant = await grants.begin(client);
+      this.#stage = { kind: "open", hello, grant };
+      const end = (): void => void grants.end(client, grant);
       if (socket.destroyed) end();
       else socket.once("close", end);
       return { result: 0, payload: encodeBody({ proof: volumeProof(key, "target", nonces) }) };

@@ -2,7 +2,7 @@
 // took.
 import type { Registry } from "prom-client";
 
-import { Kept } from "./kept.ts";
+import { LazyMap } from "./lazy-map.ts";
 import type { Count, Labels, Timing } from "./series.ts";
 import { Counts, Timings } from "./series.ts";
 
@@ -40,16 +40,16 @@ export class Endings {
   /** What has these labels; asked for once, and kept. */
   of(labels: Labels): Ending {
     const count = (how: number): Count => this.#counts.of({ ...labels, [this.#how]: how });
-    return new Ending(new Kept(count), this.#seconds.of(labels));
+    return new Ending(new LazyMap(count), this.#seconds.of(labels));
   }
 }
 
 /** All that has the same labels but for how it ended. */
 export class Ending {
-  readonly #counts: Kept<number, Count>;
+  readonly #counts: LazyMap<number, Count>;
   readonly #seconds: Timing;
 
-  constructor(counts: Kept<number, Count>, seconds: Timing) {
+  constructor(counts: LazyMap<number, Count>, seconds: Timing) {
     this.#counts = counts;
     this.#seconds = seconds;
   }

@@ -1,6 +1,6 @@
 // Public face of metrics that are cheap to count.
 export { Endings } from "./endings.ts";
 export type { Ending } from "./endings.ts";
-export { Kept } from "./kept.ts";
+export { LazyMap } from "./lazy-map.ts";
 export { addMeasured, Counts, Timing } from "./series.ts";
 export type { Count, Line } from "./series.ts";

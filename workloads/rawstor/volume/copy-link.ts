@@ -47,7 +47,7 @@ export interface CopyLinkOptions {
   readonly connect: Connect;
   readonly time: VolumeTime;
   /** How long a target that does not answer is asked again. */
-  readonly patienceMs: number;
+  readonly retryForMs: number;
 }
 
 const DELAY_MIN_MS = 20;
@@ -187,8 +187,8 @@ export class CopyLink {
   }
 
   async #repeat<T>(run: () => Promise<T>): Promise<T> {
-    const { time, patienceMs, target } = this.#options;
-    const untilMs = time.nowMs() + patienceMs;
+    const { time, retryForMs, target } = this.#options;
+    const untilMs = time.nowMs() + retryForMs;
     for (let delayMs = DELAY_MIN_MS; ; delayMs = Math.min(DELAY_MAX_MS, delayMs * 2)) {
       if (this.#isClosed) throw new CopyError("gone", target, "the volume is closed");
       try {

@@ -22,7 +22,7 @@ export interface MembershipOptions {
   /** Only to repair copies; yields to a client. */
   readonly isBackground: boolean;
   /** How long a target that does not answer is asked before the volume goes on without it. */
-  readonly patienceMs: number;
+  readonly retryForMs: number;
 }
 
 /** What targets store with an epoch, so that maps can be made again from them alone. */
@@ -89,8 +89,8 @@ export class Membership {
   linkTo({ target, address }: Pick<MapCopy, "target" | "address">): CopyLink {
     const known = this.links.get(target);
     if (known !== undefined) return known;
-    const { connect, time, volume, patienceMs, holder: client } = this.options;
-    const link = new CopyLink({ target, address, volume, client, connect, time, patienceMs });
+    const { connect, time, volume, retryForMs, holder: client } = this.options;
+    const link = new CopyLink({ target, address, volume, client, connect, time, retryForMs });
     this.links.set(target, link);
     return link;
   }

@@ -44,7 +44,7 @@ export const systemTime: VolumeTime = {
 };
 
 /** How long a target that does not answer is asked before the volume goes on without it. */
-export const PATIENCE_MS = 5_000;
+export const RETRY_FOR_MS = 5_000;
 const TIMEOUTS = { connectMs: 2_000, requestMs: 5_000 };
 
 /**
@@ -72,7 +72,7 @@ export async function openVolume(options: OpenVolumeOptions): Promise<BlockDevic
       holder,
       node,
       isBackground: false,
-      patienceMs: PATIENCE_MS,
+      retryForMs: RETRY_FOR_MS,
       timeoutMs,
       rebuildBytesPerSecond: options.rebuildBytesPerSecond ?? 100_000_000,
     });

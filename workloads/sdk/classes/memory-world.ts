@@ -35,7 +35,7 @@ export class TestWorld implements World {
   readonly #later = new Map<string, { readonly atMs: number; readonly call: TargetCall }>();
   #nowMs = 0;
   /** The end of the last call in each line. */
-  readonly #turns = new Map<string, Promise<unknown>>();
+  readonly #lastCalls = new Map<string, Promise<unknown>>();
 
   constructor(classes: Readonly<Record<string, ObjectClass>>) {
     for (const [name, target] of Object.entries(classes)) {
@@ -114,15 +114,15 @@ export class TestWorld implements World {
     if (held?.has(key) === true) throw new Error(`${key} is in a call that waits for this one`);
     // Calls from outside run one at a time, so that none waits for what another one holds.
     const line = held === undefined ? "" : key;
-    const before = this.#turns.get(line) ?? Promise.resolve();
-    const turn = before.then(() => {
+    const before = this.#lastCalls.get(line) ?? Promise.resolve();
+    const call = before.then(() => {
       return holding.run(new Set([...(held ?? []), key]), () => this.#call(ref, method, payload));
     });
-    this.#turns.set(
+    this.#lastCalls.set(
       line,
-      turn.catch(() => undefined),
+      call.catch(() => undefined),
     );
-    return await turn;
+    return await call;
   }
 
   log(level: LogLevel, message: string, ref: ObjectRef): void {

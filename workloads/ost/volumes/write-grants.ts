@@ -5,23 +5,23 @@ import { OstError } from "../errors.ts";
 import { Running } from "./running.ts";
 
 /** The right of one connection to make changes. */
-export class Turn {
+export class WriteGrant {
   readonly #before: Promise<void> | undefined;
   readonly #running = new Running();
   #isOver = false;
 
-  /** `before`: the end of the turn before. */
+  /** `before`: the end of the grant before. */
   constructor(before?: Promise<void>) {
     this.#before = before;
   }
 
-  /** Makes a change. Throws OST_DENIED once the turn is over. */
+  /** Makes a change. Throws OST_DENIED once the grant is over. */
   run<T>(change: () => T | Promise<T>): T | Promise<T> {
     if (!this.#isOver) return this.#running.run(change);
     throw new OstError("OST_DENIED", "the client has a newer connection");
   }
 
-  /** No change of this turn or one before it is under way when it resolves, or will ever be. */
+  /** No change of this grant or one before it is under way when it resolves, or will ever be. */
   async end(): Promise<void> {
     this.#isOver = true;
     await this.#before;
@@ -29,22 +29,22 @@ export class Turn {
   }
 }
 
-/** The turns of all clients of a target. */
-export class Turns {
-  readonly #newest = new Map<string, Turn>();
+/** The grants of all clients of a target. */
+export class WriteGrants {
+  readonly #newest = new Map<string, WriteGrant>();
 
-  /** Begins a turn once the one before of the same client has ended. */
-  async begin(client: string): Promise<Turn> {
+  /** Begins a grant once the one before of the same client has ended. */
+  async begin(client: string): Promise<WriteGrant> {
     const before = this.#newest.get(client)?.end();
-    const turn = new Turn(before);
-    this.#newest.set(client, turn);
+    const grant = new WriteGrant(before);
+    this.#newest.set(client, grant);
     await before;
-    return turn;
+    return grant;
   }
 
   /** The connection is closed. */
-  async end(client: string, turn: Turn): Promise<void> {
-    await turn.end();
-    if (this.#newest.get(client) === turn) this.#newest.delete(client);
+  async end(client: string, grant: WriteGrant): Promise<void> {
+    await grant.end();
+    if (this.#newest.get(client) === grant) this.#newest.delete(client);
   }
 }

@@ -1,7 +1,7 @@
 // Values that are made once for each key.
 
 /** See the head of the file. Keys must be bounded in number. */
-export class Kept<Key, Value> {
+export class LazyMap<Key, Value> {
   readonly #values = new Map<Key, Value>();
   readonly #make: (key: Key) => Value;
 

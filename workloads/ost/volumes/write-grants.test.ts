@@ -1,18 +1,18 @@
 // Late writes of a connection that its client has replaced.
 import { expect, it } from "@jest/globals";
 
-import { Turns } from "./turns.ts";
+import { WriteGrants } from "./write-grants.ts";
 
 it("a new connection waits for the changes of the old one, which makes no more", async () => {
-  const turns = new Turns();
+  const grants = new WriteGrants();
   const log: string[] = [];
-  const old = await turns.begin("a");
+  const old = await grants.begin("a");
   let finish = (): void => undefined;
   const write = old.run(() => new Promise<void>((resolve) => (finish = resolve)));
-  const other = await turns.begin("b");
+  const other = await grants.begin("b");
   await other.run(() => log.push("another client is not held up"));
-  const second = turns.begin("a").then(() => log.push("second"));
-  const third = turns.begin("a").then(() => log.push("third"));
+  const second = grants.begin("a").then(() => log.push("second"));
+  const third = grants.begin("a").then(() => log.push("third"));
   await Promise.resolve();
   expect(() => old.run(() => log.push("late"))).toThrow("the client has a newer connection");
   log.push("write ends");
@@ -22,13 +22,13 @@ it("a new connection waits for the changes of the old one, which makes no more",
 });
 
 it("a closed connection is waited for, too", async () => {
-  const turns = new Turns();
+  const grants = new WriteGrants();
   const log: string[] = [];
-  const old = await turns.begin("a");
+  const old = await grants.begin("a");
   let finish = (): void => undefined;
   const write = old.run(() => new Promise<void>((resolve) => (finish = resolve)));
-  const closed = turns.end("a", old);
-  const next = turns.begin("a").then(() => log.push("next"));
+  const closed = grants.end("a", old);
+  const next = grants.begin("a").then(() => log.push("next"));
   await new Promise((resolve) => setImmediate(resolve));
   log.push("write ends");
   finish();
