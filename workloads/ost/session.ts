@@ -28,6 +28,7 @@ import { corkTurn } from "#workloads/platform/sockets/index.ts";
 import type { BufferPool } from "./buffers.ts";
 import { endSoon, OUTPUT_BYTES_MAX } from "./leaving.ts";
 import type { OstMetrics } from "./metrics.ts";
+import { StallWatch } from "./stall-watch.ts";
 import type { OstStore } from "./store.ts";
 
 /** A connection and what serves it. */
@@ -54,13 +55,14 @@ export class Session {
   readonly #options: SessionOptions;
   readonly #decoder: RequestDecoder;
   readonly #state: ServerState;
+  readonly #stall: StallWatch;
   #running = 0;
   #congested = false;
-  #silentChecks = 0;
   #ending = false;
 
   constructor(options: SessionOptions) {
     this.#options = options;
+    this.#stall = new StallWatch(options.socket, options.logger);
     this.#decoder = new RequestDecoder((lengthBytes) => options.buffers.take(lengthBytes));
     this.#state = startServerSession(options.limits, xxh3);
     options.socket.on("drain", () => {
@@ -85,7 +87,7 @@ export class Session {
     if (this.#ending) return;
     const { frames, reject } = this.#decoder.push(chunk);
     for (const request of frames) this.#step({ kind: "request", request });
-    this.#silentChecks = 0;
+    this.#stall.heard();
     if (reject !== undefined) this.#refuse(reject);
   }
 
@@ -102,17 +104,9 @@ export class Session {
     socket.destroy();
   }
 
-  /**
-   * Called now and then; cuts the connection if its peer sent a part of a request and then nothing
-   * for `checksMax` calls. Calls are counted and not time, so that a busy loop harms no client.
-   */
+  /** Called periodically; see {@link StallWatch.check}. */
   cutIfStalled(checksMax: number): void {
-    const { socket, logger } = this.#options;
-    if (!this.#decoder.isWithinFrame || socket.isPaused()) this.#silentChecks = 0;
-    else this.#silentChecks += 1;
-    if (this.#silentChecks <= checksMax) return;
-    logger.warn("a client sent a part of a request and stalled; its connection is closed");
-    socket.destroy();
+    this.#stall.check(this.#decoder.isWithinFrame, checksMax);
   }
 
   #step(input: ServerInput): void {

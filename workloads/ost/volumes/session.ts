@@ -23,6 +23,7 @@ import type { BufferPool } from "../buffers.ts";
 import { OstError, resultOf } from "../errors.ts";
 import { endSoon, OUTPUT_BYTES_MAX } from "../leaving.ts";
 import type { OstMetrics } from "../metrics.ts";
+import { StallWatch } from "../stall-watch.ts";
 import { giveBack } from "../session.ts";
 import type { OstStore } from "../store.ts";
 import type { Answer } from "./commands.ts";
@@ -61,13 +62,14 @@ export class VolumeSession {
   readonly #options: VolumeSessionOptions;
   readonly #decoder: VolumeRequestDecoder;
   #stage: Stage = { kind: "greeting" };
+  readonly #stall: StallWatch;
   #running = 0;
   #runningBytes = 0;
-  #silentChecks = 0;
   #ending = false;
 
   constructor(options: VolumeSessionOptions) {
     this.#options = options;
+    this.#stall = new StallWatch(options.socket, options.logger);
     this.#decoder = new VolumeRequestDecoder((lengthBytes) => options.buffers.take(lengthBytes));
     options.socket.on("drain", () => {
       this.#readOrWait();
@@ -77,7 +79,7 @@ export class VolumeSession {
   /** Takes what the peer has sent. */
   receive(chunk: Buffer): void {
     if (this.#ending) return;
-    this.#silentChecks = 0;
+    this.#stall.heard();
     const { frames, reject } = this.#decoder.push(chunk);
     for (const request of frames) this.#start(request);
     if (reject !== undefined) {
@@ -94,14 +96,9 @@ export class VolumeSession {
     this.#endIfIdle();
   }
 
-  /** As that of the published protocol's session. */
+  /** Called periodically; see {@link StallWatch.check}. */
   cutIfStalled(checksMax: number): void {
-    const { socket, logger } = this.#options;
-    if (!this.#decoder.isWithinFrame || socket.isPaused()) this.#silentChecks = 0;
-    else this.#silentChecks += 1;
-    if (this.#silentChecks <= checksMax) return;
-    logger.warn("a client sent a part of a request and stalled; its connection is closed");
-    socket.destroy();
+    this.#stall.check(this.#decoder.isWithinFrame, checksMax);
   }
 
   #start(request: VolumeRequest): void {
