@@ -297,6 +297,7 @@ describe("words", () => {
     ["a text in two parts", "cli/a.ts", 'say(`${name}. ` + "What is gone " + "stays gone");'],
     ["a log", "workloads/a.ts", 'log.warn("some dropped; what came late is lost");'],
     ["a description", "api/oaas/v1alpha1/a.ts", "/** Who may call it. */\nconst a = 1;"],
+    ["a shared description", "api/meta/kube-types.ts", "/** What is seen. */\nconst a = 1;"],
     [
       "the message of a rule",
       "api/oaas/v1alpha1/a.ts",

@@ -10,7 +10,7 @@ const FIRST = /(?:^|[.;!]\s+)((?:who|what)\b[^.?!]*)(?:[.?!]|$)/gi;
 const MESSAGE = "name the subject of the sentence";
 
 /** Kinds whose doc comments become the descriptions of `kubectl explain`. */
-const KINDS = /^api\/(oaas|rawstor)\/v1alpha1\/(?!.*\.(funcs|test)\.ts$)/;
+const KINDS = /^api\/(meta\/kube-types\.ts$|(oaas|rawstor)\/v1alpha1\/(?!.*\.(funcs|test)\.ts$))/;
 const PRODUCTION = /^(api|cli|controllers|operators|workloads)\//;
 
 /** Sentences of user texts whose subject is "who", "what", "whoever", "somebody" or "nobody". */

@@ -1,7 +1,7 @@
 import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 
 /**
- * A table that somebody keeps backed up.
+ * A table that is backed up regularly.
  *
  * @crd {group: "example.com", version: "v1", plural: "backups", singular: "backup", scope: "Namespaced", shortNames: ["bk"]}
  * @printcolumns [{name: "Table", jsonPath: ".spec.table"}, {name: "Ready", condition: "Ready"}]
@@ -34,7 +34,7 @@ export interface BackupSpec {
   readonly copies?: number;
   /** Where to. */
   readonly to: Destination;
-  /** Whom to tell. @maxItems 8 @x-kubernetes-list-type set */
+  /** Recipients of notifications. @maxItems 8 @x-kubernetes-list-type set */
   readonly tell?: readonly Address[];
 }
 

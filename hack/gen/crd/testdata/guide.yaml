@@ -19,7 +19,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: A table that somebody keeps backed up.
+          description: A table that is backed up regularly.
           required:
             - spec
           properties:
@@ -46,7 +46,7 @@ spec:
                   minLength: 1
                   maxLength: 63
                 tell:
-                  description: Whom to tell.
+                  description: Recipients of notifications.
                   type: array
                   items:
                     type: string
