@@ -37,7 +37,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: The class, its functions, the shape of its data, what it shall reach.
+              description: The class, its functions, the layout of its data, and its goals.
               type: object
               properties:
                 addons:
@@ -58,7 +58,7 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?\.[A-Za-z_][A-Za-z0-9_-]*$
                   maxLength: 192
                 collection:
-                  description: Shape of the data.
+                  description: Partitions, replicas and storage of the data.
                   type: object
                   properties:
                     assignments:
@@ -171,7 +171,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     partitioning:
-                      description: How objects find their partition. Cannot be changed. Default Hashed.
+                      description: How objects are assigned to partitions. Cannot be changed. Default Hashed.
                       type: string
                       enum:
                         - Hashed
@@ -183,7 +183,7 @@ spec:
                       minimum: 1
                       maximum: 4096
                     placement:
-                      description: On which nodes the data pods run.
+                      description: Nodes on which the data pods may run.
                       type: object
                       properties:
                         nodeSelector:
@@ -203,7 +203,7 @@ spec:
                             - Hard
                             - Soft
                         spreadBy:
-                          description: Label of nodes whose values tell failure domains apart. Default kubernetes.io/hostname.
+                          description: Node label that identifies failure domains. Default kubernetes.io/hostname.
                           type: string
                           minLength: 1
                           maxLength: 317
@@ -250,8 +250,8 @@ spec:
                       minimum: 1
                       maximum: 9
                     shardType:
-                      description: "How replicas agree. Basic: one replica. Mst: merging replicas. Raft: one log. Cannot
-                        be changed. Default Basic."
+                      description: "Replication protocol. Basic: one replica. Mst: merging replicas. Raft: a replicated
+                        log. Cannot be changed. Default Basic."
                       type: string
                       enum:
                         - Basic
@@ -267,15 +267,15 @@ spec:
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           maxLength: 253
                         provider:
-                          description: "Volume: a claim per data pod. Memory: a data pod begins empty whenever it is made;
-                            only with persistent false. Default Volume."
+                          description: "Volume: one claim per data pod. Memory: a recreated data pod starts empty; needs
+                            persistent false. Default Volume."
                           type: string
                           enum:
                             - Volume
                             - Memory
                         size:
-                          description: "Volume: size of the claim of each data pod; may grow. Memory: how much of it each may
-                            fill; may change, which makes the pods anew. Default 1Gi."
+                          description: "Volume: size of each data pod's claim; can only grow. Memory: limit per data pod; a
+                            change recreates the pods. Default 1Gi."
                           anyOf:
                             - type: integer
                             - type: string
@@ -287,7 +287,7 @@ spec:
                   type: object
                   properties:
                     budget:
-                      description: Most that all pods together may request, over all environments.
+                      description: Maximum total resource requests of all pods, over all environments.
                       type: object
                       properties:
                         cpu:
@@ -315,7 +315,7 @@ spec:
                           pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                           maxLength: 32
                     hardLatencyMs:
-                      description: Calls that take longer are ended.
+                      description: Calls that take longer are aborted.
                       type: integer
                       format: int32
                       minimum: 0
@@ -338,13 +338,13 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                     maxReplicas:
-                      description: Most pods of one function in one environment, and most replicas of data.
+                      description: Maximum pods of one function in one environment, and maximum replicas of data.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 1000
                 deletionPolicy:
-                  description: Fate of the data when this object is deleted. Default Retain.
+                  description: Whether the data is kept when this object is deleted. Default Retain.
                   type: string
                   enum:
                     - Retain
@@ -360,7 +360,7 @@ spec:
                   maxItems: 64
                   x-kubernetes-list-type: set
                 enforcement:
-                  description: Whether measured gaps are acted upon.
+                  description: Whether the operator acts on missed goals.
                   type: object
                   properties:
                     cooldownSeconds:
@@ -429,7 +429,7 @@ spec:
                         type: object
                         properties:
                           hardLatencyMs:
-                            description: Calls that take longer are ended.
+                            description: Calls that take longer are aborted.
                             type: integer
                             format: int32
                             minimum: 0
@@ -442,7 +442,7 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                       description:
-                        description: For people.
+                        description: Free text; not interpreted.
                         type: string
                         maxLength: 1024
                       immutable:
@@ -488,7 +488,7 @@ spec:
                                   x-kubernetes-list-map-keys:
                                     - name
                                 dependsOn:
-                                  description: Steps that must have ended before.
+                                  description: Steps that must finish first.
                                   type: array
                                   items:
                                     description: A DNS label (RFC 1123).
@@ -514,26 +514,26 @@ spec:
                                   type: object
                                   properties:
                                     backoffMs:
-                                      description: Wait before the second try; doubles, with jitter. Default 100.
+                                      description: Delay before the first retry; doubles each time, with jitter. Default 100.
                                       type: integer
                                       format: int32
                                       minimum: 0
                                       maximum: 600000
                                     maxAttempts:
-                                      description: Tries in all. Default 1.
+                                      description: Total number of attempts. Default 1.
                                       type: integer
                                       format: int32
                                       minimum: 1
                                       maximum: 100
                                 target:
-                                  description: "The object it is called on: a JSONPath template that gives an id, or
-                                    \"Class/partition/id\" for one of another class, \"$.self\" for
-                                    the macro's own. Default: a call of the macro's class without an
-                                    object; \"Class/partition\" is one of another class."
+                                  description: "The object to call, as a JSONPath template that yields an id, \"Class/partition/id\"
+                                    for another class, or \"$.self\" for the macro's own object.
+                                    \"Class/partition\" calls another class without an object.
+                                    Default: the macro's class without an object."
                                   type: string
                                   maxLength: 1024
                                 timeoutMs:
-                                  description: "Time for the step. Default: the called function's."
+                                  description: "Timeout of the step. Default: that of the called function."
                                   type: integer
                                   format: int32
                                   minimum: 1
@@ -568,9 +568,9 @@ spec:
                             type: object
                             properties:
                               configMapKeyRef:
-                                description: "Where the module is instead: a ConfigMap in the same namespace, with the label
-                                  oaas.io/class-source. A change of it rolls out like one of
-                                  `source`."
+                                description: "Alternative to `source`: a ConfigMap in the same namespace, with the label
+                                  oaas.io/class-source. A change of the ConfigMap is rolled out like
+                                  a change of `source`."
                                 type: object
                                 properties:
                                   key:
@@ -696,7 +696,7 @@ spec:
                                       required:
                                         - name
                                     prefix:
-                                      description: Put before each key.
+                                      description: Prefix for each variable name.
                                       type: string
                                       pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
                                       maxLength: 128
@@ -725,7 +725,7 @@ spec:
                                 type: object
                                 properties:
                                   limits:
-                                    description: What the kernel or the device plugin enforces, by resource name.
+                                    description: Maximum amounts, by resource name.
                                     type: object
                                     additionalProperties:
                                       description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -737,7 +737,7 @@ spec:
                                       maxLength: 32
                                     maxProperties: 8
                                   requests:
-                                    description: What the scheduler reserves, by resource name.
+                                    description: Amounts that the scheduler reserves, by resource name.
                                     type: object
                                     additionalProperties:
                                       description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -785,7 +785,7 @@ spec:
                                           enum:
                                             - Memory
                                         sizeLimit:
-                                          description: Most that may be in it.
+                                          description: Maximum size of the contents.
                                           anyOf:
                                             - type: integer
                                             - type: string
@@ -978,7 +978,7 @@ spec:
                                       required:
                                         - name
                                     prefix:
-                                      description: Put before each key.
+                                      description: Prefix for each variable name.
                                       type: string
                                       pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
                                       maxLength: 128
@@ -1018,7 +1018,7 @@ spec:
                                 description: Secrets with registry credentials.
                                 type: array
                                 items:
-                                  description: Names an object of a kind that the field's name tells.
+                                  description: Reference to an object by name; the field determines its kind.
                                   type: object
                                   properties:
                                     name:
@@ -1040,8 +1040,7 @@ spec:
                                 minimum: 1
                                 maximum: 65535
                               probes:
-                                description: "How the kubelet judges the container. Default: gRPC health or a TCP connect on
-                                  `port`."
+                                description: "Health checks of the container. Default: gRPC health or a TCP connect on `port`."
                                 type: object
                                 properties:
                                   liveness:
@@ -1049,7 +1048,7 @@ spec:
                                     type: object
                                     properties:
                                       exec:
-                                        description: A command that ends with 0.
+                                        description: A command that must exit with 0.
                                         type: object
                                         properties:
                                           command:
@@ -1065,7 +1064,7 @@ spec:
                                         required:
                                           - command
                                       failureThreshold:
-                                        description: Failures in a row that make it bad. Default 3.
+                                        description: Consecutive failures after which the probe fails. Default 3.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1111,7 +1110,7 @@ spec:
                                         minimum: 1
                                         maximum: 2147483647
                                       successThreshold:
-                                        description: Successes in a row that make it well again. Default 1.
+                                        description: Consecutive successes after which the probe passes again. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1127,7 +1126,7 @@ spec:
                                             minimum: 1
                                             maximum: 65535
                                       timeoutSeconds:
-                                        description: Time for one probe. Default 1.
+                                        description: Timeout of one probe. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1136,11 +1135,11 @@ spec:
                                       - rule: "[has(self.grpc), has(self.httpGet), has(self.tcpSocket), has(self.exec)].exists_one(x, x)"
                                         message: set exactly one of grpc, httpGet, tcpSocket, exec
                                   readiness:
-                                    description: Whether calls may go there.
+                                    description: Whether the container can receive calls.
                                     type: object
                                     properties:
                                       exec:
-                                        description: A command that ends with 0.
+                                        description: A command that must exit with 0.
                                         type: object
                                         properties:
                                           command:
@@ -1156,7 +1155,7 @@ spec:
                                         required:
                                           - command
                                       failureThreshold:
-                                        description: Failures in a row that make it bad. Default 3.
+                                        description: Consecutive failures after which the probe fails. Default 3.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1202,7 +1201,7 @@ spec:
                                         minimum: 1
                                         maximum: 2147483647
                                       successThreshold:
-                                        description: Successes in a row that make it well again. Default 1.
+                                        description: Consecutive successes after which the probe passes again. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1218,7 +1217,7 @@ spec:
                                             minimum: 1
                                             maximum: 65535
                                       timeoutSeconds:
-                                        description: Time for one probe. Default 1.
+                                        description: Timeout of one probe. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1231,7 +1230,7 @@ spec:
                                     type: object
                                     properties:
                                       exec:
-                                        description: A command that ends with 0.
+                                        description: A command that must exit with 0.
                                         type: object
                                         properties:
                                           command:
@@ -1247,7 +1246,7 @@ spec:
                                         required:
                                           - command
                                       failureThreshold:
-                                        description: Failures in a row that make it bad. Default 3.
+                                        description: Consecutive failures after which the probe fails. Default 3.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1293,7 +1292,7 @@ spec:
                                         minimum: 1
                                         maximum: 2147483647
                                       successThreshold:
-                                        description: Successes in a row that make it well again. Default 1.
+                                        description: Consecutive successes after which the probe passes again. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1309,7 +1308,7 @@ spec:
                                             minimum: 1
                                             maximum: 65535
                                       timeoutSeconds:
-                                        description: Time for one probe. Default 1.
+                                        description: Timeout of one probe. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1329,7 +1328,7 @@ spec:
                                 type: object
                                 properties:
                                   limits:
-                                    description: What the kernel or the device plugin enforces, by resource name.
+                                    description: Maximum amounts, by resource name.
                                     type: object
                                     additionalProperties:
                                       description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -1341,7 +1340,7 @@ spec:
                                       maxLength: 32
                                     maxProperties: 8
                                   requests:
-                                    description: What the scheduler reserves, by resource name.
+                                    description: Amounts that the scheduler reserves, by resource name.
                                     type: object
                                     additionalProperties:
                                       description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -1426,7 +1425,7 @@ spec:
                                           enum:
                                             - Memory
                                         sizeLimit:
-                                          description: Most that may be in it.
+                                          description: Maximum size of the contents.
                                           anyOf:
                                             - type: integer
                                             - type: string
@@ -1624,7 +1623,7 @@ spec:
                                       required:
                                         - name
                                     prefix:
-                                      description: Put before each key.
+                                      description: Prefix for each variable name.
                                       type: string
                                       pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
                                       maxLength: 128
@@ -1664,7 +1663,7 @@ spec:
                                 description: Secrets with registry credentials.
                                 type: array
                                 items:
-                                  description: Names an object of a kind that the field's name tells.
+                                  description: Reference to an object by name; the field determines its kind.
                                   type: object
                                   properties:
                                     name:
@@ -1698,8 +1697,7 @@ spec:
                                 minimum: 1
                                 maximum: 65535
                               probes:
-                                description: "How the kubelet judges the container. Default: gRPC health or a TCP connect on
-                                  `port`."
+                                description: "Health checks of the container. Default: gRPC health or a TCP connect on `port`."
                                 type: object
                                 properties:
                                   liveness:
@@ -1707,7 +1705,7 @@ spec:
                                     type: object
                                     properties:
                                       exec:
-                                        description: A command that ends with 0.
+                                        description: A command that must exit with 0.
                                         type: object
                                         properties:
                                           command:
@@ -1723,7 +1721,7 @@ spec:
                                         required:
                                           - command
                                       failureThreshold:
-                                        description: Failures in a row that make it bad. Default 3.
+                                        description: Consecutive failures after which the probe fails. Default 3.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1769,7 +1767,7 @@ spec:
                                         minimum: 1
                                         maximum: 2147483647
                                       successThreshold:
-                                        description: Successes in a row that make it well again. Default 1.
+                                        description: Consecutive successes after which the probe passes again. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1785,7 +1783,7 @@ spec:
                                             minimum: 1
                                             maximum: 65535
                                       timeoutSeconds:
-                                        description: Time for one probe. Default 1.
+                                        description: Timeout of one probe. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1794,11 +1792,11 @@ spec:
                                       - rule: "[has(self.grpc), has(self.httpGet), has(self.tcpSocket), has(self.exec)].exists_one(x, x)"
                                         message: set exactly one of grpc, httpGet, tcpSocket, exec
                                   readiness:
-                                    description: Whether calls may go there.
+                                    description: Whether the container can receive calls.
                                     type: object
                                     properties:
                                       exec:
-                                        description: A command that ends with 0.
+                                        description: A command that must exit with 0.
                                         type: object
                                         properties:
                                           command:
@@ -1814,7 +1812,7 @@ spec:
                                         required:
                                           - command
                                       failureThreshold:
-                                        description: Failures in a row that make it bad. Default 3.
+                                        description: Consecutive failures after which the probe fails. Default 3.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1860,7 +1858,7 @@ spec:
                                         minimum: 1
                                         maximum: 2147483647
                                       successThreshold:
-                                        description: Successes in a row that make it well again. Default 1.
+                                        description: Consecutive successes after which the probe passes again. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1876,7 +1874,7 @@ spec:
                                             minimum: 1
                                             maximum: 65535
                                       timeoutSeconds:
-                                        description: Time for one probe. Default 1.
+                                        description: Timeout of one probe. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1889,7 +1887,7 @@ spec:
                                     type: object
                                     properties:
                                       exec:
-                                        description: A command that ends with 0.
+                                        description: A command that must exit with 0.
                                         type: object
                                         properties:
                                           command:
@@ -1905,7 +1903,7 @@ spec:
                                         required:
                                           - command
                                       failureThreshold:
-                                        description: Failures in a row that make it bad. Default 3.
+                                        description: Consecutive failures after which the probe fails. Default 3.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1951,7 +1949,7 @@ spec:
                                         minimum: 1
                                         maximum: 2147483647
                                       successThreshold:
-                                        description: Successes in a row that make it well again. Default 1.
+                                        description: Consecutive successes after which the probe passes again. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1967,7 +1965,7 @@ spec:
                                             minimum: 1
                                             maximum: 65535
                                       timeoutSeconds:
-                                        description: Time for one probe. Default 1.
+                                        description: Timeout of one probe. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -1987,7 +1985,7 @@ spec:
                                 type: object
                                 properties:
                                   limits:
-                                    description: What the kernel or the device plugin enforces, by resource name.
+                                    description: Maximum amounts, by resource name.
                                     type: object
                                     additionalProperties:
                                       description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -1999,7 +1997,7 @@ spec:
                                       maxLength: 32
                                     maxProperties: 8
                                   requests:
-                                    description: What the scheduler reserves, by resource name.
+                                    description: Amounts that the scheduler reserves, by resource name.
                                     type: object
                                     additionalProperties:
                                       description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -2084,7 +2082,7 @@ spec:
                                           enum:
                                             - Memory
                                         sizeLimit:
-                                          description: Most that may be in it.
+                                          description: Maximum size of the contents.
                                           anyOf:
                                             - type: integer
                                             - type: string
@@ -2231,16 +2229,16 @@ spec:
                           - Disabled
                           - Frozen
                       timeoutMs:
-                        description: Time for one call. Default 30000.
+                        description: Timeout of one call. Default 30000.
                         type: integer
                         format: int32
                         minimum: 1
                         maximum: 3600000
                       type:
                         description: "Type of the function. Task: a workload of the user. Builtin: part of the data grid;
-                          its name or the part behind the last dot, is new, get, update or delete.
-                          Macro: a flow of other functions. Logical: a contract that a subclass must
-                          bind. Default Task."
+                          its name, after the last dot if any, is new, get, update or delete. Macro:
+                          a flow of other functions. Logical: a contract that a subclass must bind.
+                          Default Task."
                         type: string
                         enum:
                           - Task
@@ -2255,7 +2253,7 @@ spec:
                           type: object
                           properties:
                             description:
-                              description: For people.
+                              description: Free text; not interpreted.
                               type: string
                               maxLength: 1024
                             name:
@@ -2292,7 +2290,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 requirements:
-                  description: Targets.
+                  description: Goals for throughput, latency and availability.
                   type: object
                   properties:
                     availability:
@@ -2338,7 +2336,7 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                 resolvedClass:
-                  description: The class with everything inherited in it.
+                  description: The class, including everything that it inherits.
                   type: object
                   properties:
                     ancestors:
@@ -2361,7 +2359,7 @@ spec:
                         - BoundedStaleness
                         - Strong
                     description:
-                      description: For people.
+                      description: Free text; not interpreted.
                       type: string
                       maxLength: 1024
                     events:
@@ -2387,13 +2385,13 @@ spec:
                           minimum: 1
                           maximum: 100
                         payloadFormat:
-                          description: How the payload of a triggered call is written. Default Json.
+                          description: Encoding of the payload of a triggered call. Default Json.
                           type: string
                           enum:
                             - Json
                             - Protobuf
                         timeoutMs:
-                          description: Time for one dispatch. Default 30000.
+                          description: Timeout of one dispatch. Default 30000.
                           type: integer
                           format: int32
                           minimum: 1
@@ -2413,9 +2411,9 @@ spec:
                               - Internal
                               - Private
                           concurrency:
-                            description: "Calls on one object. Shared: side by side. Exclusive: one after another. Reentrant:
-                              Exclusive, but a call may come back to its own object. Default
-                              Shared."
+                            description: "How calls on one object run. Shared: concurrently. Exclusive: one at a time.
+                              Reentrant: like Exclusive, but a call may call its own object again.
+                              Default Shared."
                             type: string
                             enum:
                               - Exclusive
@@ -2423,7 +2421,7 @@ spec:
                               - Reentrant
                           condition:
                             description: CEL over `request.function`, `request.options` and `object.id` (empty for calls of the
-                              class); calls of which it is not true are refused.
+                              class); a call is refused unless it evaluates to true.
                             type: string
                             minLength: 1
                             maxLength: 1024
@@ -2496,9 +2494,9 @@ spec:
                               - Internal
                               - Private
                           default:
-                            description: "Value that reads return while an object lacks the entry, in the JSON of its type: a
-                              String in quotes, Bytes as base64 in quotes. It is not stored: a
-                              change counts at once."
+                            description: "Value that reads return while an object lacks the entry, as JSON: a String in quotes,
+                              Bytes as base64 in quotes. It is not stored, so a change applies
+                              immediately."
                             type: string
                             maxLength: 4096
                           name:
@@ -2507,8 +2505,7 @@ spec:
                             pattern: ^[A-Za-z0-9._:-]+$
                             maxLength: 160
                           required:
-                            description: Whether an object cannot be created without it, nor lose it by a deletion. Default
-                              false.
+                            description: Whether the entry must be set at creation and cannot be deleted alone. Default false.
                             type: boolean
                           ttlSeconds:
                             description: "How long the entry lives after its own last write. Default: as long as the object."
@@ -2517,10 +2514,9 @@ spec:
                             minimum: 1
                             maximum: 2147483647
                           type:
-                            description: "Type of the value; writes of another are refused. A value is the text of its type: of
-                              a String the text itself, of Integer, Double, Boolean and Json what
-                              JSON writes. Counter, Map and CrdtMap merge, on Mst shards. Default
-                              Bytes: anything."
+                            description: "Type of the value; writes of another type are refused. A String is stored as plain
+                              text; Integer, Double, Boolean and Json as JSON. Counter, Map and
+                              CrdtMap merge and need Mst shards. Default Bytes: any value."
                             type: string
                             enum:
                               - String
@@ -2540,16 +2536,16 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     partitioning:
-                      description: How objects find their partition; cannot be changed while data is there. Default
+                      description: How objects are assigned to partitions; cannot be changed while data exists. Default
                         Hashed.
                       type: string
                       enum:
                         - Hashed
                         - Explicit
                     persistent:
-                      description: "Whether a write is on the disk before it is acknowledged. False: it gets there with
-                        the next sync, so the last ones may be lost with the power, not with the
-                        process. Not on Raft shards. Default true."
+                      description: Whether a write is synced to disk before it is acknowledged. If false, a power failure
+                        can lose the latest writes, but a process crash cannot. Must be true on Raft
+                        shards. Default true.
                       type: boolean
                     references:
                       description: References to objects of other classes.
@@ -2566,7 +2562,7 @@ spec:
                               - Internal
                               - Private
                           class:
-                            description: Class of what is referred to.
+                            description: Class of the referenced object.
                             type: string
                             pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                             maxLength: 192
@@ -2583,7 +2579,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     stalenessBoundSeconds:
-                      description: Most by which a read may lag behind; with BoundedStaleness only.
+                      description: Maximum staleness of a read; with BoundedStaleness only.
                       type: integer
                       format: int32
                       minimum: 1
@@ -2606,15 +2602,15 @@ spec:
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           maxLength: 253
                         provider:
-                          description: "Volume: a claim per data pod. Memory: a data pod begins empty whenever it is made;
-                            only with persistent false. Default Volume."
+                          description: "Volume: one claim per data pod. Memory: a recreated data pod starts empty; needs
+                            persistent false. Default Volume."
                           type: string
                           enum:
                             - Volume
                             - Memory
                         size:
-                          description: "Volume: size of the claim of each data pod; may grow. Memory: how much of it each may
-                            fill; may change, which makes the pods anew. Default 1Gi."
+                          description: "Volume: size of each data pod's claim; can only grow. Memory: limit per data pod; a
+                            change recreates the pods. Default 1Gi."
                           anyOf:
                             - type: integer
                             - type: string
@@ -2641,7 +2637,7 @@ spec:
                             minLength: 1
                             maxLength: 63
                           schedule:
-                            description: Five fields of cron, in UTC.
+                            description: Cron expression with five fields, in UTC.
                             type: string
                             pattern: ^(\S+ ){4}\S+$
                             maxLength: 128
@@ -2713,7 +2709,7 @@ spec:
                       description: Functions that are called when an object changes or a function ends.
                       type: array
                       items:
-                        description: A call that a change or the end of a function starts.
+                        description: A function call that is started by a changed entry or a completed function.
                         type: object
                         properties:
                           name:
@@ -2727,7 +2723,7 @@ spec:
                             type: object
                             properties:
                               events:
-                                description: Which events.
+                                description: Event types that fire the trigger.
                                 type: array
                                 items:
                                   description: Events of an entry or a function.
@@ -2742,12 +2738,12 @@ spec:
                                 maxItems: 5
                                 x-kubernetes-list-type: set
                               function:
-                                description: Binding whose end counts.
+                                description: Binding to watch for completed calls.
                                 type: string
                                 pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                                 maxLength: 128
                               key:
-                                description: Entry whose changes count; a final `*` stands for any rest.
+                                description: Entry to watch for changes; a trailing `*` matches any suffix.
                                 type: string
                                 pattern: ^[A-Za-z0-9._:-]*\*?$
                                 minLength: 1
@@ -2823,9 +2819,8 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     ttlSeconds:
-                      description: "How long an object lives after its last write; then it is gone for every reader, as if
-                        deleted. A change counts from each object's next write on. Default: for
-                        ever."
+                      description: "Time after its last write at which an object expires. A new value applies from each
+                        object's next write. Default: no expiry."
                       type: integer
                       format: int32
                       minimum: 1
@@ -2848,8 +2843,7 @@ spec:
                       message: storage.provider Memory needs persistent false
                       fieldPath: .storage.provider
                 standbyFunctions:
-                  description: "Functions that stand by: one replica of a partition calls them at a time, the first
-                    that is there."
+                  description: "Standby functions: only the first available replica of a partition calls them."
                   type: array
                   items:
                     description: Name of a function in its package; may contain dots ("Record.echo").
@@ -2865,10 +2859,10 @@ spec:
                     - Enabled
                     - Disabled
                 suspend:
-                  description: Nothing is reconciled; running pods stay.
+                  description: Pauses reconciliation; pods keep running.
                   type: boolean
                 telemetry:
-                  description: OpenTelemetry.
+                  description: OpenTelemetry settings.
                   type: object
                   properties:
                     enabled:
@@ -2926,7 +2920,7 @@ spec:
                       description: Export traces. Default true.
                       type: boolean
                 templateHint:
-                  description: "Template to use. Default: by the NFRs, then by the environment."
+                  description: "Template to use. Default: chosen from the requirements, then from the environment."
                   type: string
                   enum:
                     - Dev
@@ -2991,7 +2985,7 @@ spec:
                   type: string
                   maxLength: 512
                 collection:
-                  description: The data.
+                  description: Summary of the OdgmCollection.
                   type: object
                   properties:
                     name:
@@ -3007,7 +3001,7 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                     partitions:
-                      description: Partitions wanted.
+                      description: Desired number of partitions.
                       type: integer
                       format: int32
                       minimum: 0
@@ -3019,13 +3013,13 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                     replicas:
-                      description: Replicas of each.
+                      description: Replicas of each partition.
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                     shardType:
-                      description: How replicas agree.
+                      description: Replication protocol.
                       type: string
                       enum:
                         - Basic
@@ -3034,19 +3028,19 @@ spec:
                   required:
                     - name
                 conditions:
-                  description: Ready is always there; Reconciling and Stalled only while they hold.
+                  description: Ready is always present; Reconciling and Stalled only while they are true.
                   type: array
                   items:
                     description: One observation about an object.
                     type: object
                     properties:
                       lastTransitionTime:
-                        description: When status, reason or message last changed.
+                        description: When the status of the condition last changed.
                         type: string
                         format: date-time
                         maxLength: 64
                       message:
-                        description: What a person should know, with the field path where a field is at fault.
+                        description: Human-readable details, with the path of the field at fault, if any.
                         type: string
                         maxLength: 4096
                       observedGeneration:
@@ -3056,7 +3050,7 @@ spec:
                         minimum: 0
                         maximum: 9007199254740991
                       reason:
-                        description: One CamelCase word for why.
+                        description: Cause of the status, as one CamelCase word.
                         type: string
                         pattern: ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
                         minLength: 1
@@ -3069,7 +3063,7 @@ spec:
                           - "False"
                           - Unknown
                       type:
-                        description: What is observed, as an adjective or past participle.
+                        description: Type of the condition, such as Ready.
                         type: string
                         pattern: ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
                         maxLength: 63
@@ -3087,11 +3081,11 @@ spec:
                   description: The functions.
                   type: array
                   items:
-                    description: A function as seen.
+                    description: Observed state of a function.
                     type: object
                     properties:
                       condition:
-                        description: How it is.
+                        description: Current state.
                         type: string
                         enum:
                           - Pending
@@ -3100,7 +3094,7 @@ spec:
                           - Down
                           - Deleted
                       message:
-                        description: Explanation for people.
+                        description: Human-readable details.
                         type: string
                         maxLength: 1024
                       name:
@@ -3109,10 +3103,10 @@ spec:
                         pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                         maxLength: 128
                       ready:
-                        description: Whether every wanted pod answers.
+                        description: Whether all desired pods are ready.
                         type: boolean
                       readyReplicas:
-                        description: Pods that answer.
+                        description: Number of ready pods.
                         type: integer
                         format: int32
                         minimum: 0
@@ -3122,7 +3116,7 @@ spec:
                         type: string
                         maxLength: 128
                       replicas:
-                        description: Wanted pods.
+                        description: Desired number of pods.
                         type: integer
                         format: int32
                         minimum: 0
@@ -3156,7 +3150,7 @@ spec:
                           - replicaSet
                           - time
                       url:
-                        description: Where it is called.
+                        description: URL at which the function is called.
                         type: string
                         maxLength: 1024
                     required:
@@ -3515,7 +3509,7 @@ spec:
                     - Cloud
                     - Knative
                 templateReason:
-                  description: Why that one.
+                  description: Why this template was chosen.
                   type: string
                   maxLength: 512
               default:

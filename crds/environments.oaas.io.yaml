@@ -50,7 +50,7 @@ spec:
                   description: Nothing new is placed here; existing deployments stay.
                   type: boolean
                 defaultTemplate:
-                  description: "Template for what names none. Default: by tier."
+                  description: "Template for classes that specify none. Default: by tier."
                   type: string
                   enum:
                     - Dev
@@ -117,8 +117,8 @@ spec:
                     - Edge
                     - Cloud
                 zenohRouters:
-                  description: "host:port of Zenoh routers, best first: the objects of classes here are served in
-                    their network, too, over TCP."
+                  description: host:port of Zenoh routers (TCP), in order of preference. The classes of this
+                    environment are also served over Zenoh.
                   type: array
                   items:
                     description: A host name or address with a port.
@@ -172,26 +172,26 @@ spec:
                   minLength: 1
                   maxLength: 25
                 availabilitySource:
-                  description: Where that number is from.
+                  description: Source of the availability figure.
                   type: string
                   enum:
                     - Declared
                     - Observed
                     - Assumed
                 conditions:
-                  description: Ready is always there; Reconciling and Stalled only while they hold.
+                  description: Ready is always present; Reconciling and Stalled only while they are true.
                   type: array
                   items:
                     description: One observation about an object.
                     type: object
                     properties:
                       lastTransitionTime:
-                        description: When status, reason or message last changed.
+                        description: When the status of the condition last changed.
                         type: string
                         format: date-time
                         maxLength: 64
                       message:
-                        description: What a person should know, with the field path where a field is at fault.
+                        description: Human-readable details, with the path of the field at fault, if any.
                         type: string
                         maxLength: 4096
                       observedGeneration:
@@ -201,7 +201,7 @@ spec:
                         minimum: 0
                         maximum: 9007199254740991
                       reason:
-                        description: One CamelCase word for why.
+                        description: Cause of the status, as one CamelCase word.
                         type: string
                         pattern: ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
                         minLength: 1
@@ -214,7 +214,7 @@ spec:
                           - "False"
                           - Unknown
                       type:
-                        description: What is observed, as an adjective or past participle.
+                        description: Type of the condition, such as Ready.
                         type: string
                         pattern: ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
                         maxLength: 63
@@ -229,7 +229,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - type
                 defaultTemplate:
-                  description: The template used for what names none.
+                  description: The template used for classes that specify none.
                   type: string
                   enum:
                     - Dev
@@ -264,7 +264,7 @@ spec:
                   required:
                     - version
                 readyNodes:
-                  description: Of those, the ready and schedulable ones.
+                  description: Nodes that are ready and schedulable.
                   type: integer
                   format: int32
                   minimum: 0

@@ -148,19 +148,19 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: Ready is always there; Reconciling and Stalled only while they hold.
+                  description: Ready is always present; Reconciling and Stalled only while they are true.
                   type: array
                   items:
                     description: One observation about an object.
                     type: object
                     properties:
                       lastTransitionTime:
-                        description: When status, reason or message last changed.
+                        description: When the status of the condition last changed.
                         type: string
                         format: date-time
                         maxLength: 64
                       message:
-                        description: What a person should know, with the field path where a field is at fault.
+                        description: Human-readable details, with the path of the field at fault, if any.
                         type: string
                         maxLength: 4096
                       observedGeneration:
@@ -170,7 +170,7 @@ spec:
                         minimum: 0
                         maximum: 9007199254740991
                       reason:
-                        description: One CamelCase word for why.
+                        description: Cause of the status, as one CamelCase word.
                         type: string
                         pattern: ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
                         minLength: 1
@@ -183,7 +183,7 @@ spec:
                           - "False"
                           - Unknown
                       type:
-                        description: What is observed, as an adjective or past participle.
+                        description: Type of the condition, such as Ready.
                         type: string
                         pattern: ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
                         maxLength: 63

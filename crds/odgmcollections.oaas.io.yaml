@@ -88,7 +88,7 @@ spec:
                   pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                   maxLength: 192
                 deletionPolicy:
-                  description: Fate of the data when this object is deleted. Default Retain.
+                  description: Whether the data is kept when this object is deleted. Default Retain.
                   type: string
                   enum:
                     - Retain
@@ -166,7 +166,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 partitioning:
-                  description: How objects find their partition. Cannot be changed. Default Hashed.
+                  description: How objects are assigned to partitions. Cannot be changed. Default Hashed.
                   type: string
                   enum:
                     - Hashed
@@ -178,7 +178,7 @@ spec:
                   minimum: 1
                   maximum: 4096
                 placement:
-                  description: On which nodes the data pods run.
+                  description: Nodes on which the data pods may run.
                   type: object
                   properties:
                     nodeSelector:
@@ -198,7 +198,7 @@ spec:
                         - Hard
                         - Soft
                     spreadBy:
-                      description: Label of nodes whose values tell failure domains apart. Default kubernetes.io/hostname.
+                      description: Node label that identifies failure domains. Default kubernetes.io/hostname.
                       type: string
                       minLength: 1
                       maxLength: 317
@@ -268,7 +268,7 @@ spec:
                         - BoundedStaleness
                         - Strong
                     description:
-                      description: For people.
+                      description: Free text; not interpreted.
                       type: string
                       maxLength: 1024
                     events:
@@ -294,13 +294,13 @@ spec:
                           minimum: 1
                           maximum: 100
                         payloadFormat:
-                          description: How the payload of a triggered call is written. Default Json.
+                          description: Encoding of the payload of a triggered call. Default Json.
                           type: string
                           enum:
                             - Json
                             - Protobuf
                         timeoutMs:
-                          description: Time for one dispatch. Default 30000.
+                          description: Timeout of one dispatch. Default 30000.
                           type: integer
                           format: int32
                           minimum: 1
@@ -320,9 +320,9 @@ spec:
                               - Internal
                               - Private
                           concurrency:
-                            description: "Calls on one object. Shared: side by side. Exclusive: one after another. Reentrant:
-                              Exclusive, but a call may come back to its own object. Default
-                              Shared."
+                            description: "How calls on one object run. Shared: concurrently. Exclusive: one at a time.
+                              Reentrant: like Exclusive, but a call may call its own object again.
+                              Default Shared."
                             type: string
                             enum:
                               - Exclusive
@@ -330,7 +330,7 @@ spec:
                               - Reentrant
                           condition:
                             description: CEL over `request.function`, `request.options` and `object.id` (empty for calls of the
-                              class); calls of which it is not true are refused.
+                              class); a call is refused unless it evaluates to true.
                             type: string
                             minLength: 1
                             maxLength: 1024
@@ -403,9 +403,9 @@ spec:
                               - Internal
                               - Private
                           default:
-                            description: "Value that reads return while an object lacks the entry, in the JSON of its type: a
-                              String in quotes, Bytes as base64 in quotes. It is not stored: a
-                              change counts at once."
+                            description: "Value that reads return while an object lacks the entry, as JSON: a String in quotes,
+                              Bytes as base64 in quotes. It is not stored, so a change applies
+                              immediately."
                             type: string
                             maxLength: 4096
                           name:
@@ -414,8 +414,7 @@ spec:
                             pattern: ^[A-Za-z0-9._:-]+$
                             maxLength: 160
                           required:
-                            description: Whether an object cannot be created without it, nor lose it by a deletion. Default
-                              false.
+                            description: Whether the entry must be set at creation and cannot be deleted alone. Default false.
                             type: boolean
                           ttlSeconds:
                             description: "How long the entry lives after its own last write. Default: as long as the object."
@@ -424,10 +423,9 @@ spec:
                             minimum: 1
                             maximum: 2147483647
                           type:
-                            description: "Type of the value; writes of another are refused. A value is the text of its type: of
-                              a String the text itself, of Integer, Double, Boolean and Json what
-                              JSON writes. Counter, Map and CrdtMap merge, on Mst shards. Default
-                              Bytes: anything."
+                            description: "Type of the value; writes of another type are refused. A String is stored as plain
+                              text; Integer, Double, Boolean and Json as JSON. Counter, Map and
+                              CrdtMap merge and need Mst shards. Default Bytes: any value."
                             type: string
                             enum:
                               - String
@@ -447,16 +445,16 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     partitioning:
-                      description: How objects find their partition; cannot be changed while data is there. Default
+                      description: How objects are assigned to partitions; cannot be changed while data exists. Default
                         Hashed.
                       type: string
                       enum:
                         - Hashed
                         - Explicit
                     persistent:
-                      description: "Whether a write is on the disk before it is acknowledged. False: it gets there with
-                        the next sync, so the last ones may be lost with the power, not with the
-                        process. Not on Raft shards. Default true."
+                      description: Whether a write is synced to disk before it is acknowledged. If false, a power failure
+                        can lose the latest writes, but a process crash cannot. Must be true on Raft
+                        shards. Default true.
                       type: boolean
                     references:
                       description: References to objects of other classes.
@@ -473,7 +471,7 @@ spec:
                               - Internal
                               - Private
                           class:
-                            description: Class of what is referred to.
+                            description: Class of the referenced object.
                             type: string
                             pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                             maxLength: 192
@@ -490,7 +488,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     stalenessBoundSeconds:
-                      description: Most by which a read may lag behind; with BoundedStaleness only.
+                      description: Maximum staleness of a read; with BoundedStaleness only.
                       type: integer
                       format: int32
                       minimum: 1
@@ -513,15 +511,15 @@ spec:
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           maxLength: 253
                         provider:
-                          description: "Volume: a claim per data pod. Memory: a data pod begins empty whenever it is made;
-                            only with persistent false. Default Volume."
+                          description: "Volume: one claim per data pod. Memory: a recreated data pod starts empty; needs
+                            persistent false. Default Volume."
                           type: string
                           enum:
                             - Volume
                             - Memory
                         size:
-                          description: "Volume: size of the claim of each data pod; may grow. Memory: how much of it each may
-                            fill; may change, which makes the pods anew. Default 1Gi."
+                          description: "Volume: size of each data pod's claim; can only grow. Memory: limit per data pod; a
+                            change recreates the pods. Default 1Gi."
                           anyOf:
                             - type: integer
                             - type: string
@@ -548,7 +546,7 @@ spec:
                             minLength: 1
                             maxLength: 63
                           schedule:
-                            description: Five fields of cron, in UTC.
+                            description: Cron expression with five fields, in UTC.
                             type: string
                             pattern: ^(\S+ ){4}\S+$
                             maxLength: 128
@@ -620,7 +618,7 @@ spec:
                       description: Functions that are called when an object changes or a function ends.
                       type: array
                       items:
-                        description: A call that a change or the end of a function starts.
+                        description: A function call that is started by a changed entry or a completed function.
                         type: object
                         properties:
                           name:
@@ -634,7 +632,7 @@ spec:
                             type: object
                             properties:
                               events:
-                                description: Which events.
+                                description: Event types that fire the trigger.
                                 type: array
                                 items:
                                   description: Events of an entry or a function.
@@ -649,12 +647,12 @@ spec:
                                 maxItems: 5
                                 x-kubernetes-list-type: set
                               function:
-                                description: Binding whose end counts.
+                                description: Binding to watch for completed calls.
                                 type: string
                                 pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                                 maxLength: 128
                               key:
-                                description: Entry whose changes count; a final `*` stands for any rest.
+                                description: Entry to watch for changes; a trailing `*` matches any suffix.
                                 type: string
                                 pattern: ^[A-Za-z0-9._:-]*\*?$
                                 minLength: 1
@@ -730,9 +728,8 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     ttlSeconds:
-                      description: "How long an object lives after its last write; then it is gone for every reader, as if
-                        deleted. A change counts from each object's next write on. Default: for
-                        ever."
+                      description: "Time after its last write at which an object expires. A new value applies from each
+                        object's next write. Default: no expiry."
                       type: integer
                       format: int32
                       minimum: 1
@@ -755,12 +752,12 @@ spec:
                       message: storage.provider Memory needs persistent false
                       fieldPath: .storage.provider
                 resources:
-                  description: "CPU and memory of each data pod. Default: the operator's. With storage.provider Memory
-                    its size is added."
+                  description: "CPU and memory of each data pod. Default: the operator's. With storage.provider
+                    Memory, storage.size is added to the memory."
                   type: object
                   properties:
                     limits:
-                      description: What the kernel or the device plugin enforces, by resource name.
+                      description: Maximum amounts, by resource name.
                       type: object
                       additionalProperties:
                         description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -772,7 +769,7 @@ spec:
                         maxLength: 32
                       maxProperties: 8
                     requests:
-                      description: What the scheduler reserves, by resource name.
+                      description: Amounts that the scheduler reserves, by resource name.
                       type: object
                       additionalProperties:
                         description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -791,8 +788,8 @@ spec:
                     type: object
                     properties:
                       activeGroup:
-                        description: "Members that call it before the others while it stands by (`standby`), by their
-                          number: 1 is the pod that ends in `-0`. Default: none is preferred."
+                        description: "Members that are preferred as callers of a `standby` function, by number: 1 is the pod
+                          whose name ends in `-0`. Default: no preference."
                         type: array
                         items:
                           description: An integer that JavaScript holds exactly.
@@ -866,7 +863,7 @@ spec:
                                   x-kubernetes-list-map-keys:
                                     - name
                                 dependsOn:
-                                  description: Steps that must have ended before.
+                                  description: Steps that must finish first.
                                   type: array
                                   items:
                                     description: A DNS label (RFC 1123).
@@ -892,26 +889,26 @@ spec:
                                   type: object
                                   properties:
                                     backoffMs:
-                                      description: Wait before the second try; doubles, with jitter. Default 100.
+                                      description: Delay before the first retry; doubles each time, with jitter. Default 100.
                                       type: integer
                                       format: int32
                                       minimum: 0
                                       maximum: 600000
                                     maxAttempts:
-                                      description: Tries in all. Default 1.
+                                      description: Total number of attempts. Default 1.
                                       type: integer
                                       format: int32
                                       minimum: 1
                                       maximum: 100
                                 target:
-                                  description: "The object it is called on: a JSONPath template that gives an id, or
-                                    \"Class/partition/id\" for one of another class, \"$.self\" for
-                                    the macro's own. Default: a call of the macro's class without an
-                                    object; \"Class/partition\" is one of another class."
+                                  description: "The object to call, as a JSONPath template that yields an id, \"Class/partition/id\"
+                                    for another class, or \"$.self\" for the macro's own object.
+                                    \"Class/partition\" calls another class without an object.
+                                    Default: the macro's class without an object."
                                   type: string
                                   maxLength: 1024
                                 timeoutMs:
-                                  description: "Time for the step. Default: the called function's."
+                                  description: "Timeout of the step. Default: that of the called function."
                                   type: integer
                                   format: int32
                                   minimum: 1
@@ -945,15 +942,14 @@ spec:
                           - Grpc
                           - Http
                       standby:
-                        description: "One replica of a partition calls it at a time: the first that is there. Calls of
-                          Exclusive functions and calls that are remembered stay with the leader.
-                          Default false."
+                        description: Only the first available replica of a partition calls the function. Exclusive and
+                          durable calls are still made by the leader. Default false.
                         type: boolean
                       stateless:
                         description: It needs no object. Default false.
                         type: boolean
                       timeoutMs:
-                        description: Time for one call. Default 30000.
+                        description: Timeout of one call. Default 30000.
                         type: integer
                         format: int32
                         minimum: 1
@@ -974,8 +970,8 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 shardType:
-                  description: "How replicas agree. Basic: one replica. Mst: merging replicas. Raft: one log. Cannot
-                    be changed. Default Basic."
+                  description: "Replication protocol. Basic: one replica. Mst: merging replicas. Raft: a replicated
+                    log. Cannot be changed. Default Basic."
                   type: string
                   enum:
                     - Basic
@@ -991,15 +987,15 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       maxLength: 253
                     provider:
-                      description: "Volume: a claim per data pod. Memory: a data pod begins empty whenever it is made;
-                        only with persistent false. Default Volume."
+                      description: "Volume: one claim per data pod. Memory: a recreated data pod starts empty; needs
+                        persistent false. Default Volume."
                       type: string
                       enum:
                         - Volume
                         - Memory
                     size:
-                      description: "Volume: size of the claim of each data pod; may grow. Memory: how much of it each may
-                        fill; may change, which makes the pods anew. Default 1Gi."
+                      description: "Volume: size of each data pod's claim; can only grow. Memory: limit per data pod; a
+                        change recreates the pods. Default 1Gi."
                       anyOf:
                         - type: integer
                         - type: string
@@ -1007,7 +1003,7 @@ spec:
                       pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                       maxLength: 32
                 suspend:
-                  description: Nothing is reconciled; running pods stay.
+                  description: Pauses reconciliation; pods keep running.
                   type: boolean
                 telemetry:
                   description: OpenTelemetry of the data pods.
@@ -1068,8 +1064,8 @@ spec:
                       description: Export traces. Default true.
                       type: boolean
                 zenohRouters:
-                  description: "host:port of Zenoh routers, best first: the objects are served in their network, too,
-                    over TCP."
+                  description: host:port of Zenoh routers (TCP), in order of preference. The objects are also served
+                    over Zenoh.
                   type: array
                   items:
                     description: A host name or address with a port.
@@ -1158,19 +1154,19 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: Ready is always there; Reconciling and Stalled only while they hold.
+                  description: Ready is always present; Reconciling and Stalled only while they are true.
                   type: array
                   items:
                     description: One observation about an object.
                     type: object
                     properties:
                       lastTransitionTime:
-                        description: When status, reason or message last changed.
+                        description: When the status of the condition last changed.
                         type: string
                         format: date-time
                         maxLength: 64
                       message:
-                        description: What a person should know, with the field path where a field is at fault.
+                        description: Human-readable details, with the path of the field at fault, if any.
                         type: string
                         maxLength: 4096
                       observedGeneration:
@@ -1180,7 +1176,7 @@ spec:
                         minimum: 0
                         maximum: 9007199254740991
                       reason:
-                        description: One CamelCase word for why.
+                        description: Cause of the status, as one CamelCase word.
                         type: string
                         pattern: ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
                         minLength: 1
@@ -1193,7 +1189,7 @@ spec:
                           - "False"
                           - Unknown
                       type:
-                        description: What is observed, as an adjective or past participle.
+                        description: Type of the condition, such as Ready.
                         type: string
                         pattern: ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
                         maxLength: 63
@@ -1208,7 +1204,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - type
                 lagEntries:
-                  description: "Raft: committed entries that the replica lacks which is farthest behind. Unset: none."
+                  description: "Raft: committed entries that the slowest replica lacks. Unset: none."
                   type: integer
                   format: int64
                   minimum: 0
@@ -1220,7 +1216,7 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 leadersBalanced:
-                  description: Whether no pod leads two partitions more than another.
+                  description: Whether the numbers of partitions that the pods lead differ by at most one.
                   type: boolean
                 nodeCount:
                   description: Data pods that exist.
@@ -1246,31 +1242,31 @@ spec:
                   type: object
                   properties:
                     degraded:
-                      description: Those that answer with fewer replicas than wanted.
+                      description: Partitions that serve with fewer replicas than desired.
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                     moving:
-                      description: Those that move.
+                      description: Partitions that are being moved.
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                     serving:
-                      description: Those that answer.
+                      description: Partitions that serve requests.
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                     total:
-                      description: All.
+                      description: Number of partitions.
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                     unavailable:
-                      description: Those that do not answer.
+                      description: Partitions that do not serve requests.
                       type: integer
                       format: int32
                       minimum: 0
@@ -1315,14 +1311,14 @@ spec:
                   minLength: 1
                   maxLength: 63
                 troubledPartitions:
-                  description: The worst partitions.
+                  description: Unhealthy partitions, worst first.
                   type: array
                   items:
-                    description: A partition that is not well.
+                    description: An unhealthy partition.
                     type: object
                     properties:
                       message:
-                        description: Why.
+                        description: Cause of the problem.
                         type: string
                         maxLength: 512
                       partition:
@@ -1332,7 +1328,7 @@ spec:
                         minimum: 0
                         maximum: 65535
                       state:
-                        description: How it is.
+                        description: Current state.
                         type: string
                         enum:
                           - Degraded

@@ -41,7 +41,7 @@ spec:
               type: object
               properties:
                 author:
-                  description: For people.
+                  description: Free text; not interpreted.
                   type: string
                   maxLength: 256
                 classes:
@@ -53,14 +53,15 @@ spec:
                     properties:
                       code:
                         description: The class in TypeScript. Its decorated methods can be called without a binding; a
-                          binding of a method's name sets access and the like. Consistency defaults
-                          to ReadYourWrites, calls on one object run in turn, and a class that no
-                          deployment names is deployed under its name in lower case.
+                          binding with a method's name sets access and other options. Consistency
+                          defaults to ReadYourWrites, calls on one object run one at a time, and a
+                          class that no deployment names is deployed under its name in lower case.
                         type: object
                         properties:
                           configMapKeyRef:
-                            description: "Where the module is instead: a ConfigMap in the same namespace, with the label
-                              oaas.io/class-source. A change of it rolls out like one of `source`."
+                            description: "Alternative to `source`: a ConfigMap in the same namespace, with the label
+                              oaas.io/class-source. A change of the ConfigMap is rolled out like a
+                              change of `source`."
                             type: object
                             properties:
                               key:
@@ -186,7 +187,7 @@ spec:
                                   required:
                                     - name
                                 prefix:
-                                  description: Put before each key.
+                                  description: Prefix for each variable name.
                                   type: string
                                   pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
                                   maxLength: 128
@@ -215,7 +216,7 @@ spec:
                             type: object
                             properties:
                               limits:
-                                description: What the kernel or the device plugin enforces, by resource name.
+                                description: Maximum amounts, by resource name.
                                 type: object
                                 additionalProperties:
                                   description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -227,7 +228,7 @@ spec:
                                   maxLength: 32
                                 maxProperties: 8
                               requests:
-                                description: What the scheduler reserves, by resource name.
+                                description: Amounts that the scheduler reserves, by resource name.
                                 type: object
                                 additionalProperties:
                                   description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -275,7 +276,7 @@ spec:
                                       enum:
                                         - Memory
                                     sizeLimit:
-                                      description: Most that may be in it.
+                                      description: Maximum size of the contents.
                                       anyOf:
                                         - type: integer
                                         - type: string
@@ -346,7 +347,7 @@ spec:
                           - BoundedStaleness
                           - Strong
                       description:
-                        description: For people.
+                        description: Free text; not interpreted.
                         type: string
                         maxLength: 1024
                       events:
@@ -372,13 +373,13 @@ spec:
                             minimum: 1
                             maximum: 100
                           payloadFormat:
-                            description: How the payload of a triggered call is written. Default Json.
+                            description: Encoding of the payload of a triggered call. Default Json.
                             type: string
                             enum:
                               - Json
                               - Protobuf
                           timeoutMs:
-                            description: Time for one dispatch. Default 30000.
+                            description: Timeout of one dispatch. Default 30000.
                             type: integer
                             format: int32
                             minimum: 1
@@ -398,9 +399,9 @@ spec:
                                 - Internal
                                 - Private
                             concurrency:
-                              description: "Calls on one object. Shared: side by side. Exclusive: one after another. Reentrant:
-                                Exclusive, but a call may come back to its own object. Default
-                                Shared."
+                              description: "How calls on one object run. Shared: concurrently. Exclusive: one at a time.
+                                Reentrant: like Exclusive, but a call may call its own object again.
+                                Default Shared."
                               type: string
                               enum:
                                 - Exclusive
@@ -408,7 +409,7 @@ spec:
                                 - Reentrant
                             condition:
                               description: CEL over `request.function`, `request.options` and `object.id` (empty for calls of the
-                                class); calls of which it is not true are refused.
+                                class); a call is refused unless it evaluates to true.
                               type: string
                               minLength: 1
                               maxLength: 1024
@@ -481,9 +482,9 @@ spec:
                                 - Internal
                                 - Private
                             default:
-                              description: "Value that reads return while an object lacks the entry, in the JSON of its type: a
-                                String in quotes, Bytes as base64 in quotes. It is not stored: a
-                                change counts at once."
+                              description: "Value that reads return while an object lacks the entry, as JSON: a String in quotes,
+                                Bytes as base64 in quotes. It is not stored, so a change applies
+                                immediately."
                               type: string
                               maxLength: 4096
                             name:
@@ -492,8 +493,7 @@ spec:
                               pattern: ^[A-Za-z0-9._:-]+$
                               maxLength: 160
                             required:
-                              description: Whether an object cannot be created without it, nor lose it by a deletion. Default
-                                false.
+                              description: Whether the entry must be set at creation and cannot be deleted alone. Default false.
                               type: boolean
                             ttlSeconds:
                               description: "How long the entry lives after its own last write. Default: as long as the object."
@@ -502,10 +502,9 @@ spec:
                               minimum: 1
                               maximum: 2147483647
                             type:
-                              description: "Type of the value; writes of another are refused. A value is the text of its type: of
-                                a String the text itself, of Integer, Double, Boolean and Json what
-                                JSON writes. Counter, Map and CrdtMap merge, on Mst shards. Default
-                                Bytes: anything."
+                              description: "Type of the value; writes of another type are refused. A String is stored as plain
+                                text; Integer, Double, Boolean and Json as JSON. Counter, Map and
+                                CrdtMap merge and need Mst shards. Default Bytes: any value."
                               type: string
                               enum:
                                 - String
@@ -540,16 +539,16 @@ spec:
                         maxItems: 16
                         x-kubernetes-list-type: atomic
                       partitioning:
-                        description: How objects find their partition; cannot be changed while data is there. Default
+                        description: How objects are assigned to partitions; cannot be changed while data exists. Default
                           Hashed.
                         type: string
                         enum:
                           - Hashed
                           - Explicit
                       persistent:
-                        description: "Whether a write is on the disk before it is acknowledged. False: it gets there with
-                          the next sync, so the last ones may be lost with the power, not with the
-                          process. Not on Raft shards. Default true."
+                        description: Whether a write is synced to disk before it is acknowledged. If false, a power failure
+                          can lose the latest writes, but a process crash cannot. Must be true on
+                          Raft shards. Default true.
                         type: boolean
                       references:
                         description: References to objects of other classes.
@@ -566,7 +565,7 @@ spec:
                                 - Internal
                                 - Private
                             class:
-                              description: Class of what is referred to.
+                              description: Class of the referenced object.
                               type: string
                               pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                               maxLength: 192
@@ -583,7 +582,7 @@ spec:
                         x-kubernetes-list-map-keys:
                           - name
                       stalenessBoundSeconds:
-                        description: Most by which a read may lag behind; with BoundedStaleness only.
+                        description: Maximum staleness of a read; with BoundedStaleness only.
                         type: integer
                         format: int32
                         minimum: 1
@@ -612,15 +611,15 @@ spec:
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             maxLength: 253
                           provider:
-                            description: "Volume: a claim per data pod. Memory: a data pod begins empty whenever it is made;
-                              only with persistent false. Default Volume."
+                            description: "Volume: one claim per data pod. Memory: a recreated data pod starts empty; needs
+                              persistent false. Default Volume."
                             type: string
                             enum:
                               - Volume
                               - Memory
                           size:
-                            description: "Volume: size of the claim of each data pod; may grow. Memory: how much of it each may
-                              fill; may change, which makes the pods anew. Default 1Gi."
+                            description: "Volume: size of each data pod's claim; can only grow. Memory: limit per data pod; a
+                              change recreates the pods. Default 1Gi."
                             anyOf:
                               - type: integer
                               - type: string
@@ -647,7 +646,7 @@ spec:
                               minLength: 1
                               maxLength: 63
                             schedule:
-                              description: Five fields of cron, in UTC.
+                              description: Cron expression with five fields, in UTC.
                               type: string
                               pattern: ^(\S+ ){4}\S+$
                               maxLength: 128
@@ -719,7 +718,7 @@ spec:
                         description: Functions that are called when an object changes or a function ends.
                         type: array
                         items:
-                          description: A call that a change or the end of a function starts.
+                          description: A function call that is started by a changed entry or a completed function.
                           type: object
                           properties:
                             name:
@@ -733,7 +732,7 @@ spec:
                               type: object
                               properties:
                                 events:
-                                  description: Which events.
+                                  description: Event types that fire the trigger.
                                   type: array
                                   items:
                                     description: Events of an entry or a function.
@@ -748,12 +747,12 @@ spec:
                                   maxItems: 5
                                   x-kubernetes-list-type: set
                                 function:
-                                  description: Binding whose end counts.
+                                  description: Binding to watch for completed calls.
                                   type: string
                                   pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                                   maxLength: 128
                                 key:
-                                  description: Entry whose changes count; a final `*` stands for any rest.
+                                  description: Entry to watch for changes; a trailing `*` matches any suffix.
                                   type: string
                                   pattern: ^[A-Za-z0-9._:-]*\*?$
                                   minLength: 1
@@ -829,9 +828,8 @@ spec:
                         x-kubernetes-list-map-keys:
                           - name
                       ttlSeconds:
-                        description: "How long an object lives after its last write; then it is gone for every reader, as if
-                          deleted. A change counts from each object's next write on. Default: for
-                          ever."
+                        description: "Time after its last write at which an object expires. A new value applies from each
+                          object's next write. Default: no expiry."
                         type: integer
                         format: int32
                         minimum: 1
@@ -948,7 +946,7 @@ spec:
                         type: object
                         properties:
                           budget:
-                            description: Most that all pods together may request, over all environments.
+                            description: Maximum total resource requests of all pods, over all environments.
                             type: object
                             properties:
                               cpu:
@@ -976,7 +974,7 @@ spec:
                                 pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                                 maxLength: 32
                           hardLatencyMs:
-                            description: Calls that take longer are ended.
+                            description: Calls that take longer are aborted.
                             type: integer
                             format: int32
                             minimum: 0
@@ -999,19 +997,19 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                           maxReplicas:
-                            description: Most pods of one function in one environment, and most replicas of data.
+                            description: Maximum pods of one function in one environment, and maximum replicas of data.
                             type: integer
                             format: int32
                             minimum: 1
                             maximum: 1000
                       deletionPolicy:
-                        description: Fate of the data when the deployment is removed. Default Retain.
+                        description: Whether the data is kept when the deployment is removed. Default Retain.
                         type: string
                         enum:
                           - Retain
                           - Delete
                       enforcement:
-                        description: Whether measured gaps are acted upon.
+                        description: Whether the operator acts on missed goals.
                         type: object
                         properties:
                           cooldownSeconds:
@@ -1057,7 +1055,7 @@ spec:
                             minimum: 0
                             maximum: 86400
                       environments:
-                        description: "Environments in which it runs. Default: planned."
+                        description: "Environments in which it runs. Default: chosen by the operator."
                         type: array
                         items:
                           description: A DNS label (RFC 1123).
@@ -1069,7 +1067,7 @@ spec:
                         maxItems: 32
                         x-kubernetes-list-type: set
                       members:
-                        description: The same with settings per environment.
+                        description: Alternative to environments, with settings for each environment.
                         type: array
                         items:
                           description: One environment of a deployment.
@@ -1101,14 +1099,13 @@ spec:
                               minimum: 1
                               maximum: 2147483647
                             maxShards:
-                              description: "Most replicas of partitions that it holds; -1: no limit. Default -1."
+                              description: "Maximum number of partition replicas that it holds; -1: no limit. Default -1."
                               type: integer
                               format: int32
                               minimum: -1
                               maximum: 65535
                             standbyFunctions:
-                              description: "Functions that stand by: one replica of a partition calls them at a time, the first
-                                that is there."
+                              description: "Standby functions: only the first available replica of a partition calls them."
                               type: array
                               items:
                                 description: Name of a function in its package; may contain dots ("Record.echo").
@@ -1118,7 +1115,8 @@ spec:
                               maxItems: 64
                               x-kubernetes-list-type: set
                             template:
-                              description: "Template there. Default: by the NFRs, then by the environment."
+                              description: "Template in this environment. Default: chosen from the requirements, then by
+                                environment."
                               type: string
                               enum:
                                 - Dev
@@ -1163,19 +1161,19 @@ spec:
                         x-kubernetes-list-map-keys:
                           - name
                       partitions:
-                        description: "Partitions of the data. Default: planned."
+                        description: "Partitions of the data. Default: chosen by the operator."
                         type: integer
                         format: int32
                         minimum: 1
                         maximum: 4096
                       replicas:
-                        description: "Replicas of each partition. Default: planned."
+                        description: "Replicas of each partition. Default: chosen by the operator."
                         type: integer
                         format: int32
                         minimum: 1
                         maximum: 9
                       requirements:
-                        description: Targets.
+                        description: Goals for throughput, latency and availability.
                         type: object
                         properties:
                           availability:
@@ -1221,14 +1219,14 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                       shardType:
-                        description: "How replicas agree. Default: by the class's consistency."
+                        description: "Replication protocol. Default: by the class's consistency."
                         type: string
                         enum:
                           - Basic
                           - Mst
                           - Raft
                       telemetry:
-                        description: OpenTelemetry.
+                        description: OpenTelemetry settings.
                         type: object
                         properties:
                           enabled:
@@ -1308,7 +1306,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 description:
-                  description: For people.
+                  description: Free text; not interpreted.
                   type: string
                   maxLength: 1024
                 functions:
@@ -1329,7 +1327,7 @@ spec:
                         type: object
                         properties:
                           hardLatencyMs:
-                            description: Calls that take longer are ended.
+                            description: Calls that take longer are aborted.
                             type: integer
                             format: int32
                             minimum: 0
@@ -1342,7 +1340,7 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                       description:
-                        description: For people.
+                        description: Free text; not interpreted.
                         type: string
                         maxLength: 1024
                       immutable:
@@ -1388,7 +1386,7 @@ spec:
                                   x-kubernetes-list-map-keys:
                                     - name
                                 dependsOn:
-                                  description: Steps that must have ended before.
+                                  description: Steps that must finish first.
                                   type: array
                                   items:
                                     description: A DNS label (RFC 1123).
@@ -1414,26 +1412,26 @@ spec:
                                   type: object
                                   properties:
                                     backoffMs:
-                                      description: Wait before the second try; doubles, with jitter. Default 100.
+                                      description: Delay before the first retry; doubles each time, with jitter. Default 100.
                                       type: integer
                                       format: int32
                                       minimum: 0
                                       maximum: 600000
                                     maxAttempts:
-                                      description: Tries in all. Default 1.
+                                      description: Total number of attempts. Default 1.
                                       type: integer
                                       format: int32
                                       minimum: 1
                                       maximum: 100
                                 target:
-                                  description: "The object it is called on: a JSONPath template that gives an id, or
-                                    \"Class/partition/id\" for one of another class, \"$.self\" for
-                                    the macro's own. Default: a call of the macro's class without an
-                                    object; \"Class/partition\" is one of another class."
+                                  description: "The object to call, as a JSONPath template that yields an id, \"Class/partition/id\"
+                                    for another class, or \"$.self\" for the macro's own object.
+                                    \"Class/partition\" calls another class without an object.
+                                    Default: the macro's class without an object."
                                   type: string
                                   maxLength: 1024
                                 timeoutMs:
-                                  description: "Time for the step. Default: the called function's."
+                                  description: "Timeout of the step. Default: that of the called function."
                                   type: integer
                                   format: int32
                                   minimum: 1
@@ -1468,9 +1466,9 @@ spec:
                             type: object
                             properties:
                               configMapKeyRef:
-                                description: "Where the module is instead: a ConfigMap in the same namespace, with the label
-                                  oaas.io/class-source. A change of it rolls out like one of
-                                  `source`."
+                                description: "Alternative to `source`: a ConfigMap in the same namespace, with the label
+                                  oaas.io/class-source. A change of the ConfigMap is rolled out like
+                                  a change of `source`."
                                 type: object
                                 properties:
                                   key:
@@ -1596,7 +1594,7 @@ spec:
                                       required:
                                         - name
                                     prefix:
-                                      description: Put before each key.
+                                      description: Prefix for each variable name.
                                       type: string
                                       pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
                                       maxLength: 128
@@ -1625,7 +1623,7 @@ spec:
                                 type: object
                                 properties:
                                   limits:
-                                    description: What the kernel or the device plugin enforces, by resource name.
+                                    description: Maximum amounts, by resource name.
                                     type: object
                                     additionalProperties:
                                       description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -1637,7 +1635,7 @@ spec:
                                       maxLength: 32
                                     maxProperties: 8
                                   requests:
-                                    description: What the scheduler reserves, by resource name.
+                                    description: Amounts that the scheduler reserves, by resource name.
                                     type: object
                                     additionalProperties:
                                       description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -1685,7 +1683,7 @@ spec:
                                           enum:
                                             - Memory
                                         sizeLimit:
-                                          description: Most that may be in it.
+                                          description: Maximum size of the contents.
                                           anyOf:
                                             - type: integer
                                             - type: string
@@ -1878,7 +1876,7 @@ spec:
                                       required:
                                         - name
                                     prefix:
-                                      description: Put before each key.
+                                      description: Prefix for each variable name.
                                       type: string
                                       pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
                                       maxLength: 128
@@ -1918,7 +1916,7 @@ spec:
                                 description: Secrets with registry credentials.
                                 type: array
                                 items:
-                                  description: Names an object of a kind that the field's name tells.
+                                  description: Reference to an object by name; the field determines its kind.
                                   type: object
                                   properties:
                                     name:
@@ -1940,8 +1938,7 @@ spec:
                                 minimum: 1
                                 maximum: 65535
                               probes:
-                                description: "How the kubelet judges the container. Default: gRPC health or a TCP connect on
-                                  `port`."
+                                description: "Health checks of the container. Default: gRPC health or a TCP connect on `port`."
                                 type: object
                                 properties:
                                   liveness:
@@ -1949,7 +1946,7 @@ spec:
                                     type: object
                                     properties:
                                       exec:
-                                        description: A command that ends with 0.
+                                        description: A command that must exit with 0.
                                         type: object
                                         properties:
                                           command:
@@ -1965,7 +1962,7 @@ spec:
                                         required:
                                           - command
                                       failureThreshold:
-                                        description: Failures in a row that make it bad. Default 3.
+                                        description: Consecutive failures after which the probe fails. Default 3.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2011,7 +2008,7 @@ spec:
                                         minimum: 1
                                         maximum: 2147483647
                                       successThreshold:
-                                        description: Successes in a row that make it well again. Default 1.
+                                        description: Consecutive successes after which the probe passes again. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2027,7 +2024,7 @@ spec:
                                             minimum: 1
                                             maximum: 65535
                                       timeoutSeconds:
-                                        description: Time for one probe. Default 1.
+                                        description: Timeout of one probe. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2036,11 +2033,11 @@ spec:
                                       - rule: "[has(self.grpc), has(self.httpGet), has(self.tcpSocket), has(self.exec)].exists_one(x, x)"
                                         message: set exactly one of grpc, httpGet, tcpSocket, exec
                                   readiness:
-                                    description: Whether calls may go there.
+                                    description: Whether the container can receive calls.
                                     type: object
                                     properties:
                                       exec:
-                                        description: A command that ends with 0.
+                                        description: A command that must exit with 0.
                                         type: object
                                         properties:
                                           command:
@@ -2056,7 +2053,7 @@ spec:
                                         required:
                                           - command
                                       failureThreshold:
-                                        description: Failures in a row that make it bad. Default 3.
+                                        description: Consecutive failures after which the probe fails. Default 3.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2102,7 +2099,7 @@ spec:
                                         minimum: 1
                                         maximum: 2147483647
                                       successThreshold:
-                                        description: Successes in a row that make it well again. Default 1.
+                                        description: Consecutive successes after which the probe passes again. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2118,7 +2115,7 @@ spec:
                                             minimum: 1
                                             maximum: 65535
                                       timeoutSeconds:
-                                        description: Time for one probe. Default 1.
+                                        description: Timeout of one probe. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2131,7 +2128,7 @@ spec:
                                     type: object
                                     properties:
                                       exec:
-                                        description: A command that ends with 0.
+                                        description: A command that must exit with 0.
                                         type: object
                                         properties:
                                           command:
@@ -2147,7 +2144,7 @@ spec:
                                         required:
                                           - command
                                       failureThreshold:
-                                        description: Failures in a row that make it bad. Default 3.
+                                        description: Consecutive failures after which the probe fails. Default 3.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2193,7 +2190,7 @@ spec:
                                         minimum: 1
                                         maximum: 2147483647
                                       successThreshold:
-                                        description: Successes in a row that make it well again. Default 1.
+                                        description: Consecutive successes after which the probe passes again. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2209,7 +2206,7 @@ spec:
                                             minimum: 1
                                             maximum: 65535
                                       timeoutSeconds:
-                                        description: Time for one probe. Default 1.
+                                        description: Timeout of one probe. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2229,7 +2226,7 @@ spec:
                                 type: object
                                 properties:
                                   limits:
-                                    description: What the kernel or the device plugin enforces, by resource name.
+                                    description: Maximum amounts, by resource name.
                                     type: object
                                     additionalProperties:
                                       description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -2241,7 +2238,7 @@ spec:
                                       maxLength: 32
                                     maxProperties: 8
                                   requests:
-                                    description: What the scheduler reserves, by resource name.
+                                    description: Amounts that the scheduler reserves, by resource name.
                                     type: object
                                     additionalProperties:
                                       description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -2326,7 +2323,7 @@ spec:
                                           enum:
                                             - Memory
                                         sizeLimit:
-                                          description: Most that may be in it.
+                                          description: Maximum size of the contents.
                                           anyOf:
                                             - type: integer
                                             - type: string
@@ -2524,7 +2521,7 @@ spec:
                                       required:
                                         - name
                                     prefix:
-                                      description: Put before each key.
+                                      description: Prefix for each variable name.
                                       type: string
                                       pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
                                       maxLength: 128
@@ -2564,7 +2561,7 @@ spec:
                                 description: Secrets with registry credentials.
                                 type: array
                                 items:
-                                  description: Names an object of a kind that the field's name tells.
+                                  description: Reference to an object by name; the field determines its kind.
                                   type: object
                                   properties:
                                     name:
@@ -2598,8 +2595,7 @@ spec:
                                 minimum: 1
                                 maximum: 65535
                               probes:
-                                description: "How the kubelet judges the container. Default: gRPC health or a TCP connect on
-                                  `port`."
+                                description: "Health checks of the container. Default: gRPC health or a TCP connect on `port`."
                                 type: object
                                 properties:
                                   liveness:
@@ -2607,7 +2603,7 @@ spec:
                                     type: object
                                     properties:
                                       exec:
-                                        description: A command that ends with 0.
+                                        description: A command that must exit with 0.
                                         type: object
                                         properties:
                                           command:
@@ -2623,7 +2619,7 @@ spec:
                                         required:
                                           - command
                                       failureThreshold:
-                                        description: Failures in a row that make it bad. Default 3.
+                                        description: Consecutive failures after which the probe fails. Default 3.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2669,7 +2665,7 @@ spec:
                                         minimum: 1
                                         maximum: 2147483647
                                       successThreshold:
-                                        description: Successes in a row that make it well again. Default 1.
+                                        description: Consecutive successes after which the probe passes again. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2685,7 +2681,7 @@ spec:
                                             minimum: 1
                                             maximum: 65535
                                       timeoutSeconds:
-                                        description: Time for one probe. Default 1.
+                                        description: Timeout of one probe. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2694,11 +2690,11 @@ spec:
                                       - rule: "[has(self.grpc), has(self.httpGet), has(self.tcpSocket), has(self.exec)].exists_one(x, x)"
                                         message: set exactly one of grpc, httpGet, tcpSocket, exec
                                   readiness:
-                                    description: Whether calls may go there.
+                                    description: Whether the container can receive calls.
                                     type: object
                                     properties:
                                       exec:
-                                        description: A command that ends with 0.
+                                        description: A command that must exit with 0.
                                         type: object
                                         properties:
                                           command:
@@ -2714,7 +2710,7 @@ spec:
                                         required:
                                           - command
                                       failureThreshold:
-                                        description: Failures in a row that make it bad. Default 3.
+                                        description: Consecutive failures after which the probe fails. Default 3.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2760,7 +2756,7 @@ spec:
                                         minimum: 1
                                         maximum: 2147483647
                                       successThreshold:
-                                        description: Successes in a row that make it well again. Default 1.
+                                        description: Consecutive successes after which the probe passes again. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2776,7 +2772,7 @@ spec:
                                             minimum: 1
                                             maximum: 65535
                                       timeoutSeconds:
-                                        description: Time for one probe. Default 1.
+                                        description: Timeout of one probe. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2789,7 +2785,7 @@ spec:
                                     type: object
                                     properties:
                                       exec:
-                                        description: A command that ends with 0.
+                                        description: A command that must exit with 0.
                                         type: object
                                         properties:
                                           command:
@@ -2805,7 +2801,7 @@ spec:
                                         required:
                                           - command
                                       failureThreshold:
-                                        description: Failures in a row that make it bad. Default 3.
+                                        description: Consecutive failures after which the probe fails. Default 3.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2851,7 +2847,7 @@ spec:
                                         minimum: 1
                                         maximum: 2147483647
                                       successThreshold:
-                                        description: Successes in a row that make it well again. Default 1.
+                                        description: Consecutive successes after which the probe passes again. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2867,7 +2863,7 @@ spec:
                                             minimum: 1
                                             maximum: 65535
                                       timeoutSeconds:
-                                        description: Time for one probe. Default 1.
+                                        description: Timeout of one probe. Default 1.
                                         type: integer
                                         format: int32
                                         minimum: 1
@@ -2887,7 +2883,7 @@ spec:
                                 type: object
                                 properties:
                                   limits:
-                                    description: What the kernel or the device plugin enforces, by resource name.
+                                    description: Maximum amounts, by resource name.
                                     type: object
                                     additionalProperties:
                                       description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -2899,7 +2895,7 @@ spec:
                                       maxLength: 32
                                     maxProperties: 8
                                   requests:
-                                    description: What the scheduler reserves, by resource name.
+                                    description: Amounts that the scheduler reserves, by resource name.
                                     type: object
                                     additionalProperties:
                                       description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -2984,7 +2980,7 @@ spec:
                                           enum:
                                             - Memory
                                         sizeLimit:
-                                          description: Most that may be in it.
+                                          description: Maximum size of the contents.
                                           anyOf:
                                             - type: integer
                                             - type: string
@@ -3131,16 +3127,16 @@ spec:
                           - Disabled
                           - Frozen
                       timeoutMs:
-                        description: Time for one call. Default 30000.
+                        description: Timeout of one call. Default 30000.
                         type: integer
                         format: int32
                         minimum: 1
                         maximum: 3600000
                       type:
                         description: "Type of the function. Task: a workload of the user. Builtin: part of the data grid;
-                          its name or the part behind the last dot, is new, get, update or delete.
-                          Macro: a flow of other functions. Logical: a contract that a subclass must
-                          bind. Default Task."
+                          its name, after the last dot if any, is new, get, update or delete. Macro:
+                          a flow of other functions. Logical: a contract that a subclass must bind.
+                          Default Task."
                         type: string
                         enum:
                           - Task
@@ -3155,7 +3151,7 @@ spec:
                           type: object
                           properties:
                             description:
-                              description: For people.
+                              description: Free text; not interpreted.
                               type: string
                               maxLength: 1024
                             name:
@@ -3198,10 +3194,10 @@ spec:
                     - Enabled
                     - Disabled
                 suspend:
-                  description: Nothing is reconciled; running pods stay.
+                  description: Pauses reconciliation; pods keep running.
                   type: boolean
                 tags:
-                  description: For people and tools.
+                  description: Keywords; not interpreted.
                   type: array
                   items:
                     description: A word that describes a package.
@@ -3237,7 +3233,7 @@ spec:
                         type: string
                         maxLength: 64
                       inherited:
-                        description: Members that come from elsewhere.
+                        description: Inherited members.
                         type: array
                         items:
                           description: A member that a class inherits.
@@ -3280,19 +3276,19 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 conditions:
-                  description: Ready is always there; Reconciling and Stalled only while they hold.
+                  description: Ready is always present; Reconciling and Stalled only while they are true.
                   type: array
                   items:
                     description: One observation about an object.
                     type: object
                     properties:
                       lastTransitionTime:
-                        description: When status, reason or message last changed.
+                        description: When the status of the condition last changed.
                         type: string
                         format: date-time
                         maxLength: 64
                       message:
-                        description: What a person should know, with the field path where a field is at fault.
+                        description: Human-readable details, with the path of the field at fault, if any.
                         type: string
                         maxLength: 4096
                       observedGeneration:
@@ -3302,7 +3298,7 @@ spec:
                         minimum: 0
                         maximum: 9007199254740991
                       reason:
-                        description: One CamelCase word for why.
+                        description: Cause of the status, as one CamelCase word.
                         type: string
                         pattern: ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
                         minLength: 1
@@ -3315,7 +3311,7 @@ spec:
                           - "False"
                           - Unknown
                       type:
-                        description: What is observed, as an adjective or past participle.
+                        description: Type of the condition, such as Ready.
                         type: string
                         pattern: ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
                         maxLength: 63
@@ -3333,11 +3329,11 @@ spec:
                   description: The deployments.
                   type: array
                   items:
-                    description: A deployment as seen.
+                    description: Observed state of a deployment.
                     type: object
                     properties:
                       achievedAvailability:
-                        description: Availability of the plan, by formula.
+                        description: Calculated availability of the plan.
                         type: string
                         pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
                         minLength: 1
@@ -3347,7 +3343,7 @@ spec:
                         type: string
                         maxLength: 512
                       condition:
-                        description: The worst of its environments.
+                        description: The worst state among its environments.
                         type: string
                         enum:
                           - Pending
@@ -3367,7 +3363,7 @@ spec:
                         maxItems: 32
                         x-kubernetes-list-type: atomic
                       message:
-                        description: Explanation for people.
+                        description: Human-readable details.
                         type: string
                         maxLength: 1024
                       name:
@@ -3389,14 +3385,14 @@ spec:
                         minimum: 0
                         maximum: 2147483647
                       shardType:
-                        description: How replicas agree.
+                        description: Replication protocol.
                         type: string
                         enum:
                           - Basic
                           - Mst
                           - Raft
                       why:
-                        description: Why these numbers, one sentence per decision.
+                        description: Reasons for the planned values, one sentence per decision.
                         type: array
                         items:
                           description: One sentence.

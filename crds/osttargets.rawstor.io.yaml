@@ -37,7 +37,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: Which disk of which node, how much of it, and what shall happen to it.
+              description: Node, disk, usable capacity and maintenance state of a target.
               type: object
               properties:
                 capacity:
@@ -81,7 +81,7 @@ spec:
                   type: object
                   properties:
                     limits:
-                      description: What the kernel or the device plugin enforces, by resource name.
+                      description: Maximum amounts, by resource name.
                       type: object
                       additionalProperties:
                         description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -93,7 +93,7 @@ spec:
                         maxLength: 32
                       maxProperties: 8
                     requests:
-                      description: What the scheduler reserves, by resource name.
+                      description: Amounts that the scheduler reserves, by resource name.
                       type: object
                       additionalProperties:
                         description: A Kubernetes quantity, such as 500m or 1Gi.
@@ -105,7 +105,7 @@ spec:
                         maxLength: 32
                       maxProperties: 8
                 topology:
-                  description: "Where it stands. Default: from the node's labels."
+                  description: "Rack and zone. Default: from the node's labels."
                   type: object
                   properties:
                     rack:
@@ -214,19 +214,19 @@ spec:
                     - totalBytes
                     - usedBytes
                 conditions:
-                  description: Ready is always there; Reconciling and Stalled only while they hold.
+                  description: Ready is always present; Reconciling and Stalled only while they are true.
                   type: array
                   items:
                     description: One observation about an object.
                     type: object
                     properties:
                       lastTransitionTime:
-                        description: When status, reason or message last changed.
+                        description: When the status of the condition last changed.
                         type: string
                         format: date-time
                         maxLength: 64
                       message:
-                        description: What a person should know, with the field path where a field is at fault.
+                        description: Human-readable details, with the path of the field at fault, if any.
                         type: string
                         maxLength: 4096
                       observedGeneration:
@@ -236,7 +236,7 @@ spec:
                         minimum: 0
                         maximum: 9007199254740991
                       reason:
-                        description: One CamelCase word for why.
+                        description: Cause of the status, as one CamelCase word.
                         type: string
                         pattern: ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
                         minLength: 1
@@ -249,7 +249,7 @@ spec:
                           - "False"
                           - Unknown
                       type:
-                        description: What is observed, as an adjective or past participle.
+                        description: Type of the condition, such as Ready.
                         type: string
                         pattern: ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
                         maxLength: 63
@@ -279,7 +279,7 @@ spec:
                         type: string
                         maxLength: 63
                       count:
-                        description: How often in a row.
+                        description: Number of consecutive occurrences.
                         type: integer
                         format: int32
                         minimum: 0
@@ -312,7 +312,7 @@ spec:
                   minimum: -1
                   maximum: 9007199254740991
                 topology:
-                  description: Where it stands, as found.
+                  description: Rack and zone in effect.
                   type: object
                   properties:
                     rack:

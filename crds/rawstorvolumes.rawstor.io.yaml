@@ -41,7 +41,7 @@ spec:
               type: object
               properties:
                 deletionPolicy:
-                  description: Fate of the data when this object is deleted. Default Retain.
+                  description: Whether the data is kept when this object is deleted. Default Retain.
                   type: string
                   enum:
                     - Retain
@@ -161,7 +161,7 @@ spec:
                       type: object
                       properties:
                         copies:
-                          description: "Copies of each chunk; 1: none to spare."
+                          description: Copies of each chunk; 1 means no redundancy.
                           type: integer
                           format: int32
                           minimum: 1
@@ -371,19 +371,19 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: Ready is always there; Reconciling and Stalled only while they hold.
+                  description: Ready is always present; Reconciling and Stalled only while they are true.
                   type: array
                   items:
                     description: One observation about an object.
                     type: object
                     properties:
                       lastTransitionTime:
-                        description: When status, reason or message last changed.
+                        description: When the status of the condition last changed.
                         type: string
                         format: date-time
                         maxLength: 64
                       message:
-                        description: What a person should know, with the field path where a field is at fault.
+                        description: Human-readable details, with the path of the field at fault, if any.
                         type: string
                         maxLength: 4096
                       observedGeneration:
@@ -393,7 +393,7 @@ spec:
                         minimum: 0
                         maximum: 9007199254740991
                       reason:
-                        description: One CamelCase word for why.
+                        description: Cause of the status, as one CamelCase word.
                         type: string
                         pattern: ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
                         minLength: 1
@@ -406,7 +406,7 @@ spec:
                           - "False"
                           - Unknown
                       type:
-                        description: What is observed, as an adjective or past participle.
+                        description: Type of the condition, such as Ready.
                         type: string
                         pattern: ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
                         maxLength: 63
@@ -475,7 +475,7 @@ spec:
                       minimum: 0
                       maximum: 9007199254740991
                     ratio:
-                      description: The same as a share.
+                      description: Fraction of the bytes that is copied.
                       type: string
                       pattern: ^(0(\.[0-9]{1,9})?|1(\.0{1,9})?)$
                       minLength: 1
@@ -494,19 +494,19 @@ spec:
                   type: object
                   properties:
                     degraded:
-                      description: With fewer.
+                      description: Chunks that lack a copy.
                       type: integer
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
                     lost:
-                      description: With none that is current.
+                      description: Chunks without a current copy.
                       type: integer
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
                     whole:
-                      description: With all.
+                      description: Chunks with all their copies.
                       type: integer
                       format: int64
                       minimum: 0
