@@ -1,5 +1,5 @@
 # Adds these keys to Argo CD's own ConfigMap and leaves the others:
-#   kubectl apply --server-side -k config/argocd/health
+#   kubectl apply --server-side --field-manager=oaas -k config/argocd/health
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: argocd
