@@ -3084,6 +3084,60 @@ spec:
                     description: Observed state of a function.
                     type: object
                     properties:
+                      canary:
+                        description: Its calls are being compared with those before the last edit.
+                        type: object
+                        properties:
+                          baseline:
+                            description: Calls of the version before.
+                            type: object
+                            properties:
+                              failedShare:
+                                description: Share of calls that ended in a system error.
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              lateShare:
+                                description: Share of calls over the latency goal; absent without one.
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              throughputRps:
+                                description: Calls per second.
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                            required:
+                              - failedShare
+                              - throughputRps
+                          replicaSet:
+                            description: ReplicaSet of the version before.
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            minLength: 1
+                            maxLength: 253
+                          rolledOutTime:
+                            description: When the last old pod was replaced.
+                            type: string
+                            format: date-time
+                            maxLength: 64
+                          startTime:
+                            description: Measurements count from this time on.
+                            type: string
+                            format: date-time
+                            maxLength: 64
+                          version:
+                            description: Digest of the new version.
+                            type: string
+                            maxLength: 64
+                        required:
+                          - baseline
+                          - replicaSet
+                          - startTime
+                          - version
                       condition:
                         description: Current state.
                         type: string
@@ -3129,6 +3183,12 @@ spec:
                             description: How it failed.
                             type: string
                             maxLength: 512
+                          protocol:
+                            description: Protocol of the version that runs.
+                            type: string
+                            enum:
+                              - Grpc
+                              - Http
                           refused:
                             description: Digest of the version that failed.
                             type: string
@@ -3144,6 +3204,12 @@ spec:
                             type: string
                             format: date-time
                             maxLength: 64
+                          timeoutMs:
+                            description: Timeout of the version that runs.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
                         required:
                           - message
                           - refused

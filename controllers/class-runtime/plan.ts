@@ -3,8 +3,7 @@
 // how many data pods. A plan is whole even when it is refused, so that status can still tell about
 // the children that are there.
 
-import { LABELS, labelValue, REASONS } from "#api/meta/index.ts";
-import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
+import { REASONS } from "#api/meta/index.ts";
 import type {
   ClassRuntime,
   EffectiveEnvironment,
@@ -39,10 +38,10 @@ import type { ClassGoals } from "./plan/goals/class-goals.ts";
 import { goalsOf, isEnforced, planGoals } from "./plan/goals/class-goals.ts";
 import { readMemory } from "./plan/goals/memory.ts";
 import { boundsOfScale, enforceScale, planScale, scaleProblems } from "./plan/scale.ts";
-import { planRollback, versionOf } from "./plan/rollback.ts";
-import { missingSource, sourceOf, sourceProblems } from "./plan/source.ts";
+import { missingSource, sourceProblems } from "./plan/source.ts";
 import { chooseTemplate } from "./plan/template.ts";
 import type { ServedTemplate } from "./plan/template.ts";
+import { planVersion } from "./plan/version.ts";
 import { functionChildName, functionUrl } from "./render/names.ts";
 
 export type { FunctionPlan, ObservedEnvironment, ObservedRuntime };
@@ -91,10 +90,11 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
   const environment = environmentOf(observed);
   const choice = chooseTemplate(spec, environment);
   const template = choice.template === "Knative" ? "Dev" : choice.template;
-  const functions = (spec.functions ?? []).map((fn) =>
-    withRollback(observed, withGoals(observed, planFunction(observed.runtime, fn, template)), now),
-  );
   const methods = methodsOf(observed.runtime, observed.pods);
+  const names = namesOfFunctions(observed.runtime, methods);
+  const functions = (spec.functions ?? [])
+    .map((fn) => withGoals(observed, planFunction(observed.runtime, fn, template)))
+    .map((fn) => planVersion(observed, fn, names.get(fn.spec.name) ?? [], now));
   return {
     halt: haltOf(observed, choice.template),
     template,
@@ -104,7 +104,7 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
     collection: planCollection(observed, template),
     nodeSelector: environment.nodeSelector,
     zenohRouters: environment.zenohRouters,
-    goals: planGoals(observed, functions, namesOfFunctions(observed.runtime, methods), now),
+    goals: planGoals(observed, functions, names, now),
   };
 }
 
@@ -119,28 +119,6 @@ function namesOfFunctions(
     names.set(target, [...(names.get(target) ?? []), binding.name]);
   }
   return names;
-}
-
-/** The function with the version that runs instead of the present one, if that fails. */
-function withRollback(observed: ObservedRuntime, fn: FunctionPlan, now: Date): FunctionPlan {
-  if (fn.scale === undefined) return fn;
-  const { runtime, deployments, pods, replicaSets = [] } = observed;
-  const { name, provision } = fn.spec;
-  const deployment = deployments.get(functionChildName(runtime, "Deployment", name));
-  const isOurs = ({ metadata }: { readonly metadata?: ObjectMeta }): boolean =>
-    metadata?.labels?.[LABELS.function] === labelValue(name);
-  const source = sourceOf(provision?.code, observed.sources);
-  const rollback = planRollback(
-    {
-      wanted: versionOf(runtime.metadata.generation ?? 0, source),
-      told: runtime.status?.functions?.find((told) => told.name === name)?.rollback,
-      deployment,
-      pods: pods.filter(isOurs),
-      replicaSets: replicaSets.filter(isOurs),
-    },
-    now,
-  );
-  return rollback === undefined ? fn : { ...fn, rollback };
 }
 
 /** The function with the pods that its goals have led to, as status has recorded them. */

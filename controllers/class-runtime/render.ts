@@ -45,7 +45,7 @@ import {
   runtimeLabels,
 } from "./render/names.ts";
 import { TEMPLATES } from "./render/templates.ts";
-import { withVersion } from "./render/version.ts";
+import { partsOfVersion, withVersion } from "./render/version.ts";
 
 /** Renders the plan. */
 export function render(
@@ -118,7 +118,7 @@ function renderFunction(
     labels: functionLabels(runtime, fn.spec.name),
     annotations: inheritedAnnotations(runtime),
     selector: functionSelector(runtime, fn.spec.name),
-    parts,
+    parts: partsOfVersion(parts, fn, functionChildName(runtime, "ServiceAccount", fn.spec.name)),
     source: sourceOf(code, observed.sources),
     env: {
       ...(code === undefined ? {} : runnerEnv(namespaceOf(runtime), defaults.systemNamespace)),
@@ -141,8 +141,7 @@ function renderFunction(
     nodeSelector: plan.nodeSelector,
     systemNamespace: defaults.systemNamespace,
   });
-  const good = fn.rollback?.template;
-  return good === undefined ? objects : objects.map((object) => withVersion(object, good));
+  return objects.map((object) => withVersion(object, fn));
 }
 
 /** An OdgmCollection as it is applied: with spec, without status. */

@@ -108,7 +108,7 @@ function judgeFunction(observed: ObservedRuntime, fn: FunctionPlan): JudgedFunct
   const deployment = observed.deployments.get(
     functionChildName(observed.runtime, "Deployment", name),
   );
-  const health = withRollback(judgeWorkload(deployment, podsOf(observed, name)), fn);
+  const health = withRollback(withCanary(judgeWorkload(deployment, podsOf(observed, name)), fn), fn);
   return {
     health,
     status: present({
@@ -120,9 +120,18 @@ function judgeFunction(observed: ObservedRuntime, fn: FunctionPlan): JudgedFunct
       readyReplicas: health.ready,
       url: fn.url,
       message: health.trouble?.message,
+      canary: fn.canary?.told,
       rollback: fn.rollback?.told,
     }),
   };
+}
+
+/** A rollout that waits on purpose says so. */
+function withCanary(health: WorkloadHealth, { canary }: FunctionPlan): WorkloadHealth {
+  const isServing = health.ready > health.replicas && health.trouble?.failing === false;
+  if (canary?.isHeld !== true || !isServing) return health;
+  const message = "one pod runs the new version; the rest follow if its calls are good for 2 minutes";
+  return { ...health, trouble: { reason: REASONS.Progressing, message, failing: false } };
 }
 
 /** Pods of the last good version are no success of the present one. */

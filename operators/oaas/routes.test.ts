@@ -228,6 +228,16 @@ describe("a class without data", () => {
     functions: [{ name: "resize", url: "http://resize.shop.svc:80" }, { name: "gone" }],
   };
 
+  it("is called the way of the last good version after a rollback", () => {
+    const told = { refused: "v2", replicaSet: "r-1", message: "", time: "" };
+    const rollback = { ...told, protocol: "Http", timeoutMs: 5_000 } as const;
+    const functions = [{ name: "resize", url: "http://resize", rollback }, { name: "gone" }];
+    const found = table({ runtimes: [runtime("shop.Img", spec, { functions })] });
+    expect(routeOf(found, "shop.Img")).toMatchObject({
+      functions: [{ protocol: "Http", timeoutMs: 5_000 }, { timeoutMs: 800 }],
+    });
+  });
+
   it("has its functions at their own addresses, whole for a gateway, and no member", () => {
     const found = table({ runtimes: [runtime("shop.Img", spec, status)] });
     expect(routeOf(found, "shop.Img")).toMatchObject({

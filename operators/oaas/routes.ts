@@ -106,14 +106,15 @@ function functionsRoute(runtime: ClassRuntime): ClsRouting {
     const url = urls.get(binding.function) ?? "";
     const hard = [spec.constraints, target?.constraints].map((limits) => limits?.hardLatencyMs);
     const timeout = target === undefined ? 0 : effectiveFunction(target).timeoutMs;
+    const good = status?.functions?.find(({ name }) => name === binding.function)?.rollback;
     return create(FunctionRouteSchema, {
       name: binding.name,
       url,
-      protocol: routedProtocol(provisionProtocol(target?.provision)),
+      protocol: routedProtocol(good?.protocol ?? provisionProtocol(target?.provision)),
       stateless: true,
       access: ACCESS[binding.access],
       disabled: url === "",
-      timeoutMs: Math.min(timeout, ...hard.filter((limit) => limit !== undefined)),
+      timeoutMs: good?.timeoutMs ?? Math.min(timeout, ...hard.filter((limit) => limit !== undefined)),
       immutable: binding.immutable,
       defaultRoute: binding.defaultRoute,
       condition: binding.condition,

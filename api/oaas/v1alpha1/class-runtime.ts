@@ -17,6 +17,7 @@ import type { BindingName, ResolvedClass } from "./class-spec.ts";
 import type { CollectionShape, ShardType } from "./collection-spec.ts";
 import type { FunctionName, FunctionSpec } from "./function-spec.ts";
 import type { DeploymentCondition, EnabledState } from "./opackage.ts";
+import type { FunctionProtocol } from "./pod-parts.ts";
 import type {
   Constraints,
   DeletionPolicy,
@@ -257,6 +258,36 @@ export interface FunctionStatus {
   readonly message?: string;
   /** It went back to its last good version; gone with the next edit. */
   readonly rollback?: FunctionRollback;
+  /** Its calls are being compared with those before the last edit. */
+  readonly canary?: FunctionCanary;
+}
+
+/** The comparison of a new version with the one before. */
+export interface FunctionCanary {
+  /**
+   * Digest of the new version.
+   *
+   * @maxLength 64
+   */
+  readonly version: string;
+  /** ReplicaSet of the version before. */
+  readonly replicaSet: DnsName;
+  /** Calls of the version before. */
+  readonly baseline: CallBaseline;
+  /** Measurements count from this time on. */
+  readonly startTime: Time;
+  /** When the last old pod was replaced. */
+  readonly rolledOutTime?: Time;
+}
+
+/** Calls in the minute before an edit. */
+export interface CallBaseline {
+  /** Calls per second. */
+  readonly throughputRps: DecimalString;
+  /** Share of calls that ended in a system error. */
+  readonly failedShare: DecimalString;
+  /** Share of calls over the latency goal; absent without one. */
+  readonly lateShare?: DecimalString;
 }
 
 /** Why a function runs its last good version instead of the present one. */
@@ -269,6 +300,10 @@ export interface FunctionRollback {
   readonly refused: string;
   /** ReplicaSet of the version that runs. */
   readonly replicaSet: DnsName;
+  /** Protocol of the version that runs. */
+  readonly protocol?: FunctionProtocol;
+  /** Timeout of the version that runs. */
+  readonly timeoutMs?: Int32;
   /**
    * How it failed.
    *

@@ -12,6 +12,7 @@ import type {
 } from "#api/oaas/v1alpha1/index.ts";
 import type { ClassAddress } from "#api/workload/class-address.ts";
 
+import type { CanaryPlan } from "./canary.ts";
 import type { Measured } from "./goals/figures.ts";
 import type { RollbackPlan } from "./rollback.ts";
 import type { ScaleBounds, ScalePlan } from "./scale.ts";
@@ -62,6 +63,8 @@ export interface FunctionPlan {
   readonly scale: ScalePlan | undefined;
   /** Between which counts goals move its pods; undefined: they do not. */
   readonly bounds?: ScaleBounds | undefined;
+  /** The present version is being compared with the one before. */
+  readonly canary?: CanaryPlan | undefined;
   /** Instead of the present version. */
   readonly rollback?: RollbackPlan | undefined;
   /** Time for one call, within the hard limits. */

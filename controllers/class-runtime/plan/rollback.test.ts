@@ -44,6 +44,7 @@ const deployment: Deployment = {
 function decide(change: Partial<Versions> = {}) {
   const versions: Versions = {
     wanted: "v2",
+    isEdited: false,
     told: undefined,
     deployment,
     pods: [crashing(2, 3)],
@@ -59,6 +60,7 @@ describe("a version whose first pod fails", () => {
       told: {
         refused: "v2",
         replicaSet: "f-h1",
+        protocol: "Grpc",
         message: "CrashLooping: container function ended, 3 restarts",
         time: "2026-01-01T12:00:00Z",
       },
@@ -79,6 +81,7 @@ describe("a version whose first pod fails", () => {
   });
 
   it.each<{ readonly name: string; readonly change: Partial<Versions> }>([
+    { name: "the pod is one of the edit before", change: { isEdited: true } },
     { name: "it has failed once", change: { pods: [crashing(2, 1)] } },
     { name: "there is no version before it", change: { replicaSets: [replicaSet(1, 0)] } },
     {

@@ -1,4 +1,4 @@
-// A version whose first new pods fail does not replace one that works: the function goes back to
+// A version whose pods or calls fail does not replace one that works: the function goes back to
 // its last good version and stays there until it is edited. The old ReplicaSet still has the
 // template of that version; status remembers which one it is, and which version was refused.
 
@@ -8,9 +8,11 @@ import type { Pod, PodTemplateSpec } from "kubernetes-types/core/v1.js";
 import { utf8Encode } from "#api/base/index.ts";
 import { REASONS, sha256Hex } from "#api/meta/index.ts";
 import type { FunctionRollback } from "#api/oaas/v1alpha1/index.ts";
-import { podTrouble } from "#controllers/objects/index.ts";
+import { podTrouble, present } from "#controllers/objects/index.ts";
 
 import { judgeWorkload } from "../status/workload.ts";
+import { formatTime } from "./goals/memory.ts";
+import { byRevision, endpointOf, podsOfVersion, templateOf } from "./replica-sets.ts";
 
 /** A function that goes back, or has gone back, to its last good version. */
 export interface RollbackPlan {
@@ -33,6 +35,8 @@ export function isGoingBack({
 export interface Versions {
   /** Digest of what is wanted now; see {@link versionOf}. */
   readonly wanted: string;
+  /** The Deployment does not have that version yet. */
+  readonly isEdited: boolean;
   /** What status has recorded. */
   readonly told: FunctionRollback | undefined;
   readonly deployment: Deployment | undefined;
@@ -40,8 +44,6 @@ export interface Versions {
   readonly replicaSets: readonly ReplicaSet[];
 }
 
-const HASH_LABEL = "pod-template-hash";
-const REVISION = "deployment.kubernetes.io/revision";
 /** A container may fail once because something that it needs is not there yet. */
 const YOUNG_MS = 30_000;
 const TRIES = 3;
@@ -61,27 +63,34 @@ export function versionOf(generation: number, source: string | undefined): strin
 }
 
 /** Decides whether the function goes back; undefined: what is wanted is rolled out. */
-export function planRollback(versions: Versions, now: Date): RollbackPlan | undefined {
+export function planRollback(
+  versions: Versions,
+  now: Date,
+  regression?: Pick<FunctionRollback, "message" | "replicaSet">,
+): RollbackPlan | undefined {
   const { wanted, told, replicaSets } = versions;
   if (told?.refused === wanted) {
-    const good = replicaSets.find(({ metadata }) => metadata?.name === told.replicaSet);
-    if (good?.spec?.template !== undefined) return { told, template: plain(good.spec.template) };
+    const template = templateOf(replicaSets, told.replicaSet);
+    if (template !== undefined) return { told, template };
   }
-  const message = faultOf(versions, now);
-  const good = message === undefined ? undefined : lastGood(replicaSets);
-  if (message === undefined || good?.metadata?.name === undefined) return undefined;
-  const time = `${now.toISOString().slice(0, 19)}Z`;
-  const replicaSet = good.metadata.name;
-  return { told: { refused: wanted, replicaSet, message, time }, template: undefined };
+  // Pods that fail now are those of the edit before.
+  if (versions.isEdited) return undefined;
+  const message = faultOf(versions, now) ?? regression?.message;
+  const replicaSet = regression?.replicaSet ?? lastGood(replicaSets)?.metadata?.name;
+  const good = templateOf(replicaSets, replicaSet);
+  if (message === undefined || replicaSet === undefined || good === undefined) return undefined;
+  const { protocol, timeoutMs } = endpointOf(good);
+  const time = formatTime(now.getTime());
+  return {
+    told: present({ refused: wanted, replicaSet, protocol, timeoutMs, message, time }),
+    template: undefined,
+  };
 }
 
 function faultOf({ deployment, pods, replicaSets }: Versions, now: Date): string | undefined {
   const { metadata, status } = deployment ?? {};
   if ((status?.observedGeneration ?? -1) < (metadata?.generation ?? 0)) return undefined;
-  const newest = byRevision(replicaSets)[0];
-  const hash = newest?.metadata?.labels?.[HASH_LABEL];
-  if (hash === undefined) return undefined;
-  const own = pods.filter((pod) => pod.metadata?.labels?.[HASH_LABEL] === hash);
+  const own = podsOfVersion(byRevision(replicaSets)[0], pods);
   const troubles = own.filter((pod) => isTried(pod, now)).flatMap((pod) => podTrouble(pod) ?? []);
   const fault = troubles.find(({ reason }) => FAULTS.has(reason));
   if (fault !== undefined) return `${fault.reason}: ${fault.message}`.slice(0, TOLD_MAX);
@@ -101,20 +110,4 @@ function isTried({ metadata, status }: Pod, now: Date): boolean {
 function lastGood(replicaSets: readonly ReplicaSet[]): ReplicaSet | undefined {
   const [, ...others] = byRevision(replicaSets);
   return others.find(({ status }) => (status?.readyReplicas ?? 0) > 0);
-}
-
-function byRevision(replicaSets: readonly ReplicaSet[]): readonly ReplicaSet[] {
-  const revisionOf = ({ metadata }: ReplicaSet): number =>
-    Number(metadata?.annotations?.[REVISION] ?? 0);
-  return replicaSets.toSorted((a, b) => revisionOf(b) - revisionOf(a));
-}
-
-/** The template as the Deployment had it. */
-function plain({ metadata, spec }: PodTemplateSpec): PodTemplateSpec {
-  const { [HASH_LABEL]: _hash, ...labels } = metadata?.labels ?? {};
-  const annotations = metadata?.annotations;
-  return {
-    metadata: { labels, ...(annotations === undefined ? {} : { annotations }) },
-    ...(spec === undefined ? {} : { spec }),
-  };
 }

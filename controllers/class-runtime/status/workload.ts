@@ -61,6 +61,13 @@ export function judgeWorkload(
   return { ready, replicas, settled, trouble };
 }
 
+/** Since when the pod gets calls; undefined if it is not ready, or terminating. */
+export function readySinceMs({ metadata, status }: Pod): number | undefined {
+  const ready = status?.conditions?.find(({ type }) => type === "Ready");
+  if (ready?.status !== "True" || metadata?.deletionTimestamp !== undefined) return undefined;
+  return ready.lastTransitionTime === undefined ? 0 : Date.parse(ready.lastTransitionTime);
+}
+
 /** Whether the newest pod waits for the present image, which cannot be pulled. */
 function isWithoutImage({ spec, status }: Deployment, newest: Pod | undefined): boolean {
   if (newest === undefined || (status?.updatedReplicas ?? 0) === 0) return false;

@@ -12,6 +12,8 @@ const METRICS_PORT = 9090;
 /** Where pods find it, and how it ends. */
 export interface ClusterPrometheus {
   readonly url: string;
+  /** Ends the process, runs `during`, and starts an empty one at the same address. */
+  away(during: () => Promise<void>): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -23,7 +25,8 @@ export async function startClusterPrometheus(world: World): Promise<ClusterProme
     global: { scrape_interval: "5s" },
     scrape_configs: [{ job_name: "gateway", static_configs: [{ targets }] }],
   };
-  const service = await startService("prometheus", { config: JSON.stringify(config) });
+  const start = () => startService("prometheus", { config: JSON.stringify(config) });
+  let service = await start();
   const sockets = new Set<Socket>();
   const relay = createServer((socket) => {
     const { hostname, port } = new URL(service.url);
@@ -39,6 +42,11 @@ export async function startClusterPrometheus(world: World): Promise<ClusterProme
   const { port } = relay.address() as AddressInfo;
   return {
     url: `http://${host}:${port}`,
+    away: async (during) => {
+      await service.stop();
+      await during();
+      service = await start();
+    },
     stop: async () => {
       for (const socket of sockets) socket.destroy();
       await new Promise((resolve) => relay.close(resolve));

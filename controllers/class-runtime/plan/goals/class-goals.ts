@@ -22,7 +22,7 @@ import {
 import { collectionNames } from "#api/workload/odgm-names.ts";
 
 import { functionChildName } from "../../render/names.ts";
-import { judgeWorkload } from "../../status/workload.ts";
+import { judgeWorkload, readySinceMs } from "../../status/workload.ts";
 import type { FunctionPlan, ObservedRuntime } from "../observed.ts";
 import type { ScalePlan } from "../scale.ts";
 import { boundsOfScale } from "../scale.ts";
@@ -161,7 +161,7 @@ function measureFunction(observed: ObservedRuntime, fn: FunctionPlan, given: Giv
       goals,
       seen,
       pods: count,
-      state: podState(observed, deployment, pods),
+      state: podState(observed, fn, deployment, pods),
       ...bounds,
       ...pacesOf(runtime.spec.enforcement),
     },
@@ -204,6 +204,7 @@ export function pacesOf(given: Enforcement | undefined): {
 
 function podState(
   { collection }: ObservedRuntime,
+  { rollback }: FunctionPlan,
   deployment: Deployment | undefined,
   pods: readonly Pod[],
 ): PodState {
@@ -217,21 +218,17 @@ function podState(
   const busy = collection?.status?.conditions?.find(({ type }) => type === types.RECONCILING);
   if (busy?.status === "True") return { kind: "Frozen", why: "data pods are changing" };
   const times = pods.flatMap((pod) => readySinceMs(pod) ?? []);
-  return { kind: "Steady", sinceMs: Math.max(0, ...times) };
-}
-
-function readySinceMs({ status }: Pod): number | undefined {
-  const ready = status?.conditions?.find(({ type }) => type === "Ready");
-  const time = ready?.lastTransitionTime;
-  return time === undefined ? undefined : Date.parse(String(time));
+  // Figures show a refused version, or data that moved, for a while longer.
+  const data = collection?.status?.conditions?.find(({ type }) => type === types.READY);
+  const ends = [rollback?.told.time, data?.lastTransitionTime].flatMap((time) =>
+    time === undefined ? [] : Date.parse(time),
+  );
+  return { kind: "Steady", sinceMs: Math.max(0, ...times, ...ends) };
 }
 
 function readyNames(pods: readonly Pod[]): readonly string[] {
-  return pods.flatMap(({ metadata, status }) => {
-    const isReady = status?.conditions?.some((c) => c.type === "Ready" && c.status === "True");
-    const isLeaving = metadata?.deletionTimestamp !== undefined;
-    return isReady === true && !isLeaving && metadata?.name !== undefined ? [metadata.name] : [];
-  });
+  const ready = pods.filter((pod) => readySinceMs(pod) !== undefined);
+  return ready.flatMap(({ metadata }) => metadata?.name ?? []);
 }
 
 function measureData(

@@ -28,7 +28,7 @@ const LATE_SHARE = 0.05;
 /** Below this share there is room to spare. */
 const EASY_SHARE = LATE_SHARE / 2;
 /** Fewer calls in a minute say nothing about a percentile. */
-const CALLS_MIN = 20;
+export const CALLS_MIN = 20;
 /** A single failure is no trend. */
 const FAILURES_MIN = 3;
 /** Calls under way for each pod from which on calls wait. */
@@ -121,6 +121,7 @@ export function tidy(value: number): string {
   return value >= 100 ? String(Math.round(value)) : String(Number(value.toPrecision(2)));
 }
 
-function percent(share: number): string {
-  return `${Math.round(share * 100)} %`;
+/** A share in words. */
+export function percent(share: number): string {
+  return `${tidy(share * 100)} %`;
 }

@@ -99,6 +99,18 @@ describe("a step up", () => {
     );
   });
 
+  it("that doubled the pods for a sixth more calls is taken back", () => {
+    const seen = { ...slow, okRps: 93, latencyMs: 345 };
+    expect(over(30, { target: 4, changedMs, trial }, { seen }).memory.target).toBe(2);
+  });
+
+  it("is not repeated while every call fails", () => {
+    const seen = { okRps: 0, failedRps: 10, slowRps: 0 };
+    for (const minutes of [5, 7, 30]) {
+      expect(over(minutes * 60, { target: 2 }, { seen }).memory.target).toBe(2);
+    }
+  });
+
   it("that helped stays, and another one follows", () => {
     const seen = { ...slow, okRps: 160 };
     expect(over(30, { target: 4, changedMs, trial }, { pods: 4, seen }).memory.target).toBe(8);

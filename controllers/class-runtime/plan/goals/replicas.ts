@@ -83,6 +83,8 @@ const LIMIT_MS = 6 * 60 * 60_000;
 const FILL = 0.7;
 /** What a step must change to count as useful. */
 const GAIN = 1.1;
+/** And at least this share of what it has added in pods: less than that is noise. */
+const YIELD = 0.3;
 /** So much more load is a new situation. */
 const NEW_LOAD = 1.5;
 
@@ -134,7 +136,7 @@ function climb(known: Known, input: ReplicaInput, judged: Judged): ReplicaDecisi
   const { max, nowMs, pods, up } = input;
   const { seen, steadyMs, words } = judged;
   const isProven =
-    known.trial !== undefined && steadyMs >= WINDOW_MS && isUseful(known.trial, seen);
+    known.trial !== undefined && steadyMs >= WINDOW_MS && isUseful(known.trial, seen, pods);
   const memory = isProven ? forget(known, "trial") : known;
   const { trial, futile } = memory;
   const stay = (why: string): ReplicaDecision => ({
@@ -232,17 +234,18 @@ function takeBack(
   return { memory: { target, changedMs: nowMs, futile }, wanted: target, why };
 }
 
-function isUseful(trial: Mark, seen: CallFigures): boolean {
+function isUseful(trial: Mark, seen: CallFigures, pods: number): boolean {
+  const gain = Math.max(GAIN, 1 + YIELD * Math.min(1, pods / trial.pods - 1));
   const isFaster =
     trial.latencyMs !== undefined &&
     seen.latencyMs !== undefined &&
-    seen.latencyMs * GAIN <= trial.latencyMs;
-  return isFaster || (seen.okRps ?? 0) >= (trial.okRps ?? 0) * GAIN;
+    seen.latencyMs * gain <= trial.latencyMs;
+  return isFaster || (seen.okRps ?? 0) > (trial.okRps ?? 0) * gain;
 }
 
 function isFutile(futile: Mark, seen: CallFigures, nowMs: number): boolean {
   if (nowMs - futile.sinceMs > FUTILE_MS) return false;
-  return futile.okRps === undefined || (seen.okRps ?? 0) < futile.okRps * NEW_LOAD;
+  return futile.okRps === undefined || (seen.okRps ?? 0) <= futile.okRps * NEW_LOAD;
 }
 
 function markOf(pods: number, seen: CallFigures, sinceMs: number): Mark {

@@ -1,0 +1,192 @@
+import { describe, expect, it } from "@jest/globals";
+import type { Deployment, ReplicaSet } from "kubernetes-types/apps/v1.js";
+import type { Pod } from "kubernetes-types/core/v1.js";
+
+import type { ClassRuntime, ContainerParts } from "#api/oaas/v1alpha1/index.ts";
+import type { Rendered } from "#controllers/objects/index.ts";
+
+import type { ObservedRuntime } from "../plan.ts";
+import { plan } from "../plan.ts";
+import { render } from "../render.ts";
+import { computeStatus } from "../status.ts";
+import type { CallFigures } from "./goals/figures.ts";
+
+const good: CallFigures = { okRps: 30, failedRps: 0, slowRps: 0 };
+const failing: CallFigures = { okRps: 20, failedRps: 10, slowRps: 0 };
+const slow: CallFigures = { okRps: 30, failedRps: 0, slowRps: 10 };
+
+interface Version {
+  readonly template: NonNullable<Deployment["spec"]>["template"];
+  readonly hash: string;
+  /** When each of its pods became ready. */
+  pods: readonly number[];
+}
+
+/** Passes over one runtime; its Deployment rolls at once unless `minReadySeconds` holds it. */
+class World {
+  objects: readonly Rendered[] = [];
+  #runtime: ClassRuntime | undefined;
+  #nowMs = Date.parse("2026-01-01T12:00:00Z");
+  /** The newest last. */
+  #versions: readonly Version[] = [];
+  readonly #count: number;
+
+  constructor(count = 2) {
+    this.#count = count;
+    this.edit({ image: "v1" }, good).over(120, good);
+  }
+
+  get status() {
+    return this.#runtime?.status?.functions?.[0];
+  }
+
+  /** The image of each pod. */
+  get images(): string {
+    const all = this.#versions.flatMap(({ template, pods }) => pods.map(() => template));
+    return all.map(({ spec }) => spec?.containers[0]?.image).join(" ");
+  }
+
+  edit(deployment: ContainerParts, calls: CallFigures | undefined, timeoutMs = 5_000): this {
+    const generation = (this.#runtime?.metadata.generation ?? 0) + 1;
+    const fn = { name: "f", timeoutMs, scale: { min: this.#count }, provision: { deployment } };
+    this.#runtime = {
+      ...this.#runtime,
+      apiVersion: "oaas.io/v1alpha1",
+      kind: "ClassRuntime",
+      metadata: { name: "r", namespace: "ns", uid: "u", generation },
+      spec: { class: "p.A", templateHint: "Dev", functions: [fn], requirements: { latencyMs: 100 } },
+    };
+    return this.over(15, calls);
+  }
+
+  over(seconds: number, calls: CallFigures | undefined): this {
+    for (let at = 0; at < seconds && this.#runtime !== undefined; at += 15) {
+      this.#nowMs += 15_000;
+      const observed = this.#observe(this.#runtime, calls);
+      const decided = plan(observed, new Date(this.#nowMs));
+      this.objects = render(observed, decided, { systemNamespace: "s" }) as readonly Rendered[];
+      const { fields } = computeStatus(observed, decided, { kind: "applied" });
+      this.#runtime = { ...this.#runtime, status: fields };
+      this.#roll();
+    }
+    return this;
+  }
+
+  get #deployment(): Deployment | undefined {
+    return this.objects.find(({ kind }) => kind === "Deployment") as Deployment | undefined;
+  }
+
+  #roll(): void {
+    const { template = {}, minReadySeconds } = this.#deployment?.spec ?? {};
+    const hash = template.spec?.containers[0]?.image ?? "";
+    const next = this.#versions.find((one) => one.hash === hash) ?? { template, hash, pods: [] };
+    const others = this.#versions.filter((one) => one !== next);
+    const isHeld = minReadySeconds !== undefined;
+    for (const other of others) if (!isHeld || other.pods.length < this.#count) other.pods = [];
+    const length = isHeld ? Math.max(1, next.pods.length) : this.#count;
+    next.pods = Array.from({ length }, (_, i) => next.pods[i] ?? this.#nowMs);
+    this.#versions = [...others, next];
+  }
+
+  #observe(runtime: ClassRuntime, calls: CallFigures | undefined): ObservedRuntime {
+    const replicaSets = this.#versions.map(({ template, hash, pods }, i): ReplicaSet => {
+      const labels = { ...template.metadata?.labels, "pod-template-hash": hash };
+      const annotations = { "deployment.kubernetes.io/revision": String(i + 1) };
+      const status = { replicas: pods.length, readyReplicas: pods.length };
+      const metadata = { name: hash, labels, annotations };
+      return { metadata, spec: { selector: {}, template }, status };
+    });
+    const pods = this.#versions.flatMap((version, i) =>
+      version.pods.map((ms): Pod => {
+        const lastTransitionTime = new Date(ms).toISOString();
+        const conditions = [{ type: "Ready", status: "True", lastTransitionTime }];
+        return { metadata: { ...replicaSets[i]?.metadata }, status: { conditions } };
+      }),
+    );
+    const status = {
+      ...{ replicas: pods.length, readyReplicas: pods.length, availableReplicas: this.#count },
+      updatedReplicas: this.#versions.at(-1)?.pods.length ?? 0,
+    };
+    const live = { ...this.#deployment, metadata: { ...replicaSets.at(-1)?.metadata }, status };
+    const figures = calls && { atMs: this.#nowMs, calls: new Map([["f", calls]]), pods: new Map() };
+    return {
+      ...{ runtime, pods, replicaSets, claimedBy: undefined, collection: undefined },
+      environment: { kind: "implied" },
+      deployments: new Map([[this.#deployment?.metadata?.name ?? "", live]]),
+      autoscaled: new Set(),
+      measured: { source: "http://prometheus", problem: undefined, figures },
+    };
+  }
+}
+
+const edited = (count?: number): World => new World(count).edit({ image: "v2" }, good);
+
+describe("a new version", () => {
+  it("waits at its first pod, then replaces the others, and leaves no trace", () => {
+    const world = edited().over(90, good);
+    expect(world.images).toBe("v1 v1 v2");
+    expect(world.status?.message).toContain("one pod runs the new version");
+    expect(world.over(15, good).images).toBe("v2 v2");
+    world.over(150, good);
+    expect(world.objects).toEqual(new World().edit({ image: "v2" }, undefined).objects);
+    expect(world.over(60, failing).images).toBe("v2 v2");
+  });
+
+  it.each([
+    [failing, "33 % of calls failed (0 % before the edit)"],
+    [slow, "33 % of calls took over 100 ms (0 % before the edit)"],
+  ])("never gets a second pod with %j", (calls, message) => {
+    const world = edited();
+    for (let pass = 0; pass < 20; pass += 1) {
+      expect(world.over(15, calls).images).not.toContain("v2 v2");
+    }
+    expect(world.images).toBe("v1 v1");
+    expect(world.status).toMatchObject({ reason: "RolledBack", rollback: { message } });
+  });
+
+  it("is refused although it fails only the share of one pod in 41", () => {
+    expect(edited(40).over(30, { okRps: 400, failedRps: 10 }).images).not.toContain("v2");
+  });
+
+  it("is refused if calls fail just after the rollout", () => {
+    expect(edited().over(150, good).over(30, failing).images).toBe("v1 v1");
+  });
+
+  it.each<[string, CallFigures | undefined, number]>([
+    ["its first calls are slow", slow, 60],
+    ["the load has tripled", { okRps: 90, slowRps: 30 }, 300],
+    ["two of few calls fail", { okRps: 0.3, failedRps: 2 / 60 }, 300],
+    ["Prometheus goes away", undefined, 300],
+  ])("stays if %s", (_name, calls, seconds) => {
+    expect(edited().over(seconds, calls).over(60, good).images).toBe("v2 v2");
+  });
+
+  it.each([failing, slow, { okRps: 0 }, undefined])("does not wait after %j", (calls) => {
+    const world = new World().edit({ image: "v2" }, calls);
+    expect(world.images).toBe("v2 v2");
+    expect(world.over(120, failing).images).toBe("v2 v2");
+  });
+
+  it("is not blamed for the refused one before it, but for its own failures", () => {
+    const next = () => edited().over(30, failing).edit({ image: "v3" }, failing).over(60, failing);
+    expect(next().over(60, good).images).toBe("v3 v3");
+    expect(next().over(60, failing).images).toBe("v1 v1");
+  });
+
+  it("is not blamed for old pods that do not speak its protocol", () => {
+    const world = new World().edit({ image: "v2", protocol: "Http" }, good);
+    expect(world.over(75, failing).over(200, good).images).toBe("v2 v2");
+  });
+});
+
+it("an edit that leaves the pods as they are compares nothing", () => {
+  const world = new World().edit({ image: "v1" }, good).over(30, failing);
+  expect(world.status).toEqual(new World().status);
+});
+
+it("a rollback brings back port, protocol, timeout and account in all objects", () => {
+  const parts = { image: "v2", protocol: "Http", port: 81, serviceAccountName: "own" } as const;
+  const world = new World().edit(parts, good, 10).over(300, failing);
+  expect(world.objects).toEqual(new World().objects);
+  expect(world.status?.rollback).toMatchObject({ protocol: "Grpc", timeoutMs: 5_000 });
+});

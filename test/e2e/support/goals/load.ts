@@ -1,0 +1,64 @@
+// Calls at a set pace, whether or not earlier ones have been answered, and what the caller saw.
+
+const TICK_MS = 20;
+const PAUSE_MS_MAX = 250;
+
+/** The calls that ended in a span of time. */
+export interface Tally {
+  readonly calls: number;
+  readonly failed: number;
+  /** Failed, or over the goal. */
+  readonly late: number;
+  /** Of the successful ones; undefined without any. */
+  readonly p95Ms: number | undefined;
+}
+
+/** Starts idle. */
+export class Load {
+  perSecond = 0;
+  goalMs = Infinity;
+  /** No call starts while so many are under way. */
+  inFlightMax = 500;
+  #inFlight = 0;
+  readonly #ended: { readonly atMs: number; readonly ms: number; readonly isOk: boolean }[] = [];
+  readonly #timer: NodeJS.Timeout;
+
+  /** `call` answers whether it succeeded. */
+  constructor(call: () => Promise<boolean>) {
+    let owed = 0;
+    let lastMs = performance.now();
+    this.#timer = setInterval(() => {
+      const nowMs = performance.now();
+      // A pause of this process must not become a burst.
+      owed += (Math.min(nowMs - lastMs, PAUSE_MS_MAX) * this.perSecond) / 1_000;
+      lastMs = nowMs;
+      for (; owed >= 1; owed -= 1) if (this.#inFlight < this.inFlightMax) void this.#time(call);
+    }, TICK_MS);
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  /** The calls of the last seconds. */
+  last(seconds: number): Tally {
+    const sinceMs = performance.now() - seconds * 1_000;
+    const all = this.#ended.slice(this.#ended.findLastIndex(({ atMs }) => atMs < sinceMs) + 1);
+    const times = all.flatMap(({ ms, isOk }) => (isOk ? ms : [])).sort((a, b) => a - b);
+    return {
+      calls: all.length,
+      failed: all.length - times.length,
+      late: all.length - times.filter((ms) => ms <= this.goalMs).length,
+      p95Ms: times[Math.floor(times.length * 0.95)],
+    };
+  }
+
+  async #time(call: () => Promise<boolean>): Promise<void> {
+    const startedMs = performance.now();
+    this.#inFlight += 1;
+    const isOk = await call().catch(() => false); // no answer is a failed call
+    this.#inFlight -= 1;
+    const atMs = performance.now();
+    this.#ended.push({ atMs, ms: Math.round(atMs - startedMs), isOk });
+  }
+}
