@@ -1,5 +1,6 @@
 // Calls of functions that speak plain HTTP. A connection is kept for a second between calls, less
 // than any server keeps it, and takes new ones for a bounded time, so that new replicas get load.
+import { lookup } from "node:dns";
 import { Agent, request as startRequest } from "node:http";
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { Agent as TlsAgent, request as startTlsRequest } from "node:https";
@@ -9,6 +10,7 @@ import { httpFunctionAnswer, httpFunctionRequest } from "#workloads/core/rest/in
 
 import { GrpcFailure, inflateInTurn, status } from "../grpc/index.ts";
 import { CONNECT_MS, CONNECT_MS_MAX } from "./connect-time.ts";
+import { sharedLookup } from "./shared-lookup.ts";
 
 /** One call. */
 export interface HttpFunctionCall {
@@ -23,6 +25,7 @@ export interface HttpFunctionCall {
 /** As `FunctionDone`. */
 type Done = (result: Uint8Array | GrpcFailure, maybeSent: boolean) => void;
 
+const LOOKUP = sharedLookup(lookup);
 const IDLE_MS_MAX = 1_000;
 /** Largest response, also after it was inflated. */
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
@@ -66,7 +69,7 @@ interface Agents {
 }
 
 function newAgents(): Agents {
-  const options = { keepAlive: true, timeout: IDLE_MS_MAX };
+  const options = { keepAlive: true, timeout: IDLE_MS_MAX, lookup: LOOKUP };
   return { plain: new Agent(options), tls: new TlsAgent(options) };
 }
 
