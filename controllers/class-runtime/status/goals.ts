@@ -158,7 +158,8 @@ function appliedOf(
   before: NfrStatus | undefined,
 ): readonly NfrDecision[] {
   if (decision === undefined) return [];
-  const next = writeApplied(name, decision.memory, decision.why.slice(0, 512));
+  const why = decision.memory.changedMs === undefined ? "not changed by goals" : decision.why;
+  const next = writeApplied(name, decision.memory, why.slice(0, 512));
   const told = before?.applied?.find((one) => one.name === name);
   return [told?.target === next.target && told.time === next.time ? told : next];
 }
