@@ -150,7 +150,7 @@ function climb(known: Known, input: ReplicaInput, judged: Judged): ReplicaDecisi
     return takeBack(trial, input, why);
   }
   if (futile !== undefined && isFutile(futile, seen, nowMs)) {
-    return stay(`more than ${futile.pods} pods did not help`);
+    return stay(`more than ${podsWord(futile.pods)} did not help`);
   }
   if (pods >= max) return stay(`${max} pods are the most that it may have`);
   const room = Math.max(1, Math.floor((pods * up.deltaPercent) / 100));

@@ -1,5 +1,8 @@
 // Calls at a set pace, whether or not earlier ones have been answered, and what the caller saw.
+// They go through node:http: `fetch` needs so much CPU that its own delay would be measured.
+import { Agent, request } from "node:http";
 
+const TIMEOUT_MS = 30_000;
 const TICK_MS = 20;
 const PAUSE_MS_MAX = 250;
 
@@ -15,16 +18,17 @@ export interface Tally {
 
 /** Starts idle. */
 export class Load {
+  url = "";
   perSecond = 0;
   goalMs = Infinity;
   /** No call starts while so many are under way. */
   inFlightMax = 500;
   #inFlight = 0;
   readonly #ended: { readonly atMs: number; readonly ms: number; readonly isOk: boolean }[] = [];
+  readonly #agent = new Agent({ keepAlive: true });
   readonly #timer: NodeJS.Timeout;
 
-  /** `call` answers whether it succeeded. */
-  constructor(call: () => Promise<boolean>) {
+  constructor() {
     let owed = 0;
     let lastMs = performance.now();
     this.#timer = setInterval(() => {
@@ -32,12 +36,13 @@ export class Load {
       // A pause of this process must not become a burst.
       owed += (Math.min(nowMs - lastMs, PAUSE_MS_MAX) * this.perSecond) / 1_000;
       lastMs = nowMs;
-      for (; owed >= 1; owed -= 1) if (this.#inFlight < this.inFlightMax) void this.#time(call);
+      for (; owed >= 1; owed -= 1) if (this.#inFlight < this.inFlightMax) void this.#time();
     }, TICK_MS);
   }
 
   stop(): void {
     clearInterval(this.#timer);
+    this.#agent.destroy();
   }
 
   /** The calls of the last seconds. */
@@ -53,10 +58,20 @@ export class Load {
     };
   }
 
-  async #time(call: () => Promise<boolean>): Promise<void> {
+  /** Whether the call succeeded. */
+  #call(): Promise<boolean> {
+    return new Promise((resolve) => {
+      const sent = request(this.url, { method: "POST", agent: this.#agent, timeout: TIMEOUT_MS });
+      sent.on("response", (response) => resolve(response.resume().statusCode === 200));
+      sent.on("timeout", () => sent.destroy()).on("error", () => resolve(false));
+      sent.end();
+    });
+  }
+
+  async #time(): Promise<void> {
     const startedMs = performance.now();
     this.#inFlight += 1;
-    const isOk = await call().catch(() => false); // no answer is a failed call
+    const isOk = await this.#call();
     this.#inFlight -= 1;
     const atMs = performance.now();
     this.#ended.push({ atMs, ms: Math.round(atMs - startedMs), isOk });

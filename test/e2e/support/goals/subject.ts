@@ -30,24 +30,18 @@ export interface Sample extends Tally {
 /** See the head of the file. */
 export class Subject {
   readonly samples: Sample[] = [];
-  readonly load: Load;
+  readonly load = new Load();
   readonly prometheus: ClusterPrometheus;
   /** As of the last sample. */
   runtime: AnyObject | undefined;
   readonly #world: World;
   readonly #name: string;
   readonly #startedMs = performance.now();
-  #isHot = false;
 
   private constructor(world: World, name: string, prometheus: ClusterPrometheus) {
     this.#world = world;
     this.#name = name;
     this.prometheus = prometheus;
-    const { gateway } = world;
-    const cls = `${name}.Worker`;
-    const call = () =>
-      this.#isHot ? gateway.invokeOn(cls, "hot", "work", "") : gateway.invoke(cls, "work", "");
-    this.load = new Load(async () => (await call()).status === 200);
   }
 
   /** Runs a scenario and removes what it has made. */
@@ -92,7 +86,8 @@ export class Subject {
 
   /** Applies the package with this function. */
   async edit(worker: Worker): Promise<void> {
-    this.#isHot = worker.isHot === true;
+    const cls = `${this.#world.gateway.url}/api/class/${this.#name}.Worker`;
+    this.load.url = `${cls}${worker.isHot ? "/objects/hot" : ""}/invokes/work`;
     this.load.goalMs = worker.goalMs ?? GOAL_MS;
     await this.#world.kube.apply(workerPackage(this.#name, worker));
   }
