@@ -108,7 +108,10 @@ function judgeFunction(observed: ObservedRuntime, fn: FunctionPlan): JudgedFunct
   const deployment = observed.deployments.get(
     functionChildName(observed.runtime, "Deployment", name),
   );
-  const health = withRollback(withCanary(judgeWorkload(deployment, podsOf(observed, name)), fn), fn);
+  const health = withRollback(
+    withCanary(judgeWorkload(deployment, podsOf(observed, name)), fn),
+    fn,
+  );
   return {
     health,
     status: present({
@@ -130,7 +133,8 @@ function judgeFunction(observed: ObservedRuntime, fn: FunctionPlan): JudgedFunct
 function withCanary(health: WorkloadHealth, { canary }: FunctionPlan): WorkloadHealth {
   const isServing = health.ready > health.replicas && health.trouble?.failing === false;
   if (canary?.isHeld !== true || !isServing) return health;
-  const message = "one pod runs the new version; the rest follow if its calls are good for 2 minutes";
+  const message =
+    "one pod runs the new version; the rest follow if its calls are good for 2 minutes";
   return { ...health, trouble: { reason: REASONS.Progressing, message, failing: false } };
 }
 

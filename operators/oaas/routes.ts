@@ -114,7 +114,8 @@ function functionsRoute(runtime: ClassRuntime): ClsRouting {
       stateless: true,
       access: ACCESS[binding.access],
       disabled: url === "",
-      timeoutMs: good?.timeoutMs ?? Math.min(timeout, ...hard.filter((limit) => limit !== undefined)),
+      timeoutMs:
+        good?.timeoutMs ?? Math.min(timeout, ...hard.filter((limit) => limit !== undefined)),
       immutable: binding.immutable,
       defaultRoute: binding.defaultRoute,
       condition: binding.condition,

@@ -54,7 +54,12 @@ class World {
       apiVersion: "oaas.io/v1alpha1",
       kind: "ClassRuntime",
       metadata: { name: "r", namespace: "ns", uid: "u", generation },
-      spec: { class: "p.A", templateHint: "Dev", functions: [fn], requirements: { latencyMs: 100 } },
+      spec: {
+        class: "p.A",
+        templateHint: "Dev",
+        functions: [fn],
+        requirements: { latencyMs: 100 },
+      },
     };
     return this.over(15, calls);
   }

@@ -52,8 +52,13 @@ export function plot(rows: readonly Row[]): string {
   ].join("\n");
 }
 
-function chart({ name, goalMs, samples }: Row, { title, color, unit, hasGoal, of }: Column): string {
-  const top = Math.ceil(Math.max(hasGoal ? goalMs : unit, ...samples.map((one) => of(one) ?? 0)) / unit) * unit;
+function chart(
+  { name, goalMs, samples }: Row,
+  { title, color, unit, hasGoal, of }: Column,
+): string {
+  const top =
+    Math.ceil(Math.max(hasGoal ? goalMs : unit, ...samples.map((one) => of(one) ?? 0)) / unit) *
+    unit;
   const ticks = Math.ceil((samples.at(-1)?.seconds ?? 1) / 60 / TICK_MINUTES);
   const x = (minutes: number): string => ((minutes / ticks / TICK_MINUTES) * WIDTH).toFixed(1);
   const y = (value: number): string => (HEIGHT * (1 - value / top)).toFixed(1);

@@ -61,7 +61,11 @@ export function regressionOf(before: CallBaseline, now: Comparison): string | un
   const failing = rise(seen.failedRps ?? 0, before.failedShare, budget, "failed");
   if (failing !== undefined) return failing;
   if (!now.isWarm || rps > Number(before.throughputRps) * SURGE) return undefined;
-  const [rate] = judgeGoals({ ...goals, latencyMs: undefined, availability: undefined }, seen, pods);
+  const [rate] = judgeGoals(
+    { ...goals, latencyMs: undefined, availability: undefined },
+    seen,
+    pods,
+  );
   if (rate?.kind === "Missed") return rate.words;
   if (goals.latencyMs === undefined || before.lateShare === undefined) return undefined;
   return rise(seen.slowRps ?? 0, before.lateShare, MARGIN, `took over ${goals.latencyMs} ms`);
