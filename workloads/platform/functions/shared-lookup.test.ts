@@ -7,7 +7,7 @@ import { sharedLookup } from "./shared-lookup.ts";
 it.each([
   [null, "10.0.0.1"],
   [new Error("not found"), ""],
-])("a burst of connections shares one lookup, and the next one asks anew: %s %s", (error, ip) => {
+])("a burst of connections shares one lookup, and the next one asks anew (%#)", (error, ip) => {
   const dns = jest.fn<LookupFunction>();
   const heard = jest.fn();
   const lookup = sharedLookup(dns);
