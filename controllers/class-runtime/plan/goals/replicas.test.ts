@@ -143,8 +143,15 @@ describe("pods that have little to do", () => {
   it("stay where fewer have missed the goal at this load", () => {
     const limit = { pods: 2, sinceMs: START - 10 * MINUTE, okRps: 80 };
     expect(over(600, { target: 3, limit }, { pods: 3, seen: fast }).memory.target).toBe(3);
-    const quiet = { ...fast, okRps: 40 };
-    expect(over(600, { target: 3, limit }, { seen: quiet }).memory.target).toBe(2);
+  });
+
+  it("outlast a lull for half an hour after a miss, unless the load has nearly gone", () => {
+    const memory = { target: 3, limit: { pods: 2, sinceMs: START, okRps: 80 } };
+    const after = (minutes: number, okRps: number) =>
+      over(minutes * 60, memory, { seen: { ...fast, okRps } }).memory.target;
+    expect(after(30, 40)).toBe(3);
+    expect(after(34, 40)).toBe(2);
+    expect(after(4, 20)).toBe(2);
   });
 });
 

@@ -81,6 +81,8 @@ const FUTILE_MS = 60 * 60_000;
 const LIMIT_MS = 6 * 60 * 60_000;
 /** Share of that load up to which pods are taken away. */
 const FILL = 0.7;
+/** So long after a miss, less load may be a lull: the count that missed needs twice the room. */
+const LULL_MS = 30 * 60_000;
 /** What a step must change to count as useful. */
 const GAIN = 1.1;
 /** And at least this share of what it has added in pods: less than that is noise. */
@@ -204,7 +206,9 @@ function podsFor(
   if (limit?.okRps === undefined || limit.okRps === 0) return undefined;
   if (input.nowMs - limit.sinceMs > LIMIT_MS) return undefined;
   const rps = Math.max(seen.okRps ?? 0, input.goals.throughputRps ?? 0);
-  return Math.ceil(rps / ((limit.okRps / limit.pods) * FILL));
+  const pods = Math.ceil(rps / ((limit.okRps / limit.pods) * FILL));
+  const isLull = input.nowMs - limit.sinceMs < LULL_MS && rps > (limit.okRps * FILL) / 2;
+  return isLull ? Math.max(pods, limit.pods + 1) : pods;
 }
 
 function isNear({ latencyMs: goalMs }: Goals, { latencyMs }: CallFigures): boolean {

@@ -28,12 +28,12 @@ async function warmUp(subject: Subject, worker: Worker, perSecond: number): Prom
 /** Two steps up and one down, against pods that serve 80 calls per second each. */
 export async function steps(subject: Subject) {
   await warmUp(subject, { waitMs: 50, slots: 4, goalMs: 500 }, 20);
-  await subject.watch(90);
+  await subject.watch(60);
   const first = await stepUp(subject, 100);
   await subject.watch(60);
   const second = await stepUp(subject, 180);
   await subject.watch(30);
-  subject.load.perSecond = 20;
+  subject.load.perSecond = 10;
   const start = subject.seconds;
   const seconds = await subject.until("one pod", 1_200, () => subject.pods === 1);
   const down = { seconds, pods: subject.podsSince(start), ...subject.load.last(seconds) };
