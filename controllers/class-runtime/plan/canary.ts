@@ -1,7 +1,7 @@
 // The first pod of a new version is a canary: it serves beside all old pods while the rollout waits
 // and calls are compared with those before the edit. The comparison goes on for a while after the
 // rollout, because callers keep their connections and may never have reached the first pod.
-// A function without figures, or with bad ones, is rolled out at once: the edit may be the fix.
+// A function without figures, or whose calls fail, is rolled out at once: the edit may fix it.
 
 import type { FunctionCanary } from "#api/oaas/v1alpha1/index.ts";
 
@@ -61,7 +61,7 @@ function begin(input: CanaryInput, nowMs: number): FunctionCanary | undefined {
   }
   const serving = byRevision(input.replicaSets).find(({ status }) => status?.readyReplicas);
   const replicaSet = serving?.metadata?.name;
-  const baseline = baselineOf(input.goals, input.calls?.seen, serving?.status?.readyReplicas ?? 0);
+  const baseline = baselineOf(input.calls?.seen);
   if (replicaSet === undefined || baseline === undefined) return undefined;
   return { version, replicaSet, baseline, startTime: formatTime(nowMs) };
 }

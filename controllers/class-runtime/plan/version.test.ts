@@ -166,10 +166,16 @@ describe("a new version", () => {
     expect(edited().over(seconds, calls).over(60, good).images).toBe("v2 v2");
   });
 
-  it.each([failing, slow, { okRps: 0 }, undefined])("does not wait after %j", (calls) => {
+  it.each([failing, { okRps: 0 }, undefined])("does not wait after %j", (calls) => {
     const world = new World().edit({ image: "v2" }, calls);
     expect(world.images).toBe("v2 v2");
     expect(world.over(120, failing).images).toBe("v2 v2");
+  });
+
+  it("of a function that was slow already may be slow, but must not fail", () => {
+    const next = () => new World().edit({ image: "v2" }, slow);
+    expect(next().over(300, { okRps: 27, failedRps: 3, slowRps: 25 }).images).toBe("v2 v2");
+    expect(next().over(60, failing).images).toBe("v1 v1");
   });
 
   it("is not blamed for the refused one before it, but for its own failures", () => {

@@ -10,24 +10,19 @@ import { decimal } from "./memory.ts";
 
 /** Rise in the share of failed or late calls that counts as a regression. */
 const MARGIN = 0.05;
+/** The same for failures where calls were late already: overload alone makes some fail. */
+const OVERLOAD_MARGIN = 0.25;
 /** Fewer bad calls in a minute are no trend. */
 const BAD_CALLS_MIN = 5;
 /** So much more load explains slow calls by itself. */
 const SURGE = 1.5;
 
-/** The figures to compare with; undefined if they are too few, or bad already. */
-export function baselineOf(
-  goals: Goals,
-  seen: CallFigures | undefined,
-  pods: number,
-): CallBaseline | undefined {
+/** The figures to compare with; undefined if calls are too few, or failing already. */
+export function baselineOf(seen: CallFigures | undefined): CallBaseline | undefined {
   if (seen === undefined) return undefined;
   const rps = rpsOf(seen);
   const failedShare = (seen.failedRps ?? 0) / rps;
   if (rps * 60 < CALLS_MIN || failedShare > MARGIN) return undefined;
-  // Availability is measured over five minutes, so it may still count an earlier version.
-  const [worst] = judgeGoals({ ...goals, availability: undefined }, seen, pods);
-  if (worst?.kind === "Missed") return undefined;
   return {
     throughputRps: decimal(rps),
     failedShare: decimal(failedShare),
@@ -57,16 +52,18 @@ export function regressionOf(before: CallBaseline, now: Comparison): string | un
     const shares = `${percent(badRps / rps)} of calls ${verb}`;
     return `${shares} (${percent(Number(shareBefore))} before the edit)`;
   };
-  const budget = Math.min(MARGIN, 1 - (goals.availability ?? 0));
+  const wasLate = Number(before.lateShare ?? 0) > MARGIN;
+  const budget = wasLate ? OVERLOAD_MARGIN : Math.min(MARGIN, 1 - (goals.availability ?? 0));
   const failing = rise(seen.failedRps ?? 0, before.failedShare, budget, "failed");
   if (failing !== undefined) return failing;
-  if (!now.isWarm || rps > Number(before.throughputRps) * SURGE) return undefined;
+  if (wasLate || !now.isWarm || rps > Number(before.throughputRps) * SURGE) return undefined;
   const [rate] = judgeGoals(
     { ...goals, latencyMs: undefined, availability: undefined },
     seen,
     pods,
   );
-  if (rate?.kind === "Missed") return rate.words;
+  const hadRate = Number(before.throughputRps) >= (goals.throughputRps ?? 0);
+  if (hadRate && rate?.kind === "Missed") return rate.words;
   if (goals.latencyMs === undefined || before.lateShare === undefined) return undefined;
   return rise(seen.slowRps ?? 0, before.lateShare, MARGIN, `took over ${goals.latencyMs} ms`);
 }
