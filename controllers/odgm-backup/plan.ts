@@ -148,10 +148,10 @@ function heldBy({ task, collections }: Observed): RunPlan["held"] {
   return { reason, message: `spec.collections: ${what}` };
 }
 
-function refusalOf({ task, collections }: Observed): RunPlan["refused"] {
+function refusalOf({ collections }: Observed): RunPlan["refused"] {
   const merging = collections.find(({ shardType }) => shardType === "Mst");
   if (merging === undefined) return undefined;
-  const what = `OdgmCollection ${merging.name} has shardType Mst, which a ${task.kind} does not support`;
+  const what = `OdgmCollection ${merging.name} has shardType Mst, which backups do not support`;
   const fix = "name only collections of shardType Basic or Raft";
   return { reason: "Unsupported", message: `spec.collections: ${what}; ${fix}` };
 }
