@@ -959,6 +959,13 @@ spec:
                         type: string
                         pattern: ^(https?|grpcs?)://[^\s/?#@]+(/[^\s]*)?$
                         maxLength: 1024
+                      wakeTimeoutMs:
+                        description: "For a function that scales to zero: time that a call gets beyond timeoutMs to wait
+                          until the address accepts connections. Default: calls do not wait."
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 3600000
                     required:
                       - name
                     x-kubernetes-validations:

@@ -239,6 +239,48 @@ spec:
                                   pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                                   maxLength: 32
                                 maxProperties: 8
+                          scale:
+                            description: Number of pods that run the code.
+                            type: object
+                            properties:
+                              concurrency:
+                                description: Calls at the same time per pod that are wanted.
+                                type: integer
+                                format: int32
+                                minimum: 1
+                                maximum: 2147483647
+                              idleSeconds:
+                                description: Time without calls after which a function with min 0 loses its pods. Default 300.
+                                type: integer
+                                format: int32
+                                minimum: 10
+                                maximum: 86400
+                              max:
+                                description: Most pods; above min, the template may add an autoscaler.
+                                type: integer
+                                format: int32
+                                minimum: 1
+                                maximum: 1000
+                              min:
+                                description: Fewest pods. With 0, an idle function has no pods and the next call starts one. Default
+                                  by the template.
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                maximum: 1000
+                              targetCpuUtilization:
+                                description: Share of requested CPU at which pods are added, such as "0.8".
+                                type: string
+                                pattern: ^(0(\.[0-9]{1,9})?|1(\.0{1,9})?)$
+                                minLength: 1
+                                maxLength: 11
+                            x-kubernetes-validations:
+                              - rule: "!has(self.max) || (has(self.min) ? self.min : 1) <= self.max"
+                                message: min (default 1) must not be above max
+                                fieldPath: .min
+                              - rule: "!has(self.idleSeconds) || (has(self.min) && self.min == 0)"
+                                message: "idleSeconds applies to scaling to zero: set min to 0, or remove idleSeconds"
+                                fieldPath: .idleSeconds
                           source:
                             description: One module whose default export is the class. It imports "oaas" and Node's own modules.
                             type: string
@@ -1646,6 +1688,48 @@ spec:
                                       pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                                       maxLength: 32
                                     maxProperties: 8
+                              scale:
+                                description: Number of pods that run the code.
+                                type: object
+                                properties:
+                                  concurrency:
+                                    description: Calls at the same time per pod that are wanted.
+                                    type: integer
+                                    format: int32
+                                    minimum: 1
+                                    maximum: 2147483647
+                                  idleSeconds:
+                                    description: Time without calls after which a function with min 0 loses its pods. Default 300.
+                                    type: integer
+                                    format: int32
+                                    minimum: 10
+                                    maximum: 86400
+                                  max:
+                                    description: Most pods; above min, the template may add an autoscaler.
+                                    type: integer
+                                    format: int32
+                                    minimum: 1
+                                    maximum: 1000
+                                  min:
+                                    description: Fewest pods. With 0, an idle function has no pods and the next call starts one. Default
+                                      by the template.
+                                    type: integer
+                                    format: int32
+                                    minimum: 0
+                                    maximum: 1000
+                                  targetCpuUtilization:
+                                    description: Share of requested CPU at which pods are added, such as "0.8".
+                                    type: string
+                                    pattern: ^(0(\.[0-9]{1,9})?|1(\.0{1,9})?)$
+                                    minLength: 1
+                                    maxLength: 11
+                                x-kubernetes-validations:
+                                  - rule: "!has(self.max) || (has(self.min) ? self.min : 1) <= self.max"
+                                    message: min (default 1) must not be above max
+                                    fieldPath: .min
+                                  - rule: "!has(self.idleSeconds) || (has(self.min) && self.min == 0)"
+                                    message: "idleSeconds applies to scaling to zero: set min to 0, or remove idleSeconds"
+                                    fieldPath: .idleSeconds
                               source:
                                 description: One module whose default export is the class. It imports "oaas" and Node's own modules.
                                 type: string
@@ -3096,6 +3180,12 @@ spec:
                             format: int32
                             minimum: 1
                             maximum: 2147483647
+                          idleSeconds:
+                            description: Time without calls after which a function with min 0 loses its pods. Default 300.
+                            type: integer
+                            format: int32
+                            minimum: 10
+                            maximum: 86400
                           max:
                             description: Most pods; above min, the template may add an autoscaler.
                             type: integer
@@ -3103,7 +3193,8 @@ spec:
                             minimum: 1
                             maximum: 1000
                           min:
-                            description: Fewest pods. Default by the template.
+                            description: Fewest pods. With 0, an idle function has no pods and the next call starts one. Default
+                              by the template.
                             type: integer
                             format: int32
                             minimum: 0
@@ -3118,6 +3209,9 @@ spec:
                           - rule: "!has(self.max) || (has(self.min) ? self.min : 1) <= self.max"
                             message: min (default 1) must not be above max
                             fieldPath: .min
+                          - rule: "!has(self.idleSeconds) || (has(self.min) && self.min == 0)"
+                            message: "idleSeconds applies to scaling to zero: set min to 0, or remove idleSeconds"
+                            fieldPath: .idleSeconds
                       state:
                         description: "Disabled: not served. Frozen: served, but not rolled or scaled any more. Default
                           Enabled."

@@ -37,6 +37,10 @@ export const LABELS = {
   certificate: "oaas.io/certificate",
   /** Marks the ConfigMaps with sources of classes: no others are watched. */
   classSource: "oaas.io/class-source",
+  /** On the Deployment and the Service of a function that scales to zero: its idle time. */
+  idleSeconds: "oaas.io/idle-seconds",
+  /** In the selector of such a Service while it selects no pod: milliseconds since the epoch. */
+  closedAt: "oaas.io/closed-at",
 } as const;
 
 /** Inventory label of a group: `<group>/owner-uid`. */
@@ -61,6 +65,8 @@ export const ANNOTATIONS = {
   dueAt: "oaas.io/due-at",
   /** Generation of spec for which the Job was made. */
   generation: "oaas.io/generation",
+  /** On the Deployment of a function that scales to zero: digest of the edit that it has. */
+  appliedEdit: "oaas.io/applied-edit",
   /** Source of a class, in the template of its pods: each revision keeps its own. */
   classSource: "oaas.io/class-source",
 } as const;
@@ -85,6 +91,7 @@ export const FIELD_MANAGERS = {
   odgmBackup: "oaas-odgm-backup",
   odgmRestore: "oaas-odgm-restore",
   routes: "oaas-routes",
+  scaleToZero: "oaas-scale-to-zero",
   addresses: "oaas-addresses",
   certificates: "oaas-certificates",
   ostTarget: "rawstor-ost-target",

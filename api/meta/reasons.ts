@@ -5,6 +5,7 @@ export const REASONS = {
   // Well.
   Available: "Available",
   Succeeded: "Succeeded",
+  Asleep: "Asleep",
   Disabled: "Disabled",
   Suspended: "Suspended",
   NothingDeployed: "NothingDeployed",

@@ -53,6 +53,7 @@ spec:
       asyncResultTtlSeconds: 3600
       maxConcurrency: 64
       latencyGoalMs: 100
+      wakeTimeoutMs: 120000
     - name: cancel
       disabled: true
     - name: read

@@ -103,6 +103,9 @@ export function observe(
       : `${owner.metadata.namespace ?? ""}/${owner.metadata.name ?? ""}`,
     address: parseClassAddress(reader.get(KINDS.ConfigMap, record)?.data),
     deployments: new Map(deployments.map((found) => [found.metadata.name, found])),
+    services: new Map(
+      reader.owned(KINDS.Service, uid).map((found) => [found.metadata.name, found]),
+    ),
     pods: reader.list(KINDS.Pod, {
       index: { name: RUNTIME_LABEL_INDEX, value: runtimeLabelKey(runtime) },
     }),

@@ -38,6 +38,7 @@ import type { ClassGoals } from "./plan/goals/class-goals.ts";
 import { goalsOf, isEnforced, planGoals } from "./plan/goals/class-goals.ts";
 import { readMemory } from "./plan/goals/memory.ts";
 import { boundsOfScale, enforceScale, planScale, scaleProblems } from "./plan/scale.ts";
+import { withSleep } from "./plan/sleep.ts";
 import { missingSource, sourceProblems } from "./plan/source.ts";
 import { chooseTemplate } from "./plan/template.ts";
 import type { ServedTemplate } from "./plan/template.ts";
@@ -90,13 +91,15 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
   const environment = environmentOf(observed);
   const choice = chooseTemplate(spec, environment);
   const template = choice.template === "Knative" ? "Dev" : choice.template;
+  const halt = haltOf(observed, choice.template);
   const methods = methodsOf(observed.runtime, observed.pods);
   const names = namesOfFunctions(observed.runtime, methods);
   const functions = (spec.functions ?? [])
     .map((fn) => withGoals(observed, planFunction(observed.runtime, fn, template)))
-    .map((fn) => planVersion(observed, fn, names.get(fn.spec.name) ?? [], now));
+    .map((fn) => planVersion(observed, fn, names.get(fn.spec.name) ?? [], now))
+    .map((fn) => withSleep(observed, fn, halt !== undefined, now));
   return {
-    halt: haltOf(observed, choice.template),
+    halt,
     template,
     templateReason: choice.reason,
     functions,

@@ -33,6 +33,7 @@ import {
 import { plan } from "./plan.ts";
 import { isDecided } from "./plan/goals/class-goals.ts";
 import { isGoingBack } from "./plan/rollback.ts";
+import { wakingRecheckMs } from "./plan/sleep.ts";
 import type { GoalsPort } from "./port.ts";
 import { NOTHING_MEASURED } from "./port.ts";
 import type { ClassRuntimeDefaults, ObservedRuntime, RuntimePlan } from "./plan.ts";
@@ -119,6 +120,8 @@ export function classRuntimeController(
         : refusal,
     computeStatus,
     requeueAfterMs: (_observed, decided) =>
-      isDecided(decided) || isGoingBack(decided) ? CARRY_OUT_MS : undefined,
+      isDecided(decided) || isGoingBack(decided)
+        ? CARRY_OUT_MS
+        : wakingRecheckMs(decided.functions),
   });
 }

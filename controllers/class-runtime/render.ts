@@ -32,6 +32,7 @@ import type {
   ObservedRuntime,
   RuntimePlan,
 } from "./plan.ts";
+import { wakeTimeoutOf } from "./plan/sleep.ts";
 import { sourceOf } from "./plan/source.ts";
 import { codeParts, runnerEnv } from "./render/code.ts";
 import { functionPort } from "./render/container.ts";
@@ -44,6 +45,7 @@ import {
   namespaceOf,
   runtimeLabels,
 } from "./render/names.ts";
+import { withSleep } from "./render/sleep.ts";
 import { TEMPLATES } from "./render/templates.ts";
 import { partsOfVersion, withVersion } from "./render/version.ts";
 
@@ -61,7 +63,9 @@ export function render(
     const message = "the operator was started without --runner-image, which runs it";
     return renderHalt(haltAt("refused", { reason: REASONS.Unsupported, path, message }));
   }
-  const functions = plan.functions.flatMap((fn) => renderFunction(observed, plan, fn, defaults));
+  const functions = plan.functions.flatMap((fn) =>
+    withSleep(renderFunction(observed, plan, fn, defaults), fn.sleep),
+  );
   const data =
     plan.collection === undefined
       ? []
@@ -94,10 +98,13 @@ export function renderChildren(
 }
 
 function readBackFrom(
-  { deployments, autoscaled, collection }: ObservedRuntime,
-  { kind, metadata: { name } }: Rendered,
+  { deployments, services, autoscaled, collection }: ObservedRuntime,
+  { kind, metadata: { name, labels } }: Rendered,
 ): { readonly metadata?: { readonly resourceVersion?: string } } | undefined {
   if (kind === ODGM_COLLECTION.kind) return collection;
+  if (labels?.[LABELS.idleSeconds] !== undefined) {
+    return (kind === "Service" ? services : deployments)?.get(name);
+  }
   return kind === "Deployment" && autoscaled.has(name) ? deployments.get(name) : undefined;
 }
 
@@ -229,6 +236,9 @@ function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRo
         ...way,
         ...(target.protocol === "Grpc" ? {} : { protocol: target.protocol }),
         ...(target.standby ? { standby: true } : {}),
+        ...(target.sleep === undefined
+          ? {}
+          : { wakeTimeoutMs: wakeTimeoutOf(target.spec, runtime) }),
         ...(maxConcurrency === 0 ? {} : { maxConcurrency }),
         ...(latencyGoalMs === undefined ? {} : { latencyGoalMs }),
         ...(asyncResultTtlSeconds === undefined ? {} : { asyncResultTtlSeconds }),

@@ -28,6 +28,7 @@ import { functionChildName } from "./render/names.ts";
 import { addressOf, elsewhere } from "./status/address.ts";
 import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
 import { goalsStatus } from "./status/goals.ts";
+import { asleepSummary, healthInSleep, sleepMessage } from "./status/sleep.ts";
 import { judgeWorkload } from "./status/workload.ts";
 import type { WorkloadHealth } from "./status/workload.ts";
 
@@ -108,10 +109,8 @@ function judgeFunction(observed: ObservedRuntime, fn: FunctionPlan): JudgedFunct
   const deployment = observed.deployments.get(
     functionChildName(observed.runtime, "Deployment", name),
   );
-  const health = withRollback(
-    withCanary(judgeWorkload(deployment, podsOf(observed, name)), fn),
-    fn,
-  );
+  const seen = healthInSleep(judgeWorkload(deployment, podsOf(observed, name)), fn.sleep);
+  const health = withRollback(withCanary(seen, fn), fn);
   return {
     health,
     status: present({
@@ -122,7 +121,8 @@ function judgeFunction(observed: ObservedRuntime, fn: FunctionPlan): JudgedFunct
       replicas: health.replicas,
       readyReplicas: health.ready,
       url: fn.url,
-      message: health.trouble?.message,
+      sleep: fn.sleep?.state,
+      message: health.trouble?.message ?? sleepMessage(fn.sleep),
       canary: fn.canary?.told,
       rollback: fn.rollback?.told,
     }),
@@ -270,6 +270,8 @@ function summary(
     return [ready("False", stalled.reason, stalled.message), { ...stalled, type: types.STALLED }];
   }
   if (unready === undefined) {
+    const asleep = asleepSummary(functions.map((fn) => fn.status));
+    if (asleep !== undefined) return [ready("True", REASONS.Asleep, asleep + elsewhere(observed))];
     const disabled = observed.runtime.spec.state === "Disabled";
     return disabled
       ? [ready("True", REASONS.Disabled, "spec.state is Disabled: nothing is served")]

@@ -88,8 +88,9 @@ export function unsupportedFunctionValues(fn: FunctionSpec, path: string): reado
   if (state === "Frozen") {
     found.push(unsupported(`${path}.state`, "Frozen is not served yet; use Enabled or Disabled"));
   }
-  if (fn.scale?.min === 0) {
-    found.push(unsupported(`${path}.scale.min`, "scaling to zero needs Knative; use at least 1"));
+  if (fn.provision?.code?.scale?.concurrency !== undefined) {
+    const message = "scaling by concurrency is not served yet; use targetCpuUtilization";
+    found.push(unsupported(`${path}.provision.code.scale.concurrency`, message));
   }
   const address = addressProblem(fn);
   if (address !== undefined) {

@@ -37,6 +37,7 @@ const FUNCTION_FIELDS: readonly string[] = [
   "provision.staticProtocol",
   "provision.staticUrl",
   "requirements",
+  "scale.idleSeconds",
   "scale.max",
   "scale.min",
   "scale.targetCpuUtilization",

@@ -28,6 +28,7 @@ export const served: readonly string[] = [
   "routes[].stateless",
   "routes[].timeoutMs",
   "routes[].url",
+  "routes[].wakeTimeoutMs",
   "shardType",
   "storage",
   "suspend",

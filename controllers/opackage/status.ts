@@ -118,6 +118,8 @@ interface Told {
 }
 
 interface JudgedRuntime {
+  /** Names the functions that are scaled to zero. */
+  readonly asleep?: string;
   readonly condition: DeploymentCondition;
   readonly trouble: Trouble | undefined;
 }
@@ -137,7 +139,8 @@ function judgeDeployment(observed: ObservedPackage, plan: DeploymentPlan): Judge
           },
         ];
   const worst = [...runtimes, ...pending].toSorted((a, b) => rank(b) - rank(a))[0];
-  const message = worst?.trouble?.message ?? (plan.disabled ? "disabled: not served" : undefined);
+  const asleep = runtimes.find((runtime) => runtime.asleep !== undefined)?.asleep;
+  const message = worst?.trouble?.message ?? (plan.disabled ? "disabled: not served" : asleep);
   return {
     trouble: worst?.trouble,
     status: present({
@@ -206,6 +209,9 @@ function judgeRuntime(
     const message = "its runtime has not reported yet";
     const trouble = tell({ reason: REASONS.WaitingForChildren, message });
     return { condition: "Deploying", trouble };
+  }
+  if (ready.reason === REASONS.Asleep && !plan.disabled) {
+    return { condition: "Running", trouble: undefined, asleep: ready.message };
   }
   if (ready.status === "True") {
     return { condition: plan.disabled ? "Down" : "Running", trouble: undefined };

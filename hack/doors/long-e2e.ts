@@ -55,6 +55,7 @@ export const LONG_TESTS: readonly LongTest[] = [
     areas: ["controllers/odgm-backup", "workloads/odgm/archive", "workloads/odgm/backup"],
   },
   { name: "goals", areas: ["controllers/class-runtime/plan/goals", "operators/oaas/goals"] },
+  { name: "scale-to-zero", areas: ["operators/oaas/zero", "api/workload/function-use.ts"] },
   { name: "tenants", areas: ["operators/oaas", "api/workload/class-address.ts"] },
   {
     name: "outage",

@@ -38,6 +38,7 @@ import { MemberPool } from "./grpc/member-pool.ts";
 import { RoutingServer } from "./grpc/routing-server.ts";
 import type { OperatorOptions } from "./options.ts";
 import { Routing } from "./routing.ts";
+import { zeroScaler } from "./zero/scaler.ts";
 
 type Parts = OperatorParts<OperatorOptions>;
 
@@ -222,6 +223,7 @@ export async function start(parts: Parts): Promise<void> {
   for (const controller of controllersOf(settings, port, runs, goals)) manager.add(controller);
   keepToLiving(manager, port);
   routes(parts, held);
+  manager.addRunnable(zeroScaler(manager, settings.namespace, log));
   await manager.run(signal);
   pool.close();
   log.info("stopped");

@@ -28,7 +28,9 @@ export const ownPermissions: readonly OperatorRule[] = [
   {
     apiGroups: [""],
     resources: ["pods"],
-    verbs: ["get"],
-    reason: "the image of the operator's own pod, from which those of its programs follow",
+    verbs: ["get", "list", "watch"],
+    reason:
+      "the image of the operator's own pod, from which those of its programs follow, and the " +
+      "gateways, which report calls of functions that scale to zero",
   },
 ];

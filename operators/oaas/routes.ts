@@ -22,6 +22,7 @@ import { routeName } from "#api/workload/class-address.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
 import { ODGM_PORTS, ODGM_SLOTS } from "#api/workload/odgm.ts";
 import { bindingsOf, concurrencyOf, latencyGoalOf } from "#controllers/class-runtime/plan.ts";
+import { wakeTimeoutOf } from "#controllers/class-runtime/plan/sleep.ts";
 import { routedFunctions, routedProtocol } from "#controllers/odgm-collection/plan/functions.ts";
 import { collectionIdentity } from "#controllers/odgm-collection/plan/san.ts";
 
@@ -62,6 +63,7 @@ function collectionRoute(routed: RoutedCollection, clusterUid: string): ClsRouti
       condition: fn.condition,
       defaultArgs: fn.defaultArgs,
       maxConcurrency: fn.maxConcurrency,
+      wakeTimeoutMs: fn.wakeTimeoutMs,
       latencyGoalMs: goals.get(fn.name) ?? 0,
     }),
   );
@@ -100,6 +102,7 @@ function functionsRoute(runtime: ClassRuntime): ClsRouting {
   const { spec, status, metadata } = runtime;
   const off = spec.state === "Disabled";
   const urls = new Map(status?.functions?.map((fn) => [fn.name, fn.url ?? ""]));
+  const sleeps = new Map(status?.functions?.map((fn) => [fn.name, fn.sleep]));
   const functions = bindingsOf(runtime).map((given) => {
     const target = (spec.functions ?? []).find((fn) => fn.name === (given.function ?? given.name));
     const binding = effectiveBinding(given, target);
@@ -121,6 +124,7 @@ function functionsRoute(runtime: ClassRuntime): ClsRouting {
       condition: binding.condition,
       defaultArgs: binding.defaultArgs,
       maxConcurrency: concurrencyOf(target, spec.constraints),
+      wakeTimeoutMs: target && sleeps.get(target.name) ? wakeTimeoutOf(target, runtime) : 0,
       latencyGoalMs: latencyGoalOf(target, spec.requirements) ?? 0,
     });
   });

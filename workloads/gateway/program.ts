@@ -201,6 +201,7 @@ export async function startGateway(config: GatewayConfig, log: Logger): Promise<
           registry: metrics.registry,
           log,
           ready,
+          functionUse: functions.use,
         });
   return {
     port: front.port,

@@ -226,6 +226,9 @@ export interface MethodStatus {
   readonly readonly?: boolean;
 }
 
+/** Asleep: no pods until the next call. Waking: calls wait for the first pod. */
+export type SleepState = "Awake" | "Asleep" | "Waking";
+
 /** Observed state of a function. */
 export interface FunctionStatus {
   /** Its name. */
@@ -244,6 +247,8 @@ export interface FunctionStatus {
   readonly replicas?: Int32;
   /** Number of ready pods. */
   readonly readyReplicas?: Int32;
+  /** Set if it scales to zero. */
+  readonly sleep?: SleepState;
   /**
    * URL at which the function is called.
    *

@@ -8,6 +8,7 @@ import type {
   FunctionType,
   Provision,
 } from "./function-spec.ts";
+import type { Scale } from "./scale.ts";
 
 /** Port of a function that names none. */
 export const DEFAULT_FUNCTION_PORT = 8080;
@@ -82,4 +83,15 @@ export function parseFunctionRef(ref: string, ownPackage: string): PackageMember
   const slash = ref.indexOf("/");
   if (slash < 0) return { package: ownPackage, name: ref };
   return { package: ref.slice(0, slash), name: ref.slice(slash + 1) };
+}
+
+/** The scale of a function, which code carries within itself. */
+export function functionScale(spec: FunctionSpec): Scale {
+  return spec.scale ?? spec.provision?.code?.scale ?? {};
+}
+
+/** Time without calls after which the function loses its pods; undefined: it keeps them. */
+export function idleSecondsOf(spec: FunctionSpec): number | undefined {
+  const { min, idleSeconds = 300 } = functionScale(spec);
+  return min === 0 ? idleSeconds : undefined;
 }

@@ -1,10 +1,11 @@
 // A function: what runs, how it is scaled, what it promises. Written in a package, carried down to
 // the ClassRuntime unchanged.
 
-import type { DnsLabel, Int32, Ratio } from "../../meta/index.ts";
+import type { DnsLabel, Int32 } from "../../meta/index.ts";
 
 import type { ClassCode, ContainerParts, FunctionProtocol } from "./pod-parts.ts";
 import type { FunctionConstraints, FunctionRequirements } from "./requirements.ts";
+import type { Scale } from "./scale.ts";
 
 /**
  * Name of a function in its package; may contain dots ("Record.echo").
@@ -194,41 +195,6 @@ export interface KnativeProvision extends ContainerParts {
   readonly maxScale?: Int32;
   /** Calls at the same time per pod; 0: no limit. Default 0. */
   readonly concurrency?: Int32;
-}
-
-/**
- * Number of pods and how it changes.
- *
- * @x-kubernetes-validations [
- *   {
- *     rule: "!has(self.max) || (has(self.min) ? self.min : 1) <= self.max",
- *     message: "min (default 1) must not be above max",
- *     fieldPath: ".min",
- *   },
- * ]
- */
-export interface Scale {
-  /**
-   * Fewest pods. Default by the template.
-   *
-   * @maximum 1000
-   */
-  readonly min?: Int32;
-  /**
-   * Most pods; above min, the template may add an autoscaler.
-   *
-   * @minimum 1
-   * @maximum 1000
-   */
-  readonly max?: Int32;
-  /**
-   * Calls at the same time per pod that are wanted.
-   *
-   * @minimum 1
-   */
-  readonly concurrency?: Int32;
-  /** Share of requested CPU at which pods are added, such as "0.8". */
-  readonly targetCpuUtilization?: Ratio;
 }
 
 /** A flow of functions: a directed acyclic graph by dependsOn and by what args refer to. */

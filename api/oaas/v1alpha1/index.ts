@@ -9,6 +9,7 @@ export type * from "./odgm-collection.ts";
 export type * from "./opackage.ts";
 export type * from "./pod-parts.ts";
 export type * from "./requirements.ts";
+export type * from "./scale.ts";
 export * from "./class-runtime.funcs.ts";
 export * from "./class-spec.funcs.ts";
 export * from "./collection-spec.funcs.ts";

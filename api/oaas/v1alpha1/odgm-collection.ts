@@ -236,6 +236,14 @@ export interface FunctionRoute {
    */
   readonly latencyGoalMs?: Int32;
   /**
+   * For a function that scales to zero: time that a call gets beyond timeoutMs to wait until the
+   * address accepts connections. Default: calls do not wait.
+   *
+   * @minimum 1
+   * @maximum 3600000
+   */
+  readonly wakeTimeoutMs?: Int32;
+  /**
    * How long the result of an asynchronous call is kept. Default 3600.
    *
    * @maximum 2592000

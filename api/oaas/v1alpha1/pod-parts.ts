@@ -10,6 +10,8 @@ import type {
   ResourceRequirements,
 } from "../../meta/index.ts";
 
+import type { Scale } from "./scale.ts";
+
 /**
  * The source of a class in TypeScript, and what its program needs.
  *
@@ -33,6 +35,8 @@ export interface ClassCode {
    * oaas.io/class-source. A change of the ConfigMap is rolled out like a change of `source`.
    */
   readonly configMapKeyRef?: SourceSelector;
+  /** Number of pods that run the code. */
+  readonly scale?: Scale;
   /**
    * Environment variables.
    *

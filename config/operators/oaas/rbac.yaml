@@ -332,6 +332,8 @@ rules:
       - pods
     verbs:
       - get
+      - list
+      - watch
   - apiGroups:
       - ""
     resources:

@@ -1,7 +1,7 @@
 // What a pass over a ClassRuntime reads, and what it decides for each function.
 
 import type { Deployment, ReplicaSet } from "kubernetes-types/apps/v1.js";
-import type { Pod } from "kubernetes-types/core/v1.js";
+import type { Pod, PodTemplateSpec, Service } from "kubernetes-types/core/v1.js";
 
 import type {
   ClassRuntime,
@@ -9,6 +9,7 @@ import type {
   FunctionProtocol,
   FunctionSpec,
   OdgmCollection,
+  SleepState,
 } from "#api/oaas/v1alpha1/index.ts";
 import type { ClassAddress } from "#api/workload/class-address.ts";
 
@@ -33,6 +34,8 @@ export interface ObservedRuntime {
   readonly address?: ClassAddress | undefined;
   /** Deployments of ours, by name. */
   readonly deployments: ReadonlyMap<string, Deployment>;
+  /** Services of ours, by name. */
+  readonly services?: ReadonlyMap<string, Service>;
   /** Pods of our functions, in any order. */
   readonly pods: readonly Pod[];
   /** Versions of its Deployments, in any order. */
@@ -48,6 +51,20 @@ export interface ObservedRuntime {
   readonly measured?: Measured | undefined;
   /** False: autoscalers cannot see the cpu of pods in this cluster. */
   readonly hasMetricsApi?: boolean;
+}
+
+/** The part of a function's plan that scaling to zero adds. */
+export interface SleepPlan {
+  readonly idleSeconds: number;
+  readonly state: SleepState;
+  /** The mark of the closed Service; undefined: it is open. */
+  readonly closedAt: string | undefined;
+  /** Digest of the edit that the Deployment gets. */
+  readonly edit: string;
+  /** The Deployment lacks an edit that was made during its sleep. */
+  readonly isOutdated: boolean;
+  /** Pods of the old version, until the Deployment has begun to start one. */
+  readonly template: PodTemplateSpec | undefined;
 }
 
 /** One function: where it is called, and what runs it. */
@@ -67,6 +84,8 @@ export interface FunctionPlan {
   readonly canary?: CanaryPlan | undefined;
   /** Instead of the present version. */
   readonly rollback?: RollbackPlan | undefined;
+  /** Undefined: it does not scale to zero. */
+  readonly sleep?: SleepPlan | undefined;
   /** Time for one call, within the hard limits. */
   readonly timeoutMs: number;
   /** Calls at the same time from one caller; 0: no limit. */

@@ -2,6 +2,7 @@
 // constraints.maxReplicas.
 
 import type { Constraints, FunctionSpec } from "#api/oaas/v1alpha1/index.ts";
+import { functionScale } from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { invalid } from "#controllers/objects/index.ts";
 
@@ -31,7 +32,9 @@ export function planScale(
   constraints: Constraints | undefined,
 ): ScalePlan {
   const limit = constraints?.maxReplicas ?? Number.POSITIVE_INFINITY;
-  const { min: wantedMin, max: wantedMax, targetCpuUtilization } = fn.scale ?? {};
+  const { min: given, max: wantedMax, targetCpuUtilization } = functionScale(fn);
+  // The plan is that of the function while it is awake; see sleep.ts.
+  const wantedMin = given === 0 ? 1 : given;
   const min =
     wantedMin ?? Math.min(templatePods[template], wantedMax ?? Number.POSITIVE_INFINITY, limit);
   const hasRoom = wantedMax !== undefined && wantedMax > min;
@@ -65,7 +68,7 @@ export function boundsOfScale(
   if (scale.kind === "autoscaled") return { min: scale.min, max: scale.max };
   const min = scale.replicas;
   const limit = constraints?.maxReplicas ?? Number.POSITIVE_INFINITY;
-  const max = Math.min(fn.scale?.max ?? DEFAULT_PODS_MAX, limit);
+  const max = Math.min(functionScale(fn).max ?? DEFAULT_PODS_MAX, limit);
   return { min, max: Math.max(min, max) };
 }
 
@@ -91,7 +94,8 @@ export function scaleProblems(
   path: string,
 ): readonly Problem[] {
   const limit = constraints?.maxReplicas;
-  const min = fn.scale?.min;
+  const { min } = functionScale(fn);
   if (limit === undefined || min === undefined || min <= limit) return [];
-  return [invalid(`${path}.scale.min`, `${min} is above constraints.maxReplicas ${limit}`)];
+  const parent = fn.scale === undefined ? `${path}.provision.code` : path;
+  return [invalid(`${parent}.scale.min`, `${min} is above constraints.maxReplicas ${limit}`)];
 }

@@ -29,6 +29,8 @@ export interface RoutedFunction {
   readonly timeoutMs: number;
   /** Calls at the same time from one caller; 0 = no limit. */
   readonly maxConcurrency: number;
+  /** Time beyond `timeoutMs` for waiting for a first pod; 0 = calls do not wait. */
+  readonly wakeTimeoutMs: number;
   readonly immutable: boolean;
   readonly concurrency: Concurrency;
   readonly defaultRoute: boolean;
@@ -72,6 +74,7 @@ export function routedFunctions({
       disabled,
       timeoutMs: route.timeoutMs,
       maxConcurrency: route.maxConcurrency,
+      wakeTimeoutMs: given.wakeTimeoutMs ?? 0,
       access: binding.access,
       immutable: binding.immutable,
       concurrency: binding.concurrency,

@@ -7,7 +7,12 @@ import type {
   OPackageDeployment,
   OPackageSpec,
 } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveClass, parseClassRef, wireClassId } from "#api/oaas/v1alpha1/index.ts";
+import {
+  effectiveClass,
+  functionScale,
+  parseClassRef,
+  wireClassId,
+} from "#api/oaas/v1alpha1/index.ts";
 import { childName, LABELS, labelValue } from "#api/meta/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { defaultRoutes, invalid, unsupported } from "#controllers/objects/index.ts";
@@ -252,7 +257,7 @@ function functionProblems(
   }
   const limit = deployment.constraints?.maxReplicas;
   for (const { spec, path: functionPath } of functions) {
-    const min = spec.scale?.min;
+    const { min } = functionScale(spec);
     if (limit === undefined || min === undefined || min <= limit) continue;
     const message = `${limit} is below scale.min ${min} of ${functionPath ?? spec.name}`;
     found.push(invalid(`${path}.constraints.maxReplicas`, message));

@@ -420,10 +420,6 @@ describe("values that are legal and not served yet", () => {
       spec: { functions: [{ name: "f", ...image, state: "Frozen" }] },
       path: "spec.functions[0].state",
     },
-    {
-      spec: { functions: [{ name: "f", ...image, scale: { min: 0 } }] },
-      path: "spec.functions[0].scale.min",
-    },
   ] as const)("$path", ({ spec, path }) => {
     const environments = [
       environmentOf("e"),

@@ -50,7 +50,7 @@ export function queryOf(url: string, limits: QueryLimits = LIMITS): Query {
 }
 
 /** Reads the body up to the limit. Throws beyond it. */
-async function readText(answer: Response, bytesMax: number): Promise<string> {
+export async function readText(answer: Response, bytesMax: number): Promise<string> {
   const decoder = new TextDecoder();
   let text = "";
   let bytes = 0;

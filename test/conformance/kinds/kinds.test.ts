@@ -112,6 +112,7 @@ describe("samples", () => {
 /** Members of one type that is embedded in several places count once. */
 function sharedType(field: string): string {
   return field
+    .replace(/\.(classes|functions\.provision)\.code\.scale\./, ".functions.scale.")
     .replace(/\.classes\.code\b/, ".functions.provision.code")
     .replace(/\.provision\.(deployment|knative|code)\./, ".provision.*.")
     .replace(/\.(triggers|timers)\.target\./, ".*.target.")

@@ -127,7 +127,8 @@ const CODED = BASKET.flatMap(({ code }) =>
       envFrom: turned(envFrom, index),
       volumes: turned(volumes, index),
     };
-    return [{ name: "basket", provision: { code: { ...code, ...lists } } }];
+    const scaled = index === 1 ? { scale: { min: 0, max: 1, idleSeconds: 60 } } : {};
+    return [{ name: "basket", provision: { code: { ...code, ...lists, ...scaled } } }];
   }),
 );
 

@@ -63,8 +63,10 @@ function* surroundings(
 }
 
 /** Bases that set the property come first, of the others the smallest. */
-function inOrder(bases: readonly Base[], { steps }: Property): readonly Base[] {
-  const sets = (base: Base): boolean => valueAt(base.manifest.spec, steps) !== undefined;
+function inOrder(bases: readonly Base[], { steps, path }: Property): readonly Base[] {
+  // Few bases have a place for the scale of code, and trying all others first takes long.
+  const place = path.includes("provision.code.scale.") ? steps.slice(0, -1) : steps;
+  const sets = (base: Base): boolean => valueAt(base.manifest.spec, place) !== undefined;
   return [...bases.filter(sets), ...bases.filter((base) => !sets(base)).toReversed()];
 }
 

@@ -22,7 +22,7 @@ export interface Snapshot {
 const NOISE = new Set([
   ...["uid", "resourceVersion", "creationTimestamp", "generation", "managedFields"],
   ...["lastTransitionTime", "observedGeneration", "acceptedGeneration", "deletionTimestamp"],
-  ...["assignmentGeneration", "lastDueAt"],
+  ...["assignmentGeneration", "lastDueAt", ANNOTATIONS.appliedEdit],
 ]);
 /** As the fake API server makes them. */
 const UID = /uid-\d+/g;

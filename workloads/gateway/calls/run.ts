@@ -165,7 +165,7 @@ export class CallRun {
   /** What is left. A function's own time counts instead of the default, never beyond a wish. */
   #remainingMs(fn: FunctionTarget | undefined): number {
     if (fn !== undefined && fn.timeoutMs > 0) {
-      const ownEndAtMs = this.#startedMs + fn.timeoutMs;
+      const ownEndAtMs = this.#startedMs + fn.timeoutMs + fn.wakeTimeoutMs;
       const given = this.#call.timeoutMs !== undefined;
       this.#deadlineAtMs = given ? Math.min(this.#deadlineAtMs, ownEndAtMs) : ownEndAtMs;
     }
@@ -183,7 +183,7 @@ export class CallRun {
     const headers = this.#headersFor(this.#call.cls, namespace);
     const limits = { timeoutMs: this.#remainingMs(fn), concurrencyMax: fn.maxConcurrency };
     this.#cancelAttempt = this.#host.options.functions.call(
-      { url: fn.url, protocol: fn.protocol, method, request, headers, ...limits },
+      { url: fn.url, protocol: fn.protocol, route: fn, method, request, headers, ...limits },
       (result, maybeSent) => {
         if (!(result instanceof GrpcFailure)) {
           this.#end();

@@ -26,6 +26,8 @@ export interface FunctionTarget {
   readonly immutable: boolean;
   /** Calls at the same time from here; 0 = no limit. */
   readonly maxConcurrency: number;
+  /** Time beyond `timeoutMs` for waiting for a first pod; 0 = calls do not wait. */
+  readonly wakeTimeoutMs: number;
   /** Time within which 95 of 100 calls shall end; 0 = no goal. */
   readonly latencyGoalMs: number;
   /** Options that a caller may leave out; see `encodeDefaultArgs`. */
@@ -133,6 +135,7 @@ function indexFunction(fn: FunctionRoute): FunctionTarget {
     timeoutMs: fn.timeoutMs,
     immutable: fn.immutable,
     maxConcurrency: fn.maxConcurrency,
+    wakeTimeoutMs: fn.wakeTimeoutMs,
     latencyGoalMs: fn.latencyGoalMs,
     defaultArgs: encodeDefaultArgs(fn.defaultArgs),
     condition: conditionOf(fn.condition),

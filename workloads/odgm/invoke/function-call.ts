@@ -109,6 +109,7 @@ export function callFunction(host: CallingHost, job: Job, done: CallEnded): () =
       headers,
       limits: limitsOf(spec.options),
       concurrencyMax: fn.maxConcurrency,
+      route: fn,
     };
     cancel = functions.call(sent, (result, maybeSent) => {
       const failure = result instanceof GrpcFailure ? result : undefined;

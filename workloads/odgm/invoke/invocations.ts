@@ -181,7 +181,7 @@ export class Invocations {
   }
 
   #boundOf(fn: CollectionFunction): number {
-    return fn.timeoutMs === 0 ? this.#settings.invokeTimeoutMs : fn.timeoutMs;
+    return (fn.timeoutMs === 0 ? this.#settings.invokeTimeoutMs : fn.timeoutMs) + fn.wakeTimeoutMs;
   }
 
   #run(job: PlacedJob, respond: Responder): () => void {

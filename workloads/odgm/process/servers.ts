@@ -6,6 +6,7 @@ import { file_oaas_invocation, Invocations } from "#api/gen/oaas-invocation_pb.t
 import { DataStream, file_oaas_stream } from "#api/gen/oaas-stream_pb.ts";
 import { DataService, file_oprc_data } from "#api/gen/oprc-data_pb.ts";
 import { file_oprc_invoke, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
+import type { UseReporter } from "#api/workload/function-use.ts";
 import type { OdgmConfig } from "#api/workload/odgm.ts";
 import type { GrpcServer } from "#workloads/platform/index.ts";
 import {
@@ -97,12 +98,17 @@ export async function startServers(
 }
 
 /** Health and metrics; undefined if they are switched off. */
-export function startHealth(options: ServerOptions, metrics: OdgmMetrics) {
+export function startHealth(
+  options: ServerOptions,
+  metrics: OdgmMetrics,
+  functionUse: UseReporter,
+) {
   const { healthListen } = options.config;
   if (healthListen === undefined) return undefined;
   return startHealthServer({
     listen: healthListen,
     registry: metrics.registry,
+    functionUse,
     log: options.log,
   });
 }

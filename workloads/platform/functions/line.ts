@@ -2,6 +2,8 @@
 
 /** Calls that wait for one function; beyond, further ones are refused. */
 export const LINE_MAX = 1_024;
+/** Share of its time that a call waits for its turn; the rest is for the answer or the refusal. */
+export const WAITING_SHARE = 0.9;
 
 interface Waiting {
   /** Calls of the function, this one included, of which it may be one. */

@@ -1,7 +1,7 @@
 // Calls of functions at their Service. Kubernetes balances connections, not calls, so each URL gets
 // a few connections that live for a bounded time: new replicas get load within that time, and no
 // call is ever cut for it. No retries: only the caller knows what is safe to repeat, and is told
-// whether the call may have left.
+// whether the call may have left. Only a call that waits for a first pod is sent again here.
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { invocationWithNumber } from "#workloads/core/store/index.ts";
 
@@ -11,7 +11,9 @@ import { Breaker, BREAKER_SETTINGS } from "./breaker.ts";
 import { CONNECT_MS, CONNECT_MS_MAX } from "./connect-time.ts";
 import { functionFailure } from "./failure.ts";
 import { HttpCalls } from "./http-calls.ts";
-import { Line } from "./line.ts";
+import { Line, WAITING_SHARE } from "./line.ts";
+import { FunctionUse } from "./use.ts";
+import { WaitingRoom } from "./waiting-room.ts";
 
 /** One call of a function. */
 export interface FunctionCall {
@@ -29,6 +31,8 @@ export interface FunctionCall {
   readonly limits?: Partial<FunctionPoolLimits> | undefined;
   /** Calls of this URL at the same time; more wait for their turn. 0 or unset: no limit. */
   readonly concurrencyMax?: number;
+  /** With a wake timeout, the call waits for a first pod; it then runs for the route's timeout. */
+  readonly route?: { readonly timeoutMs: number; readonly wakeTimeoutMs: number };
 }
 
 /**
@@ -80,8 +84,6 @@ const PATHS = {
 
 const NOTHING = Buffer.alloc(0);
 const SWEEP_MS = 10_000;
-/** Share of its time that a call waits for its turn; the rest is for the answer or the refusal. */
-const WAITING_SHARE = 0.9;
 
 const HTTP_URL = /^https?:\/\/[^\s/?#@]+(\/\S*)?$/;
 
@@ -94,6 +96,9 @@ function addressOfUrl({ url, protocol }: FunctionCall): string | undefined {
 
 /** See the head of the file. */
 export class FunctionPool {
+  /** When each function was last called. */
+  readonly use = new FunctionUse();
+  readonly #room = new WaitingRoom(this.use);
   readonly #upstreams = new Map<string, Upstream>();
   readonly #limits: FunctionPoolLimits;
   readonly #breakers: BreakerSettings;
@@ -111,6 +116,24 @@ export class FunctionPool {
 
   /** Starts a call; answers how to cancel it. */
   call(call: FunctionCall, done: FunctionDone): () => void {
+    const { route } = call;
+    if (!route?.wakeTimeoutMs || !URL.canParse(call.url)) return this.#callNow(call, done);
+    return this.#room.call({
+      url: call.url,
+      bytes: call.request.byteLength,
+      timeoutMs: call.timeoutMs,
+      send: (leftMs, ended) => {
+        const timeoutMs = Math.min(leftMs, route.timeoutMs || leftMs);
+        return this.#callNow({ ...call, timeoutMs }, ended);
+      },
+      disconnect: () => {
+        for (const { connection } of this.#upstream(call)?.places ?? []) connection.close();
+      },
+      done,
+    });
+  }
+
+  #callNow(call: FunctionCall, done: FunctionDone): () => void {
     const upstream = this.#upstream(call);
     if (upstream === undefined) {
       const text = `"${call.url}" is no URL of a function`;
@@ -191,27 +214,25 @@ export class FunctionPool {
   close(): void {
     this.#isClosed = true;
     clearInterval(this.#sweeper);
+    this.#room.close();
     this.#http.close();
     for (const name of [...this.#upstreams.keys()]) this.#remove(name);
   }
 
   #send(upstream: Upstream, call: FunctionCall, done: FunctionDone): () => void {
     upstream.inflight += 1;
+    this.use.begin(call.url);
+    const ended: FunctionDone = (result, maybeSent) => {
+      upstream.inflight -= 1;
+      this.use.end(call.url);
+      done(result, maybeSent);
+    };
     const { request, headers = {}, timeoutMs } = call;
     if (call.protocol === "Http") {
       upstream.usedAtMs = performance.now();
-      return this.#http.call(
-        { url: call.url, request, timeoutMs, headers },
-        (result, maybeSent) => {
-          upstream.inflight -= 1;
-          done(result, maybeSent);
-        },
-      );
+      return this.#http.call({ url: call.url, request, timeoutMs, headers }, ended);
     }
-    return this.#sendGrpc(upstream, call, (result, maybeSent) => {
-      upstream.inflight -= 1;
-      done(result, maybeSent);
-    });
+    return this.#sendGrpc(upstream, call, ended);
   }
 
   /** Over another connection where one could not be made in time: nothing has left then. */
@@ -280,6 +301,8 @@ export class FunctionPool {
   }
 
   #sweep(nowMs: number): void {
+    this.use.sweep(nowMs);
+    this.#room.sweep(nowMs);
     for (const [name, upstream] of this.#upstreams) {
       retire(upstream, nowMs);
       const idle = nowMs - upstream.usedAtMs > upstream.limits.idleMaxMs;

@@ -7,6 +7,8 @@ import type { Registry } from "prom-client";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons, hostToBind } from "#api/base/index.ts";
+import type { UseReporter } from "#api/workload/function-use.ts";
+import { USE_PATH } from "#api/workload/function-use.ts";
 
 /** What the port answers. A check answers undefined when well, else the reason. */
 export interface HealthServerOptions {
@@ -17,6 +19,8 @@ export interface HealthServerOptions {
   readonly live?: () => string | undefined;
   /** Does it serve its ports? Absent = as `live`. */
   readonly ready?: () => string | undefined;
+  /** Of a program that calls functions. */
+  readonly functionUse?: UseReporter;
 }
 
 /** A server that listens. */
@@ -85,6 +89,8 @@ export function startHealthServer(options: HealthServerOptions): Promise<HealthS
         return checkPage(ready?.(), "ready");
       case "/metrics":
         return metricsPage(registry);
+      case USE_PATH:
+        return usePage(options.functionUse, url ?? "");
       default:
         return textPage(404, "not found\n");
     }
@@ -94,6 +100,13 @@ export function startHealthServer(options: HealthServerOptions): Promise<HealthS
 /** What Prometheus reads. */
 export async function metricsPage(registry: Registry): Promise<Page> {
   return { status: 200, type: registry.contentType, body: await registry.metrics() };
+}
+
+async function usePage(reporter: UseReporter | undefined, url: string): Promise<Page> {
+  if (reporter === undefined) return textPage(404, "not found\n");
+  const seen = new URLSearchParams(url.slice(USE_PATH.length)).get("seen");
+  const report = await reporter.report(seen === null ? undefined : Number(seen));
+  return { status: 200, type: "application/json", body: JSON.stringify(report) };
 }
 
 function checkPage(problem: string | undefined, well: string): Page {

@@ -126,6 +126,8 @@ export function isDecided({
   });
 }
 
+const ASLEEP: PodState = { kind: "Frozen", why: "it is scaled to zero" };
+
 interface Given {
   readonly figures: ClassFigures | undefined;
   /** Under which names the function is called. */
@@ -161,7 +163,7 @@ function measureFunction(observed: ObservedRuntime, fn: FunctionPlan, given: Giv
       goals,
       seen,
       pods: count,
-      state: podState(observed, fn, deployment, pods),
+      state: fn.sleep?.state === "Asleep" ? ASLEEP : podState(observed, fn, deployment, pods),
       ...bounds,
       ...pacesOf(runtime.spec.enforcement),
     },

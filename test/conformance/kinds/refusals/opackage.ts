@@ -262,6 +262,11 @@ export const opackageRefusals: readonly Refusal[] = [
     field: `${fn}.scale.min`,
   },
   {
+    name: "an idle time without scaling to zero",
+    spec: inFunction({ scale: { min: 1, idleSeconds: 60 } }),
+    field: `${fn}.scale.idleSeconds`,
+  },
+  {
     name: "knative with minScale above maxScale",
     spec: inFunction({ provision: { knative: { image, minScale: 5, maxScale: 2 } } }),
     field: `${fn}.provision.knative.minScale`,

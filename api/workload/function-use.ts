@@ -1,0 +1,37 @@
+// The report in which a gateway or a data pod tells the operator when it last called each function:
+// JSON on the health port. All times are ages, so the clocks of the two need not agree.
+
+/** `GET PATH?seen=N` is answered once `waits` differs from N, or after {@link USE_HOLD_MS}. */
+export const USE_PATH = "/function-use";
+/** Longest time for which a request is held. */
+export const USE_HOLD_MS = 2_000;
+
+/** One report. */
+export interface UseReport {
+  /** Age of the process; earlier calls are unknown. */
+  readonly uptimeMs: number;
+  /** Grows whenever calls begin to wait for a function. */
+  readonly waits: number;
+  /** Time since the last call ended, by {@link serviceOfUrl}; 0 while a call runs or waits. */
+  readonly idleMs: Readonly<Record<string, number>>;
+}
+
+/** Makes reports; see {@link USE_PATH}. */
+export interface UseReporter {
+  report(seen: number | undefined): Promise<UseReport>;
+}
+
+/** `namespace/name` of the Service at a URL. Other URLs may hold secrets and are not reported. */
+export function serviceOfUrl(url: string): string | undefined {
+  const [, name, namespace] = /^http:\/\/([a-z0-9-]+)\.([a-z0-9-]+)\.svc\b/.exec(url) ?? [];
+  return name === undefined ? undefined : `${namespace}/${name}`;
+}
+
+/** The report in this JSON value; undefined if it is none. */
+export function parseUseReport(value: unknown): UseReport | undefined {
+  const { uptimeMs, waits, idleMs } = (value ?? {}) as Readonly<Record<string, unknown>>;
+  if (typeof idleMs !== "object" || idleMs === null) return undefined;
+  const numbers = [uptimeMs, waits, ...Object.values(idleMs as Record<string, unknown>)];
+  const isValid = numbers.every((number) => typeof number === "number" && number >= 0);
+  return isValid ? (value as UseReport) : undefined;
+}

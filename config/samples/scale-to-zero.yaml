@@ -1,0 +1,44 @@
+# A class whose code and whose image function have no pods while they are idle. The next call waits
+# for a pod and is answered.
+#
+#   kubectl apply --server-side -f config/samples/scale-to-zero.yaml
+#   kubectl get classruntimes --watch
+#   curl -X POST http://GATEWAY/api/class/rare.Visits/objects/home/invokes/add
+apiVersion: oaas.io/v1alpha1
+kind: OPackage
+metadata:
+  name: rare
+spec:
+  classes:
+    - name: Visits
+      functions:
+        - name: echo
+          stateless: true
+      code:
+        scale:
+          min: 0
+          idleSeconds: 60
+        source: |
+          import { method, OaaSObject } from "oaas";
+
+          export default class Visits extends OaaSObject {
+            count = 0;
+
+            @method()
+            add() {
+              return (this.count += 1);
+            }
+          }
+  functions:
+    - name: echo
+      provision:
+        deployment:
+          image: oaas-operator.local/fn-echo:dev
+      scale:
+        min: 0
+        max: 3
+        idleSeconds: 60
+  deployments:
+    - name: visits
+      class: Visits
+      deletionPolicy: Delete

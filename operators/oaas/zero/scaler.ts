@@ -1,0 +1,221 @@
+// Scales idle functions to zero and back, on the leader. Like an autoscaler it works on Deployments
+// and Services alone, so a function also wakes while its ClassRuntime is suspended or refused. Each
+// step is one compare-and-swap, and all state is in those two objects and in the callers.
+import { once } from "node:events";
+
+import type { Deployment } from "kubernetes-types/apps/v1.js";
+import type { Pod, Service } from "kubernetes-types/core/v1.js";
+
+import type { Logger } from "#api/base/index.ts";
+import { errorReasons } from "#api/base/index.ts";
+import { FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
+import { formatHostPort, GATEWAY_PORTS } from "#api/workload/gateway.ts";
+import { ODGM_PORTS } from "#api/workload/odgm.ts";
+import { FUNCTION_PODS, RUNTIMES } from "#controllers/class-runtime/observe.ts";
+import { collectionName } from "#controllers/class-runtime/render/names.ts";
+import { judgeWorkload } from "#controllers/class-runtime/status/workload.ts";
+import { COMPONENT, podSelector } from "#controllers/odgm-collection/render.ts";
+import type {
+  CacheView,
+  Client,
+  JsonPatchOperation,
+  Live,
+  Manager,
+  Runnable,
+} from "#controllers/runtime/index.ts";
+import { isStatus, KINDS, sleep, systemClock, systemTimers } from "#controllers/runtime/index.ts";
+
+import type { Caller, Sleeper, Step } from "./step.ts";
+import { planStep } from "./step.ts";
+import { UseWatch } from "./use-watch.ts";
+
+/** Between two passes: at most, and at least. */
+const TICK_MS = 1_000;
+const PAUSE_MS = 50;
+const WRITE = { fieldManager: FIELD_MANAGERS.scaleToZero, timeoutMs: 5_000 };
+
+/** The scaler; `namespace` is that of the gateways. */
+export function zeroScaler(manager: Manager, namespace: string, log: Logger): Runnable {
+  const labelSelector = `${LABELS.managedBy}=${MANAGED_BY.oaas},${LABELS.idleSeconds}`;
+  const views = {
+    functions: manager.view([
+      { kind: KINDS.Deployment, labelSelector },
+      { kind: KINDS.Service, labelSelector },
+      { kind: KINDS.Pod, labelSelector: FUNCTION_PODS },
+    ]),
+    data: manager.view([
+      { kind: RUNTIMES },
+      { kind: KINDS.Pod, labelSelector: `${LABELS.component}=${COMPONENT}` },
+    ]),
+    gateways: manager.view([
+      { kind: KINDS.Pod, namespaces: [namespace], labelSelector: `${LABELS.name}=gateway` },
+    ]),
+  };
+  return {
+    name: "scale-to-zero",
+    leaderOnly: true,
+    run: (signal) => new Scaler(views, manager.client, log).run(signal),
+  };
+}
+
+type Views = Readonly<Record<"functions" | "data" | "gateways", CacheView>>;
+
+interface Workload {
+  readonly deployment: Live<Deployment>;
+  readonly service: Live<Service>;
+}
+
+class Scaler {
+  readonly #views: Views;
+  readonly #client: Client;
+  readonly #log: Logger;
+  /** By address. */
+  readonly #watches = new Map<string, UseWatch>();
+  /** Addresses that the present pass has needed. */
+  readonly #needed = new Set<string>();
+  /** Cached objects that a write replaces: no decision rests on them. */
+  readonly #replaced = new WeakSet<object>();
+  #news = new AbortController();
+
+  constructor(views: Views, client: Client, log: Logger) {
+    this.#views = views;
+    this.#client = client;
+    this.#log = log;
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const synced = Promise.all(Object.values(this.#views).map((view) => view.whenSynced()));
+    if (!signal.aborted) await Promise.race([synced, once(signal, "abort")]);
+    const hurry = (): void => this.#news.abort();
+    const stop = this.#views.functions.onChange(hurry);
+    signal.addEventListener("abort", hurry, { once: true });
+    while (!signal.aborted) {
+      this.#news = new AbortController();
+      this.#pass();
+      await sleep(systemTimers, TICK_MS, this.#news.signal);
+      await sleep(systemTimers, PAUSE_MS, signal);
+    }
+    stop();
+    for (const watch of this.#watches.values()) watch.close();
+  }
+
+  #pass(): void {
+    const { reader } = this.#views.functions;
+    const services = Map.groupBy(reader.list(KINDS.Service), functionOf);
+    const pods = Map.groupBy(services.size === 0 ? [] : reader.list(KINDS.Pod), functionOf);
+    this.#needed.clear();
+    for (const deployment of reader.list(KINDS.Deployment)) {
+      const [service] = services.get(functionOf(deployment)) ?? [];
+      if (service === undefined) continue;
+      const workload = { deployment, service };
+      const step = planStep(this.#observe(workload, pods.get(functionOf(deployment)) ?? []));
+      const isStale = this.#replaced.has(deployment) || this.#replaced.has(service);
+      if (step !== undefined && !isStale) void this.#take(step, workload);
+    }
+    for (const [address, watch] of this.#watches) {
+      if (this.#needed.has(address)) continue;
+      watch.close();
+      this.#watches.delete(address);
+    }
+  }
+
+  #observe({ deployment, service }: Workload, pods: readonly Pod[]): Sleeper {
+    const closedAt = service.spec?.selector?.[LABELS.closedAt];
+    const { replicas, settled, ready } = judgeWorkload(deployment, pods);
+    const times = ready === 0 ? [] : pods.flatMap((pod) => readyAtMs(pod) ?? []);
+    return {
+      idleMs: Number(deployment.metadata.labels?.[LABELS.idleSeconds]) * 1_000,
+      closedAtMs: closedAt === undefined ? undefined : Number(closedAt) || 0,
+      replicas,
+      isSettled: settled,
+      readyAtMs: times.length === 0 ? undefined : Math.max(...times),
+      callers: this.#callersOf(service),
+    };
+  }
+
+  /** The gateways and the data pods of its class; other classes call through a gateway. */
+  #callersOf({ metadata }: Live<Service>): readonly Caller[] {
+    const { data, gateways } = this.#views;
+    const { namespace = "", name, ownerReferences } = metadata;
+    const owner = ownerReferences?.find(({ controller }) => controller)?.name ?? "";
+    const runtime = data.reader.get(RUNTIMES, { namespace, name: owner });
+    if (runtime === undefined) return [];
+    const labels = podSelector(collectionName(runtime));
+    const ask = (pods: readonly Pod[], port: number): readonly Caller[] =>
+      pods.flatMap((pod) => {
+        const { phase, podIP: host } = pod.status ?? {};
+        if (phase !== "Running" || host === undefined) return [];
+        const watch = this.#watch(formatHostPort({ host, port }));
+        return watch.callerOf(`${namespace}/${name}`, readyAtMs(pod));
+      });
+    const front = ask(gateways.reader.list(KINDS.Pod), GATEWAY_PORTS.health);
+    const members = ask(data.reader.list(KINDS.Pod, { namespace, labels }), ODGM_PORTS.health);
+    // Gateways that are not found here may run elsewhere.
+    return front.length === 0 ? [{ kind: "unknown" }, ...members] : [...front, ...members];
+  }
+
+  #watch(address: string): UseWatch {
+    this.#needed.add(address);
+    const watch =
+      this.#watches.get(address) ??
+      new UseWatch({
+        address,
+        nowMs: () => systemClock.nowMs(),
+        onWait: () => this.#news.abort(),
+        log: this.#log,
+      });
+    this.#watches.set(address, watch);
+    return watch;
+  }
+
+  async #take(step: Step, { deployment, service }: Workload): Promise<void> {
+    const isCount = step === "start" || step === "stop";
+    const object = isCount ? deployment : service;
+    const { namespace = "", name, resourceVersion } = object.metadata;
+    const key = { namespace, name };
+    const patch = [
+      { op: "replace", path: "/metadata/resourceVersion", value: resourceVersion } as const,
+      changeOf(step),
+    ];
+    this.#replaced.add(object);
+    try {
+      if (isCount) await this.#client.jsonPatch(KINDS.Deployment, key, patch, WRITE);
+      else await this.#client.jsonPatch(KINDS.Service, key, patch, WRITE);
+      this.#log.info("scale to zero", { ...key, step });
+    } catch (cause: unknown) {
+      // After a conflict the cache brings the newer object, and with it another pass.
+      if (isStatus(cause, 409)) return;
+      this.#log.warn("scale to zero failed, retrying", {
+        ...key,
+        step,
+        error: errorReasons(cause),
+      });
+      this.#replaced.delete(object);
+    }
+  }
+}
+
+function changeOf(step: Step): JsonPatchOperation {
+  const mark = `/spec/selector/${LABELS.closedAt.replace("/", "~1")}`;
+  switch (step) {
+    case "close":
+      return { op: "add", path: mark, value: String(Math.ceil(systemClock.nowMs())) };
+    case "open":
+      return { op: "remove", path: mark };
+    case "stop":
+      return { op: "add", path: "/spec/replicas", value: 0 };
+    case "start":
+      return { op: "add", path: "/spec/replicas", value: 1 };
+  }
+}
+
+function functionOf({ metadata: { namespace, labels = {} } }: Live<object>): string {
+  return [namespace, labels[LABELS.runtime], labels[LABELS.function]].join("/");
+}
+
+/** Undefined unless the pod is ready and stays. */
+function readyAtMs({ metadata, status }: Pod): number | undefined {
+  const ready = status?.conditions?.find(({ type }) => type === "Ready");
+  const isReady = ready?.status === "True" && metadata?.deletionTimestamp === undefined;
+  return isReady ? Date.parse(String(ready.lastTransitionTime)) : undefined;
+}

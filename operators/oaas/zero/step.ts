@@ -1,0 +1,68 @@
+// The next step of a function that scales to zero, from its objects and its callers' reports. Pure.
+// Down: close the Service, hear from every caller again, remove the pods. Up: start a pod, open the
+// Service once it is ready. No call reaches a terminating pod (`docs/design/scale-to-zero.md`).
+
+/** A gateway or data pod, with regard to one function. Times are on the operator's clock. */
+export type Caller =
+  | {
+      readonly kind: "reported";
+      /** The report covers all calls between these two times. */
+      readonly fromMs: number;
+      readonly untilMs: number;
+      /** End of its last call, or the time of the report if one runs or waits. */
+      readonly usedAtMs: number | undefined;
+    }
+  /** It has no recent report. */
+  | { readonly kind: "unknown" }
+  /** It takes calls and has not reported for long: calls may wait there unheard. */
+  | { readonly kind: "lost" };
+
+/** One function as seen. */
+export interface Sleeper {
+  readonly idleMs: number;
+  /** Undefined: its Service is open. */
+  readonly closedAtMs: number | undefined;
+  readonly replicas: number;
+  /** Every wanted pod runs the present version and is ready. */
+  readonly isSettled: boolean;
+  /** When its youngest ready pod became ready; undefined: none is. */
+  readonly readyAtMs: number | undefined;
+  readonly callers: readonly Caller[];
+}
+
+/** Close or open the Service; stop all pods or start one. */
+export type Step = "close" | "stop" | "start" | "open";
+
+/** Time for the nodes to learn that a Service is closed. */
+export const DRAIN_MS = 3_000;
+
+/** Undefined: nothing to do now. */
+export function planStep(sleeper: Sleeper): Step | undefined {
+  const { closedAtMs, replicas, readyAtMs } = sleeper;
+  const idleUntilMs = provenIdleUntilMs(sleeper);
+  if (closedAtMs === undefined) return idleUntilMs === undefined ? undefined : "close";
+  if (replicas === 0) return isWanted(sleeper, closedAtMs) ? "start" : undefined;
+  if (readyAtMs === undefined) return undefined;
+  if (isWanted(sleeper, closedAtMs) || idleUntilMs === undefined) return "open";
+  return idleUntilMs >= closedAtMs + DRAIN_MS ? "stop" : undefined;
+}
+
+/** The time of the oldest report, if the reports prove a whole idle time before it. */
+function provenIdleUntilMs({ callers, idleMs, isSettled, readyAtMs }: Sleeper): number | undefined {
+  const reports = callers.filter((caller) => caller.kind === "reported");
+  if (reports.length === 0 || reports.length < callers.length) return undefined;
+  if (!isSettled || readyAtMs === undefined) return undefined;
+  const sinceMs = Math.max(readyAtMs, ...reports.map(({ usedAtMs, fromMs }) => usedAtMs ?? fromMs));
+  const untilMs = Math.min(...reports.map((report) => report.untilMs));
+  return untilMs - sinceMs >= idleMs ? untilMs : undefined;
+}
+
+/** Calls known at the closing are a whole idle time older; half of it absorbs delays of reports. */
+function isWanted({ callers, idleMs }: Sleeper, closedAtMs: number): boolean {
+  return callers.some((caller) => {
+    if (caller.kind !== "reported") return caller.kind === "lost";
+    const { usedAtMs, untilMs } = caller;
+    // The clock of the leader that closed the Service may have been ahead.
+    return usedAtMs !== undefined && usedAtMs > Math.min(closedAtMs, untilMs) - idleMs / 2;
+  });
+}

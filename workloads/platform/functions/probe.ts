@@ -1,0 +1,34 @@
+// Finds out when an address begins to accept TCP connections.
+import type { Socket } from "node:net";
+import { connect } from "node:net";
+
+/** Between two attempts. */
+export const PROBE_PAUSE_MS = 100;
+/** A Service without pods may drop an attempt instead of refusing it. DNS time does not count. */
+const ATTEMPT_MS = 1_000;
+
+/** Tries after `delayMs` until a connection is made, then calls back; returns how to stop. */
+export function probe(url: string, delayMs: number, onAccepted: () => void): () => void {
+  const { hostname, port, protocol } = new URL(url);
+  const host = hostname.replace(/^\[|\]$/g, "");
+  const target = { host, port: Number(port || (protocol === "https:" ? 443 : 80)) };
+  let socket: Socket | undefined;
+  const stop = (): void => {
+    clearTimeout(timer);
+    socket?.destroy();
+  };
+  const retry = (): void => {
+    stop();
+    timer = setTimeout(attempt, PROBE_PAUSE_MS);
+  };
+  const attempt = (): void => {
+    socket = connect(target, () => {
+      stop();
+      onAccepted();
+    });
+    socket.on("error", retry);
+    socket.once("connectionAttempt", () => (timer = setTimeout(retry, ATTEMPT_MS)));
+  };
+  let timer = setTimeout(attempt, delayMs);
+  return stop;
+}

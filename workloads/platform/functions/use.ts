@@ -1,0 +1,67 @@
+// When this process last called each function. All functions count, also those that keep their
+// pods: the operator may learn that a function scales to zero before this process does.
+import type { UseReport, UseReporter } from "#api/workload/function-use.ts";
+import { serviceOfUrl, USE_HOLD_MS } from "#api/workload/function-use.ts";
+
+/** Longer than the longest `scale.idleSeconds`. */
+const KEPT_MS = 25 * 3_600_000;
+
+/** See the head of the file. */
+export class FunctionUse implements UseReporter {
+  readonly #startedAtMs = performance.now();
+  readonly #byUrl = new Map<string, { calls: number; endedAtMs: number }>();
+  readonly #held = new Set<() => void>();
+  #waits = 0;
+
+  /** The function is in use until as many calls of {@link end} have followed. */
+  begin(url: string): void {
+    const use = this.#byUrl.get(url);
+    if (use === undefined) this.#byUrl.set(url, { calls: 1, endedAtMs: 0 });
+    else use.calls += 1;
+  }
+
+  /** As {@link begin}, and held reports leave at once. */
+  beginWait(url: string): void {
+    this.begin(url);
+    this.#waits += 1;
+    for (const release of this.#held) release();
+  }
+
+  end(url: string): void {
+    const use = this.#byUrl.get(url);
+    if (use === undefined) return;
+    use.calls -= 1;
+    use.endedAtMs = performance.now();
+  }
+
+  /** Forgets functions that have been idle for longer than any idle time. */
+  sweep(nowMs: number): void {
+    for (const [url, { calls, endedAtMs }] of this.#byUrl) {
+      if (calls === 0 && nowMs - endedAtMs > KEPT_MS) this.#byUrl.delete(url);
+    }
+  }
+
+  async report(seen: number | undefined): Promise<UseReport> {
+    if (seen === this.#waits) await this.#hold();
+    const nowMs = performance.now();
+    const idleMs: Record<string, number> = {};
+    for (const [url, { calls, endedAtMs }] of this.#byUrl) {
+      const service = serviceOfUrl(url);
+      const ageMs = calls > 0 ? 0 : Math.ceil(nowMs - endedAtMs);
+      if (service !== undefined) idleMs[service] = Math.min(ageMs, idleMs[service] ?? ageMs);
+    }
+    return { uptimeMs: Math.floor(nowMs - this.#startedAtMs), waits: this.#waits, idleMs };
+  }
+
+  #hold(): Promise<void> {
+    return new Promise((resolve) => {
+      const release = (): void => {
+        clearTimeout(timer);
+        this.#held.delete(release);
+        resolve();
+      };
+      const timer = setTimeout(release, USE_HOLD_MS).unref();
+      this.#held.add(release);
+    });
+  }
+}
