@@ -208,7 +208,7 @@ describe("a runtime is refused", () => {
       observed: observe({ addons: [], functions: [fn()], standbyFunctions: ["f"] }),
       reason: "Unsupported",
       message:
-        "spec.standbyFunctions: functions stand by where data pods call them, and there are none; " +
+        "spec.standbyFunctions: standby functions are called by data pods, and this class has none; " +
         "add odgm",
     },
     {
