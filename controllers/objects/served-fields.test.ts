@@ -187,15 +187,27 @@ function packageEffect(spec: OPackage["spec"]): string {
   return JSON.stringify([objects, packageStatus(observed, decided, { kind: "applied" })]);
 }
 
+/** The spec with its scaled functions scaling to zero: an idle time needs that. */
+function withIdleTime(spec: Pick<OPackage["spec"], "functions">): object {
+  const functions = spec.functions?.map((fn) =>
+    fn.scale === undefined ? fn : { ...fn, scale: { ...fn.scale, min: 0, idleSeconds: 60 } },
+  );
+  return { ...spec, functions };
+}
+
 const honoured = [
   {
     kind: "ClassRuntime",
     crd: "classruntimes.oaas.io.yaml",
     table: CLASS_RUNTIME_SERVED,
-    spec: document<ClassRuntime>("class-runtime/testdata/full.yaml").spec as object,
+    spec: withIdleTime(document<ClassRuntime>("class-runtime/testdata/full.yaml").spec),
     effect: runtimeEffect as (spec: never) => string,
     // The three probes are one shape, and rendered by one function.
-    unit: (path: string) => path.replace(/\.probes\.(liveness|readiness|startup)\./, ".probes.*."),
+    // So is the scale of code; test/conformance/mutation changes each of its fields.
+    unit: (path: string) =>
+      path
+        .replace(/\.probes\.(liveness|readiness|startup)\./, ".probes.*.")
+        .replace(/\.provision\.code\.scale\..*/, ".scale"),
     // What taking it away does not show, because it says what holds anyway or is for people.
     silent: new Map([
       ["addons", "Odgm is the default; another test has []"],
@@ -226,7 +238,7 @@ const honoured = [
     kind: "OPackage",
     crd: "opackages.oaas.io.yaml",
     table: OPACKAGE_SERVED,
-    spec: document<OPackage>("opackage/testdata/full.yaml").spec as object,
+    spec: withIdleTime(document<OPackage>("opackage/testdata/full.yaml").spec),
     effect: packageEffect as (spec: never) => string,
     // What is handed down whole is one field here; the runtime's own test goes deeper.
     unit: (path: string) =>

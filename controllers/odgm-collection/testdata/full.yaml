@@ -117,6 +117,7 @@ spec:
       timeoutMs: 2500
       maxConcurrency: 20
       latencyGoalMs: 200
+      wakeTimeoutMs: 60000
       standby: true
       activeGroup: [1]
       asyncResultTtlSeconds: 600
