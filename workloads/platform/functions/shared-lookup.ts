@@ -1,4 +1,4 @@
-// One DNS lookup at a time for each name. Node runs lookups on a few threads and cannot cancel them:
+// One DNS lookup at a time per name. Node runs lookups on a few threads and cannot cancel them:
 // with one for each new connection, a burst of calls builds a queue in which every connection times
 // out and is retried, so that the queue never drains and no name of the process resolves.
 import type { LookupFunction } from "node:net";
