@@ -63,12 +63,12 @@ const grpc = (operation: "set" | "get"): Kind => ({ operation, concurrency: 64 }
 
 const COMPARISONS: readonly Comparison[] = [
   { name: "rest-put-16", at: "gateway", flags: rest("set", 16), target: 1 },
-  { name: "rest-put-64", at: "gateway", flags: rest("set", 64), target: 1.7 },
-  { name: "rest-put-256", at: "gateway", flags: rest("set", 256), target: 2.5 },
-  { name: "rest-get", at: "gateway", flags: rest("get", 64), reference: grpc("get"), target: 2 },
-  { name: "grpc-set", at: "gateway", flags: grpc("set"), target: 1 },
-  { name: "grpc-get", at: "gateway", flags: grpc("get"), target: 1 },
-  { name: "odgm-set", at: "odgm", flags: grpc("set"), target: 1 },
+  { name: "rest-put-64", at: "gateway", flags: rest("set", 64), target: 1 },
+  { name: "rest-put-256", at: "gateway", flags: rest("set", 256), target: 1 },
+  { name: "rest-get", at: "gateway", flags: rest("get", 64), reference: grpc("get"), target: 1 },
+  { name: "grpc-set", at: "gateway", flags: grpc("set"), target: 2 },
+  { name: "grpc-get", at: "gateway", flags: grpc("get"), target: 2 },
+  { name: "odgm-set", at: "odgm", flags: grpc("set"), target: 0.9 },
   { name: "odgm-get", at: "odgm", flags: grpc("get"), target: 1 },
   { name: "odgm-set-batched", at: "odgm", flags: grpc("set"), isBatched: true, target: 1 },
   { name: "odgm-get-batched", at: "odgm", flags: grpc("get"), isBatched: true, target: 1 },
