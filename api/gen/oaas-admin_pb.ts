@@ -699,7 +699,7 @@ export type PartitionAssignment = Message<"oaas.PartitionAssignment"> & {
   retiring: bigint[];
 
   /**
-   * Mst: incarnations of replicas that have gone so, the newest last: whoever serves has everything
+   * Mst: incarnations of replicas that have gone so, the newest last: a serving replica has all
    * that they wrote. The last 16 at most.
    *
    * @generated from field: repeated string retired = 7;

@@ -41,7 +41,7 @@ export const DISK_HEALTHY = "DiskHealthy";
 export const REGISTERED = "Registered";
 /** OstTarget: nothing is left on it. */
 export const DRAINED = "Drained";
-/** OstTarget, only while true: a degraded volume cannot do without it, so its pod is not evicted. */
+/** OstTarget, only while true: a degraded volume needs it, so its pod is not evicted. */
 export const LAST_COPY = "LastCopy";
 
 /** RawstorVolume: its chunks exist. */

@@ -280,7 +280,7 @@ export function computeStatus(
       ...(rests || troubled.length === 0 ? {} : { troubledPartitions: troubled }),
       leadersBalanced: balanced(leaders, plan.nodes),
       ...(generation === undefined ? {} : { assignmentGeneration: generation }),
-      // Nobody counts what rests.
+      // Without running members there are no counts.
       ...(rests ? {} : { objects: summary.objects, ...bytes(summary), ...lag(summary) }),
       service: collectionNames(namespace, name).service,
     },

@@ -54,7 +54,7 @@ function parseUid(text: string): string {
 function parsePrefixes(text: string): readonly string[] {
   const prefixes = text.split(",").map((prefix) => prefix.trim().replace(/\/+$/, ""));
   const bad = prefixes.find((prefix) => !/^\/[^/]/.test(prefix) || prefix.includes(".."));
-  if (bad !== undefined) throw new InvalidArgumentError(`"${bad}" is no absolute folder`);
+  if (bad !== undefined) throw new InvalidArgumentError(`"${bad}" is not an absolute path`);
   return prefixes;
 }
 

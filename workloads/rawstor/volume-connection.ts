@@ -121,7 +121,7 @@ export class VolumeConnection {
   #take(response: VolumeResponse): void {
     const waiting = this.#waiting.get(response.cid);
     if (waiting?.command !== response.command) {
-      this.#break("RAWSTOR_PROTOCOL", "an answer that was not asked for");
+      this.#break("RAWSTOR_PROTOCOL", "unexpected response");
       return;
     }
     if (xxh3(response.payload) !== response.hash) {

@@ -92,7 +92,7 @@ export interface MapCopy {
    */
   readonly address: string;
   /**
-   * The disk that holds it: status.incarnation of the OstTarget. Absent until the operator records it.
+   * The disk that holds it: status.incarnation of the OstTarget, recorded by the operator.
    *
    * @maxLength 64
    */

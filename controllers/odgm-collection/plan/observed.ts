@@ -116,7 +116,7 @@ export interface Observed {
   /** Pods are missing because they are refused: why, and since when. */
   readonly refusal?: { readonly message: string; readonly sinceMs: number };
   readonly claims: readonly ObservedClaim[];
-  /** Undefined: there is no record. `malformed`: there is one that nobody understands. */
+  /** Undefined: there is no record. `malformed`: it cannot be parsed. */
   readonly identity?: IdentityRecord | { readonly malformed: string };
   readonly certificate?: ObservedCertificate;
   /** Undefined until the operator's CA is known. */

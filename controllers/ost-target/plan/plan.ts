@@ -185,7 +185,7 @@ function invalid(observed: Observed, defaults: TargetDefaults): Problem | undefi
 }
 
 /**
- * A record that is gone or that nobody understands. Without one a blank disk could be taken for a
+ * A record that is missing or cannot be parsed. Without one a blank disk could be taken for a
  * new one, so the target waits unless its program still says which disk it serves. A target that
  * was deleted and made again under the same name is no problem: the record keeps the old uid, which
  * the disk names too, so its data is found again.

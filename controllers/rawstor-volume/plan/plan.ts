@@ -278,7 +278,7 @@ function invalid(volume: ObservedVolume, effective: EffectiveRawstorVolume): Pro
   }
   const bytes = wantedBytes(volume);
   if (bytes > 0 && Number.isSafeInteger(bytes)) return undefined;
-  const message = `${volume.spec.size} is no size of a volume`;
+  const message = `${volume.spec.size} is not a valid size: use a positive quantity such as 10Gi`;
   return { reason: REASONS.Invalid, path: "spec.size", message };
 }
 

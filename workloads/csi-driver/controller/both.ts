@@ -10,7 +10,7 @@ export function bothVolumes(published: Volumes, cluster: Volumes | undefined): V
   const byParameters = (parameters: Readonly<Record<string, string>>): Volumes => {
     if (csiParameters.location in parameters) return published;
     if (cluster !== undefined) return cluster;
-    throw invalid(`parameters.${csiParameters.location} is missing: this is no pod of a cluster`);
+    throw invalid(`parameters.${csiParameters.location} is missing: required outside a cluster`);
   };
   const byId = (volumeId: string): Volumes =>
     parseTargetObject(volumeId) === undefined ? (cluster ?? published) : published;

@@ -30,7 +30,7 @@ export function parsePolicy(parameters: Readonly<Record<string, string>>): Class
   const { copies, failureDomain } = parameters;
   const domain = DOMAINS.find((one) => one === failureDomain);
   if (copies !== undefined && !/^[1-8]$/.test(copies)) {
-    throw invalid(`parameters.copies: "${copies}" is no number from 1 to 8`);
+    throw invalid(`parameters.copies: "${copies}" is not a number from 1 to 8`);
   }
   if (failureDomain !== undefined && domain === undefined) {
     throw invalid(`parameters.failureDomain: "${failureDomain}" is none of ${DOMAINS.join(", ")}`);

@@ -62,7 +62,7 @@ export function watchShortages(kube: KubeClient, log: Logger): () => void {
     try {
       await tellShortages(kube, new Date());
     } catch (cause: unknown) {
-      log.warn("claims without room were not looked at", { error: errorMessage(cause) });
+      log.warn("checking pending claims failed", { error: errorMessage(cause) });
     }
     isLooking = false;
   };

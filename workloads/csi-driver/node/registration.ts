@@ -38,7 +38,7 @@ export async function startRegistration(options: RegistrationOptions): Promise<G
           }),
         ),
       notifyRegistrationStatus: ({ pluginRegistered, error }) => {
-        if (pluginRegistered) log.info("the kubelet knows the driver");
+        if (pluginRegistered) log.info("registered with the kubelet");
         else log.error("the kubelet refuses the driver", { error });
         return Promise.resolve(create(RegistrationStatusResponseSchema));
       },

@@ -263,14 +263,14 @@ export class CallRun {
     const { name, partition, address, identity } = destination;
     const first = this.#host.leaders.get(name, partition) ?? address;
     const isFirst = this.#refusals.size === 0 && first !== "" && !isAnyMember(destination, first);
-    // As nearly always: then nobody comes before it.
+    // As nearly always: then it is asked first.
     if (isFirst && !this.#host.isAway(first, identity)) return first;
     return this.#nextCandidate(destination, first);
   }
 
   /**
-   * Whoever is away is asked after those who were not asked yet; where there is a leader it is left
-   * out while somebody else is there, because another one will lead, but an owner without a group
+   * An absent member is asked after those not yet asked; where there is a leader it is left
+   * out while another member is there, since that one may lead, but an owner without a group
    * has to be asked again.
    */
   #nextCandidate(destination: MemberDestination, first: string): string {
@@ -352,7 +352,7 @@ export class CallRun {
     this.#delivered = true;
     const { method, headers } = this.#call;
     const { name, partition, address, hasLeader, replicas } = destination;
-    // Whoever is asked as "any member" has handed the call on.
+    // A member asked as "any member" has handed the call on.
     const isReplica = replicas.some((replica) => replica.address === address);
     if (hasLeader && isReplica && !READS.has(method)) {
       this.#host.leaders.remember(name, partition, address);
@@ -385,7 +385,7 @@ export class CallRun {
     if (this.#delivered || !isNews || this.#turns >= TURNS_MAX) return false;
     this.#turns += 1;
     this.#countRefusal(destination.address);
-    // A session of the old partition has gone along, for writes of which nobody knows yet.
+    // A session of the old partition has gone along, for writes with an unknown outcome.
     if (!this.#inDoubt) {
       this.#turn?.end();
       this.#turn = undefined;
@@ -480,7 +480,7 @@ export class CallRun {
   }
 }
 
-/** Whether this address is asked only because whoever answers there may know others. */
+/** Whether this address is asked only because the member there may know others. */
 function isAnyMember(destination: MemberDestination, address: string): boolean {
   const { hasLeader, replicas, anyAddress } = destination;
   return hasLeader && replicas.length > 1 && address === anyAddress;

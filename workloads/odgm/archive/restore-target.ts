@@ -120,7 +120,7 @@ export class RestoreTarget {
 
 function idOf({ key }: BackupRecord): string {
   const id = utf8Decode(key.subarray(0, key.indexOf(0)));
-  if (id === undefined || id === "") throw new Error("a record of the backup is of no object");
+  if (id === undefined || id === "") throw new Error("a record of the backup belongs to no object");
   return id;
 }
 

@@ -198,7 +198,7 @@ function objectOf(key: Uint8Array): string | undefined {
   // An empty id names records of the partition itself.
   const end = key.indexOf(0);
   if (end < 1 || end + 1 >= key.byteLength) {
-    throw refuse("INVALID_REQUEST", "a record is of no object");
+    throw refuse("INVALID_REQUEST", "a record belongs to no object");
   }
   const whole = new Uint8Array(4 + key.byteLength);
   whole.set(key, 4);

@@ -28,7 +28,7 @@ export interface CallingHost {
   readonly inner: { readonly call: (job: Job, done: CallEnded) => () => void };
   /** Hears of every call that has ended, before its caller does. */
   readonly events: Pick<Events, "ended">;
-  /** Undefined without certificates: then nobody can be told apart. */
+  /** Undefined without certificates: then callers cannot be told apart. */
   readonly callers: Callers | undefined;
 }
 
@@ -40,7 +40,7 @@ export interface Callers {
   callerOf(credential: string): string | undefined;
 }
 
-/** The class whose function calls, as the headers of a call say; undefined: somebody outside. */
+/** The class whose function calls, as the headers of a call say; undefined: an outside client. */
 export function callerIn(callers: Callers, headers: DataCall["headers"]): string | undefined {
   const credential = headers[CALLER_HEADER];
   return credential === undefined ? undefined : callers.callerOf(credential);
@@ -69,7 +69,7 @@ export function needsObjectLock({ concurrency }: CollectionFunction): boolean {
   return concurrency === "Exclusive" || concurrency === "Reentrant";
 }
 
-/** The function has decided; nobody knows what it did; or it surely was not called. */
+/** The function has decided; its outcome is unknown; or it surely was not called. */
 export type CallFate = "decided" | "unknown" | "undone";
 
 /** Hears of the end. */
@@ -146,7 +146,7 @@ function ofFunction(failure: GrpcFailure, maybeSent: boolean): GrpcFailure {
   return new GrpcFailure(code, named, message, { cause: failure });
 }
 
-/** After these nobody knows what the function did. */
+/** After these the outcome of the function is unknown. */
 const UNKNOWN: ReadonlySet<number> = new Set([
   status.UNAVAILABLE,
   status.DEADLINE_EXCEEDED,

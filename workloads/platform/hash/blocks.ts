@@ -23,7 +23,7 @@ function bind(): HashAt | undefined {
 
 const hashAt = bind();
 
-/** Calls `take` with {@link xxh3} of each block of `data`, in order; the last block may be short. */
+/** Calls `take` with {@link xxh3} of each block of `data`, in order; the last may be short. */
 export function xxh3Blocks(
   data: Uint8Array,
   blockBytes: number,

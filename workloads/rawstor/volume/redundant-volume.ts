@@ -350,7 +350,7 @@ export class RedundantVolume implements BlockDevice {
     }
   }
 
-  /** A target that was made again listens elsewhere and may have an empty disk: it is asked at once. */
+  /** A recreated target has another address and perhaps an empty disk: it is asked at once. */
   #followMoves(): void {
     const { spec, links } = this.#membership;
     for (const { target, address, state } of spec.copies) {
