@@ -87,13 +87,7 @@ export function ostTargetController(defaults: TargetDefaults, port: TargetPort):
     requeueAfterMs: (_observed, next) => (next.isOutdated ? RESTART_RETRY_MS : undefined),
     render,
     calls: (next) => next.calls,
-    act: async (list, at) => {
-      for (const call of list) {
-        if (call.kind === "restart-pod") await at.restartPod(call);
-        else if (call.kind === "protect-pod") await at.protectPod(call);
-        else await at.turnDisk(call);
-      }
-    },
+    act,
     computeStatus: (observed, next) => computeStatus(observed, next, next.isOutdated),
     finalizer: {
       name: FINALIZERS.ostTarget,
@@ -102,4 +96,12 @@ export function ostTargetController(defaults: TargetDefaults, port: TargetPort):
       finalize,
     },
   });
+}
+
+async function act(list: readonly TargetCall[], port: TargetPort): Promise<void> {
+  for (const call of list) {
+    if (call.kind === "restart-pod") await port.restartPod(call);
+    else if (call.kind === "protect-pod") await port.protectPod(call);
+    else await port.turnDisk(call);
+  }
 }

@@ -60,7 +60,10 @@ export function leaveReport(report: JobReport, log: Logger): void {
   try {
     writeFileSync(BACKUP_REPORT_PATH, renderReport(report), { flag: "r+" });
   } catch (cause: unknown) {
-    log.debug("writing the report failed", { path: BACKUP_REPORT_PATH, reason: errorMessage(cause) });
+    log.debug("writing the report failed", {
+      path: BACKUP_REPORT_PATH,
+      reason: errorMessage(cause),
+    });
   }
 }
 
