@@ -51,8 +51,8 @@ spec:
                         minLength: 1
                         maxLength: 260
                       disk:
-                        description: "The disk that holds it: status.incarnation of the OstTarget. Absent until the operator
-                          records it."
+                        description: "The disk that holds it: status.incarnation of the OstTarget, recorded by the
+                          operator."
                         type: string
                         maxLength: 64
                       retiring:
