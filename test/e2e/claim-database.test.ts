@@ -1,23 +1,29 @@
-// A PostgreSQL database on a claim of two copies, while the targets and the driver below it die.
-// Clients outside of the cluster commit all the time; no acknowledged commit is missing or wrong at any
-// step, and the volume is whole after each.
+// PostgreSQL and `fio --verify` on claims of two copies, and a volume that no pod uses, while targets,
+// drivers, nodes and disks fail. No acknowledged commit or block is missing or wrong at any step,
+// status tells of each loss, and every volume is whole after it.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { deployStorage } from "#hack/doors/storage.ts";
 import { buildImages } from "#hack/images/index.ts";
 import { Commits } from "#test/support/commits.ts";
 
-import { DATABASE_CLAIM, DATABASE_POD, startDatabase } from "./support/database.ts";
-import { killProcess } from "./support/faults.ts";
+import { DATABASE_POD, startDatabase } from "./support/database.ts";
+import { killProcess, onNode, renameImage } from "./support/faults.ts";
 import type { Kube } from "./support/kube.ts";
-import { waitCondition } from "./support/kube.ts";
+import { eventually, waitCondition } from "./support/kube.ts";
+import { openRunbook } from "./support/runbook.ts";
 import type { TargetDisk } from "./support/targets.ts";
 import { addTargets, removeTargets, wholeVolume } from "./support/targets.ts";
+import { nextVerifiedPass, startVerifier, VERIFIER_POD } from "./support/verifier.ts";
 import type { World } from "./support/world.ts";
 import { openWorld } from "./support/world.ts";
 
 const MINUTES_3 = 180_000;
 const IS_READY = { type: "Ready", status: "True" } as const;
+const OUT_OF_SERVICE = "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute";
+const DRIVER_IMAGE = "oaas-operator.local/csi-driver";
+const PODS = [DATABASE_POD, VERIFIER_POD];
+const UNUSED = "unused";
 const DISKS: readonly TargetDisk[] = ["node-1", "node-2", "node-3"].map((nodeName) => {
   return { name: `database-${nodeName}`, nodeName, path: "/var/lib/rawstor/disks/disk-2" };
 });
@@ -26,7 +32,8 @@ let world: World;
 let csi: Kube;
 let rawstor: Kube;
 let commits: Commits;
-let volume: string;
+let volumes: readonly string[];
+let passes = 0;
 
 const say = (line: string): void => void process.stderr.write(`database: ${line}\n`);
 
@@ -36,21 +43,30 @@ beforeAll(async () => {
   rawstor = world.kube.in("rawstor-system");
   await deployStorage(world.cluster, await buildImages(), say);
   await addTargets(world.kube, DISKS);
+  const head = { apiVersion: "rawstor.io/v1alpha1", kind: "RawstorVolume" };
+  const spec = { size: "16Mi", deletionPolicy: "Delete" };
+  await world.kube.apply(JSON.stringify({ ...head, metadata: { name: UNUSED }, spec }));
+  await startVerifier(world);
   commits = new Commits(await startDatabase(world));
   await commits.start();
-  const claim = await world.kube.get("pvc", DATABASE_CLAIM);
-  volume = `pvc-${String(claim?.metadata.uid)}`;
+  passes = await nextVerifiedPass(world.kube, MINUTES_3);
+  volumes = [UNUSED, ...(await Promise.all(PODS.map(volumeOf)))];
 }, 1_800_000);
 
 afterAll(async () => {
   await commits?.stop();
   await world.kube.run("delete", "statefulsets,pods", "--all", "--timeout=60s");
   await world.kube.run("delete", "persistentvolumeclaims", "--all", "--timeout=120s");
+  await world.kube.run("delete", "rawstorvolume", UNUSED, "--ignore-not-found", "--timeout=120s");
   await removeTargets(world, DISKS);
   await world.dispose();
 }, 400_000);
 
-/** Loses something under load; the database goes on, and has every commit. */
+async function volumeOf(pod: string): Promise<string> {
+  return `pvc-${String((await world.kube.get("pvc", `data-${pod}`))?.metadata.uid)}`;
+}
+
+/** Loses something under load; database and fio go on, and have everything. */
 async function lose(what: string, breakIt: () => Promise<void>): Promise<void> {
   await commits.more();
   commits.takeSilence();
@@ -59,18 +75,21 @@ async function lose(what: string, breakIt: () => Promise<void>): Promise<void> {
   const { ms, errors } = commits.takeSilence();
   say(`${what}: no commit for ${ms} ms; ${errors.join("; ").slice(0, 300) || "no error"}`);
   expect(await commits.differences()).toEqual([]);
+  const pass = await nextVerifiedPass(world.kube, MINUTES_3);
+  expect(pass).toBeGreaterThan(passes);
+  passes = pass;
 }
 
-/** Every target serves, the volume has all copies, and status says so. */
+/** Every target serves, every volume has all copies, and status says so. */
 async function whole(): Promise<void> {
   for (const { name } of DISKS) {
     await waitCondition(world.kube, { kind: "osttarget", name }, IS_READY, MINUTES_3);
   }
-  await wholeVolume(world.kube, volume, MINUTES_3);
+  for (const volume of volumes) await wholeVolume(world.kube, volume, MINUTES_3);
 }
 
 /** Targets with a copy of the volume. */
-async function places(): Promise<readonly string[]> {
+async function places(volume: string): Promise<readonly string[]> {
   const copies = (await world.kube.get("rawstorvolume", volume))?.status?.["copies"];
   return (copies as readonly { readonly target: string }[]).map(({ target }) => target);
 }
@@ -83,23 +102,137 @@ async function killPod(kube: Kube, selector: string, node?: string): Promise<voi
   await killProcess({ ...world, kube }, { ...place, folder: "", claim: "" });
 }
 
-describe("a database on a claim of two copies, under load,", () => {
-  it("has a copy on each of two nodes", async () => {
-    await whole();
-    expect(await places()).toHaveLength(2);
-    expect(await commits.differences()).toEqual([]);
-  }, 300_000);
+async function nodeOf(pod: string): Promise<string> {
+  return String((await world.kube.get("pod", pod))?.spec?.["nodeName"]);
+}
 
-  it("goes on when the process of each of its targets dies", async () => {
-    for (const target of await places()) {
-      await lose(`${target} killed`, () => killPod(rawstor, `rawstor.io/target=${target}`));
+/** The target and every volume with a copy there tell that it is unavailable. */
+async function isMissed(name: string): Promise<void> {
+  const isDown = { type: "Ready", status: "False" };
+  await waitCondition(world.kube, { kind: "osttarget", name }, isDown, MINUTES_3);
+  for (const volume of volumes) {
+    if (!(await places(volume)).includes(name)) continue;
+    const isShort = { type: "Redundant", status: "False" };
+    await waitCondition(world.kube, { kind: "rawstorvolume", name: volume }, isShort, MINUTES_3);
+  }
+}
+
+/** Loses a node, declares it lost as the guide says, and takes it back. */
+async function loseNode(name: string, how: "stop" | "cut"): Promise<void> {
+  const node = world.cluster.node(name);
+  try {
+    await lose(`${how} ${name}`, async () => {
+      await node[how]();
+      await world.kube.run("taint", "node", name, OUT_OF_SERVICE);
+    });
+    await isMissed(`database-${name}`);
+    for (const pod of PODS) {
+      const volume = await world.kube.get("rawstorvolume", await volumeOf(pod));
+      expect(volume?.status?.["node"]).toBe(await nodeOf(pod));
+    }
+  } finally {
+    await (how === "stop" ? node.start() : node.heal());
+    await world.kube.run("taint", "node", name, `${OUT_OF_SERVICE}-`);
+  }
+  await whole();
+  await hasNoMounts(name);
+}
+
+/** A dry run of the request that `kubectl drain` makes for the pod of a target. */
+async function tryEviction(target: string): Promise<unknown> {
+  const [pod] = await rawstor.list("pods", `rawstor.io/target=${target}`);
+  const name = String(pod?.metadata.name);
+  const path = `/api/v1/namespaces/rawstor-system/pods/${name}/eviction?dryRun=All`;
+  const input = JSON.stringify({ apiVersion: "policy/v1", kind: "Eviction", metadata: { name } });
+  return await world.cluster.kubectl(["create", "--raw", path, "-f", "-"], { input });
+}
+
+async function hasNoMounts(node: string): Promise<void> {
+  await eventually(`the mounts of ${node} to go`, MINUTES_3, async () => {
+    const mounts = await onNode(world, node, "cat", "/proc/mounts");
+    expect(mounts.split("\n").filter((line) => /kubernetes\.io[~/]csi/.test(line))).toEqual([]);
+    return true;
+  });
+}
+
+describe("a database and fio on claims of two copies", () => {
+  it("have a copy on each of two nodes", async () => {
+    await whole();
+    for (const volume of volumes) expect(await places(volume)).toHaveLength(2);
+    expect(await commits.differences()).toEqual([]);
+  });
+
+  it("go on when the process of each target dies", async () => {
+    for (const { name } of DISKS) {
+      await lose(`${name} killed`, () => killPod(rawstor, `rawstor.io/target=${name}`));
       await whole();
     }
-  }, 400_000);
+  });
 
-  it("goes on when the driver dies", async () => {
-    const node = String((await world.kube.get("pod", DATABASE_POD))?.spec?.["nodeName"]);
-    await lose("driver killed", () => killPod(csi, "app.kubernetes.io/name=csi-node", node));
+  it("go on without an error when the driver dies, and when it is upgraded", async () => {
+    for (const node of new Set(await Promise.all(PODS.map(nodeOf)))) {
+      await lose("driver killed", () => killPod(csi, "app.kubernetes.io/name=csi-node", node));
+    }
+    await lose("driver upgraded", async () => {
+      await renameImage(world, `${DRIVER_IMAGE}:dev`, `${DRIVER_IMAGE}:next`);
+      await csi.run("set", "image", "daemonset/csi-node", `driver=${DRIVER_IMAGE}:next`);
+      await csi.run("rollout", "status", "daemonset/csi-node", "--timeout=240s");
+    });
     await whole();
-  }, 400_000);
+    // PostgreSQL ends at the first failed sync.
+    const database = await world.kube.get("pod", DATABASE_POD);
+    expect(database?.status?.["containerStatuses"]).toMatchObject([{ restartCount: 0 }]);
+  });
+
+  it.each(DISKS)("go on when $nodeName stops and returns", async ({ nodeName }) => {
+    await loseNode(nodeName, "stop");
+  });
+
+  it("go on elsewhere when the database's node is cut off and keeps running", async () => {
+    await loseNode(await nodeOf(DATABASE_POD), "cut");
+  });
+
+  it("leave a target that is drained", async () => {
+    const [name = ""] = await places(await volumeOf(DATABASE_POD));
+    await lose(`${name} drained`, async () => {
+      await world.kube.patch("osttarget", name, { spec: { maintenance: "Drain" } });
+      const isEmpty = { type: "Drained", status: "True" };
+      await waitCondition(world.kube, { kind: "osttarget", name }, isEmpty, 2 * MINUTES_3);
+    });
+    await whole();
+    for (const volume of volumes) expect(await places(volume)).not.toContain(name);
+  });
+
+  it("fill an empty disk that replaces a dead one, by the runbook", async () => {
+    // The third target is still drained, so the new disk is the only place.
+    const [name = "", last = ""] = await places(UNUSED);
+    const disk = DISKS.find((one) => one.name === name) as TargetDisk;
+    await lose(`disk of ${name} emptied`, async () => {
+      await onNode(world, disk.nodeName, "find", disk.path, "-mindepth", "1", "-delete");
+      await rawstor.run("delete", "pod", "-l", `rawstor.io/target=${name}`);
+      await isMissed(name);
+    });
+    const isLast = { type: "LastCopy", status: "True" };
+    await waitCondition(world.kube, { kind: "osttarget", name: last }, isLast, MINUTES_3);
+    await (await openRunbook("wrong-disk", world.cluster)).run("disk=", { NAME: name });
+    await expect(tryEviction(last)).rejects.toThrow("disruption budget");
+    await addTargets(world.kube, [disk]);
+    await whole();
+    await eventually("an eviction to be allowed", MINUTES_3, () => tryEviction(last));
+    await eventually("an object of every volume on the new disk", MINUTES_3, async () => {
+      const objects = (await world.kube.get("osttarget", name))?.status?.["objects"];
+      return objects === volumes.length ? true : undefined;
+    });
+  });
+
+  it("have everything on the new disk alone, and leave no mount behind", async () => {
+    const [, other = ""] = await places(UNUSED);
+    await world.kube.run("delete", "pod", ...PODS);
+    await loseNode(DISKS.find(({ name }) => name === other)?.nodeName ?? "", "stop");
+    say(`${commits.count} commits, ${passes} passes of fio`);
+    say(`\n${await world.kube.run("get", "rawstor", "-A")}`);
+    await commits.stop();
+    await world.kube.run("delete", "statefulsets", "--all");
+    for (const node of world.cluster.nodes) await hasNoMounts(node);
+  });
 });

@@ -5,12 +5,11 @@ import { basename, dirname } from "node:path";
 import type { DatabaseAddress } from "#test/support/commits.ts";
 import { databasePrograms } from "#test/support/postgres.ts";
 
+import { claimUser } from "./claim-user.ts";
 import { loadToolImage } from "./tool-image.ts";
 import type { World } from "./world.ts";
 
 const NAME = "database";
-/** A pod that is replaced gets no time to end well: its successor recovers from the log. */
-const GRACE_SECONDS = 1;
 
 /** The volume is formatted once; a database that was not finished is begun anew. */
 const SCRIPT = `set -e
@@ -21,6 +20,8 @@ if [ ! -e /data/main ]; then
   sync
   mv /data/new /data/main
 fi
+# The kubelet opens the folder to fsGroup at every mount, which PostgreSQL refuses.
+chmod 700 /data/main
 rm -f /data/main/postmaster.pid
 exec BIN/postgres -D /data/main -c 'listen_addresses=*' -c unix_socket_directories=/tmp \\
   -c shared_buffers=16MB -c max_wal_size=16MB -c min_wal_size=2MB -c checkpoint_timeout=30s \\
@@ -28,8 +29,6 @@ exec BIN/postgres -D /data/main -c 'listen_addresses=*' -c unix_socket_directori
 
 /** The pod's name. */
 export const DATABASE_POD = `${NAME}-0`;
-/** Its claim. */
-export const DATABASE_CLAIM = `data-${NAME}-0`;
 
 /** Starts a database; answers how it is reached. */
 export async function startDatabase({ cluster, kube }: World): Promise<DatabaseAddress> {
@@ -45,51 +44,14 @@ export async function startDatabase({ cluster, kube }: World): Promise<DatabaseA
     files: ["UTC", "GMT"].map((zone) => `/usr/share/zoneinfo/${zone}`).filter(existsSync),
     folders: [`/usr/share/postgresql/${version}`],
   });
-  await kube.apply(JSON.stringify(statefulSet(image, SCRIPT.replaceAll("BIN", `${folder}/bin`))));
+  const script = SCRIPT.replaceAll("BIN", `${folder}/bin`);
+  await kube.apply(JSON.stringify(claimUser({ name: NAME, image, script, size: "256Mi" })));
   return {
     psql: `${folder}/bin/psql`,
     host: async () => {
       const address = (await kube.get("pod", DATABASE_POD))?.status?.["podIP"];
       if (typeof address === "string") return address;
       throw new Error(`${DATABASE_POD} has no address`);
-    },
-  };
-}
-
-function statefulSet(image: string, script: string): unknown {
-  const labels = { app: NAME };
-  const user = { runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532 };
-  const container = {
-    name: NAME,
-    image,
-    command: ["sh", "-c", script],
-    volumeMounts: [{ name: "data", mountPath: "/data" }],
-  };
-  const claim = {
-    metadata: { name: "data" },
-    spec: {
-      accessModes: ["ReadWriteOnce"],
-      storageClassName: "rawstor",
-      resources: { requests: { storage: "256Mi" } },
-    },
-  };
-  return {
-    apiVersion: "apps/v1",
-    kind: "StatefulSet",
-    metadata: { name: NAME },
-    spec: {
-      serviceName: NAME,
-      replicas: 1,
-      selector: { matchLabels: labels },
-      template: {
-        metadata: { labels },
-        spec: {
-          terminationGracePeriodSeconds: GRACE_SECONDS,
-          securityContext: user,
-          containers: [container],
-        },
-      },
-      volumeClaimTemplates: [claim],
     },
   };
 }

@@ -1,0 +1,51 @@
+// A StatefulSet of one pod that runs a script on a claim of the StorageClass `rawstor`.
+
+/** A pod that is replaced gets no time to end well: its successor recovers from the log. */
+const GRACE_SECONDS = 1;
+
+/** The pod is `NAME-0`; its claim `data-NAME-0` is mounted at /data. */
+export interface ClaimUser {
+  readonly name: string;
+  readonly image: string;
+  readonly script: string;
+  readonly size: string;
+}
+
+/** The StatefulSet. */
+export function claimUser({ name, image, script, size }: ClaimUser): unknown {
+  const labels = { app: name };
+  const user = { runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532 };
+  const container = {
+    name,
+    image,
+    command: ["sh", "-c", script],
+    volumeMounts: [{ name: "data", mountPath: "/data" }],
+  };
+  const claim = {
+    metadata: { name: "data" },
+    spec: {
+      accessModes: ["ReadWriteOnce"],
+      storageClassName: "rawstor",
+      resources: { requests: { storage: size } },
+    },
+  };
+  return {
+    apiVersion: "apps/v1",
+    kind: "StatefulSet",
+    metadata: { name },
+    spec: {
+      serviceName: name,
+      replicas: 1,
+      selector: { matchLabels: labels },
+      template: {
+        metadata: { labels },
+        spec: {
+          terminationGracePeriodSeconds: GRACE_SECONDS,
+          securityContext: user,
+          containers: [container],
+        },
+      },
+      volumeClaimTemplates: [claim],
+    },
+  };
+}
