@@ -120,10 +120,12 @@ async function isMissed(name: string): Promise<void> {
 /** Loses a node, declares it lost as the guide says, and takes it back. */
 async function loseNode(name: string, how: "stop" | "cut"): Promise<void> {
   const node = world.cluster.node(name);
+  let isTainted = false;
   try {
     await lose(`${how} ${name}`, async () => {
       await node[how]();
       await world.kube.run("taint", "node", name, OUT_OF_SERVICE);
+      isTainted = true;
     });
     await isMissed(`database-${name}`);
     for (const pod of PODS) {
@@ -132,7 +134,7 @@ async function loseNode(name: string, how: "stop" | "cut"): Promise<void> {
     }
   } finally {
     await (how === "stop" ? node.start() : node.heal());
-    await world.kube.run("taint", "node", name, `${OUT_OF_SERVICE}-`);
+    if (isTainted) await world.kube.run("taint", "node", name, `${OUT_OF_SERVICE}-`);
   }
   await whole();
   await hasNoMounts(name);
@@ -227,6 +229,7 @@ describe("a database and fio on claims of two copies", () => {
 
   it("have everything on the new disk alone, and leave no mount behind", async () => {
     const [, other = ""] = await places(UNUSED);
+    // New pods read from the targets, not from a page cache, and their volumes are staged at once.
     await world.kube.run("delete", "pod", ...PODS);
     await loseNode(DISKS.find(({ name }) => name === other)?.nodeName ?? "", "stop");
     say(`${commits.count} commits, ${passes} passes of fio`);

@@ -42,6 +42,11 @@ async function withDisk<T>(
 }
 
 describe("a block device", () => {
+  // A child process closes its copy of the served file while its parent, the server, waits for it.
+  it("is made without a request for closing the served file", () => {
+    expect(device.calls).not.toContain("flush");
+  });
+
   it("reads what was written, and syncs down to the device", async () => {
     const data = Buffer.alloc(3 * MIB, "rawstor ");
     await withDisk(async (disk) => {

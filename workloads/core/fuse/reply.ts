@@ -17,6 +17,9 @@ const INIT_EXT = 1n << 30n;
 const HAS_RESEND = 1n << 39n;
 const WANTED = ASYNC_READ | BIG_WRITES | ASYNC_DIO | MAX_PAGES | INIT_EXT | HAS_RESEND;
 
+/** Linux 5.16: closing the file does not wait for the server, which may be the closing process. */
+const NO_FLUSH = 1 << 5;
+
 /** Requests that the kernel sends without waiting for answers; it holds the rest back. */
 const BACKGROUND_MAX = 64;
 const REGULAR_FILE = 0o100600;
@@ -72,7 +75,7 @@ export function replyAtOnce(request: FuseRequest, file: ServedFile): Uint8Array 
     case "attributes":
       return encodeAttributes(request.unique, file);
     case "open":
-      return encodeBody(request.unique, 16, () => undefined);
+      return encodeBody(request.unique, 16, (view, at) => view.setUint32(at + 8, NO_FLUSH, true));
     case "statfs":
       return encodeStatfs(request.unique, file);
     case "release":

@@ -17,6 +17,7 @@ import {
 import type { BlockDevice } from "#workloads/rawstor/index.ts";
 
 import { FuseServer, resendRequests } from "./fuse-server.ts";
+import { withoutSpawns } from "./spawn-gate.ts";
 
 /** What every attachment of a process shares. */
 export interface AttachmentOptions {
@@ -68,7 +69,7 @@ export class Attachment {
       const mounted = await mountFuse(fuse, `rawstor:${name}`);
       try {
         server = new FuseServer({ ...options, fuse, device });
-        const path = await attachServed(mounted, name);
+        const path = await withoutSpawns(() => attachServed(mounted, name));
         return new Attachment({ path, name, fuse, device, server });
       } finally {
         closeSync(mounted);

@@ -4,6 +4,8 @@
 import { execFile } from "node:child_process";
 import { open } from "node:fs/promises";
 
+import { whenSpawnIsSafe } from "../device/spawn-gate.ts";
+
 /** What can be asked for. */
 export const FILE_SYSTEMS = ["ext4", "xfs"] as const;
 /** One of them. */
@@ -68,6 +70,10 @@ export function run(
   args: readonly string[],
   good: readonly number[] = [0],
 ): Promise<void> {
+  return whenSpawnIsSafe(() => runNow(program, args, good));
+}
+
+function runNow(program: string, args: readonly string[], good: readonly number[]): Promise<void> {
   return new Promise((resolve, reject) => {
     const options = { timeout: FORMAT_MS, env: { PATH: "/usr/sbin:/sbin:/usr/bin:/bin" } };
     execFile(program, args, options, (cause, stdout, stderr) => {
