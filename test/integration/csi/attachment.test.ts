@@ -1,12 +1,18 @@
 // A device in memory as a block device of this machine: what the kernel asks and what it gets when the
 // device fails, hangs or grows. Needs root, /dev/fuse and loop devices.
-import { constants } from "node:fs";
+import { closeSync, constants } from "node:fs";
 import { open } from "node:fs/promises";
 
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 
 import { Attachment } from "#workloads/csi-driver/device/attachment.ts";
-import { Readiness } from "#workloads/platform/kernel/index.ts";
+import { FuseServer } from "#workloads/csi-driver/device/fuse-server.ts";
+import {
+  mountFuse,
+  openFuse,
+  openServedFile,
+  Readiness,
+} from "#workloads/platform/kernel/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { MemoryDevice } from "./memory-device.ts";
@@ -41,12 +47,26 @@ async function withDisk<T>(
   }
 }
 
-describe("a block device", () => {
-  // A child process closes its copy of the served file while its parent, the server, waits for it.
-  it("is made without a request for closing the served file", () => {
-    expect(device.calls).not.toContain("flush");
+// A child process closes its copy of the served file while its parent, the server, waits for it.
+it("closing a served file does not wait for its server", async () => {
+  const served = new MemoryDevice(MIB);
+  const fuse = openFuse();
+  const mounted = await mountFuse(fuse, "closing");
+  const server = new FuseServer({
+    readiness,
+    log: silentLogger,
+    requestMs: 500,
+    fuse,
+    device: served,
   });
+  await (await openServedFile(mounted)).close();
+  await server.stop();
+  closeSync(fuse);
+  closeSync(mounted);
+  expect(served.calls).not.toContain("flush");
+});
 
+describe("a block device", () => {
   it("reads what was written, and syncs down to the device", async () => {
     const data = Buffer.alloc(3 * MIB, "rawstor ");
     await withDisk(async (disk) => {
