@@ -97,7 +97,6 @@ export const REMEMBERED: ByProperty<string> = {
   ClassRuntime: {
     "collection.partitions": "partitions that hold data stay",
     "collection.replicas": SINCE_WHEN,
-    "enforcement.mode": "what is in force keeps its first reason",
     "functions[].requirements.availability": NEVER_LOWERED,
     "functions[].requirements.latencyMs": NEVER_LOWERED,
     "functions[].requirements.throughputRps": NEVER_LOWERED,
