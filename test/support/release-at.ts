@@ -60,7 +60,10 @@ async function checkOut(commit: string, root: string): Promise<void> {
   await rename(scratch, root);
 }
 
-/** Our packages as hard links: its own bootstrap replaces them if its lock file has others. */
+/**
+ * Our packages as hard links: its own bootstrap replaces them if its lock file has others.
+ * @NOTE Its sources also run without that bootstrap, so package.json keeps `opossum` for them.
+ */
 async function lendPackages(root: string): Promise<void> {
   const packages = join(root, "node_modules");
   await check(hostRunner, ["cp", "-al", join(ROOT, "node_modules"), packages]);
