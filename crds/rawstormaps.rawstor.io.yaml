@@ -150,6 +150,55 @@ spec:
                     - copies
                     - failureDomain
                     - minCopies
+                selector:
+                  description: "Targets for new copies of retained data: the selector of its last RawstorVolume.
+                    Default: all."
+                  type: object
+                  properties:
+                    matchExpressions:
+                      description: Further terms, all of which must hold.
+                      type: array
+                      items:
+                        description: One term of a label selector.
+                        type: object
+                        properties:
+                          key:
+                            description: Label key.
+                            type: string
+                            minLength: 1
+                            maxLength: 317
+                          operator:
+                            description: How key and values relate.
+                            type: string
+                            enum:
+                              - In
+                              - NotIn
+                              - Exists
+                              - DoesNotExist
+                          values:
+                            description: Values for In and NotIn.
+                            type: array
+                            items:
+                              description: The value of a label.
+                              type: string
+                              pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                              maxLength: 63
+                            maxItems: 32
+                            x-kubernetes-list-type: atomic
+                        required:
+                          - key
+                          - operator
+                      maxItems: 16
+                      x-kubernetes-list-type: atomic
+                    matchLabels:
+                      description: Labels that must all be there with these values.
+                      type: object
+                      additionalProperties:
+                        description: The value of a label.
+                        type: string
+                        pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                        maxLength: 63
+                      maxProperties: 16
                 sizeBytes:
                   description: Size that clients see.
                   type: integer

@@ -26,8 +26,12 @@ export type MakingChange =
 /** By the operator and by mds: what shall be, and what has gone. */
 export type WantedChange =
   | { readonly kind: "own"; readonly volume: MapVolume }
-  /** The RawstorVolume goes, the data stays. */
-  | { readonly kind: "disown"; readonly uid: string }
+  /** The RawstorVolume goes; the data stays, on targets that match its selector. */
+  | {
+      readonly kind: "disown";
+      readonly uid: string;
+      readonly selector?: RawstorMapSpec["selector"];
+    }
   | { readonly kind: "policy"; readonly policy: MapPolicy }
   | { readonly kind: "grow"; readonly toBytes: number }
   /** Another copy, which the client fills. */
@@ -154,7 +158,9 @@ function changeWanted(spec: RawstorMapSpec, change: WantedChange): MapOutcome {
       return own(spec, change.volume);
     case "disown": {
       const { volume, ...rest } = spec;
-      return volume?.uid === change.uid ? changed(rest) : same;
+      const { uid, selector } = change;
+      if (volume?.uid !== uid) return same;
+      return changed(selector === undefined ? rest : { ...rest, selector });
     }
     case "policy":
       return unlessEqual(spec, { policy: change.policy });
@@ -283,7 +289,8 @@ function own(spec: RawstorMapSpec, volume: MapVolume): MapOutcome {
     const { namespace, name } = spec.volume;
     return refused("Owned", `it belongs to RawstorVolume ${namespace}/${name}`);
   }
-  return unlessEqual(spec, { volume });
+  const { selector: _, ...rest } = spec;
+  return unlessEqual(rest, { volume });
 }
 
 function grow(spec: RawstorMapSpec, toBytes: number): MapOutcome {

@@ -38,7 +38,7 @@ export function observe(key: ObjectKey, reader: Reader): Observed | undefined {
 }
 
 /** Every target as a place for data. */
-function placesOf(reader: Reader): readonly Place[] {
+export function placesOf(reader: Reader): readonly Place[] {
   const promised = new Map<string, number>();
   for (const { spec } of reader.list(MAP)) {
     if (spec.epoch !== 0) continue;

@@ -15,6 +15,7 @@ import type { KubeObject } from "#controllers/runtime/index.ts";
 import { defineKind, Manager } from "#controllers/runtime/index.ts";
 import { FakeApiServer, fakeWorld, memoryLogger } from "#controllers/runtime/testing/index.ts";
 import { OperatorVolumePort } from "#operators/rawstor/map-port.ts";
+import { keepRetainedVolumes } from "#operators/rawstor/retained-volumes.ts";
 
 import { rawstorVolumeController } from "./reconcile.ts";
 
@@ -29,6 +30,7 @@ class World {
     clock: this.clock,
     kinds: [RAWSTOR_VOLUME, RAWSTOR_MAP, OST_TARGET],
   });
+  readonly log = memoryLogger();
   readonly #stopping = new AbortController();
   readonly #running: Promise<void>;
 
@@ -46,6 +48,9 @@ class World {
     manager.add(
       rawstorVolumeController({ replaceAfterMs: 300_000 }, new OperatorVolumePort(manager.client)),
     );
+    const { clock, log } = this;
+    const port = new OperatorVolumePort(manager.client);
+    keepRetainedVolumes(manager, { replaceAfterMs: 300_000, port, log, clock, timers: clock });
     this.#running = manager.run(this.#stopping.signal);
   }
 
@@ -99,6 +104,14 @@ class World {
     this.target("bb", 10 * GIB);
     this.volume({});
     await this.clock.advance(5_000);
+  }
+
+  /** The RawstorVolume is deleted, and its map stays. */
+  async retain(): Promise<void> {
+    await this.change({ kind: "made" });
+    this.server.userDelete(RAWSTOR_VOLUME, { namespace: "default", name: "v" });
+    await this.clock.advance(20_000);
+    expect(this.server.readAll(VOLUMES)).toEqual([]);
   }
 
   /** The user names a copy that shall count. */
@@ -329,6 +342,56 @@ it("a copy whose target is away too long is made elsewhere, if there is a place"
   world.target("ccc", 10 * GIB);
   await world.clock.advance(5_000);
   expect(world.map().spec.copies.at(-1)).toMatchObject({ target: "ccc", state: "Out" });
+});
+
+it("a retained volume gets another copy when a target is away too long, and not earlier", async () => {
+  await world.volumeOnTwo();
+  await world.retain();
+  world.target("a", 10 * GIB, {}, false);
+  world.target("ccc", 10 * GIB);
+  await world.clock.advance(200_000);
+  expect(world.map().spec.copies).toHaveLength(2);
+  await world.clock.advance(130_000);
+  expect(world.map().spec.copies.at(-1)).toMatchObject({ target: "ccc", state: "Out" });
+});
+
+it("a retained volume notices a replaced disk", async () => {
+  await world.volumeOnTwo();
+  await world.disk("a", "first");
+  await world.retain();
+  await world.disk("a", "second");
+  await world.clock.advance(20_000);
+  expect(copiesIn(world.map().spec, "Out").map(({ target }) => target)).toEqual(["a"]);
+});
+
+it("a retained volume leaves a drained target only for one that its selector allows", async () => {
+  const selector = { matchLabels: { tier: "fast" } };
+  const label = (name: string): void => {
+    const patch = { metadata: { labels: selector.matchLabels } };
+    world.server.userPatch(OST_TARGET, { namespace: "", name }, patch, undefined, "admin");
+  };
+  for (const name of ["a", "bb", "ccc"]) world.target(name, 10 * GIB);
+  for (const name of ["a", "bb"]) label(name);
+  world.volume({ policy: { selector } });
+  await world.clock.advance(5_000);
+  await world.retain();
+  world.target("a", 10 * GIB, { maintenance: "Drain" });
+  await world.clock.advance(60_000);
+  expect(world.map().spec.copies).toHaveLength(2);
+  expect(JSON.stringify(world.log.lines).match(/1 more host with 1Gi free/g)).toHaveLength(1);
+
+  label("ccc");
+  await world.clock.advance(20_000);
+  await world.change({ kind: "open", holder: "h", node: "n", isBackground: true });
+  await world.change({ kind: "join", holder: "h", target: "ccc" });
+  await world.change({ kind: "synced", holder: "h", target: "ccc" });
+  await world.clock.advance(20_000);
+  const retiring = world.map().spec.copies.filter((copy) => copy.retiring === true);
+  expect(retiring.map(({ target }) => target)).toEqual(["a"]);
+
+  world.volume({ volumeId: world.map().metadata.name ?? "" }, "w");
+  await world.clock.advance(5_000);
+  expect(world.map().spec).not.toHaveProperty("selector");
 });
 
 it("a volume that no client has had moves away from a target that is not ready for a minute", async () => {

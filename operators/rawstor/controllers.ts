@@ -5,12 +5,18 @@ import { ostTargetController } from "#controllers/ost-target/reconcile.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
 import { rawstorVolumeController } from "#controllers/rawstor-volume/reconcile.ts";
 import type { AnyController, OperatorParts } from "#controllers/runtime/index.ts";
-import { readOwnImage, requireImageBeside } from "#controllers/runtime/index.ts";
+import {
+  readOwnImage,
+  requireImageBeside,
+  systemClock,
+  systemTimers,
+} from "#controllers/runtime/index.ts";
 
 import { addCertificates } from "./certificates.ts";
 import type { OperatorOptions } from "./options.ts";
 import { ensureKey } from "./key.ts";
 import { OperatorVolumePort } from "./map-port.ts";
+import { keepRetainedVolumes } from "./retained-volumes.ts";
 import { OperatorTargetPort } from "./target-port.ts";
 
 /** What the controllers need of the options, with the image found. */
@@ -59,6 +65,14 @@ export async function start(parts: OperatorParts<OperatorOptions>): Promise<void
   await ensureKey(manager.client, options.namespace);
   addCertificates(parts);
   for (const controller of controllersOf(settings, clusterUid, ports)) manager.add(controller);
+  const replaceAfterMs = options.replaceAfterSeconds * 1_000;
+  keepRetainedVolumes(manager, {
+    replaceAfterMs,
+    port: ports.volume,
+    log,
+    clock: systemClock,
+    timers: systemTimers,
+  });
   await manager.run(signal);
   log.info("stopped");
 }

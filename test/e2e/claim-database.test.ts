@@ -1,5 +1,5 @@
-// PostgreSQL and `fio --verify` on claims of two copies, and a volume that no pod uses, while targets,
-// drivers, nodes and disks fail. No acknowledged commit or block is missing or wrong at any step,
+// PostgreSQL and `fio --verify` on claims of two copies, an unused volume and a retained one, while
+// targets, drivers, nodes and disks fail. No acknowledged commit or block is missing or wrong at any step,
 // status tells of each loss, and every volume is whole after it.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
@@ -33,6 +33,7 @@ let csi: Kube;
 let rawstor: Kube;
 let commits: Commits;
 let volumes: readonly string[];
+let retained: string | undefined;
 let passes = 0;
 
 const say = (line: string): void => void process.stderr.write(`database: ${line}\n`);
@@ -46,6 +47,10 @@ beforeAll(async () => {
   const head = { apiVersion: "rawstor.io/v1alpha1", kind: "RawstorVolume" };
   const spec = { size: "16Mi", deletionPolicy: "Delete" };
   await world.kube.apply(JSON.stringify({ ...head, metadata: { name: UNUSED }, spec }));
+  const kept = { ...head, metadata: { name: "retained" }, spec: { size: "16Mi" } };
+  await world.kube.apply(JSON.stringify(kept));
+  retained = (await wholeVolume(world.kube, "retained", MINUTES_3)).metadata.uid;
+  await world.kube.run("delete", "rawstorvolume", "retained");
   await startVerifier(world);
   commits = new Commits(await startDatabase(world));
   await commits.start();
@@ -58,6 +63,7 @@ afterAll(async () => {
   await world.kube.run("delete", "statefulsets,pods", "--all", "--timeout=60s");
   await world.kube.run("delete", "persistentvolumeclaims", "--all", "--timeout=120s");
   await world.kube.run("delete", "rawstorvolume", UNUSED, "--ignore-not-found", "--timeout=120s");
+  if (retained !== undefined) await world.kube.run("delete", "rmap", retained, "--timeout=120s");
   await removeTargets(world, DISKS);
   await world.dispose();
 }, 400_000);
@@ -221,9 +227,9 @@ describe("a database and fio on claims of two copies", () => {
     await addTargets(world.kube, [disk]);
     await whole();
     await eventually("an eviction to be allowed", MINUTES_3, () => tryEviction(last));
-    await eventually("an object of every volume on the new disk", MINUTES_3, async () => {
+    await eventually("every volume on the new disk, the retained one too", MINUTES_3, async () => {
       const objects = (await world.kube.get("osttarget", name))?.status?.["objects"];
-      return objects === volumes.length ? true : undefined;
+      return objects === volumes.length + 1 ? true : undefined;
     });
   });
 

@@ -2,7 +2,14 @@
 // the volume, changed only by compare-and-swap (`api/workload/volume-map.ts` has every change), and
 // cluster-scoped, so that it outlives the namespace of its volume.
 
-import type { DnsName, Int32, Int64, KubeResource, StatusBase } from "../../meta/index.ts";
+import type {
+  DnsName,
+  Int32,
+  Int64,
+  KubeResource,
+  LabelSelector,
+  StatusBase,
+} from "../../meta/index.ts";
 
 import type { FailureDomain } from "./policy.ts";
 
@@ -58,6 +65,8 @@ export interface RawstorMapSpec {
   readonly lease?: MapLease;
   /** The RawstorVolume that it belongs to. Default: none, its data is retained. */
   readonly volume?: MapVolume;
+  /** Targets for new copies of retained data: the selector of its last RawstorVolume. Default: all. */
+  readonly selector?: LabelSelector;
 }
 
 /** How many copies there shall be, and where. */

@@ -21,7 +21,10 @@ export function finalize({ volume, map }: Observed): VolumeFinalization {
   if (map?.spec.volume?.uid !== uid) return { kind: "done" };
   const id = volumeIdOf(volume);
   if (effectiveRawstorVolume(volume.spec).deletionPolicy === "Retain") {
-    const calls: VolumeCall[] = [{ kind: "change-map", id, change: { kind: "disown", uid } }];
+    const { selector } = volume.spec.policy ?? {};
+    const calls: VolumeCall[] = [
+      { kind: "change-map", id, change: { kind: "disown", uid, selector } },
+    ];
     const message = `its data is kept as RawstorMap ${id}`;
     return { kind: "waiting", reason: REASONS.Deleting, message, calls };
   }

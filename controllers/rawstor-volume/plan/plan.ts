@@ -14,9 +14,10 @@ import type {
 } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import type { MakingChange, WantedChange } from "#api/workload/volume-map.ts";
-import { changeMap, copiesIn, newMap } from "#api/workload/volume-map.ts";
+import { copiesIn, newMap } from "#api/workload/volume-map.ts";
 import { parseQuantity } from "#controllers/objects/index.ts";
 
+import { planCopies } from "./copies.ts";
 import type { Place } from "./placement.ts";
 import { place, sizeText } from "./placement.ts";
 
@@ -76,9 +77,6 @@ export interface VolumeDefaults {
   readonly replaceAfterMs: number;
 }
 
-/** No data is lost with a target of a volume that no client has had, and its claim waits. */
-const REPLACE_NEW_AFTER_MS = 60_000;
-
 /** Sizes of objects are multiples of this. */
 const BLOCK_BYTES = 4096;
 
@@ -111,7 +109,8 @@ export function plan(observed: Observed, now: Date, defaults: VolumeDefaults): V
   if (promoted.length > 0) {
     return { calls: promoted.map((change) => ({ kind: "change-map", id, change })) };
   }
-  const moves = copiesWanted(observed, map, { now, ...defaults });
+  const { selector } = volume.spec.policy ?? {};
+  const moves = planCopies({ id, spec: map.spec, selector }, observed.places, { now, ...defaults });
   const changes = [...changesOf(observed, map, effective), ...moves.changes];
   const calls = changes.map((change): VolumeCall => ({ kind: "change-map", id, change }));
   return { calls, ...(moves.shortage === undefined ? {} : { shortage: moves.shortage }) };
@@ -174,7 +173,7 @@ function make(observed: Observed, effective: EffectiveRawstorVolume): VolumePlan
 }
 
 function changesOf(
-  { volume, places }: Observed,
+  { volume }: Observed,
   { spec }: ObservedMap,
   effective: EffectiveRawstorVolume,
 ): readonly WantedChange[] {
@@ -188,69 +187,7 @@ function changesOf(
   if (!isSame) wanted.push({ kind: "policy", policy });
   const toBytes = wantedBytes(volume);
   if (toBytes !== (spec.growToBytes ?? spec.sizeBytes)) wanted.push({ kind: "grow", toBytes });
-  for (const { target, address } of spec.copies) {
-    const { address: now, disk } = places.find((one) => one.target === target) ?? {};
-    if (disk !== undefined && changeMap(spec, { kind: "disk", target, disk }).kind === "changed") {
-      wanted.push({ kind: "disk", target, disk });
-    }
-    if (now !== undefined && now !== address) {
-      wanted.push({ kind: "move", copy: { target, address: now } });
-    }
-  }
   return wanted;
-}
-
-/**
- * Another copy for each that is lost, on a target that is drained, or wanted since the policy has
- * changed; and once all of those are current, what is too many goes.
- */
-function copiesWanted(
-  { volume, places }: Observed,
-  { spec }: ObservedMap,
-  { now, replaceAfterMs }: { readonly now: Date; readonly replaceAfterMs: number },
-): {
-  readonly changes: readonly (WantedChange | MakingChange)[];
-  readonly shortage?: string;
-} {
-  const placeOf = (target: string): Place | undefined =>
-    places.find((one) => one.target === target);
-  const isNew = spec.epoch === 0;
-  const lostAfterMs = isNew ? Math.min(REPLACE_NEW_AFTER_MS, replaceAfterMs) : replaceAfterMs;
-  const stays = spec.copies.filter(({ target, retiring }) => {
-    const found = placeOf(target);
-    const isLost = now.getTime() - (found?.downSinceMs ?? Infinity) >= lostAfterMs;
-    return retiring !== true && found !== undefined && found.isLeaving !== true && !isLost;
-  });
-  const isLeft = ({ target }: Place): boolean =>
-    spec.copies.some((one) => one.target === target && !stays.includes(one));
-  const { copies, failureDomain } = spec.policy;
-  const count = copies - stays.length;
-  if (count > 0) {
-    const found = place(
-      {
-        ...{ volumeId: volumeIdOf(volume), sizeBytes: spec.sizeBytes, count, failureDomain },
-        selector: volume.spec.policy?.selector,
-        taken: stays.map(({ target }) => target),
-      },
-      places.map((one) => (isLeft(one) ? { closed: "has a retiring copy", ...one } : one)),
-    );
-    if (found.kind === "short") return { changes: [], shortage: found.message };
-    const fresh = found.places.map(({ target, address = "" }) => ({ target, address }));
-    if (isNew) {
-      const kept = stays.map(({ target, address }) => ({ target, address }));
-      return { changes: [{ kind: "place", copies: [...kept, ...fresh] }] };
-    }
-    return { changes: fresh.map((copy) => ({ kind: "add", copy })) };
-  }
-  const current = stays.filter(({ state }) => state === "Current");
-  if (isNew || current.length < copies) return { changes: [] };
-  const surplus = current.slice(copies);
-  const going = spec.copies.filter((one) => !stays.includes(one) || surplus.includes(one));
-  return {
-    changes: going
-      .filter(({ retiring }) => retiring !== true)
-      .map(({ target }): WantedChange => ({ kind: "retire", target })),
-  };
 }
 
 function policyOf({ policy }: EffectiveRawstorVolume): MapPolicy {

@@ -9,6 +9,7 @@ const MAP = "api/workload/volume-map.ts";
 const MACHINE = "workloads/core/volume/machine.ts";
 const PLACEMENT = "controllers/rawstor-volume/plan/placement.ts";
 const PLAN = "controllers/rawstor-volume/plan/plan.ts";
+const COPIES = "controllers/rawstor-volume/plan/copies.ts";
 const inMap = testsOf("api/workload/volume-map.test.ts");
 const inMachine = testsOf("workloads/core/volume/machine.test.ts");
 const inPlacement = testsOf("controllers/rawstor-volume/plan/placement.test.ts");
@@ -162,7 +163,7 @@ export const VOLUME_MUTANTS: readonly Mutant[] = [
   {
     id: "drained-before-replaced",
     breaks: "a drain takes the last copy but one before its successor is filled",
-    file: PLAN,
+    file: COPIES,
     find: "if (isNew || current.length < copies) return { changes: [] };",
     replace: "if (isNew) return { changes: [] };",
     killers: [

@@ -1,0 +1,67 @@
+// Heals and drains retained volumes. Their maps have no RawstorVolume, so no controller looks at them.
+import type { Clock, Logger } from "#api/base/index.ts";
+import { errorMessage } from "#api/base/index.ts";
+import { MAP, placesOf, TARGET } from "#controllers/rawstor-volume/observe.ts";
+import { planCopies } from "#controllers/rawstor-volume/plan/copies.ts";
+import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
+import type { Manager, Reader, Timers } from "#controllers/runtime/index.ts";
+import { sleep } from "#controllers/runtime/index.ts";
+
+/** A look reads caches only. */
+const LOOK_MS = 10_000;
+
+/** What {@link keepRetainedVolumes} works with. */
+export interface RetainedParts {
+  readonly replaceAfterMs: number;
+  readonly port: VolumePort;
+  readonly log: Logger;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+/** Keeps them while this replica leads. Each problem is logged once, and retried until it is gone. */
+export function keepRetainedVolumes(manager: Manager, parts: RetainedParts): void {
+  const view = manager.view([{ kind: MAP }, { kind: TARGET }]);
+  manager.addRunnable({
+    name: "retained-volumes",
+    leaderOnly: true,
+    run: async (signal) => {
+      // With maps but without targets, every copy would count as lost.
+      let isSynced = false;
+      void view.whenSynced().then(() => (isSynced = true));
+      let logged = new Map<string, string>();
+      while (!signal.aborted) {
+        const problems = isSynced ? await keepAll(view.reader, parts, signal) : logged;
+        for (const [volume, problem] of problems) {
+          if (logged.get(volume) === problem || signal.aborted) continue;
+          parts.log.warn("copies of a retained volume cannot be placed", { volume, problem });
+        }
+        logged = problems;
+        await sleep(parts.timers, LOOK_MS, signal);
+      }
+    },
+  });
+}
+
+/** Answers the problems by volume id. */
+async function keepAll(
+  reader: Reader,
+  { replaceAfterMs, port, clock }: RetainedParts,
+  signal: AbortSignal,
+): Promise<Map<string, string>> {
+  const problems = new Map<string, string>();
+  const places = placesOf(reader);
+  const timing = { now: new Date(clock.nowMs()), replaceAfterMs };
+  for (const { metadata, spec } of reader.list(MAP)) {
+    if (spec.volume !== undefined || metadata.deletionTimestamp !== undefined) continue;
+    const id = metadata.name;
+    const { changes, shortage } = planCopies({ id, spec, selector: spec.selector }, places, timing);
+    if (shortage !== undefined) problems.set(id, shortage);
+    try {
+      for (const change of changes) await port.change({ kind: "change-map", id, change }, signal);
+    } catch (cause: unknown) {
+      problems.set(id, errorMessage(cause));
+    }
+  }
+  return problems;
+}
