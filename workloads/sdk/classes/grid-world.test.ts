@@ -3,7 +3,14 @@ import { create } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 
 import { DataService, ObjectResponseSchema } from "#api/gen/oprc-data_pb.ts";
-import { addService, startGrpcServer } from "#workloads/platform/grpc/index.ts";
+import { InvocationResponseSchema, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
+import { IDEMPOTENCY_HEADER } from "#workloads/core/demand/index.ts";
+import {
+  addService,
+  GrpcFailure,
+  startGrpcServer,
+  status,
+} from "#workloads/platform/grpc/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { GridWorld } from "./grid-world.ts";
@@ -26,4 +33,34 @@ it("a method waits for its object while no data pod answers", async () => {
   expect(await read).toMatchObject({ version: 7n });
   world.close();
   await server.close(0);
+});
+
+it.each([
+  { timeouts: 2, attempts: 3, want: "7" },
+  { timeouts: 9, attempts: 3, want: "no answer in time" },
+])("a call that times out $timeouts times is sent $attempts times, under one key", async (row) => {
+  const keys = [];
+  const invokeObj = (_request, call) => {
+    keys.push(call.header(IDEMPOTENCY_HEADER));
+    const late = new GrpcFailure(
+      status.DEADLINE_EXCEEDED,
+      "DEADLINE_EXCEEDED",
+      "no answer in time",
+    );
+    const answer = create(InvocationResponseSchema, { payload: Buffer.from("7") });
+    return keys.length > row.timeouts ? Promise.resolve(answer) : Promise.reject(late);
+  };
+  const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
+    addService(server, OprcFunction, { invokeObj } as never),
+  );
+  const address = `127.0.0.1:${server.port}`;
+  const options = { dataService: address, class: "shop.Cart", gateway: address };
+  const world = new GridWorld({ ...options, log: silentLogger });
+  const called = world.invoke(ObjectRef.from("shop.Bill", 0, "anna"), "add", undefined);
+  const outcome = await called.then(String, (cause) => cause.message);
+  world.close();
+  await server.close(0);
+  expect(outcome).toBe(row.want);
+  expect(keys).toEqual(Array(row.attempts).fill(expect.any(String)));
+  expect(new Set(keys).size).toBe(1);
 });

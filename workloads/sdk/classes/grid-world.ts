@@ -26,6 +26,11 @@ import type { LogLevel, World } from "./world.ts";
 const CALL_MS = 30_000;
 const PAUSE_MS = 50;
 const PAUSE_MS_MAX = 500;
+/**
+ * Timeouts after which a call is sent again. The timeout of the called method includes the wait for
+ * pods and for its object, so a call may time out without having run; one that hangs is given up.
+ */
+const TIMEOUTS_MAX = 2;
 /** For what went wrong to reach the caller before its deadline. */
 const ANSWER_MS = 100;
 
@@ -108,7 +113,7 @@ export class GridWorld implements World {
       [IDEMPOTENCY_HEADER]: nextKey(`${ref} ${method} ${JSON.stringify(payload) ?? ""}`),
     };
     const endMs = performance.now() + (this.#options.callMs ?? CALL_MS);
-    for (;;) {
+    for (let timeouts = 0; ;) {
       const timeoutMs = Math.max(1, endMs - performance.now());
       try {
         return await this.#functions.invokeObj(request, { headers, timeoutMs });
@@ -121,7 +126,9 @@ export class GridWorld implements World {
         }
         const isOver = performance.now() + PAUSE_MS > endMs;
         // The key makes it safe to ask again what came of it.
-        const isDecided = cause.retry.kind === "never" && cause.code !== "OUTCOME_UNKNOWN";
+        const isLate = cause.code === "DEADLINE_EXCEEDED" && (timeouts += 1) <= TIMEOUTS_MAX;
+        const isDecided =
+          cause.retry.kind === "never" && cause.code !== "OUTCOME_UNKNOWN" && !isLate;
         if (isDecided || isOver) throw cause;
         await delay(PAUSE_MS);
       }
