@@ -7,7 +7,7 @@
 // write, one fdatasync of the file, shared with all others that wait.
 import type { FillToken, ObjectId } from "#workloads/core/ost/index.ts";
 import { GroupSync } from "#workloads/platform/files/index.ts";
-import { xxh3 } from "#workloads/platform/hash/index.ts";
+import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 
 import type { DiskContext } from "./context.ts";
 import { OstError } from "./errors.ts";
@@ -88,7 +88,7 @@ export class StoredObject {
     const payload = this.#disk.buffers.take(length);
     const readAll = (segment: Segment) => this.#bytes.readNow(segment, payload, offset) === "read";
     if (segments.every(readAll)) {
-      return { payload, hash: this.#bytes.blockHash(segments) ?? xxh3(payload) };
+      return { payload, hash: this.#bytes.blockHash(segments) ?? xxh3Direct(payload) };
     }
     return this.#hold(this.#readCold(offset, payload, segments));
   }
@@ -278,7 +278,7 @@ export class StoredObject {
         if (attempt === "read") break;
       }
     }
-    return { payload, hash: xxh3(payload) };
+    return { payload, hash: xxh3Direct(payload) };
   }
 
   /** Undefined if all these groups can be written in this very turn, else what to wait for. */

@@ -8,6 +8,7 @@ import type { Logger } from "#api/base/index.ts";
 import type { OstEndpoint } from "#api/workload/ost.ts";
 import type { ServerLimits } from "#workloads/core/ost/index.ts";
 import { VOLUME_MAGIC } from "#workloads/core/ost/index.ts";
+import { onBytes } from "#workloads/platform/sockets/index.ts";
 
 import type { BufferPool } from "./buffers.ts";
 import type { OstMetrics } from "./metrics.ts";
@@ -115,7 +116,7 @@ export class OstServer {
           ? new VolumeSession({ ...shared, store, keys, grants: this.#grants })
           : new Session({ ...shared, store, limits });
       this.#sessions.set(socket, session);
-      socket.on("data", (next: Buffer) => {
+      onBytes(socket, session, (next) => {
         session.receive(next);
       });
       session.receive(chunk);

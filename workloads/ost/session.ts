@@ -22,7 +22,7 @@ import {
   stepServer,
   writeResponseHead,
 } from "#workloads/core/ost/index.ts";
-import { xxh3 } from "#workloads/platform/hash/index.ts";
+import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 import { corkTurn } from "#workloads/platform/sockets/index.ts";
 
 import type { BufferPool } from "./buffers.ts";
@@ -64,7 +64,7 @@ export class Session {
     this.#options = options;
     this.#stall = new StallWatch(options.socket, options.logger);
     this.#decoder = new RequestDecoder((lengthBytes) => options.buffers.take(lengthBytes));
-    this.#state = startServerSession(options.limits, xxh3);
+    this.#state = startServerSession(options.limits, xxh3Direct);
     options.socket.on("drain", () => {
       if (!this.#congested) return;
       this.#congested = false;
@@ -82,8 +82,13 @@ export class Session {
     this.#endIfIdle();
   }
 
+  /** The memory for the rest of the payload under way. */
+  get rest(): Uint8Array | undefined {
+    return this.#decoder.rest;
+  }
+
   /** Takes what the peer has sent. */
-  receive(chunk: Buffer): void {
+  receive(chunk: Uint8Array): void {
     if (this.#ending) return;
     const { frames, reject } = this.#decoder.push(chunk);
     for (const request of frames) this.#step({ kind: "request", request });

@@ -20,7 +20,7 @@ import {
   stepClient,
 } from "#workloads/core/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
-import { corkTurn, openSocket } from "#workloads/platform/sockets/index.ts";
+import { corkTurn, onBytes, openSocket } from "#workloads/platform/sockets/index.ts";
 
 /** Where a target listens. Host names and IPv6 are fine, unlike upstream. */
 export interface TargetAddress {
@@ -59,7 +59,7 @@ export class Connection {
     this.#socket = socket;
     this.#clock = clock;
     this.#timeouts = timeouts;
-    socket.on("data", (chunk: Buffer) => {
+    onBytes(socket, this.#decoder, (chunk) => {
       const { frames, reject } = this.#decoder.push(chunk);
       for (const response of frames) this.#step({ kind: "response", response });
       if (reject !== undefined) this.#step({ kind: "reject" });

@@ -10,7 +10,7 @@ import {
   VolumeResponseDecoder,
 } from "#workloads/core/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
-import { corkTurn, openSocket } from "#workloads/platform/sockets/index.ts";
+import { corkTurn, onBytes, openSocket } from "#workloads/platform/sockets/index.ts";
 
 import type { ConnectionTimeouts, TargetAddress } from "./connection.ts";
 import type { RawstorErrorCode } from "./errors.ts";
@@ -46,7 +46,7 @@ export class VolumeConnection {
     this.#socket = socket;
     this.#where = where;
     this.#timeouts = timeouts;
-    socket.on("data", (chunk: Buffer) => {
+    onBytes(socket, this.#decoder, (chunk) => {
       const { frames, reject } = this.#decoder.push(chunk);
       for (const response of frames) this.#take(response);
       if (reject !== undefined) this.#break("RAWSTOR_PROTOCOL", reject);

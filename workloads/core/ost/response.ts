@@ -48,6 +48,11 @@ export class ResponseDecoder {
   #chunk: Uint8Array = empty;
   #at = 0;
 
+  /** The memory for the rest of the payload under way. Bytes put there are pushed as a view of it. */
+  get rest(): Uint8Array | undefined {
+    return this.#response?.payload.subarray(this.#payloadFill);
+  }
+
   /** The responses that this chunk completes, in order, and why the stream is no good if so. */
   push(chunk: Uint8Array): Decoded<OstResponse> {
     const frames: OstResponse[] = [];

@@ -16,7 +16,8 @@ import {
   VOLUME_PROTOCOL_VERSION,
   VolumeRequestDecoder,
 } from "#workloads/core/ost/index.ts";
-import { isSameProof, volumeKeyOf, volumeProof, xxh3 } from "#workloads/platform/hash/index.ts";
+import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
+import { isSameProof, volumeKeyOf, volumeProof } from "#workloads/platform/hash/index.ts";
 import { corkTurn } from "#workloads/platform/sockets/index.ts";
 
 import type { BufferPool } from "../buffers.ts";
@@ -76,8 +77,13 @@ export class VolumeSession {
     });
   }
 
+  /** The memory for the rest of the payload under way. */
+  get rest(): Uint8Array | undefined {
+    return this.#decoder.rest;
+  }
+
   /** Takes what the peer has sent. */
-  receive(chunk: Buffer): void {
+  receive(chunk: Uint8Array): void {
     if (this.#ending) return;
     this.#stall.heard();
     const { frames, reject } = this.#decoder.push(chunk);
@@ -126,7 +132,7 @@ export class VolumeSession {
   }
 
   #serve(request: VolumeRequest): Answer | Promise<Answer> {
-    if (xxh3(request.payload) !== request.hash) {
+    if (xxh3Direct(request.payload) !== request.hash) {
       throw new OstError("OST_INVALID", "the payload does not match its hash");
     }
     const stage = this.#stage;
@@ -192,7 +198,7 @@ export class VolumeSession {
 
   #answer({ command, cid, payload: sent }: VolumeRequest, answer: Answer): void {
     const { socket, metrics, buffers, answered } = this.#options;
-    const { result, payload = empty, hash = xxh3(payload) } = answer;
+    const { result, payload = empty, hash = xxh3Direct(payload) } = answer;
     metrics.answeredVolume(command, result, {
       readBytes: command === "read" ? payload.byteLength : 0,
       writeBytes: command === "write" || command === "fill" ? sent.byteLength : 0,

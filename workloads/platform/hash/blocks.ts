@@ -23,6 +23,12 @@ function bind(): HashAt | undefined {
 
 const hashAt = bind();
 
+/** {@link xxh3}, with the widest vector instructions and without an allocation. */
+export function xxh3Direct(data: Uint8Array): bigint {
+  if (hashAt === undefined || data.byteLength === 0) return xxh3(data);
+  return BigInt(hashAt(Number(koffi.address(data)), data.byteLength));
+}
+
 /** Calls `take` with {@link xxh3} of each block of `data`, in order; the last may be short. */
 export function xxh3Blocks(
   data: Uint8Array,

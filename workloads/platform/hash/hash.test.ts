@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { xxh3Blocks } from "./blocks.ts";
+import { xxh3Blocks, xxh3Direct } from "./blocks.ts";
 import { xxh3 } from "./index.ts";
 
 // The vectors of the published protocol.
@@ -13,7 +13,7 @@ const vectors: readonly { name: string; given: Uint8Array; want: bigint }[] = [
 
 describe("xxh3", () => {
   it.each(vectors)("of $name", ({ given, want }) => {
-    expect(xxh3(given)).toBe(want);
+    expect([xxh3(given), xxh3Direct(given)]).toEqual([want, want]);
   });
 
   it("reads only the view it is given", () => {
@@ -33,6 +33,7 @@ describe("xxh3Blocks", () => {
         xxh3(data.subarray(index * 4096, (index + 1) * 4096)),
       );
       expect(found).toEqual(want);
+      expect(xxh3Direct(data)).toBe(xxh3(data));
     },
   );
 });

@@ -2,6 +2,8 @@
 import type { Socket } from "node:net";
 import { connect } from "node:net";
 
+export { onBytes } from "./receive.ts";
+
 /** Connects within `connectMs`; else answers why not. Host names and IPv6 are fine. */
 export async function openSocket(
   address: { readonly host: string; readonly port: number },

@@ -168,6 +168,11 @@ class FrameDecoder<Frame extends { readonly payload: Uint8Array }> {
     return this.#headFill > 0 || this.#frame !== undefined;
   }
 
+  /** The memory for the rest of the payload under way. Bytes put there are pushed as a view of it. */
+  get rest(): Uint8Array | undefined {
+    return this.#frame?.payload.subarray(this.#payloadFill);
+  }
+
   /** The frames that this chunk completes, in order, and why the stream is no good if so. */
   push(chunk: Uint8Array): DecodedVolumeFrames<Frame> {
     const frames: Frame[] = [];

@@ -1,0 +1,41 @@
+// Receives large payloads without a copy. Node reads 64 KiB at a time, each into new memory; here the
+// rest of a payload that has begun is read from the descriptor straight to its place.
+import { readSync } from "node:fs";
+import type { Socket } from "node:net";
+
+/** Less is left to Node: one of its reads takes it, and the next frames with it. */
+const DIRECT_BYTES_MIN = 64 << 10;
+
+/**
+ * Calls `receive` with the bytes of a plain TCP socket, in order. A chunk is either new memory or a
+ * view of the start of `decoder.rest`, the memory that the receiver wants filled next.
+ */
+export function onBytes(
+  socket: Socket,
+  decoder: { readonly rest: Uint8Array | undefined },
+  receive: (chunk: Uint8Array) => void,
+): void {
+  socket.on("data", (chunk: Buffer) => {
+    receive(chunk);
+    const { rest } = decoder;
+    if (rest === undefined || rest.byteLength < DIRECT_BYTES_MIN) return;
+    const count = readNow(socket, rest);
+    if (count > 0) receive(rest.subarray(0, count));
+  });
+}
+
+/** Bytes read without waiting. The end of the stream is left for Node to find. */
+function readNow(socket: Socket, into: Uint8Array): number {
+  // Bytes that the stream holds come before those of the descriptor.
+  if (socket.destroyed || socket.isPaused() || socket.readableLength > 0) return 0;
+  // @NOTE Node has no public name for the descriptor; without one, all bytes go through the stream.
+  const fd = (socket as { readonly _handle?: { readonly fd?: number } | null })._handle?.fd ?? -1;
+  if (fd < 0) return 0;
+  try {
+    return readSync(fd, into, 0, into.byteLength, null);
+  } catch (cause: unknown) {
+    const error = cause as NodeJS.ErrnoException;
+    if (error.code !== "EAGAIN") socket.destroy(error);
+    return 0;
+  }
+}
