@@ -130,12 +130,21 @@ async function run(
   limitMs: number,
 ): Promise<unknown> {
   const body = (object as Record<string, (argument: unknown) => unknown>)[name];
-  const late = Promise.withResolvers<never>();
-  const timer = setTimeout(() => {
-    late.reject(new FunctionError("SYSTEM_ERROR", `${name} took longer than ${limitMs} ms`));
-  }, limitMs);
+  const endMs = performance.now() + limitMs;
+  let timer: NodeJS.Timeout | undefined;
   try {
-    return await Promise.race([body?.call(object, payload), late.promise]);
+    const result = body?.call(object, payload);
+    // A method that has returned a plain value needs no timer, which costs more than most methods.
+    if (typeof (result as Partial<PromiseLike<unknown>> | undefined)?.then !== "function")
+      return result;
+    const late = Promise.withResolvers<never>();
+    timer = setTimeout(
+      () => {
+        late.reject(new FunctionError("SYSTEM_ERROR", `${name} took longer than ${limitMs} ms`));
+      },
+      Math.max(0, Math.ceil(endMs - performance.now())),
+    );
+    return await Promise.race([result, late.promise]);
   } catch (cause: unknown) {
     if (isOaaSError(cause)) throw new FunctionError("APP_ERROR", errorMessage(cause), cause);
     throw cause;
