@@ -151,8 +151,8 @@ spec:
                     - failureDomain
                     - minCopies
                 selector:
-                  description: "Targets for new copies of retained data: the selector of its last RawstorVolume.
-                    Default: all."
+                  description: "Targets that retained data may use: the selector of its last RawstorVolume. Default:
+                    all."
                   type: object
                   properties:
                     matchExpressions:

@@ -1,4 +1,4 @@
-// Heals and drains retained volumes. Their maps have no RawstorVolume, so no controller looks at them.
+// Heals and drains retained volumes. Their maps have no RawstorVolume, so no controller keeps them.
 import type { Clock, Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { MAP, placesOf, TARGET } from "#controllers/rawstor-volume/observe.ts";
@@ -19,7 +19,7 @@ export interface RetainedParts {
   readonly timers: Timers;
 }
 
-/** Keeps them while this replica leads. Each problem is logged once, and retried until it is gone. */
+/** Keeps them while this replica leads. A problem is logged once, and retried until it ends. */
 export function keepRetainedVolumes(manager: Manager, parts: RetainedParts): void {
   const view = manager.view([{ kind: MAP }, { kind: TARGET }]);
   manager.addRunnable({

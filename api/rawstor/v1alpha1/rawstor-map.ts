@@ -65,7 +65,7 @@ export interface RawstorMapSpec {
   readonly lease?: MapLease;
   /** The RawstorVolume that it belongs to. Default: none, its data is retained. */
   readonly volume?: MapVolume;
-  /** Targets for new copies of retained data: the selector of its last RawstorVolume. Default: all. */
+  /** Targets that retained data may use: the selector of its last RawstorVolume. Default: all. */
   readonly selector?: LabelSelector;
 }
 

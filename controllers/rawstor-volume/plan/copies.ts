@@ -1,5 +1,5 @@
-// Keeps the copies of one map on targets that serve, whether a RawstorVolume owns the map or its data
-// is retained. Pure.
+// Keeps the copies of one map on targets that serve, whether a RawstorVolume owns the map or its
+// data is retained. Pure.
 import type { LabelSelector } from "#api/meta/index.ts";
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { MakingChange, WantedChange } from "#api/workload/volume-map.ts";

@@ -24,7 +24,7 @@ it.each([
   const client = connect((server.address() as AddressInfo).port, "127.0.0.1");
   const [socket] = await once(server, "connection");
   const decoder = new RequestDecoder();
-  const found = [];
+  const found: { cid: number; payload?: Uint8Array }[] = [];
   let [chunks, inPlace] = [0, 0];
   onBytes(socket, decoder, (chunk) => {
     if (chunk.buffer === decoder.rest?.buffer) inPlace += chunk.byteLength;
@@ -40,7 +40,7 @@ it.each([
   client.end();
   await once(socket, "close");
   server.close();
-  expect(found.map(({ cid, payload }) => PAYLOADS[cid]?.equals(payload))).toEqual(
+  expect(found.map(({ cid, payload }) => payload && PAYLOADS[cid]?.equals(payload))).toEqual(
     PAYLOADS.map(() => true),
   );
   if (pauseEvery === 0) expect(inPlace).toBeGreaterThan(0);

@@ -105,7 +105,7 @@ export class RequestDecoder {
     return this.#headFill > 0 || this.#write !== undefined;
   }
 
-  /** The memory for the rest of the payload under way. Bytes put there are pushed as a view of it. */
+  /** Memory for the rest of the payload under way. Bytes put there are pushed as a view of it. */
   get rest(): Uint8Array | undefined {
     return this.#write?.payload.subarray(this.#writeFill);
   }

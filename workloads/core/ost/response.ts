@@ -48,7 +48,7 @@ export class ResponseDecoder {
   #chunk: Uint8Array = empty;
   #at = 0;
 
-  /** The memory for the rest of the payload under way. Bytes put there are pushed as a view of it. */
+  /** Memory for the rest of the payload under way. Bytes put there are pushed as a view of it. */
   get rest(): Uint8Array | undefined {
     return this.#response?.payload.subarray(this.#payloadFill);
   }

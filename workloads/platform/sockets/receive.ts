@@ -1,5 +1,5 @@
-// Receives large payloads without a copy. Node reads 64 KiB at a time, each into new memory; here the
-// rest of a payload that has begun is read from the descriptor straight to its place.
+// Receives large payloads without a copy. Node reads 64 KiB at a time, each into new memory; here
+// the rest of a payload that has begun is read from the descriptor straight to its place.
 import { readSync } from "node:fs";
 import type { Socket } from "node:net";
 

@@ -39,8 +39,8 @@ it.each([
   { timeouts: 2, attempts: 3, want: "7" },
   { timeouts: 9, attempts: 3, want: "no answer in time" },
 ])("a call that times out $timeouts times is sent $attempts times, under one key", async (row) => {
-  const keys = [];
-  const invokeObj = (_request, call) => {
+  const keys: unknown[] = [];
+  const invokeObj = (_request: unknown, call: { header(name: string): unknown }) => {
     keys.push(call.header(IDEMPOTENCY_HEADER));
     const late = new GrpcFailure(
       status.DEADLINE_EXCEEDED,

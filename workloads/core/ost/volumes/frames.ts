@@ -168,7 +168,7 @@ class FrameDecoder<Frame extends { readonly payload: Uint8Array }> {
     return this.#headFill > 0 || this.#frame !== undefined;
   }
 
-  /** The memory for the rest of the payload under way. Bytes put there are pushed as a view of it. */
+  /** Memory for the rest of the payload under way. Bytes put there are pushed as a view of it. */
   get rest(): Uint8Array | undefined {
     return this.#frame?.payload.subarray(this.#payloadFill);
   }
