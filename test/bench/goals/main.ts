@@ -6,8 +6,17 @@ import { join } from "node:path";
 import { Argument, Command } from "commander";
 
 import { errorMessage } from "#api/base/index.ts";
+import { startMetricsServer } from "#hack/cluster/index.ts";
+import { hostRunner } from "#hack/cluster/run-host.ts";
 import { bringUpE2eCluster, E2E_CLUSTER, prepareClusterPrograms } from "#hack/doors/e2e-cluster.ts";
-import { hotObject, noise, outage, steps, versions } from "#test/e2e/support/goals/scenarios.ts";
+import {
+  autoscaler,
+  hotObject,
+  noise,
+  outage,
+  steps,
+  versions,
+} from "#test/e2e/support/goals/scenarios.ts";
 import { Subject } from "#test/e2e/support/goals/subject.ts";
 import { openWorld } from "#test/e2e/support/world.ts";
 
@@ -15,6 +24,7 @@ import { plot } from "./plot.ts";
 
 const SCENARIOS: Readonly<Record<string, (subject: Subject) => Promise<object>>> = {
   steps,
+  autoscaler,
   noise,
   outage: (subject) => outage(subject, 600),
   hot: hotObject,
@@ -35,6 +45,9 @@ mkdirSync(out, { recursive: true });
 await prepareClusterPrograms();
 await bringUpE2eCluster();
 const world = await openWorld("bench-goals");
+if (chosen.some(([name]) => name === "autoscaler")) {
+  await startMetricsServer(world.cluster, { runner: hostRunner, say: console.error });
+}
 const rows = await Promise.all(
   chosen.map(([name, scenario]) =>
     Subject.run(world, `bench-${name}`, async (subject) => {

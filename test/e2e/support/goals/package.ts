@@ -16,6 +16,8 @@ export interface Worker {
   /** It is called on one object, one call at a time. */
   readonly isHot?: true;
   readonly podsMin?: number;
+  /** With an upper bound it has an autoscaler; its cpu request is then so high that cpu adds no pod. */
+  readonly podsMax?: number;
 }
 
 /** Calls beyond 20 for each slot are refused. */
@@ -40,13 +42,13 @@ process.on("SIGTERM", () => server.close());`;
 
 /** Package `name` with class Worker and function work, in the Environment of the same name. */
 export function workerPackage(name: string, worker: Worker): string {
-  const { isBroken, isHot, podsMin = 1, goalMs = GOAL_MS } = worker;
+  const { isBroken, isHot, podsMin = 1, podsMax, goalMs = GOAL_MS } = worker;
   const deployment = {
     image: "oaas-operator.local/fn-echo:dev",
     command: ["/node", "-e", isBroken ? "process.exit(1)" : programOf(worker)],
     port: 8000,
     protocol: isBroken ? "Grpc" : "Http",
-    resources: { requests: { cpu: "10m", memory: "48Mi" } },
+    resources: { requests: { cpu: podsMax === undefined ? "10m" : "200m", memory: "48Mi" } },
   };
   const binding = { name: "work", ...(isHot ? { concurrency: "Exclusive" } : { stateless: true }) };
   const timeoutMs = isBroken ? 10 : 20_000;
@@ -57,7 +59,14 @@ export function workerPackage(name: string, worker: Worker): string {
     spec: {
       version: "1.0.0",
       classes: [{ name: "Worker", storage: { size: "128Mi" }, functions: [binding] }],
-      functions: [{ name: "work", timeoutMs, scale: { min: podsMin }, provision: { deployment } }],
+      functions: [
+        {
+          name: "work",
+          timeoutMs,
+          scale: { min: podsMin, max: podsMax },
+          provision: { deployment },
+        },
+      ],
       deployments: [
         {
           name: "main",

@@ -40,6 +40,20 @@ export async function steps(subject: Subject) {
   return { first, second, down };
 }
 
+/** A step up and down through the `minReplicas` of an autoscaler. Needs a metrics API. */
+export async function autoscaler(subject: Subject) {
+  await warmUp(subject, { podsMax: 6 }, 1);
+  const step = await stepUp(subject, 5);
+  const found = await subject.autoscaler();
+  assert.equal(found?.spec?.["minReplicas"], step.to);
+  assert.equal(condition(found, "ScalingActive")?.status, "True");
+  subject.load.perSecond = 1;
+  const start = subject.seconds;
+  const seconds = await subject.until("one pod", 1_200, () => subject.pods === 1);
+  assert.equal((await subject.autoscaler())?.spec?.["minReplicas"], 1);
+  return { step, down: { seconds, pods: subject.podsSince(start), ...subject.load.last(seconds) } };
+}
+
 /** Twenty minutes of load that jumps around the capacity of one pod. */
 export async function noise(subject: Subject) {
   await warmUp(subject, {}, 1);

@@ -106,6 +106,11 @@ export class Subject {
     return condition(found, "Stalled")?.message ?? "";
   }
 
+  /** The HorizontalPodAutoscaler of the function, if it has one. */
+  async autoscaler(): Promise<AnyObject | undefined> {
+    return (await this.#world.kube.list("hpa", `${LABELS.package}=${this.#name}`))[0];
+  }
+
   /** Answers how many seconds it took. Throws with status and samples after `secondsMax`. */
   async until(what: string, secondsMax: number, isDone: () => boolean): Promise<number> {
     const start = this.seconds;
