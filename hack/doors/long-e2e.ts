@@ -23,6 +23,8 @@ const STORAGE = [
   ...["controllers/rawstor-volume", "operators/rawstor", "config/csi"],
 ];
 
+const BACKUPS = ["controllers/odgm-backup", "workloads/odgm/archive", "workloads/odgm/backup"];
+
 /** The long tests. */
 export const LONG_TESTS: readonly LongTest[] = [
   {
@@ -38,6 +40,13 @@ export const LONG_TESTS: readonly LongTest[] = [
   },
   { name: "oaas", areas: ["cli", "bin"] },
   { name: "release", areas: ["hack/release", "hack/images/push"], hasOwnCluster: true },
+  { name: "argocd", areas: ["config/argocd"], hasOwnCluster: true },
+  {
+    name: "upgrade",
+    areas: ["crds", "api/proto", "config/operators", "docs/guides/upgrade.md"],
+    hasOwnCluster: true,
+  },
+  { name: "restore", areas: BACKUPS, hasOwnCluster: true },
   {
     name: "calls",
     areas: ["workloads/gateway/calls", "workloads/odgm/invoke", "workloads/platform/functions"],
@@ -50,10 +59,7 @@ export const LONG_TESTS: readonly LongTest[] = [
     name: "deletion",
     areas: ["controllers/runtime", "controllers/odgm-collection/plan", "docs/runbooks"],
   },
-  {
-    name: "backup",
-    areas: ["controllers/odgm-backup", "workloads/odgm/archive", "workloads/odgm/backup"],
-  },
+  { name: "backup", areas: BACKUPS },
   { name: "goals", areas: ["controllers/class-runtime/plan/goals", "operators/oaas/goals"] },
   { name: "scale-to-zero", areas: ["operators/oaas/zero", "api/workload/function-use.ts"] },
   { name: "tenants", areas: ["operators/oaas", "api/workload/class-address.ts"] },

@@ -9,6 +9,7 @@ import { hostRunner } from "#hack/cluster/run-host.ts";
 
 import { ensureHelm } from "#test/integration/release/programs.ts";
 
+import { orLogs } from "./support/own-cluster.ts";
 import { ReleaseCluster, SYSTEM, VERSION } from "./support/release-cluster.ts";
 
 let world: ReleaseCluster;
@@ -39,7 +40,7 @@ async function gateway(): Promise<string> {
 }
 
 it("is installed by Helm, and the quickstart answers", async () => {
-  await world.orLogs(async () => {
+  await orLogs(world.cluster, async () => {
     await helm("install", "oaas", world.path(`oaas-operator-${VERSION}.tgz`), "--create-namespace");
     await apply("quickstart.yaml");
     const ready = ["--for=condition=Ready", "--timeout=300s"];
@@ -49,7 +50,7 @@ it("is installed by Helm, and the quickstart answers", async () => {
 }, 900_000);
 
 it("takes other values by an upgrade, and the former ones by a rollback", async () => {
-  await world.orLogs(async () => {
+  await orLogs(world.cluster, async () => {
     const former = await gateway();
     const values = ["--set=gateway.replicas=1", "--set=gateway.resources.requests.cpu=60m"];
     const chart = world.path(`oaas-operator-${VERSION}.tgz`);
@@ -64,7 +65,7 @@ it("takes other values by an upgrade, and the former ones by a rollback", async 
 }, 900_000);
 
 it("is uninstalled and installed again by kubectl, and the data is there", async () => {
-  await world.orLogs(async () => {
+  await orLogs(world.cluster, async () => {
     await helm("uninstall", "oaas");
     await apply("crds.yaml");
     await apply("install.yaml");

@@ -26,6 +26,7 @@ export interface Condition {
   readonly status: string;
   readonly reason: string;
   readonly message: string;
+  readonly lastTransitionTime?: string;
 }
 
 /** kubectl of one cluster, in one namespace unless said otherwise. */

@@ -2,10 +2,10 @@
 // reach it at this host's address in the nodes' network.
 import { createServer, connect } from "node:net";
 import type { AddressInfo, Socket } from "node:net";
-import { networkInterfaces } from "node:os";
 
 import { startService } from "../../support/services/index.ts";
 import type { World } from "./world.ts";
+import { hostAddress } from "./world.ts";
 
 const METRICS_PORT = 9090;
 
@@ -37,7 +37,7 @@ export async function startClusterPrometheus(world: World): Promise<ClusterProme
       from.on("error", () => to.destroy()).on("close", () => sockets.delete(from));
     }
   });
-  const host = hostBeside([...world.gateways.values()]);
+  const host = hostAddress(world);
   await new Promise<void>((resolve) => relay.listen(0, host, resolve));
   const { port } = relay.address() as AddressInfo;
   return {
@@ -53,13 +53,4 @@ export async function startClusterPrometheus(world: World): Promise<ClusterProme
       await service.stop();
     },
   };
-}
-
-/** This host's address in the network of these `host:port`. */
-function hostBeside([node = ""]: readonly string[]): string {
-  const networkOf = (address: string): string => address.split(".").slice(0, 3).join(".");
-  const own = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-  const found = own.find(({ address }) => networkOf(address) === networkOf(node));
-  if (found === undefined) throw new Error(`this host has no address beside ${node}`);
-  return found.address;
 }

@@ -1,12 +1,10 @@
 // A cluster that knows nothing of this repository, a registry with the images of a release, and the
-// release's folder. What explains a failure is kept: the cluster goes with the file.
+// release's folder.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import type { Cluster } from "#hack/cluster/index.ts";
-import { nameInCheckout, openCluster } from "#hack/cluster/index.ts";
-import { FAILURE_LOGS } from "#hack/doors/e2e-cluster.ts";
 import { pushImages } from "#hack/images/index.ts";
 import { writeRelease } from "#hack/release/write.ts";
 
@@ -14,6 +12,7 @@ import { GatewayClient } from "./gateway.ts";
 import { eventually } from "./kube.ts";
 import type { NodeRegistry } from "./node-registry.ts";
 import { startNodeRegistry } from "./node-registry.ts";
+import { openOwnCluster } from "./own-cluster.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 const NODE = "node-1";
@@ -29,16 +28,13 @@ export class ReleaseCluster {
   readonly folder: string;
   /** The prefix of its images. */
   readonly images: string;
-  readonly #name: string;
   readonly #registry: NodeRegistry;
 
   private constructor(options: {
-    readonly name: string;
     readonly cluster: Cluster;
     readonly folder: string;
     readonly registry: NodeRegistry;
   }) {
-    this.#name = options.name;
     this.#registry = options.registry;
     this.cluster = options.cluster;
     this.folder = options.folder;
@@ -48,9 +44,9 @@ export class ReleaseCluster {
   /** `name` has at most 13 characters. */
   static async open(name: string): Promise<ReleaseCluster> {
     const folder = await mkdtemp(join(tmpdir(), `${name}-`));
-    const cluster = await openCluster({ name: nameInCheckout(name), nodes: 1, fresh: true });
+    const cluster = await openOwnCluster(name, 1);
     const registry = await startNodeRegistry(cluster, NODE);
-    const made = new ReleaseCluster({ name, cluster, folder, registry });
+    const made = new ReleaseCluster({ cluster, folder, registry });
     try {
       await pushImages({
         destination: `${registry.fromHost}/oaas`,
@@ -74,16 +70,6 @@ export class ReleaseCluster {
 
   async kubectl(...args: readonly string[]): Promise<string> {
     return (await this.cluster.kubectl(args, { timeoutMs: 310_000 })).stdout;
-  }
-
-  /** Keeps what explains a failure of this. */
-  async orLogs(act: () => Promise<void>): Promise<void> {
-    try {
-      await act();
-    } catch (cause) {
-      await this.cluster.logs(join(ROOT, FAILURE_LOGS, this.#name));
-      throw cause;
-    }
   }
 
   /** Waits until the gateway serves the quickstart, and then counts once. */

@@ -24,12 +24,12 @@ export async function openRunbook(name: string, cluster: Cluster): Promise<Runbo
   return await openPage(`runbooks/${name}`, cluster);
 }
 
-/** The page `name` of docs/guides, likewise. */
-export async function openGuide(name: string, cluster: Cluster): Promise<Runbook> {
-  return await openPage(`guides/${name}`, cluster);
+/** The page `name` of docs/guides, likewise; its commands run in the folder `cwd`. */
+export async function openGuide(name: string, cluster: Cluster, cwd?: string): Promise<Runbook> {
+  return await openPage(`guides/${name}`, cluster, cwd);
 }
 
-async function openPage(name: string, cluster: Cluster): Promise<Runbook> {
+async function openPage(name: string, cluster: Cluster, cwd?: string): Promise<Runbook> {
   const blocks = commandBlocks(await readFile(join(DOCS, `${name}.md`), "utf8"));
   const kubectl = cluster.kubectlCommand.map((part) => `'${part}'`).join(" ");
   const prelude = `set -euo pipefail\nkubectl() { command ${kubectl} "$@"; }\n`;
@@ -42,7 +42,7 @@ async function openPage(name: string, cluster: Cluster): Promise<Runbook> {
       }
       const script = prelude + fillIn(block, values);
       const env = { ...process.env, KUBECONFIG: cluster.kubeconfigPath };
-      const options = { env, timeout: LIMIT_MS };
+      const options = { env, cwd, timeout: LIMIT_MS };
       const running = promisify(execFile)("bash", ["--norc", "-c", script], options);
       running.child.stdin?.end();
       return (await running).stdout;

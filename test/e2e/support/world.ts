@@ -1,5 +1,7 @@
 // The cluster of the end-to-end tests, on which the door has installed the system, and a namespace
 // of its own for each test file.
+import { networkInterfaces } from "node:os";
+
 import type { Cluster } from "#hack/cluster/index.ts";
 import { openE2eCluster } from "#hack/doors/e2e-cluster.ts";
 
@@ -24,9 +26,9 @@ export interface World {
   dispose(): Promise<void>;
 }
 
-/** The world with an empty namespace of this name. */
-export async function openWorld(namespace: string): Promise<World> {
-  const cluster = await openE2eCluster();
+/** The world with an empty namespace of this name; in the shared cluster unless `own` is given. */
+export async function openWorld(namespace: string, own?: Cluster): Promise<World> {
+  const cluster = own ?? (await openE2eCluster());
   const kube = new Kube(cluster, namespace);
   await kube.run("delete", "namespace", namespace, "--ignore-not-found", "--timeout=180s");
   await kube.run("create", "namespace", namespace);
@@ -47,7 +49,7 @@ export async function openWorld(namespace: string): Promise<World> {
 
 /**
  * Gateways on every node, each behind a port of that node that leads nowhere else, as load balancers
- * use them: who loses a node loses one gateway. Answers `host:port` of each; undone with
+ * use them: a lost node costs one gateway. Answers `host:port` of each; undone with
  * {@link oneGatewayLess}.
  */
 export async function gatewayOnEveryNode(world: World): Promise<readonly string[]> {
@@ -80,6 +82,16 @@ export async function gatewayOnEveryNode(world: World): Promise<readonly string[
 export async function oneGatewayLess({ system }: World): Promise<void> {
   await system.run("delete", "service", LOCAL_SERVICE, "--ignore-not-found");
   await system.run("scale", "deployment", "gateway", "--replicas=2");
+}
+
+/** This host's address in the network of the nodes, at which pods reach it. */
+export function hostAddress({ gateways }: World): string {
+  const [node = ""] = gateways.values();
+  const networkOf = (address: string): string => address.split(".").slice(0, 3).join(".");
+  const own = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+  const found = own.find(({ address }) => networkOf(address) === networkOf(node));
+  if (found === undefined) throw new Error(`this host has no address beside ${node}`);
+  return found.address;
 }
 
 async function gatewaysOf(cluster: Cluster): Promise<ReadonlyMap<string, string>> {

@@ -1,0 +1,242 @@
+// A former release is installed from its own commit, filled and put under write load. This release
+// goes over it by the commands of the guide, and then the former one comes back. OAAS_UPGRADE_FROM
+// names another commit to begin with.
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import { afterAll, beforeAll, expect, it } from "@jest/globals";
+
+import type { Cluster } from "#hack/cluster/index.ts";
+import { deploymentsIn, substituteImages } from "#hack/doors/deploy.ts";
+import type { BuiltImage } from "#hack/images/index.ts";
+import { archivesOf, buildImages } from "#hack/images/index.ts";
+import { REPOSITORY_HOST } from "#hack/images/model.ts";
+import { kustomize } from "#hack/release/config.ts";
+import { writeRelease } from "#hack/release/write.ts";
+import type { ReleaseAt } from "#test/support/release-at.ts";
+import { releaseAt, UPGRADE_FROM } from "#test/support/release-at.ts";
+import type { ObjectId } from "#workloads/core/ost/index.ts";
+import { OstClient } from "#workloads/rawstor/index.ts";
+
+import { Collection } from "./support/collection.ts";
+import { onNode } from "./support/faults.ts";
+import { GatewayClient } from "./support/gateway.ts";
+import { condition, eventually, Kube } from "./support/kube.ts";
+import { openOwnCluster, orLogs } from "./support/own-cluster.ts";
+import { RetryingClient } from "./support/retrying-client.ts";
+import { openGuide } from "./support/runbook.ts";
+import { addTargets } from "./support/targets.ts";
+import { Traffic } from "./support/traffic.ts";
+import type { World } from "./support/world.ts";
+import { openWorld } from "./support/world.ts";
+
+const ROOT = join(import.meta.dirname, "..", "..");
+const VERSION = "1.2.4";
+const MINUTES_8 = 480_000;
+/** One class of each shard type. */
+const CLASSES = { Basic: "quickstart.Counter", Raft: "kept.Agreed", Mst: "kept.Merged" } as const;
+const TARGET = { name: "one", nodeName: "node-1", path: "/var/lib/rawstor/disks/disk-1" };
+const OST_OBJECT = "0190aaaa-bbbb-7ccc-8ddd-000000000001" as ObjectId;
+const BYTES = Buffer.from(Array.from({ length: 100_000 }, (_, at) => (at * 31) % 251));
+
+let cluster: Cluster;
+let folder: string;
+let former: ReleaseAt;
+let world: World;
+let gateway: GatewayClient;
+let traffic: Traffic | undefined;
+const clients = new Map<string, RetryingClient>();
+
+const say = (line: string): void => void process.stderr.write(`upgrade: ${line}\n`);
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), "upgrade-"));
+  former = await releaseAt(UPGRADE_FROM);
+  cluster = await openOwnCluster("upgrade", 3);
+  await cluster.loadImages(archivesOf(former.images));
+}, 1_200_000);
+
+afterAll(async () => {
+  await stopLoad();
+  await cluster?.down();
+  await rm(folder, { recursive: true, force: true });
+}, 300_000);
+
+async function apply(input: string): Promise<void> {
+  await cluster.kubectl(["apply", "--server-side", "-f", "-"], { input });
+}
+
+async function rolledOut(manifests: string): Promise<void> {
+  for (const { namespace, name } of deploymentsIn(manifests)) {
+    const kube = new Kube(cluster, namespace);
+    await kube.run("rollout", "status", `deployment/${name}`, "--timeout=300s");
+  }
+}
+
+async function installFormer(): Promise<void> {
+  await apply(await kustomize(former.root, "crds"));
+  await cluster.kubectl(["wait", "--for=condition=Established", "crd", "--all"]);
+  const rendered = await kustomize(former.root, "config/overlays/production");
+  const manifests = substituteImages(rendered, former.images);
+  await apply(manifests);
+  await rolledOut(manifests);
+}
+
+/** Waits until all data pods and targets run these images, and every object of ours is Ready. */
+async function settled(images: readonly Pick<BuiltImage, "name" | "tag">[]): Promise<void> {
+  const wanted = images
+    .filter(({ name }) => name === "odgm" || name === "ost")
+    .map(({ name, tag }) => `${REPOSITORY_HOST}/${name}:${tag}`);
+  const table = (): Promise<string> => world.kube.run("get", "oaas,rawstor,pods", "-A");
+  const isSettled = async (): Promise<true> => {
+    const list = await world.kube.run(
+      "get",
+      "pods",
+      "-A",
+      "-o",
+      "jsonpath={..containers[*].image}",
+    );
+    const running = list.split(" ").filter((image) => /\/(odgm|ost):/.test(image));
+    expect(new Set(running)).toEqual(new Set(wanted));
+    for (const object of await world.kube.list("oaas,rawstor")) {
+      expect(object.status?.["observedGeneration"]).toBe(object.metadata.generation);
+      expect(condition(object, "Ready")).toMatchObject({ status: "True" });
+      expect(condition(object, "Reconciling")).toBeUndefined();
+    }
+    return true;
+  };
+  await eventually("every pod replaced and every object Ready", MINUTES_8, isSettled, table);
+}
+
+/** Every client goes on; no call has failed that a retry does not heal. */
+async function served(step: string): Promise<void> {
+  await traffic?.everywhere();
+  for (const [name, client] of clients) {
+    const wanted = client.acknowledged + 20;
+    const isOver = (): boolean => client.acknowledged >= wanted || client.failure !== undefined;
+    await eventually(`calls of ${name}`, 180_000, () => Promise.resolve(isOver() || undefined));
+    const { acknowledged, retries, longestMs } = client;
+    say(`${step}: ${name}: ${acknowledged} calls, ${retries} retries, longest ${longestMs} ms`);
+  }
+  const failures = [...clients].flatMap(([name, { failure }]) => (failure ? [name, failure] : []));
+  expect(failures).toEqual([]);
+}
+
+async function stopLoad(): Promise<void> {
+  await Promise.all([traffic?.stop(), ...[...clients.values()].map((client) => client.stop())]);
+}
+
+async function withTarget<T>(use: (client: OstClient) => Promise<T>): Promise<T> {
+  const { status } = (await world.kube.get("osttarget", TARGET.name)) ?? {};
+  const [host = "", port] = String(status?.["address"]).split(":");
+  const client = new OstClient({ address: { host, port: Number(port) } });
+  try {
+    return await use(client);
+  } finally {
+    client.close();
+  }
+}
+
+/** Every acknowledged object of the clients, and the bytes of the target. */
+async function hasEverything(): Promise<void> {
+  for (const [shardType, cls] of Object.entries(CLASSES)) {
+    const count = clients.get(shardType)?.acknowledged ?? 0;
+    expect(count).toBeGreaterThan(0);
+    for (let n = 0; n < count; n += 1) {
+      // Merging replicas may be behind for a moment; a wrong value is never waited out.
+      const entries = await eventually(`${cls}/n-${n}`, 30_000, () =>
+        gateway.entries(cls, `n-${n}`),
+      );
+      expect(entries).toEqual({ n: String(n) });
+    }
+  }
+  await withTarget(async (client) => {
+    const object = await client.open(OST_OBJECT);
+    const found = await object?.read(4_000, BYTES.length);
+    object?.close();
+    expect(Buffer.from(found ?? []).equals(BYTES)).toBe(true);
+  });
+}
+
+it("the former release is installed, filled and put under load", async () => {
+  await orLogs(cluster, async () => {
+    await installFormer();
+    await apply(await readFile(join(ROOT, "config/overlays/local/gateway-node-port.yaml"), "utf8"));
+    world = await openWorld("shop", cluster);
+    gateway = new GatewayClient(world.gateway.url, undefined, 5_000);
+    const sample = await readFile(join(former.root, "config/samples/quickstart.yaml"), "utf8");
+    await world.kube.apply(substituteImages(sample, former.images));
+    const common = { partitions: 2, storage: { size: "128Mi" } };
+    await new Collection(world, "agreed").apply({
+      ...{ ...common, collection: CLASSES.Raft, shardType: "Raft", replicas: 3, nodes: 3 },
+      resolvedClass: { consistency: "Strong" },
+    });
+    await new Collection(world, "merged").apply({
+      ...{ ...common, collection: CLASSES.Mst, shardType: "Mst", replicas: 2, nodes: 2 },
+    });
+    await addTargets(world.kube, [TARGET]);
+    await settled(former.images);
+
+    await withTarget(async (client) => {
+      await client.allocate(OST_OBJECT, 1 << 20);
+      const object = await client.open(OST_OBJECT);
+      await object?.write(4_000, BYTES, { sync: true });
+      object?.close();
+    });
+    for (const [shardType, cls] of Object.entries(CLASSES)) {
+      await eventually(`a route to ${cls}`, 60_000, async () =>
+        (await gateway.put(cls, "first", { n: "0" })).status === 200 ? true : undefined,
+      );
+      clients.set(shardType, new RetryingClient((n) => gateway.put(cls, `n-${n}`, { n: `${n}` })));
+    }
+    const count = () => gateway.invokeOn(CLASSES.Basic, "visits", "counter", '{"amount":1}');
+    clients.set("function", new RetryingClient(count));
+    const addresses = [...world.gateways.values()];
+    traffic = new Traffic({ cls: CLASSES.Raft, partitions: common.partitions, addresses });
+    await served("former release");
+  });
+});
+
+it("this release goes over it by the commands of the guide", async () => {
+  await orLogs(cluster, async () => {
+    const images = await buildImages();
+    await cluster.loadImages(archivesOf(images));
+    for (const node of cluster.nodes) {
+      for (const { repository, tag } of images) {
+        const names = [`${repository}:${tag}`, `${repository}:${VERSION}`];
+        await onNode(world, node, "ctr", "-n", "k8s.io", "images", "tag", ...names);
+      }
+    }
+    const out = join(folder, "release");
+    await writeRelease(ROOT, { version: VERSION, registry: REPOSITORY_HOST, out });
+    await (await openGuide("upgrade", cluster, folder)).run("kubectl apply");
+    await rolledOut(await readFile(join(out, "install.yaml"), "utf8"));
+    await settled(images.map(({ name }) => ({ name, tag: VERSION })));
+    await served("upgraded");
+    await hasEverything();
+    say(`\n${await world.kube.run("get", "oaas,rawstor", "-A")}`);
+  });
+});
+
+it("the former release comes back", async () => {
+  await orLogs(cluster, async () => {
+    await installFormer();
+    await settled(former.images);
+    await served("rolled back");
+  });
+});
+
+it("nothing that was acknowledged is lost", async () => {
+  await orLogs(cluster, async () => {
+    await stopLoad();
+    await hasEverything();
+    await traffic?.check();
+    say(`one history: ${traffic?.summary()}`);
+    // A retried call may have counted although its answer was lost.
+    const { acknowledged = NaN, retries = NaN } = clients.get("function") ?? {};
+    const count = Number((await gateway.entries(CLASSES.Basic, "visits"))?.["count"]);
+    expect(count).toBeGreaterThanOrEqual(acknowledged);
+    expect(count).toBeLessThanOrEqual(acknowledged + retries);
+  });
+});
