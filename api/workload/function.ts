@@ -19,6 +19,11 @@ export const FUNCTION_ENV = {
 export const FUNCTION_PRE_STOP_SECONDS = 3;
 /** For what is left to do once the last call has been answered. */
 const ENDING_SECONDS = 7;
+/**
+ * How long a connection to an HTTP function takes new calls. Many servers go on answering open
+ * connections after SIGTERM, so callers leave them early enough for the last call to end.
+ */
+export const HTTP_CONNECTION_SECONDS = ENDING_SECONDS - 2;
 
 /** Seconds between the deletion of a pod and its end, if its calls may take `timeoutMs`. */
 export function functionGraceSeconds(timeoutMs: number): number {

@@ -6,9 +6,10 @@ import type { AddressInfo, Server, Socket } from "node:net";
 import { connect, createServer } from "node:net";
 
 import { create, toBinary } from "@bufbuild/protobuf";
-import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
+import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals";
 
 import { InvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
+import { FUNCTION_PRE_STOP_SECONDS, functionGraceSeconds } from "#api/workload/function.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { FunctionCall, FunctionPoolLimits } from "#workloads/platform/functions/index.ts";
 import { FUNCTION_POOL_LIMITS, FunctionPool } from "#workloads/platform/functions/index.ts";
@@ -241,7 +242,29 @@ describe("FunctionPool", () => {
     await new Promise((resolve) => server.close(resolve));
   });
 
-  it("keeps calls away from who cannot be reached, and looks again", async () => {
+  it("leaves an HTTP connection in time for its last call to end before a deleted pod is killed", async () => {
+    start({});
+    const sockets: Socket[] = [];
+    const server = createHttpServer((_request, response) => response.end("fine"));
+    server.on("connection", (socket) => sockets.push(socket));
+    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", () => resolve()));
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const startMs = performance.now();
+    const now = jest.spyOn(performance, "now");
+    const connections: number[] = [];
+    // The Service may need the pause before SIGTERM to forget the pod.
+    for (const seconds of [0, 1, functionGraceSeconds(0) - FUNCTION_PRE_STOP_SECONDS]) {
+      now.mockReturnValue(startMs + seconds * 1_000);
+      await call({ url, protocol: "Http" });
+      connections.push(sockets.length);
+    }
+    now.mockRestore();
+    server.closeAllConnections();
+    await new Promise((resolve) => server.close(resolve));
+    expect(connections).toEqual([1, 1, 2]);
+  });
+
+  it("keeps calls away from an unreachable function, and looks again", async () => {
     const breaker = { callsMin: 5, windowMs: 10_000, failedPercent: 50, openMs: 100 };
     pool = new FunctionPool(FUNCTION_POOL_LIMITS, breaker);
     const { port } = proxy.address() as AddressInfo;

@@ -3,6 +3,7 @@
 // call is ever cut for it. No retries: only the caller knows what is safe to repeat, and is told
 // whether the call may have left. Only a call that waits for a first pod is sent again here.
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
+import { HTTP_CONNECTION_SECONDS } from "#api/workload/function.ts";
 import { invocationWithNumber } from "#workloads/core/store/index.ts";
 
 import { ClientConnection, GrpcFailure, methodPath, status, UnaryAnswer } from "../grpc/index.ts";
@@ -109,7 +110,7 @@ export class FunctionPool {
   constructor(limits = FUNCTION_POOL_LIMITS, breakers = BREAKER_SETTINGS) {
     this.#limits = limits;
     this.#breakers = breakers;
-    this.#http = new HttpCalls(limits.ageMaxMs);
+    this.#http = new HttpCalls(Math.min(limits.ageMaxMs, HTTP_CONNECTION_SECONDS * 1_000));
     this.#sweeper = setInterval(() => this.#sweep(performance.now()), SWEEP_MS);
     this.#sweeper.unref();
   }
