@@ -22,7 +22,7 @@ export interface World {
   readonly gateway: GatewayClient;
   /** `host:port` of the gateways' node port, by node. */
   readonly gateways: ReadonlyMap<string, string>;
-  /** Deletes the file's packages and its namespace; does not wait for what is left to go. */
+  /** Deletes the file's packages, data and namespace; does not wait for what is left to go. */
   dispose(): Promise<void>;
 }
 
@@ -42,9 +42,20 @@ export async function openWorld(namespace: string, own?: Cluster): Promise<World
     gateways,
     dispose: async () => {
       await kube.run("delete", "opackages", "--all", "--timeout=120s");
+      await releaseRetainedDisks(kube);
       await kube.run("delete", "namespace", namespace, "--wait=false");
     },
   };
+}
+
+/** The nodes have few disks, and later test files need those that this one has retained. */
+async function releaseRetainedDisks(kube: Kube): Promise<void> {
+  for (const { metadata, spec = {} } of await kube.list("persistentvolumes")) {
+    const claim = spec["claimRef"] as { readonly namespace?: string } | undefined;
+    const isRetained = spec["persistentVolumeReclaimPolicy"] === "Retain";
+    if (claim?.namespace !== kube.namespace || !isRetained || spec["local"] === undefined) continue;
+    await kube.patch("pv", metadata.name, { spec: { persistentVolumeReclaimPolicy: "Delete" } });
+  }
 }
 
 /**
