@@ -19,7 +19,8 @@ it.each([
   { name: "is paused after every chunk", pauseEvery: 1 },
   { name: "is paused after every third chunk", pauseEvery: 3 },
 ])("payloads arrive whole while the socket $name", async ({ pauseEvery }) => {
-  const server = createServer().listen(0, "127.0.0.1");
+  // A paused stream then holds several chunks, which a direct read must not overtake.
+  const server = createServer({ highWaterMark: 1 << 18 }).listen(0, "127.0.0.1");
   await once(server, "listening");
   const client = connect((server.address() as AddressInfo).port, "127.0.0.1");
   const [socket] = await once(server, "connection");
