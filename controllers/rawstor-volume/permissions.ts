@@ -21,7 +21,7 @@ export const permissions: readonly {
     apiGroups: [""],
     resources: ["namespaces"],
     resourceNames: ["rawstor-csi"],
-    verbs: ["get"],
+    verbs: ["list", "watch"],
     scope: "Cluster",
     reason: "nodes that use volumes get their certificate once the driver is installed",
   },

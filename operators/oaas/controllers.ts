@@ -26,6 +26,7 @@ import {
   requireImageBeside,
   systemClock,
   versionOfImage,
+  whenAborted,
 } from "#controllers/runtime/index.ts";
 
 import { AddressBook } from "./addresses.ts";
@@ -95,9 +96,9 @@ function certificates({ manager, options, clusterUid, log }: Parts): Certificate
     leaderOnly: false,
     run: async (signal) => {
       const stop = view.onChange(() => keeper.changed());
-      await Promise.race([view.whenSynced(), aborted(signal)]);
+      await Promise.race([view.whenSynced(), whenAborted(signal)]);
       if (!signal.aborted) keeper.changed();
-      await aborted(signal);
+      await whenAborted(signal);
       stop();
     },
   });
@@ -144,11 +145,11 @@ function keepToLiving(manager: Manager, port: OperatorCollectionPort): void {
     name: "members",
     leaderOnly: false,
     run: async (signal) => {
-      await Promise.race([view.whenSynced(), aborted(signal)]);
+      await Promise.race([view.whenSynced(), whenAborted(signal)]);
       const retain = (): void => port.retain(view.reader.list(COLLECTION).map(keyOf));
       const stop = view.onChange(retain);
       retain();
-      await aborted(signal);
+      await whenAborted(signal);
       stop();
     },
   });
@@ -227,11 +228,4 @@ export async function start(parts: Parts): Promise<void> {
   await manager.run(signal);
   pool.close();
   log.info("stopped");
-}
-
-function aborted(signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return Promise.resolve();
-  return new Promise((resolve) => {
-    signal.addEventListener("abort", () => resolve(), { once: true });
-  });
 }

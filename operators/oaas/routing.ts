@@ -13,7 +13,7 @@ import { collectionIdentity } from "#controllers/odgm-collection/plan/san.ts";
 import type { MemberTarget } from "#controllers/odgm-collection/port.ts";
 import { COMPONENT, podSelector } from "#controllers/odgm-collection/render.ts";
 import type { CacheView, Client, Live, Manager } from "#controllers/runtime/index.ts";
-import { defineKind, KINDS, sleep, systemTimers } from "#controllers/runtime/index.ts";
+import { defineKind, KINDS, sleep, systemTimers, whenAborted } from "#controllers/runtime/index.ts";
 
 import type { AddressBook } from "./addresses.ts";
 import type { MemberClient } from "./grpc/member-client.ts";
@@ -70,7 +70,7 @@ export class Routing {
   /** Keeps the table until `signal` aborts. Runs on every replica. */
   async keep(signal: AbortSignal): Promise<void> {
     const { pool, addresses } = this.#options;
-    await Promise.race([this.#synced(), aborted(signal)]);
+    await Promise.race([this.#synced(), whenAborted(signal)]);
     if (signal.aborted) return;
     const text = this.#writtenMap()?.data?.[ROUTES_CONFIG_MAP.key];
     const seed = text === undefined ? undefined : parseRoutesJson(text);
@@ -81,14 +81,14 @@ export class Routing {
       pool.subscribe(() => this.#schedule()),
     ];
     this.#update();
-    await aborted(signal);
+    await whenAborted(signal);
     for (const stop of stops) stop();
     pool.close();
   }
 
   /** Writes the table whenever it changes until `signal` aborts. Runs on the leader. */
   async write(signal: AbortSignal, client: Client): Promise<void> {
-    await Promise.race([this.#written.whenSynced(), aborted(signal)]);
+    await Promise.race([this.#written.whenSynced(), whenAborted(signal)]);
     let wake: () => void = () => undefined;
     const stop = this.table.subscribe(() => wake());
     // Once, and not for each change: a listener of the signal stays as long as the operator runs.
@@ -201,11 +201,4 @@ function running(pod: Live<Pod>): boolean {
 
 function bracketed(ip: string): string {
   return ip.includes(":") ? `[${ip}]` : ip;
-}
-
-function aborted(signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return Promise.resolve();
-  return new Promise((resolve) => {
-    signal.addEventListener("abort", () => resolve(), { once: true });
-  });
 }

@@ -4,11 +4,10 @@ import type { Secret } from "kubernetes-types/core/v1.js";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { mdsTls } from "#api/workload/mds.ts";
-import type { SecretStore } from "#controllers/certificates/keeper.ts";
 import { KINDS, Manager } from "#controllers/runtime/index.ts";
 import { FakeApiServer, fakeWorld, memoryLogger } from "#controllers/runtime/testing/index.ts";
 
-import { addCertificates, ClientCopy } from "./certificates.ts";
+import { addCertificates } from "./certificates.ts";
 import type { OperatorOptions } from "./options.ts";
 
 it("makes a CA and certificates that name the other side", async () => {
@@ -41,29 +40,3 @@ it("makes a CA and certificates that name the other side", async () => {
     "rawstor-mds-client-tls": "spiffe://u/ns/rawstor-system/mds",
   });
 }, 60_000);
-
-it("copies the clients' certificate once, and again when it is renewed", async () => {
-  const written: string[] = [];
-  let renewAt = "2030-01-01T00:00:00Z";
-  let fails = true;
-  const store: SecretStore = {
-    get: (name) => {
-      const annotations = { "oaas.io/tls-renew-at": renewAt };
-      return { namespace: "rawstor-system", name, labels: {}, annotations, data: {} };
-    },
-    write: ({ namespace, name, annotations }) => {
-      if (fails) return Promise.reject(new Error("no namespace"));
-      written.push(`${namespace}/${name} ${annotations["oaas.io/tls-renew-at"] ?? ""}`);
-      return Promise.resolve();
-    },
-  };
-  const copy = new ClientCopy(store, () => Promise.resolve(true), memoryLogger());
-  await copy.bring();
-  fails = false;
-  await copy.bring();
-  await copy.bring();
-  renewAt = "2031-01-01T00:00:00Z";
-  await copy.bring();
-  const name = "rawstor-csi/rawstor-mds-client-tls";
-  expect(written).toEqual([`${name} 2030-01-01T00:00:00Z`, `${name} 2031-01-01T00:00:00Z`]);
-});

@@ -19,7 +19,7 @@ export const ownPermissions: readonly {
     apiGroups: [""],
     resources: ["secrets"],
     resourceNames: ["rawstor-ca", "rawstor-mds-client-tls", "rawstor-mds-tls"],
-    verbs: ["get", "patch"],
+    verbs: ["list", "patch", "watch"],
     reason: "the CA and the certificates of mds and its clients",
   },
   {

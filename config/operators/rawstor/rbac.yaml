@@ -20,7 +20,8 @@ rules:
     resourceNames:
       - rawstor-csi
     verbs:
-      - get
+      - list
+      - watch
   - apiGroups:
       - ""
     resources:
@@ -172,8 +173,9 @@ rules:
       - rawstor-mds-client-tls
       - rawstor-mds-tls
     verbs:
-      - get
+      - list
       - patch
+      - watch
   - apiGroups:
       - ""
     resources:

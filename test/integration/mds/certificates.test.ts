@@ -29,19 +29,43 @@ async function keysOf(name: string, namespace: string): Promise<readonly string[
   return Object.keys(secret?.data ?? {}).sort();
 }
 
-it("the operator makes them, and gives the driver its own", async () => {
-  const all = ["ca.crt", "peer-identity", "tls.crt", "tls.key"];
-  operator = await world.run("rawstor");
-  const own = async (): Promise<boolean> =>
-    (await keysOf(mdsTls.serverSecret, "rawstor-system")).length === all.length;
-  await waitUntil(own, { what: "the certificate of mds", deadlineMs: 60_000 });
-  expect(await keysOf(mdsTls.serverSecret, "rawstor-system")).toEqual(all);
+const KEYS = ["ca.crt", "peer-identity", "tls.crt", "tls.key"];
+const COPY = `/api/v1/namespaces/${mdsTls.clientNamespace}/secrets/${mdsTls.clientSecret}`;
+const refused = new Set<string>();
 
+async function untilComplete(name: string, namespace: string): Promise<void> {
+  const isComplete = async (): Promise<boolean> =>
+    (await keysOf(name, namespace)).length === KEYS.length;
+  await waitUntil(isComplete, { what: `Secret ${namespace}/${name}`, deadlineMs: 60_000 });
+  expect(await keysOf(name, namespace)).toEqual(KEYS);
+}
+
+/** Every request that was refused so far, once. */
+async function refusals(): Promise<readonly string[]> {
+  for (const { code, verbs, uri } of await world.recorded()) {
+    if (code === 401 || code === 403) refused.add(`${verbs.join()} ${uri.split("?")[0] ?? ""}`);
+  }
+  return [...refused];
+}
+
+it("the operator makes them", async () => {
+  operator = await world.run("rawstor");
+  await untilComplete(mdsTls.serverSecret, "rawstor-system");
+  await untilComplete(mdsTls.clientSecret, "rawstor-system");
+  expect(await refusals()).toEqual([]);
+});
+
+it("the operator replaces one that is deleted", async () => {
+  await world.cluster.kubectl(["delete", "secret", mdsTls.serverSecret, "-n", "rawstor-system"]);
+  await untilComplete(mdsTls.serverSecret, "rawstor-system");
+});
+
+it("the driver gets its own, although its Role is created after its namespace", async () => {
   const driver = join(repositoryRoot, "config", "csi");
+  await world.cluster.kubectl(["apply", "--server-side", "-f", join(driver, "namespace.yaml")]);
+  const wasTried = async (): Promise<boolean> => (await refusals()).length > 0;
+  await waitUntil(wasTried, { what: "a write without the Role", deadlineMs: 60_000 });
   await world.cluster.kubectl(["apply", "--server-side", "-k", driver]);
-  const copied = async (): Promise<boolean> =>
-    (await keysOf(mdsTls.clientSecret, mdsTls.clientNamespace)).length === all.length;
-  await waitUntil(copied, { what: "the certificate of the driver", deadlineMs: 60_000 });
-  const refused = (await world.recorded()).filter(({ code }) => code === 401 || code === 403);
-  expect(refused.map(({ verbs, uri }) => `${verbs.join()} ${uri}`)).toEqual([]);
+  await untilComplete(mdsTls.clientSecret, mdsTls.clientNamespace);
+  expect(await refusals()).toEqual([`patch ${COPY}`]);
 });
