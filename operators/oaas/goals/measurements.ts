@@ -6,6 +6,7 @@ import { errorMessage } from "#api/base/index.ts";
 import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 import { DEFAULT_ENVIRONMENT, effectiveEnforcement } from "#api/oaas/v1alpha1/index.ts";
 import { ENVIRONMENTS, RUNTIMES } from "#controllers/class-runtime/observe.ts";
+import { isEnforced } from "#controllers/class-runtime/plan/goals/class-goals.ts";
 import type { Measured } from "#controllers/class-runtime/plan/goals/figures.ts";
 import type { GoalsPort, MeasuredClass } from "#controllers/class-runtime/port.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
@@ -21,7 +22,7 @@ export interface MeasurementsOptions {
   readonly reader: Pick<Reader, "get" | "list">;
   /** The Prometheus of environments that name none. */
   readonly prometheusUrl: string | undefined;
-  /** Whether the cluster has a metrics API; asked with every round. */
+  /** Whether the cluster has a metrics API; asked at the start and while goals are enforced. */
   readonly findMetricsApi: (signal: AbortSignal) => Promise<boolean>;
   readonly nowMs: () => number;
   readonly log: Logger;
@@ -40,7 +41,8 @@ interface Answer {
 export class Measurements implements GoalsPort {
   readonly #options: MeasurementsOptions;
   readonly #answers = new Map<string, Answer>();
-  #hasMetricsApi = true;
+  /** Undefined until the API server has answered. */
+  #hasMetricsApi: boolean | undefined;
 
   constructor(options: MeasurementsOptions) {
     this.#options = options;
@@ -58,7 +60,7 @@ export class Measurements implements GoalsPort {
   }
 
   hasMetricsApi(): boolean {
-    return this.#hasMetricsApi;
+    return this.#hasMetricsApi ?? true;
   }
 
   start(wake: (key: ObjectKey) => void): () => void {
@@ -86,12 +88,17 @@ export class Measurements implements GoalsPort {
     for (const source of this.#answers.keys()) {
       if (!bySource.has(source)) this.#answers.delete(source);
     }
+    const enforced = this.#options.reader
+      .list(RUNTIMES)
+      .filter(({ spec }) => spec.functions?.some((fn) => isEnforced(spec, fn)) === true);
+    const before = this.#hasMetricsApi;
     await Promise.all([
-      this.#findMetricsApi(signal),
+      before === undefined || enforced.length > 0 ? this.#findMetricsApi(signal) : undefined,
       ...[...bySource.keys()].map((source) => this.#ask(source, signal)),
     ]);
     if (signal.aborted) return [];
-    return [...bySource.values()].flat().map(({ metadata }) => ({
+    const rescaled = before === this.#hasMetricsApi ? [] : enforced;
+    return [...new Set([...bySource.values(), rescaled].flat())].map(({ metadata }) => ({
       namespace: metadata.namespace ?? "",
       name: metadata.name,
     }));
