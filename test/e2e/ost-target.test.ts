@@ -5,6 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
+import { errorMessage } from "#api/base/index.ts";
 import { parseObjectId } from "#workloads/core/ost/index.ts";
 import { OstClient } from "#workloads/rawstor/index.ts";
 
@@ -73,7 +74,16 @@ async function apply(name: string, spec: Readonly<Record<string, unknown>>): Pro
 
 async function until(name: string, type: string, status: string, reason?: string) {
   const want = { type, status, ...(reason === undefined ? {} : { reason }) };
-  return await waitCondition(world.kube, { kind: "osttarget", name }, want, SECONDS_90);
+  try {
+    return await waitCondition(world.kube, { kind: "osttarget", name }, want, SECONDS_90);
+  } catch (cause: unknown) {
+    throw new Error(`${errorMessage(cause)}\n${await described(name)}`, { cause });
+  }
+}
+
+/** For a failure: the next test replaces the pod, and its events are lost. */
+async function described(name: string): Promise<string> {
+  return await rawstor.run("describe", "pods,pvc,pv", "-l", `rawstor.io/target=${name}`);
 }
 
 async function children(name: string): Promise<readonly string[]> {
@@ -151,11 +161,16 @@ describe("a blank disk", () => {
     const name = must(claim).metadata.name;
     await rawstor.run("delete", "persistentvolumeclaim", name, "--wait=false");
     await replacePod("one");
-    await eventually("another claim to be bound", SECONDS_90, async () => {
-      const next = await rawstor.get("persistentvolumeclaim", name);
-      const isBound = next?.status?.["phase"] === "Bound";
-      return isBound && next.metadata.uid !== claim?.metadata.uid ? true : undefined;
-    });
+    await eventually(
+      "another claim to be bound",
+      SECONDS_90,
+      async () => {
+        const next = await rawstor.get("persistentvolumeclaim", name);
+        const isBound = next?.status?.["phase"] === "Bound";
+        return isBound && next.metadata.uid !== claim?.metadata.uid ? true : undefined;
+      },
+      () => described("one"),
+    );
     expect(await readBack("one")).toEqual(Buffer.from(PATTERN));
   }, 240_000);
 
