@@ -104,6 +104,23 @@ spec:
                         pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                         maxLength: 32
                       maxProperties: 8
+                scrub:
+                  description: Periodic check of all blocks against their checksums.
+                  type: object
+                  properties:
+                    intervalSeconds:
+                      description: "Time from the end of one scrub to the start of the next; 0: never. Default 604800, a
+                        week."
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 31536000
+                    mebibytesPerSecond:
+                      description: MiB per second that a scrub reads. Default 32.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 100000
                 topology:
                   description: "Rack and zone. Default: from the node's labels."
                   type: object
@@ -263,6 +280,34 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+                damage:
+                  description: Objects with damaged blocks, oldest damage first.
+                  type: array
+                  items:
+                    description: The damaged blocks of one object.
+                    type: object
+                    properties:
+                      blocks:
+                        description: Number of damaged blocks of 4 KiB.
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                      id:
+                        description: Id of the object; for a copy of a volume, the id of the volume.
+                        type: string
+                        maxLength: 36
+                      since:
+                        description: Time at which the first of them was found.
+                        type: string
+                        format: date-time
+                        maxLength: 64
+                    required:
+                      - blocks
+                      - id
+                      - since
+                  maxItems: 32
+                  x-kubernetes-list-type: atomic
                 incarnation:
                   description: Identity of the disk, drawn when it was formatted.
                   type: string
@@ -298,6 +343,11 @@ spec:
                       - time
                   maxItems: 32
                   x-kubernetes-list-type: atomic
+                lastScrubTime:
+                  description: End of the last scrub of the whole disk.
+                  type: string
+                  format: date-time
+                  maxLength: 64
                 objects:
                   description: Objects on it.
                   type: integer
@@ -360,6 +410,10 @@ spec:
           type: string
           priority: 1
           jsonPath: .status.conditions[?(@.type=="DiskHealthy")].status
+        - name: Scrubbed
+          type: date
+          priority: 1
+          jsonPath: .status.lastScrubTime
         - name: Message
           type: string
           priority: 1

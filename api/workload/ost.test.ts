@@ -23,6 +23,8 @@ const full: OstConfig = {
   listLimit: 10,
   connectionsMax: 5,
   spinMicroseconds: 50,
+  scrubIntervalSeconds: 60,
+  scrubBytesPerSecond: 2 ** 20,
   logLevel: "debug",
 };
 
@@ -50,6 +52,8 @@ describe("ost settings", () => {
         listLimit: 1000,
         connectionsMax: 4096,
         spinMicroseconds: 0,
+        scrubIntervalSeconds: 604_800,
+        scrubBytesPerSecond: 32 * 2 ** 20,
         logLevel: "info",
       },
     });

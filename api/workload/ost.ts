@@ -124,6 +124,9 @@ export interface OstConfig {
   readonly connectionsMax: number;
   /** After an answer the event loop polls this long before it sleeps; 0 = sleep at once. */
   readonly spinMicroseconds: number;
+  /** From the end of one scrub to the start of the next; 0 = never. */
+  readonly scrubIntervalSeconds: number;
+  readonly scrubBytesPerSecond: number;
   readonly logLevel: OstLogLevel;
 }
 
@@ -244,6 +247,24 @@ export const ostOptions: readonly OstOption[] = [
     description: "poll this long after an answer before sleeping; less latency for more CPU",
     fallback: "0",
     range: [0, 1_000_000],
+  },
+  {
+    key: "scrubIntervalSeconds",
+    env: "OST_SCRUB_INTERVAL_SECONDS",
+    flag: "--scrub-interval-seconds",
+    kind: "count",
+    description: "time between two checks of all blocks; 0 = never",
+    fallback: "604800",
+    range: [0, 31_536_000],
+  },
+  {
+    key: "scrubBytesPerSecond",
+    env: "OST_SCRUB_RATE",
+    flag: "--scrub-rate",
+    kind: "bytes",
+    description: "bytes per second that a scrub reads",
+    fallback: String(32 * 2 ** 20),
+    range: [2 ** 20, 2 ** 40],
   },
   {
     key: "logLevel",
@@ -398,6 +419,21 @@ export interface OstStatus {
   readonly closedFor?: string;
   /** Newest first, at most 10. */
   readonly lastErrors: readonly OstDiskError[];
+  /** End of the last whole scrub, RFC 3339. */
+  readonly scrubbedAt?: string;
+  /** Oldest first, at most {@link OST_DAMAGE_LISTED_MAX}. Absent in programs without a scrub. */
+  readonly damage?: readonly OstDamage[];
+}
+
+/** Further objects are listed when these have been repaired. */
+export const OST_DAMAGE_LISTED_MAX = 32;
+
+/** An object with damaged blocks. */
+export interface OstDamage {
+  readonly id: string;
+  readonly blocks: number;
+  /** RFC 3339. */
+  readonly since: string;
 }
 
 /** Something that the disk did, as `/status` tells it. */

@@ -174,6 +174,16 @@ spec:
             summary: "the disk of storage target {{ $labels.pod }} is {{ $value | humanizePercentage }} full"
             description: "Volumes that grow on it will get ENOSPC."
             runbook_url: docs/runbooks/storage-full.md
+        - alert: RawstorTargetDamaged
+          expr: |
+            max by (namespace, pod) (rawstor_ost_damaged_blocks) > 0
+          for: 1h
+          labels:
+            severity: warning
+          annotations:
+            summary: "storage target {{ $labels.pod }} has {{ $value }} damaged blocks"
+            description: "They were not repaired from another copy."
+            runbook_url: docs/runbooks/damaged-blocks.md
         - alert: OaasCertificateExpires
           expr: |
             min by (namespace, pod, secret) (oaas_certificate_expiry_timestamp_seconds) - time() < 5 * 86400

@@ -8,6 +8,7 @@ export const served: readonly string[] = [
   "nodeName",
   "path",
   "resources",
+  "scrub",
   "topology",
   "volumeClaimTemplate",
   "weight",

@@ -269,6 +269,7 @@ function renderStatefulSet(context: Context): Rendered {
               target: plan.record.target,
               format,
               capacityBytes,
+              ...scrubSettings(spec),
             }),
           ),
           ports: [
@@ -314,6 +315,14 @@ function renderStatefulSet(context: Context): Rendered {
     whenDeleted: "Retain",
     template: build(plan.format, { [TEMPLATE_ANNOTATION]: template }),
   });
+}
+
+function scrubSettings({ scrub }: Observed["target"]["spec"]) {
+  const rate = scrub?.mebibytesPerSecond;
+  return {
+    scrubIntervalSeconds: scrub?.intervalSeconds,
+    scrubBytesPerSecond: rate === undefined ? undefined : rate * 2 ** 20,
+  };
 }
 
 function bytesOf(quantity: string | number): number | undefined {

@@ -111,6 +111,16 @@ describe("a target that serves", () => {
     expect(seenBy({ ...well, target: bare }).fields.topology).toEqual({ zone: "zone-of-node" });
   });
 
+  it("tells its damage and its last scrub, and serves on", () => {
+    const since = "2030-01-01T00:00:00Z";
+    const damage = [2, 3].map((blocks) => ({ id: `object-${blocks}`, blocks, since }));
+    const { fields, one } = seenBy(serving(saying({ damage, scrubbedAt: since })));
+    expect(fields).toMatchObject({ damage, lastScrubTime: since });
+    expect(one("DiskHealthy")?.message).toBe("serving; damaged blocks: 5, see status.damage");
+    expect(one("Ready")?.status).toBe("True");
+    expect(seenBy(serving(saying({ damage: [] }))).fields).not.toHaveProperty("damage");
+  });
+
   it("tells its last error and serves on", () => {
     const time = "2030-01-01T00:00:00Z";
     const lastErrors = [{ time, code: "Checksum" as const, message: "x".repeat(2000) }];

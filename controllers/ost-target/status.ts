@@ -45,8 +45,14 @@ function diskHealthy(observed: Observed, plan: TargetPlan): ConditionDraft {
     const message = last?.message ?? "a write could not be made durable";
     return { type, status: "False", reason: REASONS.DiskFailed, message };
   }
-  const message = last === undefined ? "no errors" : `serving; last error: ${last.message}`;
-  return { type, status: "True", reason: REASONS.Available, message };
+  return { type, status: "True", reason: REASONS.Available, message: errorsText(seen.status) };
+}
+
+/** Damage leaves the target in service: its other blocks may be the last copy of their data. */
+function errorsText({ lastErrors: [last], damage = [] }: OstStatus): string {
+  const blocks = damage.reduce((sum, object) => sum + object.blocks, 0);
+  if (blocks > 0) return `serving; damaged blocks: ${blocks}, see status.damage`;
+  return last === undefined ? "no errors" : `serving; last error: ${last.message}`;
 }
 
 function ready(observed: Observed, disk: ConditionDraft): ConditionDraft {
@@ -128,6 +134,8 @@ function fieldsOf(observed: Observed, { record }: TargetPlan): TargetFields {
       code,
       message: cutText(message, MESSAGE_MAX),
     })),
+    lastScrubTime: status?.scrubbedAt,
+    damage: status?.damage?.length === 0 ? undefined : status?.damage,
     topology: Object.keys(topology).length === 0 ? undefined : topology,
   });
 }

@@ -61,6 +61,7 @@ function placeOf(target: Live<OstTarget>, promised: ReadonlyMap<string, number>)
     target: metadata.name,
     address: status?.address,
     disk: status?.incarnation,
+    ...(status?.damage === undefined ? {} : { damage: status.damage }),
     labels: metadata.labels ?? {},
     host: spec.nodeName,
     rack: status?.topology?.rack,
@@ -124,6 +125,7 @@ export function targetMatters(target: Live<OstTarget>, before: Live<OstTarget>):
       status?.address,
       status?.incarnation,
       status?.topology,
+      status?.damage,
       ready,
     ]);
   };

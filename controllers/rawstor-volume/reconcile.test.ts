@@ -299,6 +299,21 @@ it("an unused volume is not redundant while one of its targets is down", async (
   expect(world.seen().status?.redundancy).toEqual({ whole: 0, degraded: 1, lost: 0 });
 });
 
+it("a volume is not redundant while a copy has damaged blocks", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  const report = async (id: string | undefined): Promise<void> => {
+    const status = { damage: [{ id, blocks: 3, since: "2030-01-01T00:00:00Z" }] };
+    world.server.userPatch(OST_TARGET, { namespace: "", name: "a" }, { status }, "status", "ost");
+    await world.clock.advance(5_000);
+  };
+  await report(world.map().metadata.name);
+  expect(world.seen().conditions).toContain("Redundant=False Degraded");
+  expect(world.message("Redundant")).toBe("damaged blocks: 3 on a");
+  await report("another volume");
+  expect(world.seen().conditions).toContain("Redundant=True Available");
+});
+
 it("a copy on a replaced disk does not count until it is filled again", async () => {
   await world.volumeOnTwo();
   await world.change({ kind: "made" });

@@ -88,7 +88,8 @@ function allocatedWord(map: ObservedMap | undefined, { trouble }: VolumePlan): W
   };
 }
 
-function redundantWord({ map, places }: Observed, shortage: string | undefined): Word {
+function redundantWord(observed: Observed, shortage: string | undefined): Word {
+  const { map, places } = observed;
   if (map === undefined || map.spec.epoch === 0) {
     return { status: "False", reason: REASONS.Pending, message: "it is not allocated yet" };
   }
@@ -98,7 +99,10 @@ function redundantWord({ map, places }: Observed, shortage: string | undefined):
   const count = served.length;
   const message = `${count} of ${spec.policy.copies} copies are current`;
   if (count >= spec.policy.copies) {
-    return { status: "True", reason: REASONS.Available, message };
+    const damage = damageText(observed, served);
+    return damage === ""
+      ? { status: "True", reason: REASONS.Available, message }
+      : { status: "False", reason: REASONS.Degraded, message: `damaged blocks: ${damage}` };
   }
   const isSyncing = copiesIn(spec, "Syncing").length > 0;
   const why = shortage ?? status?.work?.trouble ?? staleText(spec, served);
@@ -107,6 +111,17 @@ function redundantWord({ map, places }: Observed, shortage: string | undefined):
     reason: isSyncing ? REASONS.Resyncing : REASONS.Degraded,
     message: why === "" ? message : `${message}; ${why}`,
   };
+}
+
+function damageText({ volume, places }: Observed, served: readonly MapCopy[]): string {
+  const id = volumeIdOf(volume);
+  return served
+    .flatMap(({ target }) => {
+      const place = places.find((one) => one.target === target);
+      const found = place?.damage?.find((object) => object.id === id);
+      return found === undefined ? [] : [`${found.blocks} on ${target}`];
+    })
+    .join(", ");
 }
 
 const STALE_TEXTS = { Current: "is unavailable", Syncing: "is syncing", Out: "is out of date" };

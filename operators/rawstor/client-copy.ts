@@ -6,7 +6,7 @@ import type { SecretStore } from "#controllers/certificates/keeper.ts";
 import type { Timers } from "#controllers/runtime/index.ts";
 import { backoffMs, sleep, systemRng } from "#controllers/runtime/index.ts";
 
-/** The namespace is created before its Role, so the first write of an installation may be refused. */
+/** The namespace is created before its Role, so the first write may be refused. */
 const RETRY = { baseMs: 500, maxMs: 30_000 };
 
 /** What {@link ClientCopy} works with. */

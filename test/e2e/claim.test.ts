@@ -7,11 +7,12 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { BUSYBOX_IMAGE } from "#hack/cluster/engines/local/node-config.ts";
 import { deployStorage } from "#hack/doors/storage.ts";
 import { buildImages } from "#hack/images/index.ts";
+import { dataPosition } from "#workloads/ost/layout.ts";
 import { mayUseReservedResources } from "#workloads/platform/kernel/index.ts";
 
 import { killProcess } from "./support/faults.ts";
 import type { Kube } from "./support/kube.ts";
-import { condition, eventually } from "./support/kube.ts";
+import { condition, eventually, waitCondition } from "./support/kube.ts";
 import type { Runbook } from "./support/runbook.ts";
 import { openGuide } from "./support/runbook.ts";
 import type { TargetDisk } from "./support/targets.ts";
@@ -165,6 +166,17 @@ describe("a pod with a claim", () => {
     await writesOn("writer");
   }, 500_000);
 
+  it("has a damaged copy mended that it never reads", async () => {
+    const [disk] = DISKS as readonly [TargetDisk];
+    await world.kube.patch("osttarget", disk.name, { spec: { scrub: { intervalSeconds: 2 } } });
+    await eventually("a scrub", MINUTES_2, async () => {
+      return (await world.kube.get("osttarget", disk.name))?.status?.["lastScrubTime"];
+    });
+    await untilRedundant("True");
+    await rotsAndIsMended(disk);
+    await writesOn("writer");
+  }, 500_000);
+
   it("finds every acknowledged line on another node", async () => {
     const last = await acknowledged("writer");
     await world.kube.run("delete", "pod", "writer", "--timeout=60s");
@@ -178,6 +190,10 @@ describe("a pod with a claim", () => {
     expect(lines).toBeGreaterThan(last);
     await world.kube.run("delete", "pod", "reader", "--timeout=60s");
   }, 500_000);
+
+  it("has a damaged copy mended while no pod uses it", async () => {
+    await rotsAndIsMended(DISKS[0] as TargetDisk);
+  }, 400_000);
 
   it("is a RawstorVolume beside its claim, and grows with it while no pod uses it", async () => {
     const claimed = await world.kube.get("pvc", "writer");
@@ -232,6 +248,38 @@ describe("a pod with a claim", () => {
     expect((await world.kube.get("pvc", "huge"))?.spec?.["volumeName"]).toBeUndefined();
   }, 300_000);
 });
+
+/** The volume of the claim `writer`, once its condition Redundant has this status. */
+async function untilRedundant(status: string) {
+  const name = `pvc-${String((await world.kube.get("pvc", "writer"))?.metadata.uid)}`;
+  const want = { type: "Redundant", status };
+  return await waitCondition(world.kube, { kind: "rawstorvolume", name }, want, 180_000);
+}
+
+/** Changes the last bytes of the copy behind the target's back; the file system leaves them unused. */
+async function rotsAndIsMended({ name, nodeName, path }: TargetDisk): Promise<void> {
+  const id = String((await untilRedundant("True")).status?.["volumeId"]);
+  const onNode = async (script: string): Promise<string> => {
+    const { code, stdout, stderr } = await world.cluster.node(nodeName).exec(["sh", "-ec", script]);
+    if (code !== 0) throw new Error(stderr);
+    return stdout;
+  };
+  const [file, at] = [`${path}/objects/${id}`, dataPosition(64 * MIB - 3)];
+  const bytes = () => onNode(`dd if=${file} bs=1 skip=${at} count=3 status=none | od -An -tx1`);
+  const before = await bytes();
+  const since = new Date(Date.now() - 1_000).toISOString();
+  await onNode(`printf rot | dd of=${file} bs=1 seek=${at} conv=notrunc,fsync`);
+  await eventually("the bytes to be back", 180_000, async () =>
+    (await bytes()) === before ? true : undefined,
+  );
+  await eventually("the target to report the damage as mended", MINUTES_2, async () => {
+    const { status = {} } = (await world.kube.get("osttarget", name)) ?? {};
+    const [last] = (status["lastErrors"] ?? []) as readonly { time: string; message: string }[];
+    const isTold = last !== undefined && last.time >= since && last.message.includes(id);
+    return isTold && status["damage"] === undefined ? true : undefined;
+  });
+  await untilRedundant("True");
+}
 
 async function enlarge(name: string, storage: string): Promise<void> {
   await world.kube.patch("pvc", name, { spec: { resources: { requests: { storage } } } });

@@ -36,7 +36,10 @@ export interface MapStore {
   get(id: string): RawstorMap | undefined;
   list(): readonly RawstorMap[];
   targets(): readonly OstTarget[];
-  /** Called with the id of each map that came, changed or went, until the returned function is. */
+  /**
+   * Calls with the id of each map that came, changed or went, or for which a target reports damage,
+   * until the returned function is called.
+   */
   watch(listener: (id: string) => void): () => void;
   /**
    * Makes the change on the newest map; answers the map after it. Throws {@link MapRefusedError}.
@@ -76,6 +79,11 @@ export class KubeMaps implements MapStore {
       for (const listener of this.#listeners) listener(metadata?.name ?? "");
     };
     for (const verb of ["add", "update", "delete"] as const) this.#maps.on(verb, tell);
+    for (const verb of ["add", "update"] as const) {
+      this.#targets.on(verb, ({ status }) => {
+        for (const { id } of status?.damage ?? []) tell({ metadata: { name: id } });
+      });
+    }
   }
 
   /** Reads everything once. */

@@ -17,7 +17,7 @@ import { admitAccounts } from "./admission.ts";
 import type { FindNode } from "./lost-nodes.ts";
 import { LostNodes } from "./lost-nodes.ts";
 import { KubeMaps } from "./maps.ts";
-import { needsRepair, Repair } from "./repair.ts";
+import { Repair } from "./repair.ts";
 import { addMds } from "./services.ts";
 import { targetObjects } from "./target-objects.ts";
 import { Worker } from "./worker.ts";
@@ -60,8 +60,7 @@ export async function startMds(config: MdsConfig, log: Logger): Promise<RunningM
   const keyOf = (volumeId: string): Uint8Array => volumeKeyOf(key, volumeId);
   const maps = await KubeMaps.open(cluster, log);
   const repair = new Repair(maps, { keyOf, node, log });
-  const repairs = { needs: needsRepair, run: (id: string) => repair.run(id) };
-  const worker = new Worker(maps, targetObjects(keyOf), repairs, log);
+  const worker = new Worker(maps, targetObjects(keyOf), repair, log);
   worker.start();
   const lostNodes = new LostNodes(maps, findNodeIn(cluster), log);
   lostNodes.start();

@@ -1,5 +1,5 @@
-// Brings copies back, grows volumes and empties targets while no client has the volume open. It
-// opens the volume as a client does, in the background: a client that comes fences it off.
+// Brings copies back, mends damage, grows volumes and empties targets while no client has the
+// volume open. It opens it as a client does, in the background: a new client fences it off.
 import { randomUUID } from "node:crypto";
 
 import type { Logger } from "#api/base/index.ts";
@@ -20,7 +20,7 @@ const TIMEOUT_MS = 60_000;
 const BYTES_PER_SECOND = 50_000_000;
 
 /** Whether copies of the volume are not as they shall be. */
-export function needsRepair({ copies, policy, growToBytes, epoch }: RawstorMapSpec): boolean {
+function needsRepair({ copies, policy, growToBytes, epoch }: RawstorMapSpec): boolean {
   const current = copies.filter(({ state }) => state === "Current");
   // Without a current copy there is nothing to repair from.
   if (epoch === 0 || current.length === 0) return false;
@@ -36,6 +36,8 @@ export class Repair {
   readonly #keyOf: (volumeId: string) => Uint8Array;
   readonly #node: string;
   readonly #log: Logger;
+  /** By volume: the damage of its last repair. Blocks that no copy has are not tried again. */
+  readonly #tried = new Map<string, string>();
   isStopped = false;
 
   constructor(
@@ -52,10 +54,30 @@ export class Repair {
     this.#log = parts.log;
   }
 
+  /** Whether {@link run} has work to do. */
+  needs(spec: RawstorMapSpec, volumeId: string): boolean {
+    const damage = this.#damageOf(spec, volumeId);
+    if (damage === undefined) this.#tried.delete(volumeId);
+    return needsRepair(spec) || damage !== this.#tried.get(volumeId);
+  }
+
+  /** The reports of the current copies as text; undefined without damage or a second copy. */
+  #damageOf(spec: RawstorMapSpec | undefined, volumeId: string): string | undefined {
+    const current = spec?.copies.filter(({ state }) => state === "Current") ?? [];
+    const targets = this.#maps.targets();
+    const reports = current.map(({ target }) => {
+      const { status } = targets.find(({ metadata }) => metadata.name === target) ?? {};
+      return status?.damage?.find(({ id }) => id === volumeId);
+    });
+    const isMendable = current.length > 1 && reports.some((report) => report !== undefined);
+    return isMendable ? JSON.stringify(reports) : undefined;
+  }
+
   /** Repairs until the volume is whole, or a client wants it. */
   async run(volumeId: string): Promise<void> {
     const volume = parseObjectId(volumeId);
     if (volume === undefined) throw new RawstorError("RAWSTOR_REFUSED", `${volumeId} is no UUID`);
+    const damage = this.#damageOf(this.#maps.get(volumeId)?.spec, volumeId);
     const opened = await openRedundantVolume({
       maps: new LocalMaps(this.#maps, volumeId),
       connect: connectWith(() => this.#keyOf(volumeId)),
@@ -72,6 +94,7 @@ export class Repair {
     while (!opened.isFenced && !opened.isWhole && !this.isStopped) {
       await pause(systemTime, LOOK_MS);
     }
+    if (opened.isWhole && damage !== undefined) this.#tried.set(volumeId, damage);
     this.#log.info("repair ended", { volume: volumeId, isWhole: opened.isWhole });
     await opened.close();
   }

@@ -17,7 +17,7 @@ export interface TargetObjects {
 
 /** Brings copies of a volume without a client in order. */
 export interface Repairs {
-  needs(spec: RawstorMapSpec): boolean;
+  needs(spec: RawstorMapSpec, volumeId: string): boolean;
   run(volumeId: string): Promise<void>;
 }
 
@@ -84,7 +84,7 @@ export class Worker {
     const left = map.spec.copies.find((copy) => this.#mayForget(copy));
     if (left !== undefined) return () => this.#forget(nameOf(map), left);
     const isUsed = map.spec.lease !== undefined && map.spec.lease.background !== true;
-    if (isUsed || !this.#repairs.needs(map.spec)) {
+    if (isUsed || !this.#repairs.needs(map.spec, nameOf(map))) {
       this.#seen.delete(nameOf(map));
       return undefined;
     }

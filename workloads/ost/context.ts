@@ -5,6 +5,7 @@ import type { PlatformError } from "#api/base/index.ts";
 
 import type { BufferPool } from "./buffers.ts";
 import type { GroupKey, Intents } from "./intents.ts";
+import type { Damage } from "./scrub/damage.ts";
 
 /** Something with an open file that can do without it for a while. */
 export interface Closable {
@@ -19,6 +20,7 @@ export interface DiskContext {
   readonly sums: LRUCache<GroupKey, BigUint64Array>;
   /** For what is read; the session gives it back. */
   readonly buffers: BufferPool;
+  readonly damage: Damage;
   /** Monotonic. */
   nowMs(): number;
   /** Throws OST_FAILED once a sync has failed: what is on the disk is unknown since. */

@@ -10,6 +10,7 @@ import type { DiskState } from "./disk-state.ts";
 import type { GroupKey, Intents } from "./intents.ts";
 import { groupKey } from "./intents.ts";
 import type { OstMetrics } from "./metrics.ts";
+import { Damage } from "./scrub/damage.ts";
 import { observeSpace } from "./space.ts";
 
 /** Checksum pages in memory: 64 MiB, for 32 GiB of data. */
@@ -40,6 +41,7 @@ export class Housekeeping implements DiskContext {
   readonly intents: Intents;
   readonly sums = new LRUCache<GroupKey, BigUint64Array>({ max: SUMS_PAGES_MAX });
   readonly buffers: BufferPool;
+  readonly damage = new Damage();
   readonly #options: HousekeepingOptions;
   /** Groups that a failed sync of an earlier run may have torn. */
   readonly #doubted = new Set<GroupKey>();

@@ -5,6 +5,7 @@
 //   closed                for whose end no new objects are taken; absent while they are
 //   SUSPECT               why a sync failed; absent while the disk can be relied on
 //   failed-syncs          how many did so far; absent = 0
+//   scrub                 progress of the scrub and known damage, see scrub/record.ts; optional
 //   intents               slots of groups that may be torn after a crash, see intents.ts
 //   volumes/<uuid>        epoch and map of a volume, see volumes/records.ts; from version 2 on
 //   marks/<uuid>          whose object it is and its dirty regions, see volumes/owner.ts

@@ -12,6 +12,8 @@ export interface StoreGauges {
   readonly capacityBytes: number;
   readonly availableBytes: number;
   readonly announcedGroups: number;
+  readonly damagedBlocks: number;
+  readonly scrubbedAt?: string;
   readonly failed: boolean;
 }
 
@@ -117,6 +119,10 @@ export class OstMetrics {
     );
     gauge("available_bytes", "Free space of the file system", (g) => g.availableBytes);
     gauge("announced_groups", "2 MiB groups to check after a crash", (g) => g.announcedGroups);
+    gauge("damaged_blocks", "Blocks of 4 KiB that are known to be damaged", (g) => g.damagedBlocks);
+    gauge("scrub_completed_timestamp_seconds", "End of the last whole scrub; 0: never", (g) =>
+      g.scrubbedAt === undefined ? 0 : Date.parse(g.scrubbedAt) / 1000,
+    );
     gauge("failed", "1 after a failed sync: no writes until it is checked", (g) =>
       g.failed ? 1 : 0,
     );

@@ -200,9 +200,10 @@ export class ObjectBytes {
   /** Checksums first: if the disk has no room for their page, no data was touched. */
   #writeSegment(segment: Segment, data: Uint8Array, fresh: BigUint64Array): void {
     const sums = this.#sums(segment.group);
-    const { first } = cover(segment);
+    const { start, first, count } = cover(segment);
     this.#changeCount += 1;
     this.#writeSums(segment.group, first, fresh);
+    this.#disk.damage.changed(this.#object.id, start / BLOCK_BYTES, count);
     try {
       writeFullySync(this.#open(), data, dataPosition(segment.offset));
     } catch (cause: unknown) {
@@ -278,6 +279,7 @@ export class ObjectBytes {
     const sums = this.#sums(group);
     const offset = group * GROUP_BYTES + first * BLOCK_BYTES;
     this.#changeCount += 1;
+    this.#disk.damage.changed(this.#object.id, offset / BLOCK_BYTES, count);
     try {
       if (count === this.#groupBlocks(group)) {
         punchHole(this.#open(), sumsPosition(group), SUMS_BYTES + count * BLOCK_BYTES);
@@ -361,8 +363,11 @@ export class ObjectBytes {
     sums: BigUint64Array,
     at: { readonly group: number; readonly first: number },
   ): void {
-    const [wrong] = mismatches(blocks, sums, at.first);
+    const all = mismatches(blocks, sums, at.first);
+    const [wrong] = all;
     if (wrong === undefined) return;
+    const numbers = all.map((block) => at.group * GROUP_BLOCKS + block);
+    this.#disk.damage.add(this.#object.id, numbers);
     const offset = at.group * GROUP_BYTES + wrong * BLOCK_BYTES;
     const where = `object ${this.#object.id}: block at ${String(offset)}`;
     const message = `${where} does not match its checksum`;

@@ -202,6 +202,7 @@ export class ObjectTable {
       this.#objects.delete(object.handle);
       if (object.owned !== undefined) this.#ownedCount -= 1;
     }
+    this.#options.disk.damage.forget(id);
     await removeObjectFile(this.#options.folder, id);
     await this.#syncDirectory();
     await removeOwner(this.#options.marksFolder, id);

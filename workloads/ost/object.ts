@@ -128,6 +128,11 @@ export class StoredObject {
     return this.#hold(this.#checksums(offset, lengthBytes));
   }
 
+  /** Numbers of its blocks from `first` on that are known to be damaged, ascending. */
+  damagedBlocks(first: number): readonly number[] {
+    return this.#disk.damage.blocksOf(this.id, first);
+  }
+
   /** From now on `fill` keeps what is written. Ends a fill that was going on. */
   startFill(token: FillToken): void {
     this.#assertThere();

@@ -80,7 +80,11 @@ export async function startOst(config: OstConfig, logger: Logger): Promise<Runni
 
 function storeOptions(config: OstConfig) {
   const { capacityBytes, listLimit } = config;
-  return capacityBytes === undefined ? { listLimit } : { listLimit, capacityBytes };
+  const scrub = {
+    intervalSeconds: config.scrubIntervalSeconds,
+    bytesPerSecond: config.scrubBytesPerSecond,
+  };
+  return { listLimit, scrub, ...(capacityBytes === undefined ? {} : { capacityBytes }) };
 }
 
 function serverOptions(config: OstConfig) {

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { assertNever, errorMessage } from "#api/base/index.ts";
 import type { Logger } from "#api/base/index.ts";
 import type { OstStatus } from "#api/workload/ost.ts";
+import { OST_DAMAGE_LISTED_MAX } from "#api/workload/ost.ts";
 import type { ObjectId, StoreOperation, StoreOutcome } from "#workloads/core/ost/index.ts";
 import {
   encodeListPage,
@@ -25,6 +26,9 @@ import type { OstMetrics } from "./metrics.ts";
 import type { StoredObject } from "./object.ts";
 import { ObjectTable } from "./object-table.ts";
 import { Room } from "./room.ts";
+import { readScrubRecord } from "./scrub/record.ts";
+import type { ScrubSettings } from "./scrub/scrubber.ts";
+import { Scrubber } from "./scrub/scrubber.ts";
 import { observeSpace } from "./space.ts";
 import type { OpenDisk } from "./superblock.ts";
 import { INTENTS, MARKS, OBJECTS } from "./superblock.ts";
@@ -35,6 +39,7 @@ export interface StoreOptions {
   readonly disk: OpenDisk;
   readonly capacityBytes?: number;
   readonly listLimit: number;
+  readonly scrub: ScrubSettings;
   readonly buffers: BufferPool;
   readonly logger: Logger;
   readonly metrics: OstMetrics;
@@ -48,6 +53,7 @@ interface Parts {
   readonly table: ObjectTable;
   readonly room: Room;
   readonly volumes: Volumes;
+  readonly scrubber: Scrubber;
 }
 
 /** Opened with {@link OstStore.open}; `close` leaves nothing to do for the next start. */
@@ -85,7 +91,12 @@ export class OstStore {
     );
     const room = new Room({ folder, table, capacityBytes: options.capacityBytes });
     const volumes = await Volumes.load({ disk, table, room, allocationGate, state });
-    const parts = { intents, allocationGate, state, keeping, table, room, volumes };
+    const { dataDir } = disk;
+    const scrubber = new Scrubber(
+      { settings: options.scrub, dataDir, table, damage: keeping.damage, state, logger },
+      await readScrubRecord(dataDir, logger),
+    );
+    const parts = { intents, allocationGate, state, keeping, table, room, volumes, scrubber };
     const store = new OstStore(options, parts);
     metrics.watch(() => store.status().then((status) => store.#gauges(status)));
     return { store, left };
@@ -130,6 +141,7 @@ export class OstStore {
       logger.info("checked blocks that a crash may have torn", { groups: left.size, blocks });
     state.advance("Serving");
     keeping.start((handle) => table.findByHandle(handle));
+    this.#parts.scrubber.start();
   }
 
   /** Carries out an operation; known failures become negated errnos. Never rejects for those. */
@@ -143,7 +155,7 @@ export class OstStore {
   }
 
   async status(): Promise<OstStatus> {
-    const { state, table, allocationGate, room } = this.#parts;
+    const { state, table, allocationGate, room, keeping, scrubber } = this.#parts;
     const { formatVersion, cluster, target, incarnation } = this.#options.disk.superblock;
     return {
       cluster,
@@ -158,6 +170,8 @@ export class OstStore {
       objects: table.size,
       ...(allocationGate.closedFor === undefined ? {} : { closedFor: allocationGate.closedFor }),
       lastErrors: state.errors,
+      ...(scrubber.completedAt === undefined ? {} : { scrubbedAt: scrubber.completedAt }),
+      damage: keeping.damage.summary.slice(0, OST_DAMAGE_LISTED_MAX),
     };
   }
 
@@ -173,7 +187,8 @@ export class OstStore {
 
   /** Makes everything durable and marks all groups clean. Nothing may be executing any more. */
   async close(): Promise<void> {
-    const { state, table, allocationGate, intents, keeping } = this.#parts;
+    const { state, table, allocationGate, intents, keeping, scrubber } = this.#parts;
+    await scrubber.stop();
     await keeping.stop();
     await allocationGate.settled();
     if (state.state === "Serving") {
@@ -289,6 +304,7 @@ export class OstStore {
     return {
       ...status,
       announcedGroups: this.#parts.intents.size,
+      damagedBlocks: this.#parts.keeping.damage.count,
       failed: status.state === "Failed",
     };
   }

@@ -230,6 +230,12 @@ class RemoteTargetObject implements TargetObject {
     return new BigUint64Array(new Uint8Array(payload).buffer);
   }
 
+  async damagedBlocks(first: number): Promise<readonly number[]> {
+    const payload = encodeBody({ id: this.id });
+    const response = await this.#ask({ command: "open", offset: first, payload });
+    return answerOf<{ readonly damaged?: readonly number[] }>(response).damaged ?? [];
+  }
+
   async dirtyRegions(): Promise<readonly number[]> {
     return decodeRegions((await this.#ask({ command: "dirty" })).payload);
   }

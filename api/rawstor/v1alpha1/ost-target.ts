@@ -34,6 +34,7 @@ import type {
  *   {name: "Address", type: "string", jsonPath: ".status.address", priority: 1},
  *   {name: "Objects", type: "integer", jsonPath: ".status.objects", priority: 1},
  *   {name: "Disk", condition: "DiskHealthy", priority: 1},
+ *   {name: "Scrubbed", type: "date", jsonPath: ".status.lastScrubTime", priority: 1},
  *   {name: "Message", condition: "Ready", field: "message", priority: 1},
  *   {name: "Age", type: "date", jsonPath: ".metadata.creationTimestamp"}
  * ]
@@ -107,6 +108,8 @@ export interface OstTargetSpec {
   readonly topology?: TargetTopology;
   /** Cordon: nothing new is put here. Drain: everything is moved away. Default None. */
   readonly maintenance?: Maintenance;
+  /** Periodic check of all blocks against their checksums. */
+  readonly scrub?: TargetScrub;
   /** CPU and memory of its pod. Default: the operator's. */
   readonly resources?: ResourceRequirements;
   /**
@@ -120,6 +123,23 @@ export interface OstTargetSpec {
 
 /** Handling of the data on a target. */
 export type Maintenance = "None" | "Cordon" | "Drain";
+
+/** How often and how fast a disk is scrubbed. */
+export interface TargetScrub {
+  /**
+   * Time from the end of one scrub to the start of the next; 0: never. Default 604800, a week.
+   *
+   * @maximum 31536000
+   */
+  readonly intervalSeconds?: Int32;
+  /**
+   * MiB per second that a scrub reads. Default 32.
+   *
+   * @minimum 1
+   * @maximum 100000
+   */
+  readonly mebibytesPerSecond?: Int32;
+}
 
 /** A claim for a target's disk. */
 export interface TargetClaim {
@@ -167,8 +187,31 @@ export interface OstTargetStatus extends StatusBase {
    * @x-kubernetes-list-type atomic
    */
   readonly lastErrors?: readonly DiskError[];
+  /** End of the last scrub of the whole disk. */
+  readonly lastScrubTime?: Time;
+  /**
+   * Objects with damaged blocks, oldest damage first.
+   *
+   * @maxItems 32
+   * @x-kubernetes-list-type atomic
+   */
+  readonly damage?: readonly ObjectDamage[];
   /** Rack and zone in effect. */
   readonly topology?: TargetTopology;
+}
+
+/** The damaged blocks of one object. */
+export interface ObjectDamage {
+  /**
+   * Id of the object; for a copy of a volume, the id of the volume.
+   *
+   * @maxLength 36
+   */
+  readonly id: string;
+  /** Number of damaged blocks of 4 KiB. */
+  readonly blocks: Int32;
+  /** Time at which the first of them was found. */
+  readonly since: Time;
 }
 
 /** Size and use of a disk. */

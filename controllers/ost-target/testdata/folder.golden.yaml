@@ -155,7 +155,7 @@ object:
           app.kubernetes.io/part-of: oaas-operator
           rawstor.io/target: disk-a
         annotations:
-          rawstor.io/template: dc3b5e84f837d378
+          rawstor.io/template: 9c22b84fd36345e5
       spec:
         affinity:
           nodeAffinity:
@@ -182,6 +182,10 @@ object:
                 value: /key/key
               - name: OST_LISTEN
                 value: "[::]:7777"
+              - name: OST_SCRUB_INTERVAL_SECONDS
+                value: "0"
+              - name: OST_SCRUB_RATE
+                value: "8388608"
               - name: OST_TARGET
                 value: 11111111-1111-4111-8111-111111111111
             ports:

@@ -11,6 +11,9 @@ spec:
   topology:
     rack: r1
     zone: z1
+  scrub:
+    intervalSeconds: 0
+    mebibytesPerSecond: 8
   resources:
     requests:
       cpu: 0.25

@@ -4,7 +4,7 @@
 // nothing but its own. Pure.
 // Source: Highest Random Weight, weighted by -w/ln(u) (Schindelhauer and Schomaker, 2005).
 import { sha256, type LabelSelector } from "#api/meta/index.ts";
-import type { FailureDomain } from "#api/rawstor/v1alpha1/index.ts";
+import type { FailureDomain, ObjectDamage } from "#api/rawstor/v1alpha1/index.ts";
 import { utf8Encode } from "#api/base/index.ts";
 
 /** A target as a place for data. */
@@ -14,6 +14,8 @@ export interface Place {
   readonly address: string | undefined;
   /** Incarnation of its disk; undefined until the disk is formatted. */
   readonly disk?: string | undefined;
+  /** Objects with damaged blocks. */
+  readonly damage?: readonly ObjectDamage[];
   readonly labels: Readonly<Record<string, string>>;
   readonly host: string;
   readonly rack: string | undefined;

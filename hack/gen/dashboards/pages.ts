@@ -142,10 +142,11 @@ const targetPage: Dashboard = {
     },
     {
       title: "Damage",
-      about: "Reads of blocks that do not match their checksum; 1 for a disk that failed a sync.",
+      about: "Damaged blocks and reads of them; 1 for a disk that failed a sync.",
       unit: "short",
       queries: [
         [`increase(rawstor_ost_damaged_reads_total{${OF_TARGET}}[1h])`, "{{pod}} reads in 1 h"],
+        [`rawstor_ost_damaged_blocks{${OF_TARGET}}`, "{{pod}} blocks"],
         [`rawstor_ost_failed{${OF_TARGET}}`, "{{pod}} failed"],
       ],
     },

@@ -17,6 +17,14 @@ const inDoubt = inSimulation(
 /** All of them. */
 export const CLIENT_MUTANTS: readonly Mutant[] = [
   {
+    id: "damage-stays",
+    breaks: "a block that no copy has keeps all later blocks from being mended",
+    file: `${CLIENT}/mending.ts`,
+    find: 'cause.failure === "damaged") return true;',
+    replace: 'cause.failure === "damaged") return false;',
+    killers: [inSimulation("mends damage that no read meets, also behind blocks that no copy has")],
+  },
+  {
     id: "lossy-copy-is-spare",
     breaks: "the copy with the last writes is left out because one without them answers",
     file: `${CLIENT}/membership.ts`,

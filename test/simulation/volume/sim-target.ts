@@ -291,6 +291,14 @@ class SimObject implements TargetObject {
     return this.#connection.ask(({ disk }) => disk.checksums(offset, lengthBytes));
   }
 
+  /** As after a scrub, two at a time. */
+  damagedBlocks(first: number): Promise<readonly number[]> {
+    return this.#connection.ask(({ disk }) => {
+      const blocks = [...disk.damaged].filter((block) => block >= first);
+      return blocks.sort((a, b) => a - b).slice(0, 2);
+    });
+  }
+
   dirtyRegions(): Promise<readonly number[]> {
     return this.#connection.ask(({ disk }) => [...disk.marks].sort((a, b) => a - b));
   }

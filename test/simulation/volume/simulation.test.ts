@@ -163,6 +163,30 @@ it("goes on without a copy only when no client can read it any more", async () =
   await expect(read).rejects.toThrow();
 });
 
+it("mends damage that no read meets, also behind blocks that no copy has", async () => {
+  const world = worldWithCopies(2);
+  const { time, maps, targets } = world;
+  const [left, right] = targets.map(({ disk }) => disk);
+  const volume = await opened(world);
+  for (let block = 0; block < 6; block += 1) {
+    await soon(world, volume.write(4096 * block, page(block + 1)));
+  }
+  const { epoch } = maps.spec;
+  for (const block of [0, 1, 2, 4]) left?.damaged.add(block);
+  for (const block of [0, 1, 3, 5]) right?.damaged.add(block);
+  await time.run(time.nowMs + 70_000);
+  expect([left, right].map((disk) => [...(disk?.damaged ?? [])])).toEqual([
+    [0, 1],
+    [0, 1],
+  ]);
+  for (const block of [2, 3, 4, 5]) {
+    for (const disk of [left, right])
+      expect(disk?.read(4096 * block, 4096)).toEqual(page(block + 1));
+  }
+  // No copy was left out for it.
+  expect(maps.spec.epoch).toBe(epoch);
+});
+
 const page = (value: number): Uint8Array => new Uint8Array(4096).fill(value);
 
 /** Lets time pass until it is over. */

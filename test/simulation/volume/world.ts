@@ -141,7 +141,7 @@ export class VolumeWorld {
     return late.map(({ beganAtMs }) => `hang: a request of ${beganAtMs} ms has no answer`);
   }
 
-  /** After the last fault: the copies are all there, and equal. */
+  /** After the last fault: the copies are all there and equal, and no damage is left to mend. */
   wholeness(): readonly string[] {
     const { copies, policy } = this.maps.spec;
     const current = copies.filter(({ state }) => state === "Current");
@@ -151,9 +151,13 @@ export class VolumeWorld {
     }
     const disks = current.flatMap(({ target }) => {
       const found = this.targets.find((one) => one.name === target);
-      return found === undefined ? [] : [found.disk.checksums(0, SIZE_BYTES)];
+      return found === undefined ? [] : [found.disk];
     });
-    const [first, ...others] = disks;
+    const mendable = disks
+      .flatMap(({ damaged }) => [...damaged])
+      .filter((block) => disks.some(({ damaged }) => !damaged.has(block)));
+    if (mendable.length > 0) return [`damage: block ${mendable.join()} is not mended`];
+    const [first, ...others] = disks.map((disk) => disk.checksums(0, SIZE_BYTES));
     const differing = others.flatMap((sums) =>
       [...sums.keys()].filter((block) => sums[block] !== first?.[block]),
     );

@@ -30,6 +30,7 @@ type Answered = Answer | Promise<Answer>;
 
 /** Commands that need no epoch. */
 const withoutEpoch = new Set<VolumeCommand>(["install", "record", "space", "release"]);
+const DAMAGED_LISTED_MAX = 256;
 const done: Answer = { result: 0 };
 
 /** Throws OstError, FencedError or FilesError, or rejects with them. */
@@ -88,11 +89,9 @@ function serveObject(volumes: Volumes, client: VolumeClient, request: VolumeRequ
       return volumes.resize(volume, id, sizeBytes).then(() => done);
     }
     case "open": {
-      const { handle, sizeBytes } = volumes.find(
-        volume,
-        valid(parseObjectBody(request.payload)).id,
-      );
-      return { ...json({ sizeBytes }), result: handle };
+      const object = volumes.find(volume, valid(parseObjectBody(request.payload)).id);
+      const damaged = object.damagedBlocks(request.offset).slice(0, DAMAGED_LISTED_MAX);
+      return { ...json({ sizeBytes: object.sizeBytes, damaged }), result: object.handle };
     }
     default:
       return serveBytes(volumes.byHandle(volume, request.object), request);

@@ -56,7 +56,8 @@ export async function equalize(links: readonly CopyLink[], range: Piece): Promis
   }
 }
 
-async function readAny(
+/** The range from the first copy that has it without damage. Throws {@link CopyError}. */
+export async function readAny(
   links: readonly CopyLink[],
   { offset, lengthBytes }: Piece,
 ): Promise<{ readonly from: CopyLink; readonly data: Uint8Array }> {

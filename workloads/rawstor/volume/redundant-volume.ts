@@ -2,7 +2,7 @@
 // it talks to, the map, and upkeep, put together as a block device.
 import type { MapRefusal } from "#api/workload/volume-map.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
-import { CHECKSUM_BLOCK_BYTES, REGION_BYTES } from "#workloads/core/ost/index.ts";
+import { REGION_BYTES } from "#workloads/core/ost/index.ts";
 import type { VolumeState } from "#workloads/core/volume/index.ts";
 import { startVolume } from "#workloads/core/volume/index.ts";
 
@@ -12,6 +12,7 @@ import { RawstorError } from "../errors.ts";
 import { CopyError } from "./copy-link.ts";
 import type { MembershipOptions } from "./membership.ts";
 import { Membership } from "./membership.ts";
+import { Mending } from "./mending.ts";
 import type { VolumeView } from "./ports.ts";
 import { pause } from "./ports.ts";
 import { takeOver } from "./takeover.ts";
@@ -85,6 +86,7 @@ export class RedundantVolume implements BlockDevice {
   readonly #io: VolumeIo;
   readonly #state: VolumeState;
   readonly #upkeep: Upkeep;
+  readonly #mending: Mending;
   readonly #written = new Map<number, number>();
   readonly #running = new Set<Promise<unknown>>();
   readonly #stops: (() => void)[] = [];
@@ -105,7 +107,14 @@ export class RedundantVolume implements BlockDevice {
       time,
       timeoutMs: options.timeoutMs,
       onLeaveOut: ({ target }) => void this.#leaveOut(target),
-      onDamaged: (targets, offset, lengthBytes) => void this.#mend(targets, offset, lengthBytes),
+      onDamaged: (targets, offset, lengthBytes) =>
+        void this.#mending.mend(targets, offset, lengthBytes),
+    });
+    this.#mending = new Mending({
+      membership,
+      io: this.#io,
+      onWritten: ({ offset, lengthBytes }) => this.#mark(offset, lengthBytes),
+      onFailed: this.#onFailed,
     });
     this.#upkeep = new Upkeep({
       membership,
@@ -129,9 +138,9 @@ export class RedundantVolume implements BlockDevice {
     return this.#state.isFenced;
   }
 
-  /** Whether all copies are current, and as large as they shall be. */
+  /** Whether all copies are current, as large as they shall be, and mended where possible. */
   get isWhole(): boolean {
-    return this.#upkeep.isDone;
+    return this.#upkeep.isDone && this.#mending.isDone;
   }
 
   async read(offset: number, lengthBytes: number): Promise<Uint8Array> {
@@ -311,33 +320,6 @@ export class RedundantVolume implements BlockDevice {
     return true;
   }
 
-  /** Writes damaged blocks again from a copy that has them. */
-  async #mend(targets: readonly string[], offset: number, lengthBytes: number): Promise<void> {
-    const from = Math.floor(offset / CHECKSUM_BLOCK_BYTES) * CHECKSUM_BLOCK_BYTES;
-    const end = Math.ceil((offset + lengthBytes) / CHECKSUM_BLOCK_BYTES) * CHECKSUM_BLOCK_BYTES;
-    const size = Math.min(this.sizeBytes, end) - from;
-    let release = (): void => undefined;
-    try {
-      release = await this.#io.lock(from, size);
-      const { members, links } = this.#membership;
-      const well = members.members.find(
-        (one) => one.state === "Current" && !targets.includes(one.target),
-      );
-      const data = await links.get(well?.target ?? "")?.read(from, size);
-      if (data === undefined) return;
-      for (const target of targets) {
-        await links.get(target)?.change((object) => object.write(from, data));
-      }
-      this.#mark(from, size);
-    } catch (cause: unknown) {
-      // What could not be locked in time is found by the next read.
-      if (cause instanceof CopyError) this.#onFailed(cause.target, cause);
-      else if (!(cause instanceof RawstorError)) throw cause;
-    } finally {
-      release();
-    }
-  }
-
   /** Learns what others have changed in the map. */
   async #refresh(): Promise<void> {
     this.#isMapNews = false;
@@ -368,6 +350,7 @@ export class RedundantVolume implements BlockDevice {
       if (this.#isMapNews) await this.#refresh();
       this.#followMoves();
       if (!this.isFenced && (await this.#upkeep.step())) continue;
+      if (!this.isFenced && (await this.#mending.step())) continue;
       await pause(this.#options.time, UPKEEP_MS);
     }
   }

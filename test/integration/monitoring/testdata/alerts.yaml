@@ -98,6 +98,10 @@ tests:
         values: 5x100
       - series: rawstor_ost_capacity_bytes{namespace="rawstor-system",pod="o"}
         values: 100x100
+      - series: rawstor_ost_damaged_blocks{namespace="rawstor-system",pod="o"}
+        values: 3x100
+      - series: rawstor_ost_damaged_blocks{namespace="rawstor-system",pod="mended"}
+        values: 0x80 3x5 0x15
       - series: odgm_replica_lag_entries{namespace="shop",collection="shop.Cart",partition="0"}
         values: 20000x100
       - series: odgm_replica_lag_seconds{namespace="shop",collection="shop.Log",partition="0"}
@@ -121,6 +125,8 @@ tests:
           - labels: '{alertname="OaasStorageFillsUp"}'
             value: 1
           - labels: '{alertname="OaasStorageFull"}'
+            value: 1
+          - labels: '{alertname="RawstorTargetDamaged"}'
             value: 1
           - labels: '{alertname="RawstorTargetFillsUp"}'
             value: 1

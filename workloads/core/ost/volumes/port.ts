@@ -96,6 +96,8 @@ export interface TargetObject {
   flush(): Promise<void>;
   /** XXH3 of each block of the range, whose borders are multiples of 4 KiB. */
   checksums(offset: number, lengthBytes: number): Promise<BigUint64Array>;
+  /** Numbers of the next few blocks from `first` on that are known to be damaged, ascending. */
+  damagedBlocks(first: number): Promise<readonly number[]>;
   /** Numbers of the regions that are marked, ascending. */
   dirtyRegions(): Promise<readonly number[]>;
   /** Unmarks regions: all copies are equal there. */

@@ -1,0 +1,49 @@
+// The file `scrub`: how far the scrub has come, and the damage that is known. A restart continues
+// from it. Without the file the scrub starts again and finds the same damage.
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+
+import type { Logger } from "#api/base/index.ts";
+import { errorMessage } from "#api/base/index.ts";
+import type { ObjectId } from "#workloads/core/ost/index.ts";
+import { isNoSuchFile, replaceFile } from "#workloads/platform/files/index.ts";
+
+import { decodeSealed, encodeSealed } from "../volumes/sealed.ts";
+import type { DamagedObject } from "./damage.ts";
+
+const FILE = "scrub";
+
+/** The next group to read. Objects are scrubbed in the order of their ids. */
+export interface ScrubPosition {
+  readonly id: ObjectId;
+  readonly group: number;
+}
+
+/** Content of the file. */
+export interface ScrubRecord {
+  /** End of the last whole scrub, RFC 3339. */
+  readonly completedAt?: string | undefined;
+  /** Present while a scrub is under way. */
+  readonly next?: ScrubPosition | undefined;
+  readonly damaged: readonly DamagedObject[];
+}
+
+/** An empty record if the file is missing or unreadable. */
+export async function readScrubRecord(dataDir: string, logger: Logger): Promise<ScrubRecord> {
+  let error = "it does not match its checksum";
+  try {
+    const fields = decodeSealed(await readFile(join(dataDir, FILE)));
+    // The checksum shows that these are the fields of `writeScrubRecord`.
+    if (fields !== undefined) return fields as unknown as ScrubRecord;
+  } catch (cause: unknown) {
+    if (isNoSuchFile(cause)) return { damaged: [] };
+    error = errorMessage(cause);
+  }
+  logger.warn("the file scrub is unreadable; the scrub starts again", { error });
+  return { damaged: [] };
+}
+
+/** Durable when it returns. Throws FilesError. */
+export function writeScrubRecord(dataDir: string, record: ScrubRecord): Promise<void> {
+  return replaceFile(join(dataDir, FILE), encodeSealed({ ...record }));
+}
