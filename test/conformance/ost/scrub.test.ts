@@ -79,16 +79,19 @@ it("finds damage in data, in a hole and in a short last block, until they are wr
 });
 
 it("finds nothing while the object is written", async () => {
-  const ost = await start(await diskWith(4 * MIB, []), 1);
-  const peer = await peerOf(ost);
+  const ost = await start(await diskWith(8 * MIB, []), 1);
   const rng = seededRng(1);
   const scrubs = new Set<string | undefined>();
-  const write = () =>
-    peer.write(Math.floor(rng.next() * 3 * MIB), Buffer.alloc(70_000, rng.next() * 256));
-  while (scrubs.size < 5) {
-    await Promise.all(Array.from({ length: 64 }, write));
-    scrubs.add((await statusOf(ost)).scrubbedAt);
-  }
+  // Several writers without a pause, so that writes meet the scrub's reads.
+  const writer = async (): Promise<void> => {
+    const peer = await peerOf(ost);
+    while (scrubs.size < 7) {
+      const data = Buffer.alloc(MIB / 4, rng.next() * 256);
+      await peer.write(Math.floor(rng.next() * 7 * MIB), data);
+    }
+  };
+  const counted = until(ost, ({ scrubbedAt }) => scrubs.add(scrubbedAt).size >= 7);
+  await Promise.all([counted, ...Array.from({ length: 8 }, writer)]);
   expect(await statusOf(ost)).toMatchObject({ damage: [], lastErrors: [] });
 });
 
