@@ -12,6 +12,9 @@ spec:
     rack: r1
     zone: eu-north-1a
   maintenance: Cordon
+  scrub:
+    intervalSeconds: 1209600
+    mebibytesPerSecond: 16
   resources:
     requests:
       cpu: 200m
