@@ -216,7 +216,7 @@ describe("a process that does not get to run", () => {
   it("does not take it for a connection that is not made", async () => {
     const answer = ask(20_000);
     await delay(0);
-    stall(1_100);
+    stall(3_100);
     expect(await answer).toEqual([Buffer.from("ping")]);
   });
 

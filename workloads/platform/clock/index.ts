@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import type { Clock, Rng } from "#api/base/index.ts";
 
 export { Deadlines, systemDeadlines, Timed } from "./deadlines.ts";
+export { afterRunningFor, Pulse } from "./pulse.ts";
 
 /** Wall clock of the machine and its monotonic clock. */
 export const systemClock: Clock = {

@@ -6,6 +6,7 @@ import type { Duplex } from "node:stream";
 import { EXCLUSIVE_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/demand/index.ts";
 import { HpackEncoder } from "#workloads/core/http2/index.ts";
 
+import { afterRunningFor } from "../clock/index.ts";
 import type { DialTarget } from "../http2/index.ts";
 import { dial, Http2Transport } from "../http2/index.ts";
 import type { AnswerListener, CallHost } from "./client-call.ts";
@@ -137,14 +138,13 @@ export class ClientConnection implements CallHost {
 
   #connect(target: DialTarget, connectMs: number): Duplex {
     const socket = dial(target);
-    const late = setTimeout(() => {
+    const late = afterRunningFor(connectMs, () => {
       this.#isLate = true;
       socket.destroy(new Error("no connection in time"));
-    }, connectMs);
-    late.unref();
+    });
     const connected = target.tls === undefined ? "connect" : "secureConnect";
     socket.once(connected, () => (this.#isConnected = true));
-    for (const event of [connected, "close"]) socket.once(event, () => clearTimeout(late));
+    for (const event of [connected, "close"]) socket.once(event, () => late.stop());
     return socket.unref();
   }
 

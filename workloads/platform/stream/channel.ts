@@ -3,6 +3,7 @@
 import { ropeBytes } from "#api/base/index.ts";
 import { encodeFields } from "#workloads/core/http2/index.ts";
 
+import { afterRunningFor } from "../clock/index.ts";
 import { ClientCall, frameMessage } from "../grpc/index.ts";
 import type { DialTarget } from "../http2/index.ts";
 import { dial, Http2Transport } from "../http2/index.ts";
@@ -119,7 +120,7 @@ export class Channel {
       role: "client",
       isBatched: true,
       onSettings: () => {
-        clearTimeout(late);
+        late.stop();
         if (this.#state !== "connecting") return;
         this.#state = "ready";
         this.#listener.ready();
@@ -128,19 +129,13 @@ export class Channel {
         if (this.#state === "ready") this.#listener.heard();
       },
       onClose: (problem) => {
-        clearTimeout(late);
+        late.stop();
         this.#end(problem ?? "the connection was closed");
       },
     });
-    // What has arrived by then is read first: this process may not have run.
-    const late = setTimeout(
-      () =>
-        setImmediate(() => {
-          if (this.#state === "connecting") transport.destroy("no connection in time");
-        }),
-      connectMs,
-    );
-    late.unref();
+    const late = afterRunningFor(connectMs, () => {
+      if (this.#state === "connecting") transport.destroy("no connection in time");
+    });
     this.#transport = transport;
   }
 

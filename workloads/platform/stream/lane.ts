@@ -6,6 +6,7 @@ import type { Logger, Rope } from "#api/base/index.ts";
 import { assertNever, errorMessage, joined, ropeBytes } from "#api/base/index.ts";
 import { DataStream, Link, Method } from "#api/gen/oaas-stream_pb.ts";
 
+import { Pulse } from "../clock/index.ts";
 import { methodPath, status } from "../grpc/index.ts";
 import type { OnReply, StreamCall, StreamClientOptions } from "./call.ts";
 import { Channel } from "./channel.ts";
@@ -14,7 +15,6 @@ import { callBytes, decodeReplies, encodeCalls, failedReply } from "./codec.ts";
 import type { FrameSink } from "./outbox.ts";
 import { Outbox } from "./outbox.ts";
 import { Assemblies, PIECE_BYTES_MAX, piecesOf, WHOLE_BYTES_MAX } from "./pieces.ts";
-import { Pulse } from "./pulse.ts";
 
 /** Bytes that may wait to be sent, unless told otherwise. */
 const QUEUE_BYTES_MAX = 16 * 1024 * 1024;

@@ -47,3 +47,16 @@ export class Pulse {
     this.#tickedAtMs = nowMs;
   }
 }
+
+/**
+ * Calls `late` once after `limitMs`, in which a stall of this process hardly counts: a handshake
+ * takes several turns of the loop. Stop the result to cancel it.
+ */
+export function afterRunningFor(limitMs: number, late: () => void): Pulse {
+  const pulse = new Pulse((quietMs) => {
+    if (quietMs < limitMs) return;
+    pulse.stop();
+    late();
+  });
+  return pulse;
+}
