@@ -10,7 +10,7 @@ import { buildImages } from "#hack/images/index.ts";
 import { dataPosition } from "#workloads/ost/layout.ts";
 import { mayUseReservedResources } from "#workloads/platform/kernel/index.ts";
 
-import { killProcess } from "./support/faults.ts";
+import { killProcess, onNode } from "./support/faults.ts";
 import type { Kube } from "./support/kube.ts";
 import { condition, eventually, waitCondition } from "./support/kube.ts";
 import type { Runbook } from "./support/runbook.ts";
@@ -172,7 +172,7 @@ describe("a pod with a claim", () => {
     await eventually("a scrub", MINUTES_2, async () => {
       return (await world.kube.get("osttarget", disk.name))?.status?.["lastScrubTime"];
     });
-    await untilRedundant("True");
+    await untilRedundant();
     await rotsAndIsMended(disk);
     await writesOn("writer");
   }, 500_000);
@@ -249,26 +249,22 @@ describe("a pod with a claim", () => {
   }, 300_000);
 });
 
-/** The volume of the claim `writer`, once its condition Redundant has this status. */
-async function untilRedundant(status: string) {
+/** The volume of the claim `writer`, once it is redundant. */
+async function untilRedundant() {
   const name = `pvc-${String((await world.kube.get("pvc", "writer"))?.metadata.uid)}`;
-  const want = { type: "Redundant", status };
+  const want = { type: "Redundant", status: "True" };
   return await waitCondition(world.kube, { kind: "rawstorvolume", name }, want, 180_000);
 }
 
 /** Changes the last bytes of the copy behind the target's back; the file system leaves them unused. */
 async function rotsAndIsMended({ name, nodeName, path }: TargetDisk): Promise<void> {
-  const id = String((await untilRedundant("True")).status?.["volumeId"]);
-  const onNode = async (script: string): Promise<string> => {
-    const { code, stdout, stderr } = await world.cluster.node(nodeName).exec(["sh", "-ec", script]);
-    if (code !== 0) throw new Error(stderr);
-    return stdout;
-  };
+  const id = String((await untilRedundant()).status?.["volumeId"]);
+  const run = (script: string) => onNode(world, nodeName, "sh", "-ec", script);
   const [file, at] = [`${path}/objects/${id}`, dataPosition(64 * MIB - 3)];
-  const bytes = () => onNode(`dd if=${file} bs=1 skip=${at} count=3 status=none | od -An -tx1`);
+  const bytes = () => run(`dd if=${file} bs=1 skip=${at} count=3 status=none | od -An -tx1`);
   const before = await bytes();
   const since = new Date(Date.now() - 1_000).toISOString();
-  await onNode(`printf rot | dd of=${file} bs=1 seek=${at} conv=notrunc,fsync`);
+  await run(`printf rot | dd of=${file} bs=1 seek=${at} conv=notrunc,fsync`);
   await eventually("the bytes to be back", 180_000, async () =>
     (await bytes()) === before ? true : undefined,
   );
@@ -278,7 +274,7 @@ async function rotsAndIsMended({ name, nodeName, path }: TargetDisk): Promise<vo
     const isTold = last !== undefined && last.time >= since && last.message.includes(id);
     return isTold && status["damage"] === undefined ? true : undefined;
   });
-  await untilRedundant("True");
+  await untilRedundant();
 }
 
 async function enlarge(name: string, storage: string): Promise<void> {
