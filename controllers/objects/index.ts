@@ -17,7 +17,7 @@ export {
 export type { AutoscalerInput, DisruptionInput } from "./policy.ts";
 export { compareText, nonEmpty, nonEmptyMap, present } from "./present.ts";
 export type { Present } from "./present.ts";
-export { probe } from "./probes.ts";
+export { LIVENESS_PACE, probe } from "./probes.ts";
 export type { ProbePace, ProbeTarget } from "./probes.ts";
 export {
   counted,

@@ -17,6 +17,12 @@ export interface ProbePace {
   readonly failureThreshold?: number | undefined;
 }
 
+/**
+ * Pace of liveness probes. A process is restarted only after a minute without an answer, and an
+ * answer may take five seconds: on a busy node a healthy process often needs more than one.
+ */
+export const LIVENESS_PACE = { periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 } as const;
+
 /** A complete probe. */
 export function probe(target: ProbeTarget, pace: ProbePace = {}): Probe {
   return {

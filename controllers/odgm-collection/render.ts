@@ -22,6 +22,7 @@ import {
   canonicalQuantity,
   configMap,
   container,
+  LIVENESS_PACE,
   networkPolicy,
   podDisruptionBudget,
   podTemplate,
@@ -291,9 +292,13 @@ function renderContainer(context: Context): Container {
       { name: "data", mountPath: ODGM_PATHS.data },
       { name: "tls", mountPath: ODGM_PATHS.tls, readOnly: true },
     ],
-    startupProbe: probe(probePath(ODGM_PROBES.live), { periodSeconds: 1, failureThreshold: 120 }),
-    livenessProbe: probe(probePath(ODGM_PROBES.live), { periodSeconds: 10, failureThreshold: 6 }),
-    readinessProbe: probe(probePath(ODGM_PROBES.ready), { periodSeconds: 2 }),
+    startupProbe: probe(probePath(ODGM_PROBES.live), {
+      periodSeconds: 1,
+      timeoutSeconds: 5,
+      failureThreshold: 120,
+    }),
+    livenessProbe: probe(probePath(ODGM_PROBES.live), LIVENESS_PACE),
+    readinessProbe: probe(probePath(ODGM_PROBES.ready), { periodSeconds: 2, timeoutSeconds: 3 }),
   });
 }
 

@@ -25,6 +25,7 @@ import { FUNCTION_PORTS, FUNCTION_PRE_STOP_SECONDS } from "#api/workload/functio
 import {
   canonicalQuantity,
   container,
+  LIVENESS_PACE,
   mergeEnv,
   nonEmpty,
   present,
@@ -67,7 +68,7 @@ export function functionContainer(
     startupProbe:
       userProbe(parts.probes?.startup, port) ??
       probe(accepts, { periodSeconds: 1, failureThreshold: 120 }),
-    livenessProbe: userProbe(parts.probes?.liveness, port) ?? probe(accepts, { periodSeconds: 10 }),
+    livenessProbe: userProbe(parts.probes?.liveness, port) ?? probe(accepts, LIVENESS_PACE),
     readinessProbe:
       userProbe(parts.probes?.readiness, port) ?? probe(accepts, { periodSeconds: 5 }),
   });

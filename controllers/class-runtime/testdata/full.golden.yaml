@@ -601,10 +601,10 @@ spec:
           livenessProbe:
             tcpSocket:
               port: 8080
-            failureThreshold: 3
+            failureThreshold: 6
             periodSeconds: 10
             successThreshold: 1
-            timeoutSeconds: 1
+            timeoutSeconds: 5
           readinessProbe:
             tcpSocket:
               port: 8080
@@ -1047,10 +1047,10 @@ spec:
           livenessProbe:
             tcpSocket:
               port: 8080
-            failureThreshold: 3
+            failureThreshold: 6
             periodSeconds: 10
             successThreshold: 1
-            timeoutSeconds: 1
+            timeoutSeconds: 5
           readinessProbe:
             tcpSocket:
               port: 8081
@@ -1190,10 +1190,10 @@ spec:
           livenessProbe:
             tcpSocket:
               port: 8080
-            failureThreshold: 3
+            failureThreshold: 6
             periodSeconds: 10
             successThreshold: 1
-            timeoutSeconds: 1
+            timeoutSeconds: 5
           readinessProbe:
             tcpSocket:
               port: 8080

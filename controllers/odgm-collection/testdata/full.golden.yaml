@@ -293,7 +293,7 @@ object:
               failureThreshold: 120
               periodSeconds: 1
               successThreshold: 1
-              timeoutSeconds: 1
+              timeoutSeconds: 5
             livenessProbe:
               httpGet:
                 path: /healthz
@@ -302,7 +302,7 @@ object:
               failureThreshold: 6
               periodSeconds: 10
               successThreshold: 1
-              timeoutSeconds: 1
+              timeoutSeconds: 5
             readinessProbe:
               httpGet:
                 path: /readyz
@@ -311,7 +311,7 @@ object:
               failureThreshold: 3
               periodSeconds: 2
               successThreshold: 1
-              timeoutSeconds: 1
+              timeoutSeconds: 3
             terminationMessagePolicy: FallbackToLogsOnError
         enableServiceLinks: false
         nodeSelector:

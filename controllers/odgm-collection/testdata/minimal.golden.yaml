@@ -277,7 +277,7 @@ object:
               failureThreshold: 120
               periodSeconds: 1
               successThreshold: 1
-              timeoutSeconds: 1
+              timeoutSeconds: 5
             livenessProbe:
               httpGet:
                 path: /healthz
@@ -286,7 +286,7 @@ object:
               failureThreshold: 6
               periodSeconds: 10
               successThreshold: 1
-              timeoutSeconds: 1
+              timeoutSeconds: 5
             readinessProbe:
               httpGet:
                 path: /readyz
@@ -295,7 +295,7 @@ object:
               failureThreshold: 3
               periodSeconds: 2
               successThreshold: 1
-              timeoutSeconds: 1
+              timeoutSeconds: 3
             terminationMessagePolicy: FallbackToLogsOnError
         enableServiceLinks: false
         securityContext:
