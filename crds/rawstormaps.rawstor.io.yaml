@@ -38,6 +38,34 @@ spec:
               description: Size, copies and user of a volume.
               type: object
               properties:
+                attachment:
+                  description: "The node that uses the volume; no other node may open it. Default: none."
+                  type: object
+                  properties:
+                    failure:
+                      description: "Why the mount on the node has failed. Default: it works."
+                      type: string
+                      maxLength: 1024
+                    node:
+                      description: The node.
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    number:
+                      description: Epoch that began with this attachment.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    pod:
+                      description: "NAMESPACE/NAME of the pod that has the volume to itself. Default: the node's driver
+                        has it."
+                      type: string
+                      maxLength: 317
+                  required:
+                    - node
+                    - number
                 copies:
                   description: One per target.
                   type: array
@@ -150,6 +178,44 @@ spec:
                     - copies
                     - failureDomain
                     - minCopies
+                revocation:
+                  description: "The last attachment that the operator ended, until its node attaches again. Default:
+                    none."
+                  type: object
+                  properties:
+                    epoch:
+                      description: Epoch that began with the revocation.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    fenced:
+                      description: "True: every current copy refuses the node's reads and writes. Default false."
+                      type: boolean
+                    holder:
+                      description: "The client whose lease ended with it. Default: there was no lease."
+                      type: string
+                      maxLength: 63
+                    node:
+                      description: The node that lost the volume.
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    number:
+                      description: Number of the attachment.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    pod:
+                      description: "The pod of the attachment. Default: it had none."
+                      type: string
+                      maxLength: 317
+                  required:
+                    - epoch
+                    - node
+                    - number
                 selector:
                   description: "Targets that retained data may use: the selector of its last RawstorVolume. Default:
                     all."

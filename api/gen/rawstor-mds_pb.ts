@@ -15,7 +15,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file rawstor-mds.proto.
  */
 export const file_rawstor_mds: GenFile = /*@__PURE__*/
-  fileDesc("ChFyYXdzdG9yLW1kcy5wcm90bxIKcmF3c3Rvci52MSIlChBHZXRWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCSKUAgoJVm9sdW1lTWFwEhEKCXZvbHVtZV9pZBgBIAEoCRISCgpzaXplX2J5dGVzGAIgASgEEhUKDWdyb3dfdG9fYnl0ZXMYAyABKAQSDQoFZXBvY2gYBCABKAQSIAoGY29waWVzGAUgAygLMhAucmF3c3Rvci52MS5Db3B5EiAKBWxlYXNlGAYgASgLMhEucmF3c3Rvci52MS5MZWFzZRIVCg13YW50ZWRfY29waWVzGAcgASgNEhIKCm1pbl9jb3BpZXMYCCABKA0SFgoOZmFpbHVyZV9kb21haW4YCSABKAkSCwoDa2V5GAogASgMEiYKBW93bmVyGAsgASgLMhcucmF3c3Rvci52MS5Wb2x1bWVPd25lciI7CgtWb2x1bWVPd25lchIRCgluYW1lc3BhY2UYASABKAkSDAoEbmFtZRgCIAEoCRILCgN1aWQYAyABKAkibQoEQ29weRIOCgZ0YXJnZXQYASABKAkSDwoHYWRkcmVzcxgCIAEoCRIkCgVzdGF0ZRgDIAEoDjIVLnJhd3N0b3IudjEuQ29weVN0YXRlEhAKCHJldGlyaW5nGAQgASgIEgwKBG5vZGUYBSABKAkiSAoFTGVhc2USDgoGaG9sZGVyGAEgASgJEgwKBG5vZGUYAiABKAkSDQoFZXBvY2gYAyABKAQSEgoKYmFja2dyb3VuZBgEIAEoCCJKCg9HZXRSYW5nZVJlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEg4KBm9mZnNldBgCIAEoBBIUCgxsZW5ndGhfYnl0ZXMYAyABKAQiPAoIUmFuZ2VNYXASDQoFZXBvY2gYASABKAQSIQoGY2h1bmtzGAIgAygLMhEucmF3c3Rvci52MS5DaHVuayJiCgVDaHVuaxIOCgZvZmZzZXQYASABKAQSFAoMbGVuZ3RoX2J5dGVzGAIgASgEEhEKCW9iamVjdF9pZBgDIAEoCRIgCgZjb3BpZXMYBCADKAsyEC5yYXdzdG9yLnYxLkNvcHkiWAoRT3BlblZvbHVtZVJlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEg4KBmhvbGRlchgCIAEoCRIMCgRub2RlGAMgASgJEhIKCmJhY2tncm91bmQYBCABKAgijgIKE0NoYW5nZVZvbHVtZVJlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEg4KBmhvbGRlchgCIAEoCRInCgVjbG9zZRgDIAEoCzIWLnJhd3N0b3IudjEuQ2xvc2VMZWFzZUgAEhMKCWxlYXZlX291dBgEIAEoCUgAEg4KBGpvaW4YBSABKAlIABIQCgZzeW5jZWQYBiABKAlIABIYCg5ncm93bl90b19ieXRlcxgHIAEoBEgAEicKBXJlbmV3GAggASgLMhYucmF3c3Rvci52MS5SZW5ld0Vwb2NoSAASJwoHY29ycmVjdBgJIAEoCzIULnJhd3N0b3IudjEuTmV3ZXJNYXBIAEIICgZjaGFuZ2UiDAoKQ2xvc2VMZWFzZSIMCgpSZW5ld0Vwb2NoIk8KCE5ld2VyTWFwEg0KBWVwb2NoGAEgASgEEhIKCnNpemVfYnl0ZXMYAiABKAQSIAoGY29waWVzGAMgAygLMhAucmF3c3Rvci52MS5Db3B5InAKEVJlcG9ydFdvcmtSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIOCgZob2xkZXIYAiABKAkSEwoLdG90YWxfYnl0ZXMYAyABKAQSEgoKZG9uZV9ieXRlcxgEIAEoBBIPCgd0cm91YmxlGAUgASgJIhQKElJlcG9ydFdvcmtSZXNwb25zZSIsChJMaXN0VGFyZ2V0c1JlcXVlc3QSFgoOZnJlZV9ieXRlc19taW4YASABKAQiOgoTTGlzdFRhcmdldHNSZXNwb25zZRIjCgd0YXJnZXRzGAEgAygLMhIucmF3c3Rvci52MS5UYXJnZXQirgEKBlRhcmdldBIMCgRuYW1lGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSDAoEbm9kZRgDIAEoCRIMCgRyYWNrGAQgASgJEgwKBHpvbmUYBSABKAkSEwoLdG90YWxfYnl0ZXMYBiABKAQSEgoKZnJlZV9ieXRlcxgHIAEoBBIOCgZ3ZWlnaHQYCCABKA0SDQoFcmVhZHkYCSABKAgSEwoLbWFpbnRlbmFuY2UYCiABKAkqawoJQ29weVN0YXRlEhoKFkNPUFlfU1RBVEVfVU5TUEVDSUZJRUQQABIWChJDT1BZX1NUQVRFX0NVUlJFTlQQARIWChJDT1BZX1NUQVRFX1NZTkNJTkcQAhISCg5DT1BZX1NUQVRFX09VVBADMvUDCgNNZHMSQAoJR2V0Vm9sdW1lEhwucmF3c3Rvci52MS5HZXRWb2x1bWVSZXF1ZXN0GhUucmF3c3Rvci52MS5Wb2x1bWVNYXASRAoLV2F0Y2hWb2x1bWUSHC5yYXdzdG9yLnYxLkdldFZvbHVtZVJlcXVlc3QaFS5yYXdzdG9yLnYxLlZvbHVtZU1hcDABEj0KCEdldFJhbmdlEhsucmF3c3Rvci52MS5HZXRSYW5nZVJlcXVlc3QaFC5yYXdzdG9yLnYxLlJhbmdlTWFwEkIKCk9wZW5Wb2x1bWUSHS5yYXdzdG9yLnYxLk9wZW5Wb2x1bWVSZXF1ZXN0GhUucmF3c3Rvci52MS5Wb2x1bWVNYXASRgoMQ2hhbmdlVm9sdW1lEh8ucmF3c3Rvci52MS5DaGFuZ2VWb2x1bWVSZXF1ZXN0GhUucmF3c3Rvci52MS5Wb2x1bWVNYXASSwoKUmVwb3J0V29yaxIdLnJhd3N0b3IudjEuUmVwb3J0V29ya1JlcXVlc3QaHi5yYXdzdG9yLnYxLlJlcG9ydFdvcmtSZXNwb25zZRJOCgtMaXN0VGFyZ2V0cxIeLnJhd3N0b3IudjEuTGlzdFRhcmdldHNSZXF1ZXN0Gh8ucmF3c3Rvci52MS5MaXN0VGFyZ2V0c1Jlc3BvbnNlYgZwcm90bzM");
+  fileDesc("ChFyYXdzdG9yLW1kcy5wcm90bxIKcmF3c3Rvci52MSIlChBHZXRWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCSLAAgoJVm9sdW1lTWFwEhEKCXZvbHVtZV9pZBgBIAEoCRISCgpzaXplX2J5dGVzGAIgASgEEhUKDWdyb3dfdG9fYnl0ZXMYAyABKAQSDQoFZXBvY2gYBCABKAQSIAoGY29waWVzGAUgAygLMhAucmF3c3Rvci52MS5Db3B5EiAKBWxlYXNlGAYgASgLMhEucmF3c3Rvci52MS5MZWFzZRIVCg13YW50ZWRfY29waWVzGAcgASgNEhIKCm1pbl9jb3BpZXMYCCABKA0SFgoOZmFpbHVyZV9kb21haW4YCSABKAkSCwoDa2V5GAogASgMEiYKBW93bmVyGAsgASgLMhcucmF3c3Rvci52MS5Wb2x1bWVPd25lchIqCgphdHRhY2htZW50GAwgASgLMhYucmF3c3Rvci52MS5BdHRhY2htZW50IkgKCkF0dGFjaG1lbnQSDAoEbm9kZRgBIAEoCRILCgNwb2QYAiABKAkSDgoGbnVtYmVyGAMgASgEEg8KB2ZhaWx1cmUYBCABKAkiJgoWTGlzdEF0dGFjaG1lbnRzUmVxdWVzdBIMCgRub2RlGAEgASgJIrABChdMaXN0QXR0YWNobWVudHNSZXNwb25zZRJJCgthdHRhY2htZW50cxgBIAMoCzI0LnJhd3N0b3IudjEuTGlzdEF0dGFjaG1lbnRzUmVzcG9uc2UuQXR0YWNobWVudHNFbnRyeRpKChBBdHRhY2htZW50c0VudHJ5EgsKA2tleRgBIAEoCRIlCgV2YWx1ZRgCIAEoCzIWLnJhd3N0b3IudjEuQXR0YWNobWVudDoCOAEiOwoLVm9sdW1lT3duZXISEQoJbmFtZXNwYWNlGAEgASgJEgwKBG5hbWUYAiABKAkSCwoDdWlkGAMgASgJIm0KBENvcHkSDgoGdGFyZ2V0GAEgASgJEg8KB2FkZHJlc3MYAiABKAkSJAoFc3RhdGUYAyABKA4yFS5yYXdzdG9yLnYxLkNvcHlTdGF0ZRIQCghyZXRpcmluZxgEIAEoCBIMCgRub2RlGAUgASgJIkgKBUxlYXNlEg4KBmhvbGRlchgBIAEoCRIMCgRub2RlGAIgASgJEg0KBWVwb2NoGAMgASgEEhIKCmJhY2tncm91bmQYBCABKAgiSgoPR2V0UmFuZ2VSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIOCgZvZmZzZXQYAiABKAQSFAoMbGVuZ3RoX2J5dGVzGAMgASgEIjwKCFJhbmdlTWFwEg0KBWVwb2NoGAEgASgEEiEKBmNodW5rcxgCIAMoCzIRLnJhd3N0b3IudjEuQ2h1bmsiYgoFQ2h1bmsSDgoGb2Zmc2V0GAEgASgEEhQKDGxlbmd0aF9ieXRlcxgCIAEoBBIRCglvYmplY3RfaWQYAyABKAkSIAoGY29waWVzGAQgAygLMhAucmF3c3Rvci52MS5Db3B5IrQBChFPcGVuVm9sdW1lUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSDgoGaG9sZGVyGAIgASgJEgwKBG5vZGUYAyABKAkSEgoKYmFja2dyb3VuZBgEIAEoCBISCgpzZWVuX2Vwb2NoGAUgASgEEioKBWJlZ2luGAYgASgLMhkucmF3c3Rvci52MS5OZXdBdHRhY2htZW50SAASEAoGcmVzdW1lGAcgASgESABCCAoGYXR0YWNoIhwKDU5ld0F0dGFjaG1lbnQSCwoDcG9kGAEgASgJIvQCChNDaGFuZ2VWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIOCgZob2xkZXIYAiABKAkSJwoFY2xvc2UYAyABKAsyFi5yYXdzdG9yLnYxLkNsb3NlTGVhc2VIABITCglsZWF2ZV9vdXQYBCABKAlIABIOCgRqb2luGAUgASgJSAASEAoGc3luY2VkGAYgASgJSAASGAoOZ3Jvd25fdG9fYnl0ZXMYByABKARIABInCgVyZW5ldxgIIAEoCzIWLnJhd3N0b3IudjEuUmVuZXdFcG9jaEgAEicKB2NvcnJlY3QYCSABKAsyFC5yYXdzdG9yLnYxLk5ld2VyTWFwSAASKAoGZGV0YWNoGAsgASgLMhYucmF3c3Rvci52MS5BdHRhY2htZW50SAASJgoEZmFpbBgMIAEoCzIWLnJhd3N0b3IudjEuQXR0YWNobWVudEgAEhIKCnNlZW5fZXBvY2gYCiABKARCCAoGY2hhbmdlIgwKCkNsb3NlTGVhc2UiDAoKUmVuZXdFcG9jaCJPCghOZXdlck1hcBINCgVlcG9jaBgBIAEoBBISCgpzaXplX2J5dGVzGAIgASgEEiAKBmNvcGllcxgDIAMoCzIQLnJhd3N0b3IudjEuQ29weSJwChFSZXBvcnRXb3JrUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSDgoGaG9sZGVyGAIgASgJEhMKC3RvdGFsX2J5dGVzGAMgASgEEhIKCmRvbmVfYnl0ZXMYBCABKAQSDwoHdHJvdWJsZRgFIAEoCSIUChJSZXBvcnRXb3JrUmVzcG9uc2UiLAoSTGlzdFRhcmdldHNSZXF1ZXN0EhYKDmZyZWVfYnl0ZXNfbWluGAEgASgEIjoKE0xpc3RUYXJnZXRzUmVzcG9uc2USIwoHdGFyZ2V0cxgBIAMoCzISLnJhd3N0b3IudjEuVGFyZ2V0Iq4BCgZUYXJnZXQSDAoEbmFtZRgBIAEoCRIPCgdhZGRyZXNzGAIgASgJEgwKBG5vZGUYAyABKAkSDAoEcmFjaxgEIAEoCRIMCgR6b25lGAUgASgJEhMKC3RvdGFsX2J5dGVzGAYgASgEEhIKCmZyZWVfYnl0ZXMYByABKAQSDgoGd2VpZ2h0GAggASgNEg0KBXJlYWR5GAkgASgIEhMKC21haW50ZW5hbmNlGAogASgJKmsKCUNvcHlTdGF0ZRIaChZDT1BZX1NUQVRFX1VOU1BFQ0lGSUVEEAASFgoSQ09QWV9TVEFURV9DVVJSRU5UEAESFgoSQ09QWV9TVEFURV9TWU5DSU5HEAISEgoOQ09QWV9TVEFURV9PVVQQAzLRBAoDTWRzEkAKCUdldFZvbHVtZRIcLnJhd3N0b3IudjEuR2V0Vm9sdW1lUmVxdWVzdBoVLnJhd3N0b3IudjEuVm9sdW1lTWFwEkQKC1dhdGNoVm9sdW1lEhwucmF3c3Rvci52MS5HZXRWb2x1bWVSZXF1ZXN0GhUucmF3c3Rvci52MS5Wb2x1bWVNYXAwARI9CghHZXRSYW5nZRIbLnJhd3N0b3IudjEuR2V0UmFuZ2VSZXF1ZXN0GhQucmF3c3Rvci52MS5SYW5nZU1hcBJCCgpPcGVuVm9sdW1lEh0ucmF3c3Rvci52MS5PcGVuVm9sdW1lUmVxdWVzdBoVLnJhd3N0b3IudjEuVm9sdW1lTWFwEkYKDENoYW5nZVZvbHVtZRIfLnJhd3N0b3IudjEuQ2hhbmdlVm9sdW1lUmVxdWVzdBoVLnJhd3N0b3IudjEuVm9sdW1lTWFwEloKD0xpc3RBdHRhY2htZW50cxIiLnJhd3N0b3IudjEuTGlzdEF0dGFjaG1lbnRzUmVxdWVzdBojLnJhd3N0b3IudjEuTGlzdEF0dGFjaG1lbnRzUmVzcG9uc2USSwoKUmVwb3J0V29yaxIdLnJhd3N0b3IudjEuUmVwb3J0V29ya1JlcXVlc3QaHi5yYXdzdG9yLnYxLlJlcG9ydFdvcmtSZXNwb25zZRJOCgtMaXN0VGFyZ2V0cxIeLnJhd3N0b3IudjEuTGlzdFRhcmdldHNSZXF1ZXN0Gh8ucmF3c3Rvci52MS5MaXN0VGFyZ2V0c1Jlc3BvbnNlYgZwcm90bzM");
 
 /**
  * @generated from message rawstor.v1.GetVolumeRequest
@@ -108,6 +108,13 @@ export type VolumeMap = Message<"rawstor.v1.VolumeMap"> & {
    * @generated from field: rawstor.v1.VolumeOwner owner = 11;
    */
   owner?: VolumeOwner | undefined;
+
+  /**
+   * Unset: no node has attached it.
+   *
+   * @generated from field: rawstor.v1.Attachment attachment = 12;
+   */
+  attachment?: Attachment | undefined;
 };
 
 /**
@@ -116,6 +123,82 @@ export type VolumeMap = Message<"rawstor.v1.VolumeMap"> & {
  */
 export const VolumeMapSchema: GenMessage<VolumeMap> = /*@__PURE__*/
   messageDesc(file_rawstor_mds, 1);
+
+/**
+ * The use of a volume by one node. It outlives the lease.
+ *
+ * @generated from message rawstor.v1.Attachment
+ */
+export type Attachment = Message<"rawstor.v1.Attachment"> & {
+  /**
+   * @generated from field: string node = 1;
+   */
+  node: string;
+
+  /**
+   * NAMESPACE/NAME of the pod that has the volume to itself; empty: the node's driver has it.
+   *
+   * @generated from field: string pod = 2;
+   */
+  pod: string;
+
+  /**
+   * Epoch that began with it.
+   *
+   * @generated from field: uint64 number = 3;
+   */
+  number: bigint;
+
+  /**
+   * Why the mount has failed; empty: it works.
+   *
+   * @generated from field: string failure = 4;
+   */
+  failure: string;
+};
+
+/**
+ * Describes the message rawstor.v1.Attachment.
+ * Use `create(AttachmentSchema)` to create a new message.
+ */
+export const AttachmentSchema: GenMessage<Attachment> = /*@__PURE__*/
+  messageDesc(file_rawstor_mds, 2);
+
+/**
+ * @generated from message rawstor.v1.ListAttachmentsRequest
+ */
+export type ListAttachmentsRequest = Message<"rawstor.v1.ListAttachmentsRequest"> & {
+  /**
+   * @generated from field: string node = 1;
+   */
+  node: string;
+};
+
+/**
+ * Describes the message rawstor.v1.ListAttachmentsRequest.
+ * Use `create(ListAttachmentsRequestSchema)` to create a new message.
+ */
+export const ListAttachmentsRequestSchema: GenMessage<ListAttachmentsRequest> = /*@__PURE__*/
+  messageDesc(file_rawstor_mds, 3);
+
+/**
+ * @generated from message rawstor.v1.ListAttachmentsResponse
+ */
+export type ListAttachmentsResponse = Message<"rawstor.v1.ListAttachmentsResponse"> & {
+  /**
+   * By volume id.
+   *
+   * @generated from field: map<string, rawstor.v1.Attachment> attachments = 1;
+   */
+  attachments: { [key: string]: Attachment };
+};
+
+/**
+ * Describes the message rawstor.v1.ListAttachmentsResponse.
+ * Use `create(ListAttachmentsResponseSchema)` to create a new message.
+ */
+export const ListAttachmentsResponseSchema: GenMessage<ListAttachmentsResponse> = /*@__PURE__*/
+  messageDesc(file_rawstor_mds, 4);
 
 /**
  * The RawstorVolume that a map belongs to.
@@ -144,7 +227,7 @@ export type VolumeOwner = Message<"rawstor.v1.VolumeOwner"> & {
  * Use `create(VolumeOwnerSchema)` to create a new message.
  */
 export const VolumeOwnerSchema: GenMessage<VolumeOwner> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 2);
+  messageDesc(file_rawstor_mds, 5);
 
 /**
  * @generated from message rawstor.v1.Copy
@@ -189,7 +272,7 @@ export type Copy = Message<"rawstor.v1.Copy"> & {
  * Use `create(CopySchema)` to create a new message.
  */
 export const CopySchema: GenMessage<Copy> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 3);
+  messageDesc(file_rawstor_mds, 6);
 
 /**
  * @generated from message rawstor.v1.Lease
@@ -225,7 +308,7 @@ export type Lease = Message<"rawstor.v1.Lease"> & {
  * Use `create(LeaseSchema)` to create a new message.
  */
 export const LeaseSchema: GenMessage<Lease> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 4);
+  messageDesc(file_rawstor_mds, 7);
 
 /**
  * @generated from message rawstor.v1.GetRangeRequest
@@ -254,7 +337,7 @@ export type GetRangeRequest = Message<"rawstor.v1.GetRangeRequest"> & {
  * Use `create(GetRangeRequestSchema)` to create a new message.
  */
 export const GetRangeRequestSchema: GenMessage<GetRangeRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 5);
+  messageDesc(file_rawstor_mds, 8);
 
 /**
  * @generated from message rawstor.v1.RangeMap
@@ -276,7 +359,7 @@ export type RangeMap = Message<"rawstor.v1.RangeMap"> & {
  * Use `create(RangeMapSchema)` to create a new message.
  */
 export const RangeMapSchema: GenMessage<RangeMap> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 6);
+  messageDesc(file_rawstor_mds, 9);
 
 /**
  * @generated from message rawstor.v1.Chunk
@@ -310,7 +393,7 @@ export type Chunk = Message<"rawstor.v1.Chunk"> & {
  * Use `create(ChunkSchema)` to create a new message.
  */
 export const ChunkSchema: GenMessage<Chunk> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 7);
+  messageDesc(file_rawstor_mds, 10);
 
 /**
  * @generated from message rawstor.v1.OpenVolumeRequest
@@ -335,6 +418,36 @@ export type OpenVolumeRequest = Message<"rawstor.v1.OpenVolumeRequest"> & {
    * @generated from field: bool background = 4;
    */
   background: boolean;
+
+  /**
+   * Refused with the reason Stale if the map has a newer epoch; 0: any epoch.
+   *
+   * @generated from field: uint64 seen_epoch = 5;
+   */
+  seenEpoch: bigint;
+
+  /**
+   * Unset: the client does not attach, and the next client may take its lease.
+   *
+   * @generated from oneof rawstor.v1.OpenVolumeRequest.attach
+   */
+  attach: {
+    /**
+     * Begins an attachment.
+     *
+     * @generated from field: rawstor.v1.NewAttachment begin = 6;
+     */
+    value: NewAttachment;
+    case: "begin";
+  } | {
+    /**
+     * Number of the attachment to continue; 0: it began under a release without attachments.
+     *
+     * @generated from field: uint64 resume = 7;
+     */
+    value: bigint;
+    case: "resume";
+  } | { case: undefined; value?: undefined };
 };
 
 /**
@@ -342,7 +455,26 @@ export type OpenVolumeRequest = Message<"rawstor.v1.OpenVolumeRequest"> & {
  * Use `create(OpenVolumeRequestSchema)` to create a new message.
  */
 export const OpenVolumeRequestSchema: GenMessage<OpenVolumeRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 8);
+  messageDesc(file_rawstor_mds, 11);
+
+/**
+ * @generated from message rawstor.v1.NewAttachment
+ */
+export type NewAttachment = Message<"rawstor.v1.NewAttachment"> & {
+  /**
+   * As in Attachment.
+   *
+   * @generated from field: string pod = 1;
+   */
+  pod: string;
+};
+
+/**
+ * Describes the message rawstor.v1.NewAttachment.
+ * Use `create(NewAttachmentSchema)` to create a new message.
+ */
+export const NewAttachmentSchema: GenMessage<NewAttachment> = /*@__PURE__*/
+  messageDesc(file_rawstor_mds, 12);
 
 /**
  * @generated from message rawstor.v1.ChangeVolumeRequest
@@ -417,7 +549,30 @@ export type ChangeVolumeRequest = Message<"rawstor.v1.ChangeVolumeRequest"> & {
      */
     value: NewerMap;
     case: "correct";
+  } | {
+    /**
+     * Ends the attachment with this node and number, and its lease. Needs no holder.
+     *
+     * @generated from field: rawstor.v1.Attachment detach = 11;
+     */
+    value: Attachment;
+    case: "detach";
+  } | {
+    /**
+     * Records the failure of the attachment with this node and number. Needs no holder.
+     *
+     * @generated from field: rawstor.v1.Attachment fail = 12;
+     */
+    value: Attachment;
+    case: "fail";
   } | { case: undefined; value?: undefined };
+
+  /**
+   * For synced: refused with the reason Stale if the map has a newer epoch; 0: any epoch.
+   *
+   * @generated from field: uint64 seen_epoch = 10;
+   */
+  seenEpoch: bigint;
 };
 
 /**
@@ -425,7 +580,7 @@ export type ChangeVolumeRequest = Message<"rawstor.v1.ChangeVolumeRequest"> & {
  * Use `create(ChangeVolumeRequestSchema)` to create a new message.
  */
 export const ChangeVolumeRequestSchema: GenMessage<ChangeVolumeRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 9);
+  messageDesc(file_rawstor_mds, 13);
 
 /**
  * @generated from message rawstor.v1.CloseLease
@@ -438,7 +593,7 @@ export type CloseLease = Message<"rawstor.v1.CloseLease"> & {
  * Use `create(CloseLeaseSchema)` to create a new message.
  */
 export const CloseLeaseSchema: GenMessage<CloseLease> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 10);
+  messageDesc(file_rawstor_mds, 14);
 
 /**
  * @generated from message rawstor.v1.RenewEpoch
@@ -451,7 +606,7 @@ export type RenewEpoch = Message<"rawstor.v1.RenewEpoch"> & {
  * Use `create(RenewEpochSchema)` to create a new message.
  */
 export const RenewEpochSchema: GenMessage<RenewEpoch> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 11);
+  messageDesc(file_rawstor_mds, 15);
 
 /**
  * What a target stored with an epoch. Of its copies, target and state count.
@@ -480,7 +635,7 @@ export type NewerMap = Message<"rawstor.v1.NewerMap"> & {
  * Use `create(NewerMapSchema)` to create a new message.
  */
 export const NewerMapSchema: GenMessage<NewerMap> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 12);
+  messageDesc(file_rawstor_mds, 16);
 
 /**
  * @generated from message rawstor.v1.ReportWorkRequest
@@ -519,7 +674,7 @@ export type ReportWorkRequest = Message<"rawstor.v1.ReportWorkRequest"> & {
  * Use `create(ReportWorkRequestSchema)` to create a new message.
  */
 export const ReportWorkRequestSchema: GenMessage<ReportWorkRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 13);
+  messageDesc(file_rawstor_mds, 17);
 
 /**
  * @generated from message rawstor.v1.ReportWorkResponse
@@ -532,7 +687,7 @@ export type ReportWorkResponse = Message<"rawstor.v1.ReportWorkResponse"> & {
  * Use `create(ReportWorkResponseSchema)` to create a new message.
  */
 export const ReportWorkResponseSchema: GenMessage<ReportWorkResponse> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 14);
+  messageDesc(file_rawstor_mds, 18);
 
 /**
  * @generated from message rawstor.v1.ListTargetsRequest
@@ -551,7 +706,7 @@ export type ListTargetsRequest = Message<"rawstor.v1.ListTargetsRequest"> & {
  * Use `create(ListTargetsRequestSchema)` to create a new message.
  */
 export const ListTargetsRequestSchema: GenMessage<ListTargetsRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 15);
+  messageDesc(file_rawstor_mds, 19);
 
 /**
  * @generated from message rawstor.v1.ListTargetsResponse
@@ -568,7 +723,7 @@ export type ListTargetsResponse = Message<"rawstor.v1.ListTargetsResponse"> & {
  * Use `create(ListTargetsResponseSchema)` to create a new message.
  */
 export const ListTargetsResponseSchema: GenMessage<ListTargetsResponse> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 16);
+  messageDesc(file_rawstor_mds, 20);
 
 /**
  * @generated from message rawstor.v1.Target
@@ -634,7 +789,7 @@ export type Target = Message<"rawstor.v1.Target"> & {
  * Use `create(TargetSchema)` to create a new message.
  */
 export const TargetSchema: GenMessage<Target> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 17);
+  messageDesc(file_rawstor_mds, 21);
 
 /**
  * @generated from enum rawstor.v1.CopyState
@@ -713,7 +868,8 @@ export const Mds: GenService<{
     output: typeof RangeMapSchema;
   },
   /**
-   * Takes the lease: a new epoch, which fences off the client before.
+   * Takes the lease: a new epoch, which fences off the client before. Refused with the reason
+   * Attached while the volume is attached to another node.
    *
    * @generated from rpc rawstor.v1.Mds.OpenVolume
    */
@@ -731,6 +887,16 @@ export const Mds: GenService<{
     methodKind: "unary";
     input: typeof ChangeVolumeRequestSchema;
     output: typeof VolumeMapSchema;
+  },
+  /**
+   * The volumes that a node has attached, or holds the lease of.
+   *
+   * @generated from rpc rawstor.v1.Mds.ListAttachments
+   */
+  listAttachments: {
+    methodKind: "unary";
+    input: typeof ListAttachmentsRequestSchema;
+    output: typeof ListAttachmentsResponseSchema;
   },
   /**
    * Progress of work on the copies, for the status of the volume.

@@ -3,11 +3,14 @@
 // compare-and-swap and touches one copy at most, so that two writers never undo each other.
 import type {
   CopyState,
+  MapAttachment,
   MapCopy,
   MapPolicy,
   MapVolume,
   RawstorMapSpec,
 } from "../rawstor/v1alpha1/index.ts";
+import type { AttachmentChange, AttachRequest } from "./volume-attachment.ts";
+import { attachmentOf, changeAttachment, refuseClient, withClient } from "./volume-attachment.ts";
 
 /** Finalizer of a RawstorMap: mds releases the objects on all targets, then takes it off. */
 export const MAP_FINALIZER = "rawstor.io/objects";
@@ -47,19 +50,22 @@ export type WantedChange =
   /** Of a volume that has lost the copies with its last writes: this one counts from now on. */
   | { readonly kind: "promote"; readonly target: string }
   /** The targets know a newer epoch, and a person has the map follow them. */
-  | ({ readonly kind: "restore" } & NewerMap);
+  | ({ readonly kind: "restore"; readonly attachment?: MapAttachment } & NewerMap);
 
 /** By a client that wants to write, and by the one that does. */
 export type HolderChange =
   /**
    * Takes the lease, also from another client, which is fenced off by the new epoch. With
-   * `isBackground` only if no client uses the volume.
+   * `isBackground` only if no client uses the volume; never from another node's attachment.
    */
   | {
       readonly kind: "open";
       readonly holder: string;
       readonly node: string;
       readonly isBackground?: boolean;
+      readonly attach?: AttachRequest;
+      /** The epoch that the client saw when it decided; refused if the map has a newer one. */
+      readonly seenEpoch?: number;
     }
   /** Gives the lease back. */
   | { readonly kind: "close"; readonly holder: string }
@@ -68,7 +74,13 @@ export type HolderChange =
   /** The copy takes every write from now on. */
   | { readonly kind: "join"; readonly holder: string; readonly target: string }
   /** The copy has everything. */
-  | { readonly kind: "synced"; readonly holder: string; readonly target: string }
+  | {
+      readonly kind: "synced";
+      readonly holder: string;
+      readonly target: string;
+      /** As for `open`: the copy may have been left out and joined again since. */
+      readonly seenEpoch?: number;
+    }
   /** Every copy that takes writes has this size. */
   | { readonly kind: "grown"; readonly holder: string; readonly sizeBytes: number }
   /** Begins another epoch, with which the targets store anew what they know of the copies. */
@@ -84,15 +96,25 @@ export interface NewerMap {
 }
 
 /** Any change. */
-export type MapChange = MakingChange | WantedChange | HolderChange;
+export type MapChange = MakingChange | WantedChange | HolderChange | AttachmentChange;
 
 /**
  * Why a change cannot be: `NotMade` its objects do not exist yet, `Made` they do; `InUse` another
  * client uses it; `Fenced` the lease is another's; `LastCopy` no current copy would be left;
- * `NoCopy` there is no such copy, or not in that state; `Smaller` volumes only grow.
+ * `NoCopy` there is no such copy, or not in that state; `Smaller` volumes only grow;
+ * `Attached` another node has the volume; `Stale` the change was decided at an older epoch.
  */
 export type MapRefusal =
-  "NotMade" | "Made" | "InUse" | "Fenced" | "LastCopy" | "NoCopy" | "Smaller" | "Owned";
+  | "NotMade"
+  | "Made"
+  | "InUse"
+  | "Attached"
+  | "Stale"
+  | "Fenced"
+  | "LastCopy"
+  | "NoCopy"
+  | "Smaller"
+  | "Owned";
 
 /** `same`: it is so already, nothing needs to be stored. */
 export type MapOutcome =
@@ -147,6 +169,13 @@ export function changeMap(spec: RawstorMapSpec, change: MapChange): MapOutcome {
     case "renew":
     case "correct":
       return changeHeld(spec, change);
+    case "detach":
+    case "fail":
+    case "revoke":
+    case "fenced": {
+      const next = changeAttachment(spec, change);
+      return next === undefined ? same : changed(next);
+    }
     default:
       return changeWanted(spec, change);
   }
@@ -186,7 +215,7 @@ function changeWanted(spec: RawstorMapSpec, change: WantedChange): MapOutcome {
     case "promote":
       return promote(spec, change.target);
     case "restore":
-      return correct(spec, change);
+      return restore(spec, change);
   }
 }
 
@@ -199,14 +228,17 @@ function changeHeld(spec: RawstorMapSpec, change: HolderChange): MapOutcome {
   }
   switch (change.kind) {
     case "close": {
-      const { lease: _, ...rest } = spec;
-      return changed(rest);
+      const { lease: _, attachment, ...rest } = spec;
+      const isValid = attachment !== undefined && attachment === attachmentOf(spec);
+      return changed(isValid ? { ...rest, attachment } : rest);
     }
     case "leave-out":
       return leaveOut(spec, change.target);
     case "join":
       return nextEpoch(moveState(spec, change.target, ["Out", "Syncing"]));
     case "synced":
+      if (find(spec, change.target)?.state === "Syncing" && isStale(spec, change))
+        return stale(spec);
       return nextEpoch(moveState(spec, change.target, ["Syncing", "Current"]));
     case "grown": {
       const { growToBytes, ...rest } = spec;
@@ -230,6 +262,14 @@ function changed(spec: RawstorMapSpec): MapOutcome {
 
 function refused(reason: MapRefusal, message: string): MapOutcome {
   return { kind: "refused", reason, message };
+}
+
+function isStale({ epoch }: RawstorMapSpec, change: { readonly seenEpoch?: number }): boolean {
+  return epoch > (change.seenEpoch ?? epoch);
+}
+
+function stale({ epoch }: RawstorMapSpec): MapOutcome {
+  return refused("Stale", `the map has moved on to epoch ${String(epoch)}`);
 }
 
 /** Of a map without writes: they will all be equal. */
@@ -301,19 +341,21 @@ function grow(spec: RawstorMapSpec, toBytes: number): MapOutcome {
   return changed({ ...spec, growToBytes: toBytes });
 }
 
-function open(
-  spec: RawstorMapSpec,
-  { holder, node, isBackground = false }: Extract<HolderChange, { kind: "open" }>,
-): MapOutcome {
+function open(spec: RawstorMapSpec, change: Extract<HolderChange, { kind: "open" }>): MapOutcome {
+  const { holder, node, isBackground = false, attach } = change;
   if (spec.epoch === 0) return refused("NotMade", "its objects are being made");
   const { lease } = spec;
   if (lease?.holder === holder) return same;
   if (isBackground && lease !== undefined && lease.background !== true) {
     return refused("InUse", `a client on node ${lease.node} uses it`);
   }
+  const refusal = isBackground ? undefined : refuseClient(spec, change);
+  if (refusal !== undefined) return refused(refusal.reason, refusal.message);
+  if (isStale(spec, change)) return stale(spec);
   const epoch = spec.epoch + 1;
   const next = { holder, node, epoch, ...(isBackground ? { background: true } : {}) };
-  return changed({ ...spec, epoch, lease: next });
+  const opened = { ...spec, epoch, lease: next };
+  return changed(isBackground ? opened : withClient(opened, node, attach));
 }
 
 function leaveOut(spec: RawstorMapSpec, target: string): MapOutcome {
@@ -362,6 +404,20 @@ function correct(spec: RawstorMapSpec, newer: NewerMap): MapOutcome {
   return changed({ ...spec, sizeBytes, epoch: newer.epoch + 1, copies });
 }
 
+/** The attachment is that of the targets too, and a lease of the backup cannot contradict it. */
+function restore(
+  spec: RawstorMapSpec,
+  change: Extract<WantedChange, { kind: "restore" }>,
+): MapOutcome {
+  const outcome = correct(spec, change);
+  if (outcome.kind !== "changed") return outcome;
+  const { attachment } = change;
+  const { attachment: _, ...unattached } = outcome.spec;
+  if (attachment === undefined) return changed(unattached);
+  const { lease, ...free } = unattached;
+  return changed({ ...(lease?.node === attachment.node ? unattached : free), attachment });
+}
+
 function forget(spec: RawstorMapSpec, target: string): MapOutcome {
   const copy = find(spec, target);
   if (copy === undefined) return same;
@@ -379,6 +435,7 @@ function promote(spec: RawstorMapSpec, target: string): MapOutcome {
   const copies = spec.copies.map((one): MapCopy => {
     return { ...one, state: one.target === target ? "Current" : "Out" };
   });
-  const { lease: _, ...rest } = spec;
+  // A mounted file system must not continue on data that lacks its last writes.
+  const { lease: _, attachment: _attachment, ...rest } = spec;
   return changed({ ...rest, epoch: spec.epoch + 1, copies });
 }

@@ -2,14 +2,22 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 
 import type {
+  AttachmentSchema,
   ChangeVolumeRequest,
+  OpenVolumeRequest,
   CopySchema,
   TargetSchema,
   VolumeMapSchema,
 } from "#api/gen/rawstor-mds_pb.ts";
 import { CopyState as State } from "#api/gen/rawstor-mds_pb.ts";
-import type { CopyState, OstTarget, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type {
+  CopyState,
+  MapAttachment,
+  OstTarget,
+  RawstorMapSpec,
+} from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
+import type { AttachRequest, NodeChange } from "#api/workload/volume-attachment.ts";
 import type { HolderChange } from "#api/workload/volume-map.ts";
 
 const STATES: Readonly<Record<CopyState, State>> = {
@@ -42,7 +50,7 @@ export function mapMessage(
   spec: RawstorMapSpec,
   nodeOf: NodeOf,
 ): MessageInitShape<typeof VolumeMapSchema> {
-  const { lease, policy, volume } = spec;
+  const { lease, policy, volume, attachment } = spec;
   return {
     volumeId,
     sizeBytes: BigInt(spec.sizeBytes),
@@ -60,10 +68,18 @@ export function mapMessage(
           },
         }),
     ...(volume === undefined ? {} : { owner: volume }),
+    ...(attachment === undefined ? {} : { attachment: attachmentMessage(attachment) }),
     wantedCopies: policy.copies,
     minCopies: policy.minCopies,
     failureDomain: policy.failureDomain,
   };
+}
+
+/** An attachment. */
+export function attachmentMessage(
+  attachment: MapAttachment,
+): MessageInitShape<typeof AttachmentSchema> {
+  return { ...attachment, number: BigInt(attachment.number) };
 }
 
 /** A target with its room. */
@@ -85,9 +101,39 @@ export function targetMessage(target: OstTarget): MessageInitShape<typeof Target
   };
 }
 
+/** The change that opens a volume. */
+export function openingOf(request: OpenVolumeRequest): HolderChange {
+  const { holder, node, background: isBackground } = request;
+  const attach = attachOf(request);
+  const change = { kind: "open", holder, node, isBackground, ...seenOf(request) } as const;
+  return attach === undefined ? change : { ...change, attach };
+}
+
+function attachOf({ attach }: OpenVolumeRequest): AttachRequest | undefined {
+  switch (attach.case) {
+    case "begin":
+      return attach.value.pod === "" ? { kind: "new" } : { kind: "new", pod: attach.value.pod };
+    case "resume":
+      return { kind: "resume", ...(attach.value === 0n ? {} : { number: Number(attach.value) }) };
+    case undefined:
+      return undefined;
+  }
+}
+
+function seenOf({ seenEpoch }: { readonly seenEpoch: bigint }): { readonly seenEpoch?: number } {
+  return seenEpoch === 0n ? {} : { seenEpoch: Number(seenEpoch) };
+}
+
 /** The change that a request asks for; undefined if it names none. */
-export function changeOf({ holder, change }: ChangeVolumeRequest): HolderChange | undefined {
+export function changeOf(request: ChangeVolumeRequest): HolderChange | NodeChange | undefined {
+  const { holder, change } = request;
   switch (change.case) {
+    case "detach":
+      return { kind: "detach", node: change.value.node, number: Number(change.value.number) };
+    case "fail": {
+      const { node, number, failure: message } = change.value;
+      return { kind: "fail", node, number: Number(number), message };
+    }
     case "close":
       return { kind: "close", holder };
     case "leaveOut":
@@ -95,7 +141,7 @@ export function changeOf({ holder, change }: ChangeVolumeRequest): HolderChange 
     case "join":
       return { kind: "join", holder, target: change.value };
     case "synced":
-      return { kind: "synced", holder, target: change.value };
+      return { kind: "synced", holder, target: change.value, ...seenOf(request) };
     case "grownToBytes":
       return { kind: "grown", holder, sizeBytes: Number(change.value) };
     case "renew":

@@ -3,6 +3,7 @@ import { create } from "@bufbuild/protobuf";
 
 import type { VolumeMap } from "#api/gen/rawstor-mds_pb.ts";
 import {
+  ListAttachmentsResponseSchema,
   ListTargetsResponseSchema,
   Mds,
   RangeMapSchema,
@@ -10,7 +11,8 @@ import {
   VolumeMapSchema,
 } from "#api/gen/rawstor-mds_pb.ts";
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import type { HolderChange } from "#api/workload/volume-map.ts";
+import { attachmentOf } from "#api/workload/volume-attachment.ts";
+import type { MapChange } from "#api/workload/volume-map.ts";
 import type {
   GrpcServices,
   ServerContext,
@@ -21,7 +23,14 @@ import { addService, GrpcFailure, status } from "#workloads/platform/grpc/index.
 import type { Admission } from "./admission.ts";
 import type { MapStore } from "./maps.ts";
 import { MapRefusedError } from "./maps.ts";
-import { changeOf, copyMessages, mapMessage, targetMessage } from "./messages.ts";
+import {
+  attachmentMessage,
+  changeOf,
+  copyMessages,
+  mapMessage,
+  openingOf,
+  targetMessage,
+} from "./messages.ts";
 
 /** What the service answers with. */
 export interface MdsParts {
@@ -69,10 +78,11 @@ class MdsHandlers {
       return create(RangeMapSchema, { epoch, chunks: [whole] });
     },
 
-    openVolume: async ({ volumeId, holder, node, background: isBackground }, context) => {
+    openVolume: async (request, context) => {
       await this.#admit(context);
+      const { volumeId, holder, node } = request;
       if (holder === "" || node === "") throw invalid("holder and node are needed");
-      const map = await this.#change(volumeId, { kind: "open", holder, node, isBackground });
+      const map = await this.#change(volumeId, openingOf(request));
       return { ...map, key: this.#parts.keyOf(volumeId) };
     },
 
@@ -81,6 +91,17 @@ class MdsHandlers {
       const change = changeOf(request);
       if (change === undefined) throw invalid("change is not set");
       return this.#change(request.volumeId, change);
+    },
+
+    listAttachments: async ({ node }, context) => {
+      await this.#admit(context);
+      if (node === "") throw invalid("node is needed");
+      const found = this.#maps.list().flatMap(({ metadata, spec }) => {
+        const attachment = attachmentOf(spec);
+        if (attachment?.node !== node) return [];
+        return [[metadata.name ?? "", attachmentMessage(attachment)] as const];
+      });
+      return create(ListAttachmentsResponseSchema, { attachments: Object.fromEntries(found) });
     },
 
     reportWork: async (request, context) => {
@@ -129,7 +150,7 @@ class MdsHandlers {
     return create(VolumeMapSchema, mapMessage(id, spec, this.#nodeOf));
   }
 
-  async #change(id: string, change: HolderChange): Promise<VolumeMap> {
+  async #change(id: string, change: MapChange): Promise<VolumeMap> {
     try {
       return this.#message(id, await this.#maps.change(id, change));
     } catch (cause: unknown) {

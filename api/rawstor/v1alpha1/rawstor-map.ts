@@ -63,6 +63,10 @@ export interface RawstorMapSpec {
   readonly copies: readonly MapCopy[];
   /** The client that may write. Default: none. */
   readonly lease?: MapLease;
+  /** The node that uses the volume; no other node may open it. Default: none. */
+  readonly attachment?: MapAttachment;
+  /** The last attachment that the operator ended, until its node attaches again. Default: none. */
+  readonly revocation?: MapRevocation;
   /** The RawstorVolume that it belongs to. Default: none, its data is retained. */
   readonly volume?: MapVolume;
   /** Targets that retained data may use: the selector of its last RawstorVolume. Default: all. */
@@ -133,6 +137,50 @@ export interface MapLease {
   readonly epoch: Int64;
   /** True: it only repairs copies, and yields to a client that uses the volume. Default false. */
   readonly background?: boolean;
+}
+
+/** The use of a volume by one node. It outlives the lease while the node's driver restarts. */
+export interface MapAttachment {
+  /** The node. */
+  readonly node: DnsName;
+  /**
+   * NAMESPACE/NAME of the pod that has the volume to itself. Default: the node's driver has it.
+   *
+   * @maxLength 317
+   */
+  readonly pod?: string;
+  /** Epoch that began with this attachment. */
+  readonly number: Int64;
+  /**
+   * Why the mount on the node has failed. Default: it works.
+   *
+   * @maxLength 1024
+   */
+  readonly failure?: string;
+}
+
+/** An attachment that was ended without its node. */
+export interface MapRevocation {
+  /** The node that lost the volume. */
+  readonly node: DnsName;
+  /**
+   * The pod of the attachment. Default: it had none.
+   *
+   * @maxLength 317
+   */
+  readonly pod?: string;
+  /** Number of the attachment. */
+  readonly number: Int64;
+  /**
+   * The client whose lease ended with it. Default: there was no lease.
+   *
+   * @maxLength 63
+   */
+  readonly holder?: string;
+  /** Epoch that began with the revocation. */
+  readonly epoch: Int64;
+  /** True: every current copy refuses the node's reads and writes. Default false. */
+  readonly fenced?: boolean;
 }
 
 /** A RawstorVolume. */
