@@ -6,7 +6,7 @@
  * An open volume. Calls run side by side, as many as the user likes to have in flight; those whose
  * ranges overlap take effect in any order unless the first had returned before the second began.
  *
- * Every call ends within a time that its implementation states, and rejects with RawstorError:
+ * A call waits as long as the options of the device allow, and rejects with RawstorError:
  * RAWSTOR_NO_SPACE beyond the end or on full targets, RAWSTOR_CLOSED after {@link close}, anything
  * else means that the volume cannot be relied on for that range now. What can be tried again has
  * been.
@@ -47,8 +47,36 @@ export interface BlockDevice {
   resized(): Promise<number>;
 
   /**
-   * Waits for calls in flight, then lets the volume go. What was not flushed may be lost. A second
-   * call does nothing.
+   * Waits for calls in flight, then lets the volume go. Calls that still wait after ten seconds
+   * are rejected. What was not flushed may be lost. A second call does nothing.
    */
   close(): Promise<void>;
+}
+
+/** Whether a device answers its calls. */
+export type DeviceHealth =
+  | { readonly kind: "serving" }
+  /** The oldest call has waited `forMs`, which is at least a second. */
+  | { readonly kind: "waiting"; readonly forMs: number; readonly reason: string }
+  /**
+   * Lasts until the volume is opened again, and is set before the first call fails of it. After
+   * RAWSTOR_FENCED every call fails. After RAWSTOR_IN_DOUBT one flush fails and the device then
+   * serves again, but caches above it are wrong: a file system must be mounted again.
+   */
+  | {
+      readonly kind: "failed";
+      readonly code: "RAWSTOR_FENCED" | "RAWSTOR_IN_DOUBT";
+      readonly reason: string;
+    };
+
+/** A block device on targets, which can be unavailable for any length of time. */
+export interface RemoteDevice extends BlockDevice {
+  /** Computed on each access, without I/O. */
+  readonly health: DeviceHealth;
+
+  /**
+   * Rejects waiting and later calls with RAWSTOR_CLOSED and drops the connections to the targets.
+   * {@link BlockDevice.close} must still be called.
+   */
+  abort(): void;
 }

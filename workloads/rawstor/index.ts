@@ -1,5 +1,5 @@
 // Public face: a client of one Rawstor target, and volumes as block devices.
-export type { BlockDevice } from "./block-device.ts";
+export type { BlockDevice, DeviceHealth, RemoteDevice } from "./block-device.ts";
 export { OstClient } from "./client.ts";
 export type { OstClientOptions } from "./client.ts";
 export type { ConnectionTimeouts, TargetAddress } from "./connection.ts";

@@ -94,6 +94,11 @@ export class RemoteObject {
     this.#flushedCount = Math.max(this.#flushedCount, upTo);
   }
 
+  /** Sets how often later calls are tried; Infinity: until they are answered or it is closed. */
+  setAttempts(attempts: number): void {
+    this.#keeper.attempts = attempts;
+  }
+
   /** Ends the connection. Unsynced writes may be lost, as with a file that is closed. */
   close(): void {
     this.#keeper.close();

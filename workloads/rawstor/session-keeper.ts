@@ -29,9 +29,12 @@ export class SessionKeeper {
   #connection: Connection | undefined;
   #opening: Promise<Connection | RawstorError> | undefined;
   #closed = false;
+  /** Tries per call, the first included. */
+  attempts: number;
 
   constructor(options: KeeperOptions) {
     this.#options = options;
+    this.attempts = options.retry.attempts;
   }
 
   /**
@@ -41,7 +44,7 @@ export class SessionKeeper {
   async call(call: OstCall): Promise<OstResponse> {
     const { retry, rng } = this.#options;
     let trouble: RawstorError | undefined;
-    for (let attempt = 0; attempt < retry.attempts; attempt++) {
+    for (let attempt = 0; attempt < this.attempts; attempt++) {
       if (attempt > 0) await pause(delayMs(retry, attempt, rng));
       if (this.#closed) throw closedError();
       const connection = await this.#connected();
@@ -63,7 +66,7 @@ export class SessionKeeper {
     for (let attempt = 1; ; attempt++) {
       const connection = await this.#connected();
       if (!(connection instanceof RawstorError)) return;
-      if (connection.retry.kind === "never" || attempt >= retry.attempts) throw connection;
+      if (connection.retry.kind === "never" || attempt >= this.attempts) throw connection;
       await pause(delayMs(retry, attempt, rng));
     }
   }

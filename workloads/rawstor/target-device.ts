@@ -3,24 +3,28 @@
 // that were not, so that a flush after a restart could promise nothing.
 import type { ObjectId } from "#workloads/core/ost/index.ts";
 
-import type { BlockDevice } from "./block-device.ts";
+import type { DeviceHealth, RemoteDevice } from "./block-device.ts";
 import type { OstClientOptions } from "./client.ts";
 import { OstClient } from "./client.ts";
 import { RawstorError } from "./errors.ts";
 import type { RemoteObject } from "./object.ts";
+import { RunningCalls } from "./running-calls.ts";
+import { systemTime } from "./system-time.ts";
 
 /**
- * Opens the object. A call ends after the attempts and timeouts of `options` at the latest. Throws
+ * Opens the object. A call ends after the attempts and timeouts of `options` at the latest;
+ * `requestAttempts`, which may be Infinity, replaces the attempts once the object is open. Throws
  * {@link RawstorError}, RAWSTOR_NOT_FOUND if there is no such object.
  */
 export async function openTargetDevice(
-  options: OstClientOptions & { readonly id: ObjectId },
-): Promise<BlockDevice> {
+  options: OstClientOptions & { readonly id: ObjectId; readonly requestAttempts?: number },
+): Promise<RemoteDevice> {
   const client = new OstClient(options);
   try {
     const sizeBytes = await client.spec(options.id);
     const object = sizeBytes === undefined ? undefined : await client.open(options.id);
     if (sizeBytes !== undefined && object !== undefined) {
+      if (options.requestAttempts !== undefined) object.setAttempts(options.requestAttempts);
       return new TargetDevice(client, object, sizeBytes);
     }
   } catch (cause: unknown) {
@@ -31,12 +35,11 @@ export async function openTargetDevice(
   throw new RawstorError("RAWSTOR_NOT_FOUND", `the target has no object ${options.id}`);
 }
 
-class TargetDevice implements BlockDevice {
+class TargetDevice implements RemoteDevice {
   readonly #client: OstClient;
   readonly #object: RemoteObject;
-  readonly #running = new Set<Promise<unknown>>();
+  readonly #calls = new RunningCalls(systemTime);
   #sizeBytes: number;
-  #closed = false;
 
   constructor(client: OstClient, object: RemoteObject, sizeBytes: number) {
     this.#client = client;
@@ -46,6 +49,12 @@ class TargetDevice implements BlockDevice {
 
   get sizeBytes(): number {
     return this.#sizeBytes;
+  }
+
+  get health(): DeviceHealth {
+    const forMs = this.#calls.waitingForMs;
+    if (forMs === undefined) return { kind: "serving" };
+    return { kind: "waiting", forMs, reason: "the target does not answer" };
   }
 
   read(offset: number, lengthBytes: number): Promise<Uint8Array> {
@@ -80,26 +89,18 @@ class TargetDevice implements BlockDevice {
     });
   }
 
-  async close(): Promise<void> {
-    this.#closed = true;
-    await Promise.allSettled(this.#running);
+  abort(): void {
+    this.#calls.isClosed = true;
     this.#object.close();
     this.#client.close();
   }
 
-  async #run<T>(offset: number, lengthBytes: number, call: () => Promise<T>): Promise<T> {
-    if (this.#closed) throw new RawstorError("RAWSTOR_CLOSED", "the device is closed");
-    if (offset < 0 || offset + lengthBytes > this.#sizeBytes) {
-      const range = `${String(lengthBytes)} bytes at ${String(offset)}`;
-      const message = `${range} reach beyond the end at ${String(this.#sizeBytes)}`;
-      throw new RawstorError("RAWSTOR_NO_SPACE", message);
-    }
-    const running = call();
-    this.#running.add(running);
-    try {
-      return await running;
-    } finally {
-      this.#running.delete(running);
-    }
+  async close(): Promise<void> {
+    await this.#calls.close(() => this.abort());
+    this.abort();
+  }
+
+  #run<T>(offset: number, lengthBytes: number, call: () => Promise<T>): Promise<T> {
+    return this.#calls.run({ offset, lengthBytes, sizeBytes: this.#sizeBytes }, call);
   }
 }

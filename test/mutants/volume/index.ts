@@ -102,7 +102,7 @@ export const VOLUME_MUTANTS: readonly Mutant[] = [
     id: "lost-writes-untold",
     breaks: "a flush succeeds although the writes before it are gone",
     file: MACHINE,
-    find: "if (hasLost && flushes.length === 0) this.#state.isInDoubt = true;",
+    find: 'this.#state.isInDoubt = !ops.some(({ request }) => request.kind === "flush");',
     replace: "",
     killers: [inMachine("a flush fails once when the last copy has lost writes")],
   },
@@ -118,8 +118,8 @@ export const VOLUME_MUTANTS: readonly Mutant[] = [
     id: "too-few-copies-count",
     breaks: "a write is acknowledged on fewer copies than the policy wants",
     file: MACHINE,
-    find: "return count >= minCopies;",
-    replace: "return count >= Math.min(1, minCopies);",
+    find: "return this.#currentCount >= this.#state.minCopies;",
+    replace: "return this.#currentCount >= 1;",
     killers: [
       inMachine(
         "a write counts only on enough copies, and lets the work go first that brings them",

@@ -94,6 +94,7 @@ export class VolumeWorld {
         isBackground: false,
         retryForMs: 3_000,
         timeoutMs: TIMEOUT_MS,
+        requestTimeoutMs: TIMEOUT_MS,
         rebuildBytesPerSecond: 100_000_000,
       });
       this.note(`${holder} has it, epoch ${this.maps.spec.epoch}`);

@@ -1,6 +1,7 @@
 // Public face: the client of a redundant volume as a machine, without I/O.
-export { isBusy, READ_LEASE_MS, startVolume, stepVolume, TAKEOVER_MS } from "./machine.ts";
-export type { VolumeState } from "./machine.ts";
+export { READ_LEASE_MS, stepVolume, TAKEOVER_MS } from "./machine.ts";
+export { isBusy, startVolume } from "./state.ts";
+export type { VolumeState } from "./state.ts";
 export type {
   CopyFailure,
   MembersView,

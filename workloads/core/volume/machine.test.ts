@@ -1,8 +1,9 @@
 // Single rules of the machine; thousands of faults at once: `npm run sim -- volume`.
 import { describe, expect, it } from "@jest/globals";
 
-import { READ_LEASE_MS, startVolume, stepVolume } from "./machine.ts";
+import { READ_LEASE_MS, stepVolume } from "./machine.ts";
 import type { MemberView, OpId, VolumeEffect, VolumeInput, VolumeRequest } from "./model.ts";
+import { startVolume } from "./state.ts";
 
 const a: MemberView = { target: "a", state: "Current", isNear: false };
 const b: MemberView = { target: "b", state: "Current", isNear: true };

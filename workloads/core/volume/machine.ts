@@ -13,13 +13,14 @@ import { assertNever } from "#api/base/index.ts";
 import type {
   CopyFailure,
   MembersView,
-  MemberView,
   OpId,
   VolumeEffect,
   VolumeFailure,
   VolumeInput,
   VolumeRequest,
 } from "./model.ts";
+import type { Member, Op, VolumeState } from "./state.ts";
+import { setMembers } from "./state.ts";
 
 /**
  * So long after a question that was answered, another client cannot have gone on without the copies
@@ -28,73 +29,6 @@ import type {
 export const READ_LEASE_MS = 6_000;
 /** {@link READ_LEASE_MS} and what clocks may drift meanwhile. */
 export const TAKEOVER_MS = 7_000;
-
-interface Member {
-  readonly target: string;
-  state: MemberView["state"];
-  isNear: boolean;
-  /** When it was asked what it answered last. */
-  confirmedAtMs: number;
-  isAskedToConfirm: boolean;
-  /** It is being left out. */
-  failure: CopyFailure | undefined;
-  /** It cannot be left out, so everything waits for it. */
-  isKept: boolean;
-  /** Requests that it has not answered. */
-  load: number;
-}
-
-interface Op {
-  readonly id: OpId;
-  readonly request: VolumeRequest;
-  readonly deadlineAtMs: number;
-  /** Changes and locks before it that overlap. */
-  readonly after: Set<OpId>;
-  hasBegun: boolean;
-  /** The user has been told; copies may still be uneven. */
-  isAnswered: boolean;
-  /** Copies that were asked. */
-  readonly asked: Set<string>;
-  /** Copies that failed at it and still are in the map. */
-  readonly lacking: Map<string, CopyFailure>;
-  readonly did: Set<string>;
-  /** Of a read: copies that have bad blocks. */
-  readonly damaged: Set<string>;
-}
-
-/** Opaque; made by {@link startVolume}, changed only by {@link stepVolume}. */
-export interface VolumeState {
-  readonly members: Map<string, Member>;
-  readonly ops: Map<OpId, Op>;
-  minCopies: number;
-  /** Reads that wait for a copy that may be read, changes that wait for enough current copies. */
-  readonly parked: Set<OpId>;
-  /** Changes that all copies have and that are not acknowledged: there are too few current ones. */
-  readonly held: Map<OpId, { readonly deadlineAtMs: number }>;
-  /** The next flush fails: writes before it may be lost. */
-  isInDoubt: boolean;
-  isFenced: boolean;
-}
-
-/** A volume whose copies are equal and have answered at `nowMs`. */
-export function startVolume(view: MembersView, nowMs: number): VolumeState {
-  const state: VolumeState = {
-    members: new Map(),
-    ops: new Map(),
-    minCopies: view.minCopies,
-    parked: new Set(),
-    held: new Map(),
-    isInDoubt: false,
-    isFenced: false,
-  };
-  setMembers(state, view, nowMs);
-  return state;
-}
-
-/** Whether anything is under way that may change the volume. */
-export function isBusy(state: VolumeState): boolean {
-  return state.ops.size > 0;
-}
 
 /** Takes one input and says what follows, in order. `state` is changed in place. */
 export function stepVolume(
@@ -105,34 +39,6 @@ export function stepVolume(
   const step = new Step(state, nowMs);
   step.take(input);
   return { state, effects: step.effects };
-}
-
-function setMembers(
-  state: VolumeState,
-  { members: views, minCopies }: MembersView,
-  nowMs: number,
-): void {
-  state.minCopies = minCopies;
-  const wanted = new Set(views.map(({ target }) => target));
-  for (const target of [...state.members.keys()]) {
-    if (!wanted.has(target)) state.members.delete(target);
-  }
-  for (const view of views) {
-    const known = state.members.get(view.target);
-    if (known !== undefined) {
-      known.state = view.state;
-      known.isNear = view.isNear;
-      continue;
-    }
-    state.members.set(view.target, {
-      ...view,
-      confirmedAtMs: nowMs,
-      isAskedToConfirm: false,
-      failure: undefined,
-      isKept: false,
-      load: 0,
-    });
-  }
 }
 
 function isChange({ request }: Op): boolean {
@@ -176,6 +82,8 @@ class Step {
         return this.#back(input.target, input.hasLost);
       case "fenced":
         return this.#fence();
+      case "abort":
+        return this.#abort();
       case "tick":
         return this.#tick();
       default:
@@ -184,8 +92,9 @@ class Step {
   }
 
   #request({ id, request, deadlineAtMs }: Extract<VolumeInput, { kind: "request" }>): void {
-    if (this.#state.isFenced) {
-      this.effects.push({ kind: "reject", id, failure: "fenced" });
+    const { isFenced, isAborted } = this.#state;
+    if (isFenced || isAborted) {
+      this.effects.push({ kind: "reject", id, failure: isFenced ? "fenced" : "aborted" });
       return;
     }
     const before = [...this.#state.ops.values()].filter(
@@ -303,8 +212,11 @@ class Step {
     if (op?.request.kind === "read" && failure === "damaged") op.damaged.add(target);
     else this.#lose(target, failure);
     if (op === undefined || !isAsked) return;
-    if (op.request.kind === "read") return this.#read(op);
     const member = this.#state.members.get(target);
+    if (op.request.kind === "read") {
+      const isLast = member?.state === "Current" && this.#currentCount === 1;
+      return failure === "broken" && isLast ? this.#reject(op, "broken") : this.#read(op);
+    }
     if (member !== undefined) {
       op.lacking.set(target, failure);
       if (member.isKept) this.#giveUp(op, member);
@@ -336,11 +248,14 @@ class Step {
     }
   }
 
-  get #isEnough(): boolean {
-    const { members, minCopies } = this.#state;
+  get #currentCount(): number {
     let count = 0;
-    for (const { state } of members.values()) if (state === "Current") count += 1;
-    return count >= minCopies;
+    for (const { state } of this.#state.members.values()) if (state === "Current") count += 1;
+    return count;
+  }
+
+  get #isEnough(): boolean {
+    return this.#currentCount >= this.#state.minCopies;
   }
 
   /** The copy lacks something, or will: the map has to go on without it. */
@@ -407,13 +322,27 @@ class Step {
     if (member === undefined) return;
     member.failure = undefined;
     member.isKept = false;
-    const waiting = [...this.#state.ops.values()].filter((op) => op.lacking.delete(target));
-    const flushes = waiting.filter(({ request }) => hasLost && request.kind === "flush");
-    for (const op of flushes) this.#reject(op, "in-doubt");
-    // One flush has to tell: one under way, or the next.
-    if (hasLost && flushes.length === 0) this.#state.isInDoubt = true;
-    for (const op of waiting) if (!flushes.includes(op)) this.#send(op, member);
+    const waiting = [...this.#state.ops.values()].filter(
+      // A change that is not acknowledged yet may be among the lost ones.
+      (op) => op.lacking.delete(target) || (hasLost && op.did.delete(target)),
+    );
+    if (hasLost) this.#reportLoss();
+    for (const op of waiting) if (this.#state.ops.has(op.id)) this.#send(op, member);
     this.#takeUp();
+  }
+
+  /** Fails every open request whose success would hide that acknowledged writes are gone. */
+  #reportLoss(): void {
+    const ops = [...this.#state.ops.values()];
+    this.#rejectHeld("in-doubt");
+    for (const op of ops) if (!isChange(op)) this.#reject(op, "in-doubt");
+    // If no flush is under way, the next one fails.
+    this.#state.isInDoubt = !ops.some(({ request }) => request.kind === "flush");
+  }
+
+  #rejectHeld(failure: VolumeFailure): void {
+    for (const id of this.#state.held.keys()) this.effects.push({ kind: "reject", id, failure });
+    this.#state.held.clear();
   }
 
   #settle(op: Op): void {
@@ -450,13 +379,17 @@ class Step {
 
   #fence(): void {
     this.#state.isFenced = true;
-    for (const op of this.#state.ops.values()) {
-      if (op.request.kind !== "lock" || !op.hasBegun) this.#tell(op, "fenced");
-    }
-    for (const id of this.#state.held.keys()) {
-      this.effects.push({ kind: "reject", id, failure: "fenced" });
-    }
-    this.#state.held.clear();
+    this.#rejectAll("fenced");
+  }
+
+  #abort(): void {
+    this.#state.isAborted = true;
+    this.#rejectAll("aborted");
+  }
+
+  #rejectAll(failure: VolumeFailure): void {
+    for (const op of this.#state.ops.values()) this.#tell(op, failure);
+    this.#rejectHeld(failure);
     this.#state.ops.clear();
     this.#state.parked.clear();
   }

@@ -38,7 +38,8 @@ export interface MembersView {
 export type CopyFailure = "gone" | "full" | "broken" | "damaged";
 
 /** Why a request fails. `in-doubt`: writes before the flush may be lost. */
-export type VolumeFailure = "timeout" | "full" | "broken" | "damaged" | "in-doubt" | "fenced";
+export type VolumeFailure =
+  "timeout" | "full" | "broken" | "damaged" | "in-doubt" | "fenced" | "aborted";
 
 /** What may happen to an open volume. Times are monotonic milliseconds. */
 export type VolumeInput =
@@ -46,6 +47,7 @@ export type VolumeInput =
       readonly kind: "request";
       readonly id: OpId;
       readonly request: VolumeRequest;
+      /** Infinity: the request waits without a limit. */
       readonly deadlineAtMs: number;
     }
   /** A lock is given back. */
@@ -75,6 +77,8 @@ export type VolumeInput =
   | { readonly kind: "back"; readonly target: string; readonly hasLost: boolean }
   /** Another client has the volume. */
   | { readonly kind: "fenced" }
+  /** The user gives the volume up: open and later requests fail. */
+  | { readonly kind: "abort" }
   | { readonly kind: "tick" };
 
 /** What the shell is to do, in order. */

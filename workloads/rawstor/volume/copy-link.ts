@@ -52,8 +52,9 @@ export interface CopyLinkOptions {
 
 const DELAY_MIN_MS = 20;
 const DELAY_MAX_MS = 500;
+const LOST = "restarted, and may have lost writes";
 
-/** See the head of this file. */
+/** The connection to one copy, and what is known about writes that the copy may have lost. */
 export class CopyLink {
   readonly target: string;
   /** What the target knew of the volume when it was first reached; undefined: nothing. */
@@ -141,12 +142,12 @@ export class CopyLink {
    * connection would find it well.
    */
   read(offset: number, lengthBytes: number): Promise<Uint8Array> {
-    return this.#whole((object) => object.read(offset, lengthBytes));
+    return this.#whole(() => this.run((object) => object.read(offset, lengthBytes)));
   }
 
   /** Checksums of the copy, under the same condition as {@link read}. */
   checksums(offset: number, lengthBytes: number): Promise<BigUint64Array> {
-    return this.#whole((object) => object.checksums(offset, lengthBytes));
+    return this.#whole(() => this.run((object) => object.checksums(offset, lengthBytes)));
   }
 
   /** Asks the target itself, with the epoch installed. */
@@ -161,8 +162,13 @@ export class CopyLink {
     this.#changeCount += 1;
   }
 
-  /** Everything answered before the call is durable when it resolves. */
+  /** Everything answered before the call is durable when it resolves. Fails as {@link read} does. */
   async flush(): Promise<void> {
+    await this.#whole(() => this.sync());
+  }
+
+  /** Makes durable what the copy has now, even if it has lost writes. */
+  async sync(): Promise<void> {
     const upTo = this.#changeCount;
     await this.run((object) => object.flush());
     this.#flushedCount = Math.max(this.#flushedCount, upTo);
@@ -178,12 +184,17 @@ export class CopyLink {
     this.#connection?.close();
   }
 
-  async #whole<T>(use: (object: TargetObject) => Promise<T>): Promise<T> {
-    const found = await this.run(use);
-    if (!this.hasLost) return found;
-    // The last copy is asked again at once.
-    await pause(this.#options.time, DELAY_MIN_MS);
-    throw new CopyError("gone", this.target, "restarted, and may have lost writes");
+  async #whole<T>(ask: () => Promise<T>): Promise<T> {
+    try {
+      const found = await ask();
+      if (this.hasLost) throw new CopyError("gone", this.target, LOST);
+      return found;
+    } catch (cause: unknown) {
+      // These failures come without delay, and the last copy is asked again at once.
+      const isPrompt = this.hasLost || (cause instanceof CopyError && cause.isMissing);
+      if (isPrompt) await pause(this.#options.time, DELAY_MIN_MS);
+      throw cause;
+    }
   }
 
   async #repeat<T>(run: () => Promise<T>): Promise<T> {
@@ -294,7 +305,7 @@ export class CopyLink {
     if (isOther && this.#changeCount > this.#flushedCount) {
       this.#flushedCount = this.#changeCount;
       this.hasLost = true;
-      throw new CopyError("gone", this.target, "restarted, and may have lost writes");
+      throw new CopyError("gone", this.target, LOST);
     }
     if (isOther && isWhole) this.whole = incarnation;
     this.whole ??= incarnation;

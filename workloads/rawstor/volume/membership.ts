@@ -50,6 +50,8 @@ export class Membership {
   /** No user is left: what cannot be done at once is left to the next client. */
   isClosing = false;
   isClosed = false;
+  /** A change is waiting because the map service does not answer. */
+  isServiceAway = false;
   #view: VolumeView;
   /** What the targets were told with the present epoch. */
   #told: StoredMap["incarnations"] = {};
@@ -166,10 +168,12 @@ export class Membership {
       // Each time anew: the others may have failed while the service was away.
       if (change.kind === "leave-out" && !(await this.#isSpare(change.target, onFailed))) {
         const message = `the copy on ${change.target} is needed: no other one has every write`;
+        this.isServiceAway = false;
         return { kind: "refused", reason: "LastCopy", message };
       }
       try {
         const answer = await maps.change(change);
+        this.isServiceAway = false;
         const isFenced = answer.kind === "refused" && answer.reason === "Fenced";
         if (isFenced && (await this.#retake(await maps.get(), onFailed))) continue;
         if (answer.kind === "refused" || answer.view.spec.epoch >= this.spec.epoch) return answer;
@@ -180,7 +184,7 @@ export class Membership {
         await this.#adopt(corrected.view, onFailed);
       } catch {
         if (this.isClosing) throw new RawstorError("RAWSTOR_CLOSED", "the volume is closing");
-        // The service is away: what needs a change waits, and its requests end in time.
+        this.isServiceAway = true;
         await pause(time, RETRY_MS);
       }
     }
@@ -199,6 +203,9 @@ export class Membership {
   /**
    * Whether another current copy answers, has every write and makes it durable. Until then this
    * copy may be the only one that has the data. What the map alone can judge is true.
+   *
+   * If every current copy has lost unflushed writes, waiting brings nothing back. Each still has
+   * all flushed writes, so any one that answers will do; the last one reports the loss.
    */
   async #isSpare(target: string, onFailed: OnFailed): Promise<boolean> {
     const current = copiesIn(this.spec, "Current");
@@ -207,8 +214,9 @@ export class Membership {
     const answers = others.map(async (copy) => {
       const link = this.linkTo(copy);
       try {
-        await link.flush();
-        if (!link.isWhole) throw new CopyError("gone", copy.target, "lacks writes");
+        await link.sync();
+        const haveAllLost = current.every((one) => this.links.get(one.target)?.hasLost === true);
+        if (!link.isWhole && !haveAllLost) throw new CopyError("gone", copy.target, "lacks writes");
       } catch (cause: unknown) {
         if (cause instanceof CopyError && this.links.get(copy.target) === link) {
           onFailed(copy.target, cause);

@@ -3,13 +3,14 @@ import { randomUUID } from "node:crypto";
 
 import { parseObjectId } from "#workloads/core/ost/index.ts";
 
-import type { BlockDevice } from "../block-device.ts";
+import type { RemoteDevice } from "../block-device.ts";
 import type { TargetAddress } from "../connection.ts";
 import { RawstorError } from "../errors.ts";
+import { systemTime } from "../system-time.ts";
 import { connectVolumeTarget } from "../volume-target.ts";
 import { MdsClient } from "./mds-client.ts";
 import { dialMds } from "./mds-dial.ts";
-import type { Connect, VolumeTime } from "./ports.ts";
+import type { Connect } from "./ports.ts";
 import { openRedundantVolume } from "./redundant-volume.ts";
 
 /** Which volume, and for which client. */
@@ -26,22 +27,20 @@ export interface OpenVolumeOptions {
    * empty: clear text.
    */
   readonly tlsFolder?: string;
-  /** Longest time of a request, and of opening; one minute if not given. */
+  /** Time limit of opening; one minute if not given. */
   readonly timeoutMs?: number;
+  /**
+   * Time limit of a request. With Infinity it waits as long as a copy can return. Defaults to
+   * `timeoutMs` if that is given, else to Infinity.
+   */
+  readonly requestTimeoutMs?: number;
   /** Bytes per second that copies are filled with; 100 MB if not given. */
   readonly rebuildBytesPerSecond?: number;
   /** Not if a client of another node has the volume: what is cached on this node is old then. */
   readonly isResumed?: boolean;
 }
 
-/** Monotonic milliseconds, and timers that do not keep the process. */
-export const systemTime: VolumeTime = {
-  nowMs: () => performance.now(),
-  schedule: (delayMs, run) => {
-    const timer = setTimeout(run, delayMs);
-    return () => clearTimeout(timer);
-  },
-};
+export { systemTime };
 
 /** How long a target that does not answer is asked before the volume goes on without it. */
 export const RETRY_FOR_MS = 5_000;
@@ -52,7 +51,7 @@ const TIMEOUTS = { connectMs: 2_000, requestMs: 5_000 };
  * RawstorError: RAWSTOR_NOT_FOUND if there is no such volume, RAWSTOR_UNREACHABLE if its last
  * current copy is away.
  */
-export async function openVolume(options: OpenVolumeOptions): Promise<BlockDevice> {
+export async function openVolume(options: OpenVolumeOptions): Promise<RemoteDevice> {
   const { mds, volumeId, node, timeoutMs = 60_000 } = options;
   const volume = parseObjectId(volumeId);
   if (volume === undefined) {
@@ -74,6 +73,7 @@ export async function openVolume(options: OpenVolumeOptions): Promise<BlockDevic
       isBackground: false,
       retryForMs: RETRY_FOR_MS,
       timeoutMs,
+      requestTimeoutMs: options.requestTimeoutMs ?? options.timeoutMs ?? Infinity,
       rebuildBytesPerSecond: options.rebuildBytesPerSecond ?? 100_000_000,
     });
   } catch (cause: unknown) {

@@ -3,12 +3,13 @@
 import type { MapRefusal } from "#api/workload/volume-map.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
 import { REGION_BYTES } from "#workloads/core/ost/index.ts";
-import type { VolumeState } from "#workloads/core/volume/index.ts";
+import type { VolumeRequest, VolumeState } from "#workloads/core/volume/index.ts";
 import { startVolume } from "#workloads/core/volume/index.ts";
 
-import type { BlockDevice } from "../block-device.ts";
+import type { DeviceHealth, RemoteDevice } from "../block-device.ts";
 import type { RawstorErrorCode } from "../errors.ts";
 import { RawstorError } from "../errors.ts";
+import { RunningCalls } from "../running-calls.ts";
 import { CopyError } from "./copy-link.ts";
 import type { MembershipOptions } from "./membership.ts";
 import { Membership } from "./membership.ts";
@@ -18,11 +19,14 @@ import { pause } from "./ports.ts";
 import { takeOver } from "./takeover.ts";
 import { Upkeep } from "./upkeep.ts";
 import { failureOf, VolumeIo } from "./volume-io.ts";
+import { waitReason } from "./wait-reason.ts";
 
 /** How a volume is opened. */
 export interface RedundantVolumeOptions extends MembershipOptions {
-  /** Longest time of a request, and of opening. */
+  /** Time limit of opening, of growing and of each step of upkeep. */
   readonly timeoutMs: number;
+  /** Time limit of a read, write, flush or discard. Absent: it waits while a copy can return. */
+  readonly requestTimeoutMs?: number;
   /** Bytes per second that copies are filled with. */
   readonly rebuildBytesPerSecond: number;
 }
@@ -79,8 +83,8 @@ async function takeLease(
   }
 }
 
-/** See the head of this file; opened by {@link openRedundantVolume}. */
-export class RedundantVolume implements BlockDevice {
+/** An open volume; made by {@link openRedundantVolume}. */
+export class RedundantVolume implements RemoteDevice {
   readonly #options: RedundantVolumeOptions;
   readonly #membership: Membership;
   readonly #io: VolumeIo;
@@ -88,10 +92,12 @@ export class RedundantVolume implements BlockDevice {
   readonly #upkeep: Upkeep;
   readonly #mending: Mending;
   readonly #written = new Map<number, number>();
-  readonly #running = new Set<Promise<unknown>>();
+  readonly #calls: RunningCalls;
   readonly #stops: (() => void)[] = [];
   readonly #keeping: Promise<void>;
   #isClosed = false;
+  #hasLostWrites = false;
+  #isLookingAtMap = false;
   /** The map may have been changed by others. */
   #isMapNews = false;
 
@@ -100,6 +106,7 @@ export class RedundantVolume implements BlockDevice {
     const { time } = options;
     this.#options = options;
     this.#membership = membership;
+    this.#calls = new RunningCalls(time);
     this.#state = startVolume(membership.members, time.nowMs());
     this.#io = new VolumeIo({
       state: this.#state,
@@ -143,6 +150,20 @@ export class RedundantVolume implements BlockDevice {
     return this.#upkeep.isDone && this.#mending.isDone;
   }
 
+  get health(): DeviceHealth {
+    if (this.isFenced) {
+      const reason = "another client has opened the volume";
+      return { kind: "failed", code: "RAWSTOR_FENCED", reason };
+    }
+    if (this.#hasLostWrites) {
+      const reason = "every copy restarted and may have lost the writes since the last flush";
+      return { kind: "failed", code: "RAWSTOR_IN_DOUBT", reason };
+    }
+    const forMs = this.#calls.waitingForMs;
+    if (forMs === undefined) return { kind: "serving" };
+    return { kind: "waiting", forMs, reason: waitReason(this.#state, this.#membership) };
+  }
+
   async read(offset: number, lengthBytes: number): Promise<Uint8Array> {
     // Until a flush has told so, its user takes the last writes for done.
     if (this.#state.isInDoubt) {
@@ -150,13 +171,13 @@ export class RedundantVolume implements BlockDevice {
     }
     if (lengthBytes <= READ_BYTES_MAX) {
       return this.#run(offset, lengthBytes, () =>
-        this.#io.request({ kind: "read", offset, lengthBytes }),
+        this.#request({ kind: "read", offset, lengthBytes }),
       );
     }
     const whole = new Uint8Array(lengthBytes);
     await this.#inPieces(offset, lengthBytes, READ_BYTES_MAX, async (from, size) => {
       whole.set(
-        await this.#io.request({ kind: "read", offset: from, lengthBytes: size }),
+        await this.#request({ kind: "read", offset: from, lengthBytes: size }),
         from - offset,
       );
     });
@@ -171,13 +192,13 @@ export class RedundantVolume implements BlockDevice {
     const isSync = options.sync ?? false;
     await this.#inPieces(offset, data.byteLength, WRITE_BYTES_MAX, async (from, lengthBytes) => {
       const part = data.subarray(from - offset, from - offset + lengthBytes);
-      await this.#io.request({ kind: "write", offset: from, lengthBytes }, { data: part, isSync });
+      await this.#request({ kind: "write", offset: from, lengthBytes }, { data: part, isSync });
       this.#mark(from, lengthBytes);
     });
   }
 
   async flush(): Promise<void> {
-    await this.#run(0, 0, () => this.#io.request({ kind: "flush" }));
+    await this.#run(0, 0, () => this.#request({ kind: "flush" }));
   }
 
   async discard(offset: number, lengthBytes: number): Promise<void> {
@@ -185,7 +206,7 @@ export class RedundantVolume implements BlockDevice {
       // One after another, so that each has its time.
       for (let from = offset; from < offset + lengthBytes; from += DISCARD_BYTES_MAX) {
         const size = Math.min(DISCARD_BYTES_MAX, offset + lengthBytes - from);
-        await this.#io.request({ kind: "discard", offset: from, lengthBytes: size });
+        await this.#request({ kind: "discard", offset: from, lengthBytes: size });
         this.#mark(from, size);
       }
     });
@@ -195,23 +216,30 @@ export class RedundantVolume implements BlockDevice {
     await this.#refresh();
     const { time, timeoutMs } = this.#options;
     const untilMs = time.nowMs() + timeoutMs;
-    while (this.#upkeep.isGrowing && !this.#isClosed && !this.isFenced && time.nowMs() < untilMs) {
+    while (this.#upkeep.isGrowing && this.#isInUse && time.nowMs() < untilMs) {
       await pause(time, GROWTH_MS);
     }
     return this.sizeBytes;
   }
 
+  abort(): void {
+    this.#calls.isClosed = true;
+    this.#membership.isClosing = true;
+    this.#membership.isClosed = true;
+    for (const target of [...this.#membership.links.keys()]) this.#membership.unlink(target);
+    this.#io.take({ kind: "abort" });
+  }
+
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    await Promise.allSettled(this.#running);
+    await this.#calls.close(() => this.abort());
     for (const stop of this.#stops) stop();
     this.#membership.isClosing = true;
     await this.#keeping;
     if (!this.isFenced) await this.#leaveClean();
-    const { links, options } = this.#membership;
-    this.#membership.isClosed = true;
-    for (const target of [...links.keys()]) this.#membership.unlink(target);
+    this.abort();
+    const { options } = this.#membership;
     // The next client takes the lease whether it was given back or not.
     await options.maps.change({ kind: "close", holder: options.holder }).catch(() => undefined);
     options.maps.close();
@@ -223,19 +251,15 @@ export class RedundantVolume implements BlockDevice {
   }
 
   #run<T>(offset: number, lengthBytes: number, call: () => Promise<T>): Promise<T> {
-    if (this.#isClosed) {
-      return Promise.reject(new RawstorError("RAWSTOR_CLOSED", "the volume is closed"));
-    }
-    if (offset < 0 || offset + lengthBytes > this.sizeBytes) {
-      const range = `${String(lengthBytes)} bytes at ${String(offset)}`;
-      const message = `${range} reach beyond the end at ${String(this.sizeBytes)}`;
-      return Promise.reject(new RawstorError("RAWSTOR_NO_SPACE", message));
-    }
-    const running = call();
-    this.#running.add(running);
-    const over = (): void => void this.#running.delete(running);
-    running.then(over, over);
-    return running;
+    return this.#calls.run({ offset, lengthBytes, sizeBytes: this.sizeBytes }, call);
+  }
+
+  #request(
+    request: VolumeRequest,
+    options: { readonly data?: Uint8Array; readonly isSync?: boolean } = {},
+  ): Promise<Uint8Array> {
+    const { requestTimeoutMs: timeoutMs = Infinity } = this.#options;
+    return this.#io.request(request, { ...options, timeoutMs });
   }
 
   #inPieces(
@@ -249,7 +273,9 @@ export class RedundantVolume implements BlockDevice {
       for (let from = offset; from < offset + lengthBytes; from += pieceBytes) {
         pieces.push(run(from, Math.min(pieceBytes, offset + lengthBytes - from)));
       }
-      await Promise.all(pieces);
+      // Every piece must have ended before the caller may reuse its buffer.
+      const failed = (await Promise.allSettled(pieces)).find((one) => one.status === "rejected");
+      if (failed !== undefined) throw failed.reason;
     });
   }
 
@@ -307,7 +333,7 @@ export class RedundantVolume implements BlockDevice {
     const link = this.#membership.links.get(target);
     if (link === undefined) return true;
     try {
-      await link.run((object) => object.flush());
+      await link.sync();
     } catch (cause: unknown) {
       if (failureOf(cause) === "fenced") this.#io.take({ kind: "fenced" });
       return false;
@@ -316,6 +342,7 @@ export class RedundantVolume implements BlockDevice {
     // Another copy may have what this one lost.
     if (hasLost && !this.#isLast) return false;
     link.settle();
+    this.#hasLostWrites ||= hasLost;
     this.#io.take({ kind: "back", target, hasLost });
     return true;
   }
@@ -345,10 +372,21 @@ export class RedundantVolume implements BlockDevice {
     }
   }
 
+  get #isInUse(): boolean {
+    return !this.#calls.isClosed && !this.isFenced;
+  }
+
+  async #lookAtMap(): Promise<void> {
+    if (this.#isLookingAtMap) return;
+    this.#isLookingAtMap = true;
+    if (this.#isMapNews) await this.#refresh();
+    this.#followMoves();
+    this.#isLookingAtMap = false;
+  }
+
   async #keepUp(): Promise<void> {
-    while (!this.#isClosed && !this.isFenced) {
-      if (this.#isMapNews) await this.#refresh();
-      this.#followMoves();
+    while (this.#isInUse) {
+      await this.#lookAtMap();
       if (!this.isFenced && (await this.#upkeep.step())) continue;
       if (!this.isFenced && (await this.#mending.step())) continue;
       await pause(this.#options.time, UPKEEP_MS);
@@ -359,6 +397,8 @@ export class RedundantVolume implements BlockDevice {
     // Locks of upkeep end in time, too, while the volume closes.
     if (this.#membership.isClosed) return;
     this.#io.take({ kind: "tick" });
+    // Upkeep may be waiting, too, and the map may tell of a fence or of a target's new address.
+    if (this.#calls.waitingForMs !== undefined) void this.#lookAtMap();
     this.#options.time.schedule(TICK_MS, () => this.#tick());
   }
 }

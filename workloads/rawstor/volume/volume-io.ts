@@ -19,6 +19,8 @@ interface Pending {
   readonly request: VolumeRequest;
   /** Of a write. Copied when its caller is answered while copies still need it. */
   data: Uint8Array;
+  /** Number of copies that are being asked; each may repeat the request. */
+  sendCount: number;
   readonly isSync: boolean;
   /** What copies have read, by target. */
   readonly found: Map<string, Uint8Array>;
@@ -31,7 +33,7 @@ export interface IoParts {
   readonly state: VolumeState;
   readonly links: ReadonlyMap<string, CopyLink>;
   readonly time: VolumeTime;
-  /** Longest time of a request. */
+  /** Time limit of requests that name none. */
   readonly timeoutMs: number;
   readonly onLeaveOut: (effect: Extract<VolumeEffect, { kind: "leave-out" }>) => void;
   readonly onDamaged: (targets: readonly string[], offset: number, lengthBytes: number) => void;
@@ -52,14 +54,26 @@ export class VolumeIo {
   /** Bytes read, or none. Rejects with RawstorError. */
   request(
     request: VolumeRequest,
-    options: { readonly data?: Uint8Array; readonly isSync?: boolean } = {},
+    options: {
+      readonly data?: Uint8Array;
+      readonly isSync?: boolean;
+      readonly timeoutMs?: number;
+    } = {},
   ): Promise<Uint8Array> {
     const id = this.#nextId;
     this.#nextId += 1;
-    const { data = NOTHING, isSync = false } = options;
+    const { data = NOTHING, isSync = false, timeoutMs = this.#parts.timeoutMs } = options;
     return new Promise((resolve, reject) => {
-      this.#pending.set(id, { request, data, isSync, found: new Map(), resolve, reject });
-      const deadlineAtMs = this.#parts.time.nowMs() + this.#parts.timeoutMs;
+      this.#pending.set(id, {
+        request,
+        data,
+        isSync,
+        sendCount: 0,
+        found: new Map(),
+        resolve,
+        reject,
+      });
+      const deadlineAtMs = this.#parts.time.nowMs() + timeoutMs;
       this.take({ kind: "request", id, request, deadlineAtMs });
     });
   }
@@ -114,8 +128,11 @@ export class VolumeIo {
   /** A change that copies still have to make keeps its own copy of the data. */
   #forget(id: OpId): void {
     const pending = this.#pending.get(id);
-    if (!isOpen(this.#parts.state, id)) this.#pending.delete(id);
-    else if (pending !== undefined) pending.data = pending.data.slice();
+    if (pending === undefined) return;
+    const isNeeded = isOpen(this.#parts.state, id);
+    // @NOTE `slice` of a Buffer would be a view of the caller's memory.
+    if (isNeeded || pending.sendCount > 0) pending.data = new Uint8Array(pending.data);
+    if (!isNeeded) this.#pending.delete(id);
   }
 
   async #send(id: OpId, target: string): Promise<void> {
@@ -126,7 +143,12 @@ export class VolumeIo {
       if (pending === undefined || link === undefined) {
         throw new CopyError("gone", target, "not connected");
       }
-      await ask(link, pending);
+      pending.sendCount += 1;
+      try {
+        await ask(link, pending);
+      } finally {
+        pending.sendCount -= 1;
+      }
       this.take({ kind: "done", id, target, sentAtMs });
     } catch (cause: unknown) {
       const failure = failureOf(cause);
@@ -193,6 +215,7 @@ const CODES: Readonly<Record<VolumeFailure, readonly [RawstorErrorCode, string]>
   damaged: ["RAWSTOR_DAMAGED", "no copy has the range without damage"],
   "in-doubt": ["RAWSTOR_IN_DOUBT", "writes since the last flush may be lost"],
   fenced: ["RAWSTOR_FENCED", "another client has opened the volume"],
+  aborted: ["RAWSTOR_CLOSED", "the volume is closed"],
 };
 
 function errorOf(failure: VolumeFailure): RawstorError {

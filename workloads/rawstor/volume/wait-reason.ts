@@ -1,0 +1,28 @@
+// Explains why the requests of a volume are waiting, for logs, Events and conditions.
+import type { CopyFailure, VolumeState } from "#workloads/core/volume/index.ts";
+
+import type { Membership } from "./membership.ts";
+
+const FAILURES: Readonly<Record<CopyFailure, string>> = {
+  gone: "is unavailable",
+  full: "is full",
+  broken: "has a failing disk",
+  damaged: "has damaged blocks",
+};
+
+/** One line. It stays the same as long as the causes do. */
+export function waitReason({ members, minCopies }: VolumeState, membership: Membership): string {
+  const all = [...members.values()];
+  const reasons = all.flatMap(({ target, failure }) => {
+    if (membership.links.get(target)?.hasLost === true) {
+      return [`target ${target} restarted and may have lost writes`];
+    }
+    return failure === undefined ? [] : [`target ${target} ${FAILURES[failure]}`];
+  });
+  const count = all.filter(({ state }) => state === "Current").length;
+  if (count < minCopies) {
+    reasons.push(`writes need ${String(minCopies)} current copies and have ${String(count)}`);
+  }
+  if (membership.isServiceAway) reasons.push("mds does not answer");
+  return reasons.length === 0 ? "a target is slow to answer" : reasons.join("; ");
+}
