@@ -44,7 +44,7 @@ spec:
         - name: driver
           image: oaas-operator.local/csi-driver:dev
           imagePullPolicy: IfNotPresent
-          args: [--mode=controller, --socket=/csi/csi.sock, --health-listen=0.0.0.0:9090]
+          args: [--mode=controller, --socket=/csi/csi.sock, "--health-listen=:9090"]
           livenessProbe:
             httpGet: { path: /healthz, port: 9090 }
             initialDelaySeconds: 10

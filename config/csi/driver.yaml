@@ -3,8 +3,7 @@ kind: CSIDriver
 metadata:
   name: csi.rawstor.io
 spec:
-  # A volume that is opened on another node is fenced off where it was, so that no step of the lost
-  # node is waited for.
+  # NodeStageVolume records the attachment in the volume's RawstorMap, so no attacher is needed.
   attachRequired: false
   podInfoOnMount: false
   fsGroupPolicy: File

@@ -6,6 +6,7 @@ labels:
       app.kubernetes.io/managed-by: kustomize
 resources:
   - namespace.yaml
+  - resource-quota.yaml
   - driver.yaml
   - storage-class.yaml
   - rbac.yaml

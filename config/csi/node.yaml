@@ -28,7 +28,7 @@ spec:
           args:
             - --mode=node
             - --registry=/var/lib/kubelet/plugins_registry
-            - --health-listen=0.0.0.0:9090
+            - --health-listen=:9090
           env:
             - name: NODE_NAME
               valueFrom:

@@ -21,6 +21,8 @@ spec:
         app.kubernetes.io/component: mds
     spec:
       serviceAccountName: rawstor-mds
+      # At node shutdown critical pods stop last, so applications can still unmount their volumes.
+      priorityClassName: system-cluster-critical
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true

@@ -7,6 +7,7 @@ labels:
       app.kubernetes.io/managed-by: kustomize
 resources:
   - service-account.yaml
+  - resource-quota.yaml
   - rbac.yaml
   - deployment.yaml
   - service.yaml
