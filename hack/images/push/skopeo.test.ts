@@ -11,8 +11,11 @@ function failure(message: string): string {
   return `time="2030-01-01T00:00:00Z" level=fatal msg="${message}"\n`;
 }
 
-function check(stderr: string): Promise<void> {
-  const runner = recordedRunner([{ when: "skopeo inspect", code: 1, stderr }]);
+function check(stderr: string, isLoggedIn = false): Promise<void> {
+  const runner = recordedRunner([
+    { when: "skopeo inspect", code: 1, stderr },
+    { when: "skopeo login --get-login", code: isLoggedIn ? 0 : 1 },
+  ]);
   const access = { registry: "registry.example.com", plainHttp: false, runner };
   return checkAccess(access, REFERENCE);
 }
@@ -23,9 +26,18 @@ test("the message is taken out of the log line, without its quotes", () => {
   expect(errorOf({ stderr: "unknown flag: --x\n" })).toBe("unknown flag: --x");
 });
 
-test("an image that is not there yet is no error", async () => {
-  await check(failure("reading manifest v1 in registry.example.com/oaas/odgm: manifest unknown"));
-  await check(failure("reading manifest v1 in x: name unknown: repository name not known"));
+test.each([
+  "reading manifest v1 in registry.example.com/oaas/odgm: manifest unknown",
+  "reading manifest v1 in x: name unknown: repository name not known",
+  "reading manifest v2 in harbor.example/oaas/odgm: unknown: artifact oaas/odgm:v2 not found",
+])("an image that is not there yet is no error: %s", async (message) => {
+  await expect(check(failure(message))).resolves.toBeUndefined();
+});
+
+test("a refusal to read stops the push only of a user who has not logged in", async () => {
+  const denied = failure("reading manifest v1 in x: requested access to the resource is denied");
+  await expect(check(denied, true)).resolves.toBeUndefined();
+  await expect(check(denied, false)).rejects.toThrow("log in with");
 });
 
 test.each([

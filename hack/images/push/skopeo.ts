@@ -30,15 +30,17 @@ export async function ensureSkopeo(
 }
 
 /**
- * Throws IMAGE_PUSH if the registry does not answer or refuses the credentials. An image that does
- * not exist yet is no error.
+ * Throws IMAGE_PUSH before the long build if the registry cannot be reached or refuses the
+ * credentials. Any other answer is left to the upload to judge, because every registry has its own
+ * words for an image that does not exist yet.
  */
 export async function checkAccess(access: RegistryAccess, reference: string): Promise<void> {
   const tls = access.plainHttp ? ["--tls-verify=false"] : [];
   const words = ["skopeo", "inspect", "--raw", ...tls, `docker://${reference}`];
   const result = await access.runner.run(words);
-  if (result.code === 0 || isUnknown(errorOf(result))) return;
-  throw pushError(access, reference, errorOf(result));
+  const error = errorOf(result);
+  if (result.code === 0 || (await isAnswerAboutImage(access, error))) return;
+  throw pushError(access, reference, error);
 }
 
 /** Uploads the image `name` of the layout in `folder`, every architecture, under one reference. */
@@ -73,14 +75,21 @@ export function errorOf({ stderr }: Pick<CommandResult, "stderr">): string {
   return last.slice(1, -1).replaceAll('\\"', '"').replaceAll("\\n", " ").replaceAll("\\\\", "\\");
 }
 
-function isUnknown(error: string): boolean {
-  return /manifest unknown|name unknown|repository .*not found|status code 404/i.test(error);
+const REFUSED = /unauthorized|authentication required|denied|forbidden|status code 40[13]/i;
+
+/** Whether the registry was reached, and its error may only mean that the image is new. */
+async function isAnswerAboutImage(access: RegistryAccess, error: string): Promise<boolean> {
+  if (!/reading manifest|manifest unknown|name unknown|status code 404/i.test(error)) return false;
+  if (!REFUSED.test(error)) return true;
+  // Docker Hub answers "denied" for a repository that does not exist yet, also to its owner.
+  const login = await access.runner.run(["skopeo", "login", "--get-login", access.registry]);
+  return login.code === 0;
 }
 
 function pushError(access: RegistryAccess, reference: string, error: string): ImageError {
   const { registry } = access;
   const say = (text: string): ImageError => new ImageError("IMAGE_PUSH", text);
-  if (/unauthorized|authentication required|denied|forbidden|status code 40[13]/i.test(error)) {
+  if (REFUSED.test(error)) {
     return say(
       `${registry} refuses to take ${reference} from you: log in with "skopeo login ${registry}" ` +
         `as a user with the right to push (${error})`,
