@@ -7,6 +7,7 @@ labels:
       app.kubernetes.io/managed-by: kustomize
 resources:
   - service-account.yaml
+  - caller-role.yaml
   - deployment.yaml
   - service.yaml
   - pod-disruption-budget.yaml

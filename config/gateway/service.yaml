@@ -11,6 +11,8 @@ spec:
   ports:
     - name: http
       port: 8080
+      # A service mesh would otherwise go by the port's name and turn gRPC into HTTP/1.1.
+      appProtocol: kubernetes.io/h2c
       targetPort: http
     - name: http-80
       port: 80

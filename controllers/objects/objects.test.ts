@@ -65,6 +65,7 @@ describe("builders", () => {
     horizontalPodAutoscaler({
       ...meta,
       deployment: "a",
+      container: "a",
       minReplicas: 1,
       maxReplicas: 3,
       targetCpuUtilization: 70,
@@ -107,6 +108,7 @@ describe("builders", () => {
       horizontalPodAutoscaler({
         ...meta,
         deployment: "a",
+        container: "a",
         minReplicas: 3,
         maxReplicas: 2,
         targetCpuUtilization: 70,

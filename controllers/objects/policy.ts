@@ -62,6 +62,8 @@ export function podDisruptionBudget(input: DisruptionInput): Rendered<PodDisrupt
 export interface AutoscalerInput extends MetadataInput {
   /** Name of the Deployment, in the same namespace. */
   readonly deployment: string;
+  /** Only this container's cpu counts: a sidecar without a cpu request would stop all scaling. */
+  readonly container: string;
   readonly minReplicas: number;
   readonly maxReplicas: number;
   /** Percent of the requested cpu, averaged over the pods. */
@@ -80,11 +82,12 @@ export function horizontalPodAutoscaler(input: AutoscalerInput): Rendered<Horizo
       maxReplicas: input.maxReplicas,
       metrics: [
         {
-          resource: {
+          containerResource: {
+            container: input.container,
             name: "cpu",
             target: { averageUtilization: input.targetCpuUtilization, type: "Utilization" },
           },
-          type: "Resource",
+          type: "ContainerResource",
         },
       ],
       minReplicas: input.minReplicas,

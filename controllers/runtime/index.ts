@@ -141,3 +141,5 @@ export {
 } from "./lifecycle/own-image.ts";
 export { runOperator } from "./lifecycle/run-operator.ts";
 export type { CommonOptions, OperatorParts } from "./lifecycle/run-operator.ts";
+export { applyUserIds, userIdsOption, withUserIds } from "./lifecycle/user-ids.ts";
+export type { UserIds } from "./lifecycle/user-ids.ts";

@@ -20,6 +20,7 @@ import type { CollectionKey, CollectionPort } from "#controllers/odgm-collection
 import { opackageController } from "#controllers/opackage/reconcile.ts";
 import type { AnyController, Live, Manager, OperatorParts } from "#controllers/runtime/index.ts";
 import {
+  applyUserIds,
   imageBeside,
   KINDS,
   readOwnImage,
@@ -27,6 +28,7 @@ import {
   systemClock,
   versionOfImage,
   whenAborted,
+  withUserIds,
 } from "#controllers/runtime/index.ts";
 
 import { AddressBook } from "./addresses.ts";
@@ -171,6 +173,15 @@ function measurements({ manager, options, log }: Parts): Measurements {
   });
 }
 
+/** Jobs of backups and restores are created by a port, so `withUserIds` does not reach them. */
+function runPort({ manager, options }: Parts, fieldManager: string): RunPort {
+  const port = new KubeRunPort(manager.client, fieldManager);
+  return {
+    start: (job) => port.start(applyUserIds(job, options.userIds)),
+    remove: (job) => port.remove(job),
+  };
+}
+
 /** The controllers of this operator; RBAC is generated from what they declare. */
 export function controllersOf(
   settings: ControllerSettings,
@@ -220,8 +231,10 @@ export async function start(parts: Parts): Promise<void> {
   const port = new OperatorCollectionPort(pool, held.keeper, manager.client);
   held.onTrustChanged = () => port.trustChanged();
   const goals = measurements(parts);
-  const runs = (fieldManager: string): RunPort => new KubeRunPort(manager.client, fieldManager);
-  for (const controller of controllersOf(settings, port, runs, goals)) manager.add(controller);
+  const runs = (fieldManager: string): RunPort => runPort(parts, fieldManager);
+  for (const controller of controllersOf(settings, port, runs, goals)) {
+    manager.add(withUserIds(controller, parts.options.userIds));
+  }
   keepToLiving(manager, port);
   routes(parts, held);
   manager.addRunnable(zeroScaler(manager, settings.namespace, log));

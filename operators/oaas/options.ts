@@ -9,6 +9,7 @@ import type {
   LogLevel,
   ObjectKey,
   OperatorFlags,
+  UserIds,
 } from "#controllers/runtime/index.ts";
 import {
   addOperatorFlags,
@@ -16,6 +17,7 @@ import {
   parseListen,
   parseNames,
   podOf,
+  userIdsOption,
 } from "#controllers/runtime/index.ts";
 
 /** Everything that the operator can be told from outside; `namespace` also holds its CA. */
@@ -36,10 +38,12 @@ export interface OperatorOptions extends CommonOptions {
   readonly routingListen: string;
   readonly leafLifetimeMs: number;
   readonly authorityLifetimeMs: number;
+  readonly userIds: UserIds;
   readonly logLevel: LogLevel;
 }
 
 interface Flags extends OperatorFlags {
+  readonly userIds: UserIds;
   readonly odgmImage?: string;
   readonly runnerImage?: string;
   readonly imagePullSecrets: readonly string[];
@@ -67,6 +71,7 @@ function command(env: Environment): Command {
   );
   const defaults = { name: "oaas-operator", namespace: "oaas-system" };
   return addOperatorFlags(bare, defaults, env)
+    .addOption(userIdsOption())
     .option(
       "--odgm-image <image>",
       "image of the data grid's members; default: registry and tag of the operator's image",
@@ -140,6 +145,7 @@ export function parseOptions(
       ...{ namespace, identity, watchNamespaces, leaderElect, imagePullSecrets, logLevel },
       ...{ pod, odgmImage: flags.odgmImage, runnerImage: flags.runnerImage },
       storageClass: flags.storageClass,
+      userIds: flags.userIds,
       prometheusUrl: flags.prometheusUrl,
       cluster: clusterConfigOf(flags, env),
       health: flags.healthListen,

@@ -10,6 +10,7 @@ import {
   requireImageBeside,
   systemClock,
   systemTimers,
+  withUserIds,
 } from "#controllers/runtime/index.ts";
 
 import { addCertificates } from "./certificates.ts";
@@ -64,7 +65,9 @@ export async function start(parts: OperatorParts<OperatorOptions>): Promise<void
   log.info("images", { ost: settings.ostImage });
   await ensureKey(manager.client, options.namespace);
   addCertificates(parts);
-  for (const controller of controllersOf(settings, clusterUid, ports)) manager.add(controller);
+  for (const controller of controllersOf(settings, clusterUid, ports)) {
+    manager.add(withUserIds(controller, options.userIds));
+  }
   const replaceAfterMs = options.replaceAfterSeconds * 1_000;
   keepRetainedVolumes(manager, {
     replaceAfterMs,

@@ -7,12 +7,14 @@ import type {
   LogLevel,
   ObjectKey,
   OperatorFlags,
+  UserIds,
 } from "#controllers/runtime/index.ts";
 import {
   addOperatorFlags,
   clusterConfigOf,
   parseNames,
   podOf,
+  userIdsOption,
 } from "#controllers/runtime/index.ts";
 
 /** Everything that the operator can be told from outside. */
@@ -29,10 +31,12 @@ export interface OperatorOptions extends CommonOptions {
   readonly replaceAfterSeconds: number;
   /** The cluster that the disks name; absent: this one. */
   readonly disksOfCluster?: string;
+  readonly userIds: UserIds;
   readonly logLevel: LogLevel;
 }
 
 interface Flags extends OperatorFlags {
+  readonly userIds: UserIds;
   readonly ostImage?: string;
   readonly imagePullSecrets: readonly string[];
   readonly allowedPathPrefixes: readonly string[];
@@ -64,6 +68,7 @@ function command(env: Environment): Command {
   );
   const defaults = { name: "rawstor-operator", namespace: "rawstor-system" };
   return addOperatorFlags(bare, defaults, env)
+    .addOption(userIdsOption())
     .option(
       "--ost-image <image>",
       "image of the object storage targets; default: registry and tag of the operator's image",

@@ -8,7 +8,7 @@ import { runFunctions } from "#workloads/sdk/index.ts";
 
 import { loadClass } from "./load.ts";
 
-const GATEWAY = "gateway.oaas-system.svc:80";
+const GATEWAY = "gateway.oaas-system.svc:8080";
 /** Says whose classes an address without a namespace means. */
 const NAMESPACE_HEADER = "x-oprc-namespace";
 

@@ -20,6 +20,9 @@ spec:
               elements:
                 - { part: crds, path: release/kustomize/crds }
                 - { part: system, path: release/kustomize/argocd/system }
+  # A cluster that loses its label keeps its operators, gateway and mds.
+  syncPolicy:
+    preserveResourcesOnDeletion: true
   strategy:
     type: RollingSync
     rollingSync:

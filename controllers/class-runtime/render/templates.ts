@@ -26,6 +26,7 @@ import {
   functionVolumes,
   portName,
   writesToClaims,
+  FUNCTION_CONTAINER,
 } from "./container.ts";
 import { withSource } from "./code.ts";
 import type { FunctionChildKind } from "./names.ts";
@@ -108,6 +109,7 @@ function basics(workload: FunctionWorkload): readonly Rendered[] {
       horizontalPodAutoscaler({
         ...metadata(workload, "HorizontalPodAutoscaler"),
         deployment: workload.nameOf("Deployment"),
+        container: FUNCTION_CONTAINER,
         minReplicas: scale.min,
         maxReplicas: scale.max,
         targetCpuUtilization: scale.cpuPercent,

@@ -523,7 +523,7 @@ spec:
             - name: OAAS_CLASS
               value: shop.Cart
             - name: OAAS_GATEWAY
-              value: gateway.oaas-system.svc:80
+              value: gateway.oaas-system.svc:8080
             - name: OAAS_NAMESPACE
               value: team-a
             - name: ODGM_ENABLED
@@ -630,7 +630,7 @@ spec:
             - name: OAAS_CLASS
               value: shop.Cart
             - name: OAAS_GATEWAY
-              value: gateway.oaas-system.svc:80
+              value: gateway.oaas-system.svc:8080
             - name: OAAS_NAMESPACE
               value: team-a
             - name: ODGM_ENABLED
@@ -1151,7 +1151,7 @@ spec:
             - name: OAAS_CLASS
               value: shop.Cart
             - name: OAAS_GATEWAY
-              value: gateway.oaas-system.svc:80
+              value: gateway.oaas-system.svc:8080
             - name: OAAS_NAMESPACE
               value: team-a
             - name: ODGM_ENABLED
@@ -1219,7 +1219,7 @@ spec:
             - name: OAAS_CLASS
               value: shop.Cart
             - name: OAAS_GATEWAY
-              value: gateway.oaas-system.svc:80
+              value: gateway.oaas-system.svc:8080
             - name: OAAS_NAMESPACE
               value: team-a
             - name: ODGM_ENABLED
@@ -1301,12 +1301,13 @@ metadata:
 spec:
   maxReplicas: 8
   metrics:
-    - resource:
+    - containerResource:
+        container: function
         name: cpu
         target:
           averageUtilization: 80
           type: Utilization
-      type: Resource
+      type: ContainerResource
   minReplicas: 2
   scaleTargetRef:
     apiVersion: apps/v1
@@ -1334,12 +1335,13 @@ metadata:
 spec:
   maxReplicas: 7
   metrics:
-    - resource:
+    - containerResource:
+        container: function
         name: cpu
         target:
           averageUtilization: 70
           type: Utilization
-      type: Resource
+      type: ContainerResource
   minReplicas: 3
   scaleTargetRef:
     apiVersion: apps/v1
@@ -1367,12 +1369,13 @@ metadata:
 spec:
   maxReplicas: 8
   metrics:
-    - resource:
+    - containerResource:
+        container: function
         name: cpu
         target:
           averageUtilization: 80
           type: Utilization
-      type: Resource
+      type: ContainerResource
   minReplicas: 2
   scaleTargetRef:
     apiVersion: apps/v1
@@ -1400,12 +1403,13 @@ metadata:
 spec:
   maxReplicas: 8
   metrics:
-    - resource:
+    - containerResource:
+        container: function
         name: cpu
         target:
           averageUtilization: 80
           type: Utilization
-      type: Resource
+      type: ContainerResource
   minReplicas: 2
   scaleTargetRef:
     apiVersion: apps/v1

@@ -8,6 +8,7 @@ import { yamlText } from "#hack/gen/yaml-text.ts";
 import { packLayer } from "#hack/images/layer.ts";
 
 import type { Manifest } from "./manifest.ts";
+import { readmeOf } from "./readme.ts";
 import type { Group } from "./schema.ts";
 import { defaultsOf, schemaOf } from "./schema.ts";
 import { crdTemplate, PARTS, templateOf } from "./templates.ts";
@@ -39,6 +40,7 @@ export async function chartFiles(
   const values = valuesOf(source, all);
   const schema = { $schema: "http://json-schema.org/draft-07/schema#", ...schemaOf(values) };
   files.set("values.yaml", valuesText(values));
+  files.set("README.md", readmeOf(CHART, chartVersion(source.version), values));
   files.set("values.schema.json", `${JSON.stringify(schema, undefined, 2)}\n`);
   files.set("Chart.yaml", yamlText(metadataOf(source.version)));
   return files;

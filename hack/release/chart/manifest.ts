@@ -27,7 +27,10 @@ export interface Workload extends Manifest {
   readonly spec: {
     readonly replicas?: number;
     readonly template: {
+      readonly metadata: { readonly labels: Readonly<Record<string, string>> };
       readonly spec: {
+        readonly priorityClassName?: string;
+        readonly securityContext?: object;
         readonly containers: readonly ContainerPart[];
         readonly nodeSelector?: object;
         readonly tolerations?: readonly object[];

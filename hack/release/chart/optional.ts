@@ -11,7 +11,7 @@ export function markOptional(text: TemplateText, manifest: Manifest): Manifest {
   const spec = (manifest.spec ?? {}) as Spec;
   switch (`${kind} ${metadata.name}`) {
     case "Service gateway":
-      return annotated(text, { ...manifest, spec: markService(text, spec) }, "gateway.service");
+      return annotated(text, markService(text, manifest, spec), "gateway.service");
     case "Ingress gateway":
       return annotated(text, { ...manifest, spec: markIngress(text, spec) }, "gateway.ingress");
     case "HTTPRoute gateway":
@@ -34,12 +34,33 @@ function annotated(text: TemplateText, manifest: Manifest, at: string): Manifest
   return { ...manifest, metadata: { ...metadata, ...annotations } };
 }
 
-function markService(text: TemplateText, spec: Spec): Spec {
+const SERVICE_TEXTS = [
+  "clusterIP",
+  "externalTrafficPolicy",
+  "ipFamilyPolicy",
+  "loadBalancerClass",
+  "loadBalancerIP",
+  "sessionAffinity",
+];
+
+function markService(text: TemplateText, manifest: Manifest, spec: Spec): Manifest {
   const at = "$.Values.gateway.service";
+  const ports = (spec["ports"] as readonly { readonly port: number }[]).map((port) =>
+    port.port === 80 ? { ...port, ...text.unlessNull("nodePort", `${at}.nodePort`) } : port,
+  );
+  const texts = SERVICE_TEXTS.flatMap((key) =>
+    Object.entries(text.optionalText(key, `${at}.${key}`)),
+  );
   return {
-    ...spec,
-    type: text.value(`${at}.type`),
-    ...text.optionalText("loadBalancerClass", `${at}.loadBalancerClass`),
+    ...withLabels(text, manifest, `${at}.labels`),
+    spec: {
+      ...spec,
+      type: text.value(`${at}.type`),
+      ports,
+      ...Object.fromEntries(texts),
+      ...text.optional("ipFamilies", `${at}.ipFamilies`),
+      ...text.optional("loadBalancerSourceRanges", `${at}.loadBalancerSourceRanges`),
+    },
   };
 }
 
@@ -72,10 +93,8 @@ function markRoute(text: TemplateText, { rules }: Spec): Spec {
 function markMonitor(text: TemplateText, manifest: Manifest, spec: Spec): Manifest {
   const [endpoint] = spec["podMetricsEndpoints"] as readonly object[];
   const interval = text.value("$.Values.monitoring.interval");
-  const { metadata } = manifest;
   return {
-    ...manifest,
-    metadata: { ...metadata, ...markLabels(text, metadata.labels ?? {}) },
+    ...withLabels(text, manifest, MONITORING_LABELS),
     spec: { ...spec, podMetricsEndpoints: [{ ...endpoint, interval }] },
   };
 }
@@ -91,7 +110,6 @@ const RUNBOOKS = "docs/runbooks/";
 
 function markRules(text: TemplateText, manifest: Manifest, { groups }: RuleGroups): Manifest {
   const folder = text.value("$.Values.monitoring.runbooks");
-  const { metadata } = manifest;
   const marked = groups.map(({ name, rules }) => ({
     name,
     rules: rules.map(({ annotations, ...rule }) => {
@@ -102,22 +120,19 @@ function markRules(text: TemplateText, manifest: Manifest, { groups }: RuleGroup
     }),
   }));
   return {
-    ...manifest,
-    metadata: { ...metadata, ...markLabels(text, metadata.labels ?? {}) },
+    ...withLabels(text, manifest, MONITORING_LABELS),
     spec: { groups: marked },
   };
 }
 
-/** Own labels and those by which a Prometheus chooses its monitors. */
-function markLabels(
-  text: TemplateText,
-  labels: Readonly<Record<string, string>>,
-): Pick<Manifest["metadata"], "labels"> {
-  const more = text.block(
-    (column) =>
-      `{{- with $.Values.monitoring.labels }}\n{{- toYaml . | nindent ${column} }}\n{{- end }}`,
-  );
-  return { labels: { ...labels, ...more } as unknown as Readonly<Record<string, string>> };
+/** The labels by which a Prometheus selects its monitors and rules. */
+const MONITORING_LABELS = "$.Values.monitoring.labels";
+
+/** The object with the labels of a value beside its own. */
+function withLabels(text: TemplateText, manifest: Manifest, value: string): Manifest {
+  const { labels: own = {}, ...metadata } = manifest.metadata;
+  const labels = { ...own, ...text.entries(value, own) } as Readonly<Record<string, string>>;
+  return { ...manifest, metadata: { ...metadata, labels } };
 }
 
 interface StorageClass extends Manifest {

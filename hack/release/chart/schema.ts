@@ -75,6 +75,13 @@ export const TOLERATIONS: Schema = listOf(
   }),
 );
 
+/** Affinity of pods; the API server checks what is below its three parts. */
+export const AFFINITY: Schema = closed({
+  nodeAffinity: { type: "object" },
+  podAffinity: { type: "object" },
+  podAntiAffinity: { type: "object" },
+});
+
 /** The JSON schema of a group. */
 export function schemaOf({ describe, values }: Group): Schema {
   const properties = Object.entries(values).map(([name, one]) => [

@@ -49,6 +49,15 @@ export class TemplateText {
     );
   }
 
+  /** The entries of a map value, except those whose keys are in `own`. */
+  entries(value: string, own: object): Readonly<Record<string, null>> {
+    const keys = Object.keys(own).map((key) => JSON.stringify(key));
+    const others = `omit (${value} | default dict) ${keys.join(" ")}`;
+    return this.block(
+      (column) => `{{- with ${others} }}\n{{- toYaml . | nindent ${column} }}\n{{- end }}`,
+    );
+  }
+
   /** Entry `key` with the YAML of a value. */
   always(key: string, value: string): Readonly<Record<string, null>> {
     return this.block((column) => `${key}:\n  {{- toYaml ${value} | nindent ${column + 2} }}`);

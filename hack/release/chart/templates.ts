@@ -35,6 +35,10 @@ export const PARTS: Readonly<Record<string, Part>> = {
     when: "$.Values.csi.enabled",
     needs: [RAWSTOR, "csi.enabled needs rawstor.enabled: its volumes are on Rawstor targets"],
   },
+  openshift: {
+    folders: ["optional/openshift"],
+    when: 'and $.Values.csi.enabled (include "oaas-operator.openshift" $)',
+  },
   "watched-oaas": { folders: ["watched-namespaces/oaas"], each: WATCHED },
   "watched-rawstor": {
     folders: ["watched-namespaces/rawstor"],
@@ -66,7 +70,7 @@ export const WORKLOAD_VALUES: Readonly<Record<string, WorkloadValues>> = {
   "rawstor-mds": { at: "$.Values.rawstor.mds", hasResources: true },
   "csi-controller": { at: "$.Values.csi.controller", hasResources: true },
   "csi-node": { at: "$.Values.csi.node", hasResources: true },
-  "csi-keeper": { at: "$.Values.csi.node", hasResources: false },
+  "csi-keeper": { at: "$.Values.csi.node", hasResources: false, hasExtraArgs: false },
 };
 
 /** The text of one file of templates/ with these objects of config/. */

@@ -5,6 +5,7 @@ import type { Manifest, Workload } from "./manifest.ts";
 import { isWorkload } from "./manifest.ts";
 import type { Group, Value } from "./schema.ts";
 import {
+  AFFINITY,
   closed,
   group,
   listOf,
@@ -17,6 +18,7 @@ import {
   TOLERATIONS,
   value,
 } from "./schema.ts";
+import { KUBELET_DIR } from "./workload.ts";
 
 /** Where the images are. */
 export interface ImageSource {
@@ -44,6 +46,11 @@ export function valuesOf(source: ImageSource, config: readonly Manifest[]): Grou
     gateway: gateway(pods),
     rawstor: group("Rawstor storage: targets on disks of nodes, and volumes on them.", {
       enabled: value("Whether it is installed.", SWITCH, true),
+      forceDeletePods: value(
+        "Whether pods of a dead node are force-deleted once all their volumes are fenced.",
+        SWITCH,
+        true,
+      ),
       operator: group("Its operator.", pods("rawstor-operator")),
       mds: group("The service that tells clients where volumes are.", pods("rawstor-mds")),
     }),
@@ -88,6 +95,11 @@ function common({ registry, version }: ImageSource): Group["values"] {
       TEXT,
       "",
     ),
+    openshift: value(
+      "True leaves user and group ids of all pods to OpenShift; null asks the cluster.",
+      { type: ["boolean", "null"] },
+      null,
+    ),
     crds: group("Custom resource definitions. An uninstall keeps them.", {
       install: value("False where crds.yaml is applied separately.", SWITCH, true),
     }),
@@ -103,7 +115,24 @@ function gateway(pods: PodValues): Group {
     service: group("Its Service.", {
       type: value("How it is reached.", oneOf(...SERVICE_TYPES), "ClusterIP"),
       loadBalancerClass: value("Class of a LoadBalancer.", TEXT, ""),
+      loadBalancerIP: value("Address of a LoadBalancer, where its provider takes one.", TEXT, ""),
+      loadBalancerSourceRanges: value("CIDRs that may reach a LoadBalancer.", listOf(TEXT), []),
+      externalTrafficPolicy: value(
+        "Local keeps the client's address; for NodePort and LoadBalancer.",
+        oneOf("", "Cluster", "Local"),
+        "",
+      ),
+      nodePort: value("Node port of port 80; any if null.", PORT_OR_NULL, null),
+      clusterIP: value("Address in the cluster; any if empty.", TEXT, ""),
+      ipFamilyPolicy: value("The cluster's default if empty.", oneOf(...IP_FAMILY_POLICIES), ""),
+      ipFamilies: value("IPv4, IPv6 or both, in order.", listOf(oneOf("IPv4", "IPv6")), []),
+      sessionAffinity: value("ClientIP keeps a client on one pod.", oneOf(...AFFINITIES), ""),
       annotations: value("Annotations of the Service.", TEXT_MAP, {}),
+      labels: value("Further labels of the Service.", TEXT_MAP, {}),
+    }),
+    cors: group("Calls from web pages of other origins.", {
+      origins: value('Such as [https://shop.example], or ["*"] for all.', listOf(TEXT), []),
+      credentials: value('Whether their cookies count; not with "*".', SWITCH, false),
     }),
     ingress: group("An Ingress in front of it.", {
       enabled: value("Whether there is one.", SWITCH, false),
@@ -135,6 +164,12 @@ function gateway(pods: PodValues): Group {
 function csi(pods: PodValues, images: Group["values"]): Group {
   return group("Rawstor volumes in pods. Needs privileged pods in rawstor-csi.", {
     enabled: value("Whether the driver is installed.", SWITCH, false),
+    kubeletDir: value(
+      "The kubelet's root folder. k0s: /var/lib/k0s/kubelet;\n" +
+        "MicroK8s: /var/snap/microk8s/common/var/lib/kubelet.",
+      { type: "string", pattern: "^(/[A-Za-z0-9._-]+)+/?$" },
+      KUBELET_DIR,
+    ),
     controller: group("Makes volumes for claims.", pods("csi-controller")),
     node: group("Mounts volumes; runs on every node.", pods("csi-node")),
     sidecars: group("Images of the Kubernetes project.", images),
@@ -151,6 +186,9 @@ function csi(pods: PodValues, images: Group["values"]): Group {
 
 const PULL_POLICIES = ["Always", "IfNotPresent", "Never"] as const;
 const SERVICE_TYPES = ["ClusterIP", "NodePort", "LoadBalancer"] as const;
+const IP_FAMILY_POLICIES = ["", "SingleStack", "PreferDualStack", "RequireDualStack"] as const;
+const AFFINITIES = ["", "None", "ClientIP"] as const;
+const PORT_OR_NULL = { type: ["integer", "null"], minimum: 1, maximum: 65535 };
 const FAILURE_DOMAINS = ["Target", "Host", "Rack", "Zone"] as const;
 
 /** Names that `image.references` takes. */
@@ -166,7 +204,12 @@ const IMAGES = [
 ] as const;
 
 function podValues({ spec }: Workload): Readonly<Record<string, Value>> {
-  const { nodeSelector = {}, tolerations = [], containers } = spec.template.spec;
+  const {
+    nodeSelector = {},
+    tolerations = [],
+    priorityClassName = "",
+    containers,
+  } = spec.template.spec;
   return {
     ...(spec.replicas === undefined
       ? {}
@@ -180,6 +223,16 @@ function podValues({ spec }: Workload): Readonly<Record<string, Value>> {
     resources: value("Resources of each pod.", RESOURCES, containers[0]?.resources),
     nodeSelector: value("Labels of nodes that may run them.", TEXT_MAP, nodeSelector),
     tolerations: value("Taints that they tolerate.", TOLERATIONS, tolerations),
+    affinity: value("Affinity of the pods.", AFFINITY, {}),
+    priorityClassName: value("PriorityClass of the pods; none if empty.", TEXT, priorityClassName),
+    podAnnotations: value("Annotations of the pods.", TEXT_MAP, {}),
+    podLabels: value("Further labels of the pods.", TEXT_MAP, {}),
+    podSecurityContext: value(
+      "Fields that replace those of the pods' security context; null removes a field.",
+      { type: "object" },
+      {},
+    ),
+    extraArgs: value("Further flags of the program.", listOf(TEXT), []),
   };
 }
 

@@ -6,9 +6,13 @@ import type { TemplateText } from "./template-text.ts";
 
 const OWN_IMAGE = /^oaas-operator\.local\/([\w-]+):dev$/;
 
+/** The kubelet's root folder as config/ has it. */
+export const KUBELET_DIR = "/var/lib/kubelet";
+
 const BOTH_OPERATORS = [
   ["watch-namespaces", 'join "," $.Values.watchNamespaces'],
   ["image-pull-secrets", 'include "oaas-operator.pullSecrets" $'],
+  ["user-ids", 'ternary "assigned" "" (eq (include "oaas-operator.openshift" $) "true")'],
 ] as const;
 
 /** Flags that values decide, each with the expression of its text; empty ones are left out. */
@@ -19,7 +23,20 @@ const FLAGS: Readonly<Record<string, readonly (readonly [flag: string, value: st
     ["odgm-image", "$.Values.image.references.odgm"],
     ["runner-image", "$.Values.image.references.runner"],
   ],
-  "rawstor-operator": [...BOTH_OPERATORS, ["ost-image", "$.Values.image.references.ost"]],
+  "rawstor-operator": [
+    ...BOTH_OPERATORS,
+    ["ost-image", "$.Values.image.references.ost"],
+    [
+      "force-delete-pods",
+      'ternary "false" "" (eq (toString $.Values.rawstor.forceDeletePods) "false")',
+    ],
+  ],
+  gateway: [["cors-origins", 'join "," ($.Values.gateway.cors).origins']],
+};
+
+/** Flags without an argument, each with the condition under which it is given. */
+const SWITCHES: Readonly<Record<string, readonly (readonly [flag: string, value: string])[]>> = {
+  gateway: [["cors-credentials", "($.Values.gateway.cors).credentials"]],
 };
 
 /** Where the values of a workload are, such as `$.Values.gateway`. */
@@ -27,45 +44,93 @@ export interface WorkloadValues {
   readonly at: string;
   /** False: the container keeps the resources of the manifest. */
   readonly hasResources: boolean;
+  /** False: the values of another program are shared, without its `extraArgs`. */
+  readonly hasExtraArgs?: false;
 }
 
-/** The workload with marks. */
+/**
+ * The workload with marks. `helm upgrade --reuse-values` brings the values of an older chart, so
+ * every template falls back to the manifest where a value is absent.
+ */
 export function markWorkload(
   text: TemplateText,
-  workload: Workload,
+  plain: Workload,
   values: WorkloadValues,
 ): Workload {
+  const workload = withKubeletDir(text, plain);
+  const { at } = values;
   const { replicas, ...spec } = workload.spec;
-  const { containers, nodeSelector: _, tolerations: __, ...pod } = spec.template.spec;
+  const { labels } = spec.template.metadata;
+  const { containers, nodeSelector: _, tolerations: __, ...rest } = spec.template.spec;
+  const { priorityClassName = "", securityContext = {}, ...pod } = rest;
   const [first, ...sidecars] = containers;
   assert(first !== undefined, "a pod has a container");
   const { resources, args = [], ...program } = first;
-  const flags = (FLAGS[workload.metadata.name] ?? []).map(([flag, value]) =>
-    text.item(() => `{{- with ${value} }}\n- {{ printf "--${flag}=%s" . | quote }}\n{{- end }}`),
-  );
-  const logLevel = `--log-level=${text.value("$.Values.operator.logLevel")}`;
   const marked = {
     ...withImage(text, program),
-    args: [...args.map((arg) => (arg === "--log-level=info" ? logLevel : arg)), ...flags],
-    ...(values.hasResources ? text.always("resources", `${values.at}.resources`) : { resources }),
+    args: markArgs(text, workload.metadata.name, args, values),
+    ...(values.hasResources ? text.always("resources", `${at}.resources`) : { resources }),
   };
+  const priority = `${at}.priorityClassName`;
+  const own = `(${JSON.stringify(JSON.stringify(securityContext))} | fromJson)`;
+  const security = `include "oaas-operator.podSecurity" (list $ ${own} ${at}.podSecurityContext)`;
   return {
     ...workload,
     spec: {
-      ...(replicas === undefined ? {} : text.unlessNull("replicas", `${values.at}.replicas`)),
+      ...(replicas === undefined ? {} : text.unlessNull("replicas", `${at}.replicas`)),
       ...spec,
       template: {
-        ...spec.template,
+        metadata: {
+          labels: { ...labels, ...text.entries(`${at}.podLabels`, labels) } as typeof labels,
+          ...text.optional("annotations", `${at}.podAnnotations`),
+        },
         spec: {
           ...pod,
+          ...text.optionalText(
+            "priorityClassName",
+            `ternary ${priority} "${priorityClassName}" (kindIs "string" ${priority})`,
+          ),
+          ...text.optional("securityContext", `${security} | fromJson`),
           ...text.optional("imagePullSecrets", "$.Values.imagePullSecrets"),
-          ...text.optional("nodeSelector", `${values.at}.nodeSelector`),
-          ...text.optional("tolerations", `${values.at}.tolerations`),
+          ...text.optional("nodeSelector", `${at}.nodeSelector`),
+          ...text.optional("affinity", `${at}.affinity`),
+          ...text.optional("tolerations", `${at}.tolerations`),
           containers: [marked, ...sidecars.map((sidecar) => withImage(text, sidecar))],
         },
       },
     },
   };
+}
+
+/** The manifest's flags, those that values decide, and the user's own, which come last and win. */
+function markArgs(
+  text: TemplateText,
+  name: string,
+  args: readonly string[],
+  { at, hasExtraArgs }: WorkloadValues,
+): readonly string[] {
+  const logLevel = `--log-level=${text.value("$.Values.operator.logLevel")}`;
+  const flags = (FLAGS[name] ?? []).map(([flag, value]) =>
+    text.item(() => `{{- with ${value} }}\n- {{ printf "--${flag}=%s" . | quote }}\n{{- end }}`),
+  );
+  const switches = (SWITCHES[name] ?? []).map(([flag, value]) =>
+    text.item(() => `{{- if ${value} }}\n- --${flag}\n{{- end }}`),
+  );
+  const extra = text.item(() => `{{- range ${at}.extraArgs }}\n- {{ . | quote }}\n{{- end }}`);
+  return [
+    ...args.map((arg) => (arg === "--log-level=info" ? logLevel : arg)),
+    ...flags,
+    ...switches,
+    ...(hasExtraArgs === false ? [] : [extra]),
+  ];
+}
+
+/** Replaces the kubelet's folder in flags, mounts and host paths, which must all agree. */
+function withKubeletDir(text: TemplateText, workload: Workload): Workload {
+  const value = `$.Values.csi.kubeletDir | default "${KUBELET_DIR}" | trimSuffix "/"`;
+  return JSON.parse(
+    JSON.stringify(workload).replaceAll(KUBELET_DIR, text.value(value)),
+  ) as Workload;
 }
 
 /** An image of ours by registry and tag, any other by its container's name among the sidecars. */

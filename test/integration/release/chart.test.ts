@@ -155,3 +155,102 @@ describe("values", () => {
     expect(find("StorageClass", "rawstor")).toMatchObject({ parameters: { copies: "3" } });
   });
 });
+
+describe("settings of pods and clusters", () => {
+  const render = async (values: object, ...args: readonly string[]) => {
+    const text = await release.template("--values", await release.writeValues(values), ...args);
+    const objects = objectsOf(text);
+    const find = (kind: string, name: string) =>
+      objects.find((one) => one.kind === kind && one.metadata.name === name);
+    const pod = (name: string) => {
+      const workload = find("Deployment", name) ?? find("DaemonSet", name);
+      return (workload as unknown as Pods).spec.template;
+    };
+    const argsOf = (name: string) => pod(name).spec.containers[0]?.["args"] as readonly string[];
+    return { text, find, pod, args: argsOf };
+  };
+
+  it("reach the pods and the Service", async () => {
+    const affinity = { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [] } };
+    const service = {
+      type: "LoadBalancer",
+      externalTrafficPolicy: "Local",
+      loadBalancerSourceRanges: ["192.0.2.0/24"],
+      ipFamilyPolicy: "PreferDualStack",
+    };
+    const { find, pod, args } = await render({
+      gateway: {
+        affinity,
+        priorityClassName: "high",
+        podAnnotations: { "example.com/note": "a: {{ b }}" },
+        podLabels: { team: "shop", "app.kubernetes.io/name": "other" },
+        podSecurityContext: { runAsUser: 1000, fsGroup: null },
+        extraArgs: ["--log-level=debug"],
+        cors: { origins: ["https://a.example", "https://b.example"], credentials: true },
+        service: { ...service, nodePort: 30080, labels: { team: "shop" } },
+      },
+      rawstor: { forceDeletePods: false, mds: { priorityClassName: "" } },
+    });
+    expect(pod("gateway")).toMatchObject({
+      metadata: {
+        annotations: { "example.com/note": "a: {{ b }}" },
+        labels: { team: "shop", "app.kubernetes.io/name": "gateway" },
+      },
+      spec: { affinity, priorityClassName: "high" },
+    });
+    expect(pod("gateway").spec).toHaveProperty("securityContext", {
+      runAsNonRoot: true,
+      runAsUser: 1000,
+      runAsGroup: 65532,
+      seccompProfile: { type: "RuntimeDefault" },
+    });
+    expect(args("gateway").slice(-3)).toEqual([
+      "--cors-origins=https://a.example,https://b.example",
+      "--cors-credentials",
+      "--log-level=debug",
+    ]);
+    expect(find("Service", "gateway")).toMatchObject({
+      metadata: { labels: { team: "shop" } },
+      spec: { ...service, ports: [{ appProtocol: "kubernetes.io/h2c" }, { nodePort: 30080 }] },
+    });
+    expect(args("rawstor-operator")).toContain("--force-delete-pods=false");
+    expect(pod("rawstor-mds").spec).not.toHaveProperty("priorityClassName");
+  });
+
+  it("move every path of the driver to the kubelet's folder", async () => {
+    const { pod } = await render({ csi: { enabled: true, kubeletDir: "/var/lib/k0s/kubelet/" } });
+    for (const name of ["csi-node", "csi-keeper"]) {
+      expect(JSON.stringify(pod(name))).not.toContain("/var/lib/kubelet");
+      expect(JSON.stringify(pod(name))).toMatch(/"path":"\/var\/lib\/k0s\/kubelet("|\/plugins)/);
+    }
+  });
+
+  it("name no user or group id on OpenShift, which is found by its API", async () => {
+    const onOpenShift = ["--api-versions", "security.openshift.io/v1"];
+    const values = { csi: { enabled: true }, crds: { install: false } };
+    const { text, find, args } = await render(values, ...onOpenShift);
+    expect(text).not.toContain("65532");
+    expect(find("RoleBinding", "csi-node-privileged")).toBeDefined();
+    for (const name of ["oaas-operator", "rawstor-operator"]) {
+      expect(args(name)).toContain("--user-ids=assigned");
+    }
+    const plain = await render({ ...values, openshift: false }, ...onOpenShift);
+    expect(plain.text).toContain("65532");
+    expect(plain.find("RoleBinding", "csi-node-privileged")).toBeUndefined();
+  });
+
+  it("keep their defaults when --reuse-values brings none of them", async () => {
+    const absent = { priorityClassName: null, podSecurityContext: null, podLabels: null };
+    const { text } = await render({
+      gateway: { cors: null, extraArgs: null, ...absent },
+      rawstor: { forceDeletePods: null, mds: absent },
+      csi: { enabled: true, kubeletDir: null, node: absent },
+    });
+    expect(text).toEqual((await render({ csi: { enabled: true } })).text);
+  });
+});
+
+it("helm show readme lists every value with its default", async () => {
+  const readme = await release.helm(["show", "readme", release.chart]);
+  expect(readme).toContain('| `csi.kubeletDir` | `"/var/lib/kubelet"` |');
+});

@@ -42,7 +42,7 @@ export const VALUES = {
   },
 };
 
-/** See the head of this file. */
+/** A release in a scratch folder, with its chart unpacked and Helm to render it. */
 export class UnpackedRelease {
   /** Scratch folder of the test; the release is in `release`, the chart in `oaas-operator`. */
   readonly folder: string;

@@ -12,3 +12,24 @@
 {{- range .Values.imagePullSecrets -}}{{- $names = append $names .name -}}{{- end -}}
 {{- join "," $names -}}
 {{- end -}}
+
+{{/* "true" on OpenShift, otherwise empty. The value `openshift` decides; if it is null, the cluster's APIs do. */}}
+{{- define "oaas-operator.openshift" -}}
+{{- $found := .Capabilities.APIVersions.Has "security.openshift.io/v1" -}}
+{{- if ternary .Values.openshift $found (kindIs "bool" .Values.openshift) -}}true{{- end -}}
+{{- end -}}
+
+{{/*
+A pod's security context as JSON, from (list ROOT MANIFEST'S USER'S). OpenShift assigns the ids itself and
+refuses others. A field of the user's replaces the manifest's, and null removes it.
+*/}}
+{{- define "oaas-operator.podSecurity" -}}
+{{- $context := index . 1 -}}
+{{- if include "oaas-operator.openshift" (index . 0) -}}
+{{- $context = omit $context "runAsUser" "runAsGroup" "fsGroup" -}}
+{{- end -}}
+{{- range $key, $value := index . 2 -}}
+{{- if kindIs "invalid" $value -}}{{- $_ := unset $context $key -}}{{- else -}}{{- $_ := set $context $key $value -}}{{- end -}}
+{{- end -}}
+{{- toJson $context -}}
+{{- end -}}

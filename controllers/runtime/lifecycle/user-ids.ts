@@ -1,0 +1,50 @@
+// OpenShift gives each namespace a range of user and group ids and refuses pods that name others.
+// With `--user-ids=assigned` an operator leaves the ids out of every pod that it creates.
+import { Option } from "commander";
+import type { PodSpec } from "kubernetes-types/core/v1.js";
+
+import type { AnyController, Child, Rendered } from "../controller/types.ts";
+
+/** `fixed`: pods keep the ids that were rendered. `assigned`: the platform chooses them. */
+export type UserIds = "fixed" | "assigned";
+
+/** The flag `--user-ids`. */
+export function userIdsOption(): Option {
+  const help = "assigned: leave user and group ids of pods to the platform, as OpenShift needs";
+  return new Option("--user-ids <mode>", help).choices(["fixed", "assigned"]).default("fixed");
+}
+
+interface Workload {
+  readonly spec?: { readonly template?: { readonly spec?: PodSpec } };
+}
+
+/** The object without user and group ids in its pod template, if ids are assigned and it has one. */
+export function applyUserIds<T extends object>(object: T, userIds: UserIds): T {
+  const { spec } = object as Workload;
+  const pod = spec?.template?.spec;
+  if (userIds === "fixed" || pod?.securityContext === undefined) return object;
+  const { runAsUser: _, runAsGroup: __, fsGroup: ___, ...securityContext } = pod.securityContext;
+  const template = { ...spec?.template, spec: { ...pod, securityContext } };
+  return { ...object, spec: { ...spec, template } };
+}
+
+/** The controller with {@link applyUserIds} on every child, also on those of its finalizer. */
+export function withUserIds(controller: AnyController, userIds: UserIds): AnyController {
+  if (userIds === "fixed") return controller;
+  const apply = (child: Child): Child =>
+    "object" in child
+      ? { ...child, object: applyUserIds(child.object, userIds) }
+      : applyUserIds(child, userIds);
+  const { spec } = controller;
+  const { finalizer } = spec;
+  const render: typeof spec.render = (...args): Rendered => {
+    const rendered = spec.render(...args);
+    return "refused" in rendered || "held" in rendered ? rendered : rendered.map(apply);
+  };
+  if (finalizer === undefined) return { ...controller, spec: { ...spec, render } };
+  const finalize: typeof finalizer.finalize = (...args) => {
+    const next = finalizer.finalize(...args);
+    return next.children === undefined ? next : { ...next, children: next.children.map(apply) };
+  };
+  return { ...controller, spec: { ...spec, render, finalizer: { ...finalizer, finalize } } };
+}
