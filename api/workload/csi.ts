@@ -6,8 +6,8 @@ export const CSI_DRIVER_NAME = "csi.rawstor.io";
 
 /** Folders and sockets on a node. */
 export const csiPaths = {
-  /** The driver's folder, a hostPath. */
-  folder: `/var/lib/kubelet/plugins/${CSI_DRIVER_NAME}`,
+  /** The kubelet's default folder. The driver's folder is `plugins/DRIVER-NAME` below it. */
+  kubelet: "/var/lib/kubelet",
   /** Below the folder: where the driver answers CSI. */
   socket: "csi.sock",
   /** Below the folder: where the keeper answers the driver. */

@@ -4,6 +4,6 @@ FROM oaas-operator.local/base
 COPY . /app
 USER 65532:65532
 EXPOSE 9090
-LABEL io.rawstor.programs="mkfs.ext4 e2fsck resize2fs mkfs.xfs xfs_growfs"
-LABEL io.rawstor.packages="e2fsprogs xfsprogs"
+LABEL io.rawstor.programs="blkid mkfs.ext4 e2fsck resize2fs mkfs.xfs xfs_growfs"
+LABEL io.rawstor.packages="e2fsprogs util-linux xfsprogs"
 ENTRYPOINT ["/node", "/app/main.mjs"]

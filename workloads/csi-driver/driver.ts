@@ -6,11 +6,14 @@ import { Controller, Identity, Node } from "#api/gen/csi_pb.ts";
 import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
 import { podKubeClient } from "#workloads/platform/kube/index.ts";
 
+import { CallTracker } from "./call-tracker.ts";
 import { bothVolumes } from "./controller/both.ts";
 import { publishedVolumes } from "./controller/published.ts";
 import { rawstorVolumes } from "./controller/rawstor-volumes.ts";
 import { controllerService } from "./controller/service.ts";
 import { watchShortages } from "./controller/shortage.ts";
+import { abortGuarded, useWatchdog } from "./device/exit-guard.ts";
+import { WatchdogClient, watchdogSocket } from "./device/watchdog.ts";
 import { identityService } from "./identity.ts";
 import { KeeperClient } from "./keeper/client.ts";
 import { startRegistration } from "./node/registration.ts";
@@ -21,6 +24,9 @@ import { openSource } from "./source.ts";
 import { SerialCalls } from "./serial-calls.ts";
 
 const CALLS_END_MS = 5000;
+/** How long a node's driver goes on serving its volumes for mounts and unmounts that still run. */
+const MOUNTS_END_MS = 15_000;
+const ABORTED_END_MS = 2000;
 
 /** What to serve, and where. */
 export interface DriverOptions {
@@ -43,8 +49,21 @@ export interface RunningDriver {
 
 /** Takes over this node's volumes, then answers. Rejects without a keeper. */
 export async function startDriver(options: DriverOptions): Promise<RunningDriver> {
+  const volumes = options.mode === "controller" ? undefined : await restoredVolumes(options);
+  try {
+    return await serve(options, volumes);
+  } catch (cause: unknown) {
+    await volumes?.leave();
+    throw cause;
+  }
+}
+
+async function serve(
+  options: DriverOptions,
+  volumes: NodeVolumes | undefined,
+): Promise<RunningDriver> {
   const { mode, log } = options;
-  const volumes = mode === "controller" ? undefined : await restoredVolumes(options);
+  const calls = new CallTracker();
   const kube = podKubeClient(options.env);
   const allVolumes = bothVolumes(publishedVolumes(), kube && rawstorVolumes(kube));
   const serial = new SerialCalls();
@@ -62,7 +81,7 @@ export async function startDriver(options: DriverOptions): Promise<RunningDriver
     }
     if (volumes !== undefined) {
       const handlers = nodeService({ nodeName: options.node, volumes, serial });
-      addPart(services, Node, handlers, onFailure);
+      addPart(services, Node, calls.track(handlers), onFailure);
     }
   });
   const { registry: folder, socket: endpoint } = options;
@@ -72,8 +91,13 @@ export async function startDriver(options: DriverOptions): Promise<RunningDriver
   return {
     close: async () => {
       unwatch?.();
-      await registration?.close(CALLS_END_MS);
-      await server.close(CALLS_END_MS);
+      await Promise.all([
+        registration?.close(CALLS_END_MS),
+        server.close(volumes === undefined ? CALLS_END_MS : MOUNTS_END_MS),
+        calls.ended(MOUNTS_END_MS),
+      ]);
+      abortGuarded(log);
+      await calls.ended(ABORTED_END_MS);
       await volumes?.leave();
     },
   };
@@ -86,6 +110,8 @@ async function restoredVolumes({ keeperSocket, node, log }: DriverOptions): Prom
     open: (volumeId, context, isResumed) => openSource(volumeId, context, { node, isResumed }),
     log,
   });
-  await volumes.restore();
+  const watchdog = new WatchdogClient(watchdogSocket(keeperSocket), log);
+  useWatchdog(watchdog);
+  await Promise.all([watchdog.started(), volumes.restore()]);
   return volumes;
 }

@@ -6,19 +6,26 @@ import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
-import { becomeIoFlusher, isIoFlusher } from "#workloads/platform/kernel/index.ts";
+import {
+  becomeIoFlusher,
+  checkKernel,
+  isIoFlusher,
+  isLinuxAtLeast,
+} from "#workloads/platform/kernel/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
-import { startDriver } from "./driver.ts";
+import { startWatchdog, watchdogSocket } from "./device/watchdog.ts";
 import { startKeeper } from "./keeper/keeper.ts";
 import type { CsiOptions } from "./options.ts";
 import { parseCommandLine } from "./options.ts";
 
 /** Kubernetes waits for 30 s. */
 const END_MS = 25_000;
+/** A mount holds a thread for as long as its volume waits, which must not hold up other mounts. */
+const POOL_THREADS = 64;
 
 const options = parseCommandLine(process.argv.slice(2));
-if (servesDevices(options) && !isIoFlusher()) startAgain();
+if (servesDevices(options)) prepareThreads();
 await run(options);
 
 function servesDevices({ mode }: CsiOptions): boolean {
@@ -26,11 +33,13 @@ function servesDevices({ mode }: CsiOptions): boolean {
 }
 
 /**
- * Node has threads by now, and each has the property of the one that started it: a program that is
- * executed anew has it in all of them.
+ * Node has started its threads by now. The size of the pool and the I/O flusher flag reach them
+ * only if the program is executed again.
  */
-function startAgain(): void {
-  if (!becomeIoFlusher()) return;
+function prepareThreads(): void {
+  const hasNewFlag = !isIoFlusher() && becomeIoFlusher();
+  if (!hasNewFlag && process.env["UV_THREADPOOL_SIZE"] !== undefined) return;
+  process.env["UV_THREADPOOL_SIZE"] ??= String(POOL_THREADS);
   process.execve?.(process.execPath, [
     process.execPath,
     ...process.execArgv,
@@ -45,14 +54,7 @@ async function run(config: CsiOptions): Promise<void> {
   let isReady = false;
   try {
     await serveHealth(config, log, () => (isReady ? undefined : "starting"));
-    const starting =
-      config.mode === "keeper"
-        ? startKeeper({
-            socket: config.keeperSocket,
-            absenceMs: Number(config.absenceSeconds) * 1000,
-            log,
-          })
-        : startDriver({ ...config, mode: config.mode, log, env: process.env });
+    const starting = start(config, log);
     const steps = starting.then((running) => [{ name: service, run: () => running.close() }]);
     exitOnSignal({ steps, boundMs: END_MS, log });
     await starting;
@@ -63,17 +65,34 @@ async function run(config: CsiOptions): Promise<void> {
     log.info("serving", { mode: config.mode });
   } catch (cause: unknown) {
     log.error("cannot serve", { error: errorMessage(cause) });
-    process.exitCode = 1;
+    // The health server would keep the process alive, and the kubelet would never restart it.
+    process.exit(1);
   }
 }
 
+async function start(config: CsiOptions, log: Logger): Promise<{ close(): Promise<void> }> {
+  const { mode, keeperSocket } = config;
+  if (mode !== "controller") await checkKernel();
+  if (mode !== "keeper") {
+    // Loaded late: the first execution of a node's driver and the keeper do not need it.
+    const { startDriver } = await import("./driver.ts");
+    return await startDriver({ ...config, mode, log, env: process.env });
+  }
+  if (!isLinuxAtLeast(6, 9)) {
+    const effect = "a crash of the driver fails the volumes of this node; an upgrade does not";
+    log.warn(`Linux is older than 6.9: unless it can resend FUSE requests, ${effect}`);
+  }
+  const stopWatchdog = await startWatchdog(watchdogSocket(keeperSocket), log);
+  const absenceMs = Number(config.absenceSeconds) * 1000;
+  const keeper = await startKeeper({ socket: keeperSocket, absenceMs, log });
+  return { close: () => keeper.close().finally(stopWatchdog) };
+}
+
 async function serveHealth(
-  { healthListen }: CsiOptions,
+  { healthListen: listen }: CsiOptions,
   log: Logger,
   ready: () => string | undefined,
 ): Promise<void> {
-  if (healthListen === undefined) return;
-  const at = healthListen.lastIndexOf(":");
-  const listen = { host: healthListen.slice(0, at), port: Number(healthListen.slice(at + 1)) };
+  if (listen === undefined) return;
   await startHealthServer({ listen, registry: new Registry(), log, live: () => undefined, ready });
 }

@@ -1,7 +1,10 @@
 // Command line of the csi-driver program.
-import { Command, Option } from "commander";
+import { join } from "node:path";
 
-import { CSI_ABSENCE_SECONDS, csiPaths } from "#api/workload/csi.ts";
+import { Command, InvalidArgumentError, Option } from "commander";
+
+import { ANY_HOST } from "#api/base/index.ts";
+import { CSI_ABSENCE_SECONDS, CSI_DRIVER_NAME, csiPaths } from "#api/workload/csi.ts";
 
 /** What the program does. */
 export const MODES = ["controller", "node", "all", "keeper"] as const;
@@ -17,29 +20,50 @@ export interface CsiOptions {
   readonly node: string;
   readonly registry?: string;
   readonly absenceSeconds: string;
-  readonly healthListen?: string;
+  readonly healthListen?: { readonly host: string; readonly port: number };
 }
+
+type Flags = Omit<CsiOptions, "socket" | "keeperSocket"> &
+  Partial<CsiOptions> & { readonly kubeletDir: string };
 
 /** The command line of `args`; commander prints help and errors, and ends the process. */
 export function parseCommandLine(args: readonly string[]): CsiOptions {
-  const folder = csiPaths.folder;
-  return new Command("csi-driver")
+  const { kubeletDir, ...flags } = new Command("csi-driver")
     .description("Mounts Rawstor volumes in pods: CSI driver csi.rawstor.io and its keeper")
     .addOption(
       new Option("--mode <mode>", "node and keeper need root").choices(MODES).default("all"),
     )
-    .option("--socket <path>", "where CSI is answered", `${folder}/${csiPaths.socket}`)
-    .option("--keeper-socket <path>", "of the keeper", `${folder}/${csiPaths.keeperSocket}`)
+    .option("--kubelet-dir <folder>", "the kubelet's root folder", csiPaths.kubelet)
+    .option("--socket <path>", "where CSI is answered; unset = below the kubelet's folder")
+    .option("--keeper-socket <path>", "of the keeper; unset = below the kubelet's folder")
     .addOption(
       new Option("--node <name>", "Kubernetes' name of this node").env("NODE_NAME").default(""),
     )
     .option("--registry <folder>", "node: where the kubelet looks for plugins; unset = none")
-    .option("--health-listen <host:port>", "of /healthz, /readyz and /metrics; unset = none")
+    .option(
+      "--health-listen <host:port>",
+      "of /healthz, /readyz and /metrics; unset = none",
+      parseListen,
+    )
     .option(
       "--absence-seconds <count>",
       "keeper: volumes end when the driver is away for longer",
       String(CSI_ABSENCE_SECONDS),
     )
     .parse(args, { from: "user" })
-    .opts<CsiOptions>();
+    .opts<Flags>();
+  const folder = join(kubeletDir, "plugins", CSI_DRIVER_NAME);
+  return {
+    socket: join(folder, csiPaths.socket),
+    keeperSocket: join(folder, csiPaths.keeperSocket),
+    ...flags,
+  };
+}
+
+function parseListen(text: string): NonNullable<CsiOptions["healthListen"]> {
+  const [, host, port] = /^\[?(.*?)\]?:(\d{1,5})$/.exec(text) ?? [];
+  if (host === undefined || Number(port) > 65_535) {
+    throw new InvalidArgumentError("expected HOST:PORT, or :PORT for all addresses");
+  }
+  return { host: host === "" ? ANY_HOST : host, port: Number(port) };
 }

@@ -54,7 +54,9 @@ export function usageOf(capability: VolumeCapability | undefined): Usage | strin
   const wanted = accessType.value.fsType || "ext4";
   const type = FILE_SYSTEMS.find((one) => one === wanted);
   if (type === undefined) return `fs_type ${wanted} is none of ${FILE_SYSTEMS.join(", ")}`;
-  return { kind: "mount", isExclusive, type, flags: accessType.value.mountFlags };
+  const { mountFlags } = accessType.value;
+  const flags = mode === Mode.SINGLE_NODE_READER_ONLY ? [...mountFlags, "ro"] : mountFlags;
+  return { kind: "mount", isExclusive, type, flags };
 }
 
 /** As {@link usageOf}; throws INVALID_ARGUMENT if it cannot be. */

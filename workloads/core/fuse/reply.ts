@@ -66,6 +66,20 @@ export function encodeResend(): Uint8Array {
 const NOTIFY_RESEND = 7;
 
 /**
+ * Raises the size that the kernel has cached for the file, by storing no bytes at its end. A reply
+ * to GETATTR is not enough: the kernel ignores it if a write has ended meanwhile.
+ */
+export function encodeSizeNotice({ sizeBytes }: ServedFile): Uint8Array {
+  return encodeBody(0n, 24, (view, at) => {
+    view.setInt32(4, NOTIFY_STORE, true);
+    view.setBigUint64(at, ROOT_NODE, true);
+    view.setBigUint64(at + 8, BigInt(sizeBytes), true);
+  });
+}
+const NOTIFY_STORE = 4;
+const ROOT_NODE = 1n;
+
+/**
  * The reply to what needs no device; undefined for READ, WRITE, sync, zeros, and what is silent.
  */
 export function replyAtOnce(request: FuseRequest, file: ServedFile): Uint8Array | undefined {
@@ -106,10 +120,10 @@ function encodeInit(init: Extract<FuseRequest, { readonly kind: "init" }>): Uint
   });
 }
 
-/** The kernel asks again every time: the size may have grown. */
+/** Valid for no time, so that every stat asks again. */
 function encodeAttributes(unique: bigint, { sizeBytes }: ServedFile): Uint8Array {
   return encodeBody(unique, 104, (view, at) => {
-    view.setBigUint64(at + 16, 1n, true);
+    view.setBigUint64(at + 16, ROOT_NODE, true);
     view.setBigUint64(at + 24, BigInt(sizeBytes), true);
     view.setBigUint64(at + 32, BigInt(sizeBytes / 512), true);
     view.setUint32(at + 76, REGULAR_FILE, true);

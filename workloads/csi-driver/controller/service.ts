@@ -18,6 +18,7 @@ import { CSI_TOPOLOGY } from "#api/workload/csi.ts";
 import type { ServiceHandlers } from "#workloads/platform/grpc/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 
+import { XFS_BYTES_MIN } from "../node/file-system.ts";
 import { invalid, notFound, required, requiredUsage, usageOf } from "../refusals.ts";
 import type { SerialCalls } from "../serial-calls.ts";
 import type { KnownVolume, Volumes } from "./volumes.ts";
@@ -93,13 +94,21 @@ export function controllerService(
 async function createVolume(volumes: Volumes, request: CreateVolumeRequest): Promise<KnownVolume> {
   const { name, parameters, volumeCapabilities, volumeContentSource } = request;
   if (volumeCapabilities.length === 0) throw invalid("volume_capabilities is missing");
-  volumeCapabilities.forEach(requiredUsage);
+  const usages = volumeCapabilities.map(requiredUsage);
   if (volumeContentSource !== undefined) {
     throw invalid(
       "volume_content_source: volumes start blank, clones and snapshots are not served",
     );
   }
-  return await volumes.create({ name, sizeBytes: sizeOf(request.capacityRange), parameters });
+  const sizeBytes = sizeOf(request.capacityRange);
+  const isXfs = usages.some((usage) => usage.kind === "mount" && usage.type === "xfs");
+  if (isXfs && sizeBytes < XFS_BYTES_MIN) {
+    const text =
+      `capacity_range: XFS needs at least ${XFS_BYTES_MIN / MIB}Mi, not ${sizeBytes / MIB}Mi: ` +
+      "request more storage, or use a StorageClass with ext4";
+    throw new GrpcFailure(status.OUT_OF_RANGE, "TOO_SMALL", text);
+  }
+  return await volumes.create({ name, sizeBytes, parameters });
 }
 
 /** Whole MiB; 1 GiB if nothing is said. */

@@ -4,18 +4,25 @@
 import { closeSync } from "node:fs";
 
 import type { Logger } from "#api/base/index.ts";
+import { errorMessage } from "#api/base/index.ts";
 import type { Readiness } from "#workloads/platform/kernel/index.ts";
 import {
   attachLoop,
+  backingMinor,
+  blockingCall,
   detachLoop,
+  deviceBytes,
+  KernelError,
   loopName,
   mountFuse,
   openFuse,
+  openFuseAbort,
   openServedFile,
   resizeLoop,
 } from "#workloads/platform/kernel/index.ts";
 import type { BlockDevice } from "#workloads/rawstor/index.ts";
 
+import { guarded } from "./exit-guard.ts";
 import { FuseServer, resendRequests } from "./fuse-server.ts";
 import { withoutSpawns } from "./spawn-gate.ts";
 
@@ -23,7 +30,10 @@ import { withoutSpawns } from "./spawn-gate.ts";
 export interface AttachmentOptions {
   readonly readiness: Readiness;
   readonly log: Logger;
-  readonly requestMs: number;
+  /** Longest time for one request, then it fails with EIO. Absent: requests wait. */
+  readonly requestMs?: number | undefined;
+  /** Called once, when a request fails in a way that ends the device. */
+  readonly onFailure?: ((reason: string) => void) | undefined;
 }
 
 /** How long the kernel may take to end a file system whose last user has gone. */
@@ -39,6 +49,8 @@ export class Attachment {
   readonly fuse: number;
   readonly #device: BlockDevice;
   readonly #server: FuseServer;
+  #abort: number | undefined;
+  #hasEnded = false;
 
   private constructor(parts: {
     readonly path: string;
@@ -46,12 +58,15 @@ export class Attachment {
     readonly fuse: number;
     readonly device: BlockDevice;
     readonly server: FuseServer;
+    readonly abort: number | undefined;
   }) {
     this.path = parts.path;
     this.name = parts.name;
     this.fuse = parts.fuse;
     this.#device = parts.device;
     this.#server = parts.server;
+    this.#abort = parts.abort;
+    void parts.server.ended.then(() => (this.#hasEnded = true));
   }
 
   /**
@@ -69,8 +84,9 @@ export class Attachment {
       const mounted = await mountFuse(fuse, `rawstor:${name}`);
       try {
         server = new FuseServer({ ...options, fuse, device });
-        const path = await withoutSpawns(() => attachServed(mounted, name));
-        return new Attachment({ path, name, fuse, device, server });
+        const path = await withoutSpawns(() => attachServed(mounted, name, device.sizeBytes));
+        const abort = await openAbort(path, options.log);
+        return new Attachment({ path, name, fuse, device, server, abort });
       } finally {
         closeSync(mounted);
       }
@@ -107,7 +123,8 @@ export class Attachment {
     }
     const server = new FuseServer({ ...options, fuse, device });
     if ((await loopName(path)) === name) {
-      return new Attachment({ path, name, fuse, device, server });
+      const abort = await openAbort(path, options.log);
+      return new Attachment({ path, name, fuse, device, server, abort });
     }
     await server.stop();
     await device.close();
@@ -118,15 +135,26 @@ export class Attachment {
     return this.#device.sizeBytes;
   }
 
-  /** Why writes fail since; undefined while all is well. */
+  /** Why the block device has failed, which is final; undefined while it works. */
   get failure(): string | undefined {
-    return this.#server.failure;
+    return this.#server.failure ?? (this.#hasEnded ? "the block device has ended" : undefined);
+  }
+
+  /**
+   * Runs `use`, in which a thread or a child of this process waits for the block device. If the
+   * process ends meanwhile, the block device fails so that it can exit (exit-guard.ts).
+   */
+  guarded<T>(use: () => Promise<T>): Promise<T> {
+    const abort = this.#abort;
+    return abort === undefined ? use() : guarded({ abort, name: this.name }, use);
   }
 
   /** Takes over the size that the volume has now, and returns it. */
   async grow(): Promise<number> {
     const sizeBytes = await this.#device.resized();
+    this.#server.announceSize();
     await resizeLoop(this.path);
+    await checkSize(this.path, sizeBytes);
     return sizeBytes;
   }
 
@@ -144,22 +172,51 @@ export class Attachment {
    * errors.
    */
   async detach(): Promise<void> {
-    await detachLoop(this.path, this.name);
+    await this.guarded(() => detachLoop(this.path, this.name));
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<void>((resolve) => (timer = setTimeout(resolve, END_MS)));
     await Promise.race([this.#server.ended, late]);
     clearTimeout(timer);
     await this.#server.stop();
     closeSync(this.fuse);
+    if (this.#abort !== undefined) closeSync(this.#abort);
+    this.#abort = undefined;
     await this.#device.close();
   }
 }
 
-async function attachServed(mounted: number, name: string): Promise<string> {
+async function attachServed(mounted: number, name: string, sizeBytes: number): Promise<string> {
   const file = await openServedFile(mounted);
   try {
-    return await attachLoop(file.fd, name);
+    // Before Linux 6.17 a loop device takes the cached size, which is 0 until the first stat.
+    await blockingCall(() => file.stat());
+    const path = await attachLoop(file.fd, name);
+    try {
+      await checkSize(path, sizeBytes);
+    } catch (cause: unknown) {
+      await detachLoop(path, name);
+      throw cause;
+    }
+    return path;
   } finally {
-    await file.close();
+    await blockingCall(() => file.close());
   }
+}
+
+/** A volume works without its control file, which a security policy may deny. */
+async function openAbort(path: string, log: Logger): Promise<number | undefined> {
+  try {
+    return openFuseAbort(await backingMinor(path));
+  } catch (cause: unknown) {
+    const effect = "a driver that ends while it mounts or unmounts this volume may hang";
+    log.warn(`cannot open fusectl: ${effect}`, { error: errorMessage(cause) });
+    return undefined;
+  }
+}
+
+async function checkSize(path: string, sizeBytes: number): Promise<void> {
+  const found = await deviceBytes(path);
+  if (found === sizeBytes) return;
+  const text = `${path} has ${String(found)} bytes, but its volume has ${String(sizeBytes)}`;
+  throw new KernelError("KERNEL_CALL", text);
 }

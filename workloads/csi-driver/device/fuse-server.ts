@@ -1,7 +1,6 @@
 // Serves a block device as the one file of a FUSE file system. Requests are handed to the device as
-// they come and answered as it answers; how many there are at a time is bounded by buffers, and
-// each has a time limit. A write of unknown fate ends the device: one that is late could otherwise
-// land on top of a newer one.
+// they come and answered as it answers, by default without a time limit. A failed write ends the
+// device: its fate is unknown, and it could still land on top of a newer one.
 import { writevSync } from "node:fs";
 
 import type { Logger } from "#api/base/index.ts";
@@ -11,23 +10,22 @@ import {
   decodeRequest,
   encodeHead,
   encodeResend,
+  encodeSizeNotice,
   encodeWritten,
   featuresOf,
   fuseErrno,
   replyAtOnce,
-  REQUEST_BYTES_MAX,
 } from "#workloads/core/fuse/index.ts";
 import type { Readiness } from "#workloads/platform/kernel/index.ts";
 import { readFuse } from "#workloads/platform/kernel/index.ts";
 import type { BlockDevice } from "#workloads/rawstor/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 
+import { RequestMemory } from "./request-memory.ts";
+
 /** Requests that the device works on at a time; the kernel keeps the rest. */
 const RUNNING_MAX = 64;
-/** Large buffers that are kept for later requests. */
-const SPARE_MAX = 4;
-/** Payloads up to this size are copied, so that a small write does not hold a large buffer. */
-const COPIED_BYTES_MAX = 64 * 1024;
+const memoryOfProcess = new RequestMemory();
 
 /** What a server needs. */
 export interface FuseServerOptions {
@@ -36,8 +34,12 @@ export interface FuseServerOptions {
   readonly device: BlockDevice;
   readonly readiness: Readiness;
   readonly log: Logger;
-  /** Longest time for one request, then it fails with EIO. */
-  readonly requestMs: number;
+  /** Longest time for one request, then it fails with EIO. Absent: requests wait. */
+  readonly requestMs?: number | undefined;
+  /** Called once, when the device fails. */
+  readonly onFailure?: ((reason: string) => void) | undefined;
+  /** Shared with other servers; by default with all of this process. */
+  readonly memory?: RequestMemory | undefined;
 }
 
 /**
@@ -57,9 +59,10 @@ export function resendRequests(fuse: number): boolean {
 /** Serves until the file system ends or it is stopped. */
 export class FuseServer {
   readonly #options: FuseServerOptions;
-  readonly #spare: Buffer[] = [];
+  readonly #memory: RequestMemory;
   readonly #waiting: (() => void)[] = [];
   #running = 0;
+  #runningBytes = 0;
   #failure: string | undefined;
   #stopped = false;
   #features: KernelFeatures | undefined;
@@ -68,6 +71,7 @@ export class FuseServer {
 
   constructor(options: FuseServerOptions) {
     this.#options = options;
+    this.#memory = options.memory ?? memoryOfProcess;
     this.#onEnd = new Promise((resolve) => (this.#end = resolve));
     options.readiness.watch(options.fuse, () => this.#pump());
     this.#pump();
@@ -78,7 +82,7 @@ export class FuseServer {
     return this.#features;
   }
 
-  /** Why every write fails since; undefined while all is well. */
+  /** Why the device has failed, which is final; undefined while it works. */
   get failure(): string | undefined {
     return this.#failure;
   }
@@ -86,6 +90,11 @@ export class FuseServer {
   /** Resolves when the kernel has ended the file system. */
   get ended(): Promise<void> {
     return this.#onEnd;
+  }
+
+  /** Tells the kernel the size that the device has now. */
+  announceSize(): void {
+    writevSync(this.#options.fuse, [encodeSizeNotice(this.#options.device)]);
   }
 
   /** Takes no more requests and waits for those that are running; the kernel keeps the others. */
@@ -97,17 +106,30 @@ export class FuseServer {
 
   /** Reads all that there is, as far as the limits allow. */
   #pump(): void {
-    while (!this.#stopped && this.#running < RUNNING_MAX) {
-      const buffer = this.#spare.pop() ?? Buffer.allocUnsafeSlow(REQUEST_BYTES_MAX);
-      const length = readFuse(this.#options.fuse, buffer);
-      if (length === undefined) {
-        this.#finish();
+    const { fuse, readiness } = this.#options;
+    while (!this.#stopped) {
+      if (!this.#hasRoom()) {
+        readiness.pause(fuse);
         return;
       }
-      const request = length === 0 ? undefined : decodeRequest(buffer.subarray(0, length));
-      if (request === undefined || !this.#begin(request, buffer)) this.#spare.push(buffer);
-      if (length === 0) return;
+      const buffer = this.#memory.readBuffer;
+      const length = readFuse(fuse, buffer);
+      if (length === undefined) this.#finish();
+      if (length === undefined || length === 0) return;
+      const request = decodeRequest(buffer.subarray(0, length));
+      if (request !== undefined) this.#begin(request);
     }
+  }
+
+  #hasRoom(): boolean {
+    return this.#running < RUNNING_MAX && this.#memory.hasRoom(this.#runningBytes);
+  }
+
+  #fail(reason: string): void {
+    if (this.#failure !== undefined) return;
+    this.#failure = reason;
+    this.#options.log.error("the device has failed", { reason });
+    this.#options.onFailure?.(reason);
   }
 
   #finish(): void {
@@ -117,50 +139,46 @@ export class FuseServer {
     this.#end();
   }
 
-  /** True if `buffer` is in use until the request is answered. */
-  #begin(request: FuseRequest, buffer: Buffer): boolean {
+  #begin(request: FuseRequest): void {
     if (request.kind === "init") this.#features = featuresOf(request);
     const { unique } = request;
     const reply = replyAtOnce(request, this.#options.device);
     if (reply !== undefined) {
       this.#reply(reply);
-      return false;
+      return;
     }
     if (this.#failure !== undefined && request.kind !== "read" && request.kind !== "silent") {
       this.#reply(encodeHead(unique, fuseErrno.EIO, 0));
-      return false;
+      return;
     }
-    const isLarge = request.kind === "write" && request.data.byteLength > COPIED_BYTES_MAX;
-    const call = this.#perform(request, isLarge);
-    if (call === undefined) return false;
+    const call = this.#perform(request);
+    if (call === undefined) return;
+    const bytes = payloadBytes(request);
     this.#running += 1;
+    this.#runningBytes += bytes;
+    this.#memory.hold(bytes);
     this.#answer(unique, request, call)
       .catch((cause: unknown) =>
         this.#options.log.error("lost a reply", { error: errorMessage(cause) }),
       )
-      .finally(() => this.#done(isLarge ? buffer : undefined));
-    return isLarge;
+      .finally(() => this.#done(bytes));
   }
 
-  #done(buffer: Buffer | undefined): void {
-    // After a failure a write may still be reading from it.
-    const isFree = this.#failure === undefined && this.#spare.length < SPARE_MAX;
-    if (buffer !== undefined && isFree) this.#spare.push(buffer);
+  #done(bytes: number): void {
     this.#running -= 1;
+    this.#runningBytes -= bytes;
+    this.#memory.release(bytes);
     if (this.#running === 0) for (const resolve of this.#waiting.splice(0)) resolve();
-    // At the limit the kernel's requests were left where they are, and it does not tell again.
-    if (this.#running === RUNNING_MAX - 1) this.#pump();
+    if (!this.#stopped && this.#hasRoom()) this.#options.readiness.resume(this.#options.fuse);
   }
 
-  #perform(request: FuseRequest, isLarge: boolean): Promise<Uint8Array | undefined> | undefined {
+  #perform(request: FuseRequest): Promise<Uint8Array | undefined> | undefined {
     const { device } = this.#options;
     switch (request.kind) {
       case "read":
         return this.#read(request.offset, request.lengthBytes);
-      case "write": {
-        const data = isLarge ? request.data : new Uint8Array(request.data);
-        return device.write(request.offset, data).then(() => undefined);
-      }
+      case "write":
+        return device.write(request.offset, this.#memory.keep(request.data)).then(() => undefined);
       case "zero":
         return device.discard(request.offset, request.lengthBytes).then(() => undefined);
       case "sync":
@@ -190,19 +208,18 @@ export class FuseServer {
       else this.#reply(encodeHead(unique, 0, data.byteLength), data);
     } catch (cause: unknown) {
       this.#options.log.error(`${request.kind} failed`, { error: errorMessage(cause) });
+      if (isFatal(request, cause)) this.#fail(`${request.kind} failed: ${errorMessage(cause)}`);
       this.#reply(encodeHead(unique, errnoOf(cause), 0));
     }
   }
 
   async #limited<T>(request: FuseRequest, call: Promise<T>): Promise<T> {
     const { requestMs } = this.#options;
+    if (requestMs === undefined) return await call;
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => {
-        const message = `${request.kind} took longer than ${String(requestMs)} ms`;
-        if (request.kind !== "read") this.#failure ??= message;
-        reject(new Error(message));
-      }, requestMs);
+      const message = `${request.kind} took longer than ${String(requestMs)} ms`;
+      timer = setTimeout(() => reject(new Error(message)), requestMs);
     });
     try {
       return await Promise.race([call, late]);
@@ -220,6 +237,18 @@ export class FuseServer {
       if (code !== "ENOENT" && code !== "ENODEV") throw cause;
     }
   }
+}
+
+function payloadBytes(request: FuseRequest): number {
+  if (request.kind === "write") return request.data.byteLength;
+  return request.kind === "read" ? request.lengthBytes : 0;
+}
+
+/** A full disk can get room again, and one unreadable block says nothing about the others. */
+function isFatal(request: FuseRequest, cause: unknown): boolean {
+  const code = cause instanceof RawstorError ? cause.code : undefined;
+  if (request.kind === "read") return code === "RAWSTOR_FENCED" || code === "RAWSTOR_CLOSED";
+  return code !== "RAWSTOR_NO_SPACE";
 }
 
 function errnoOf(cause: unknown): number {

@@ -4,8 +4,9 @@
 import { mayUseReservedResources } from "#workloads/platform/kernel/index.ts";
 
 import { notNow } from "../refusals.ts";
+import { firstBytes } from "./device-content.ts";
 import type { FileSystem } from "./file-system.ts";
-import { firstBytes, run } from "./file-system.ts";
+import { run } from "./programs.ts";
 
 /** Both leave a last group out that is too small for its own tables, which take less than this. */
 const REST_BYTES_MAX = 8 << 20;

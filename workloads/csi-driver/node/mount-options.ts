@@ -1,26 +1,49 @@
-// Mount options as a StorageClass lists them: flags of the system call, and what the file system
-// itself reads.
+// Mount options as a StorageClass lists them, sorted as mount(8) sorts them: flags of the system
+// call, options that only mount(8) and systemd read, and options of the file system.
 import type { MountOptions } from "#workloads/platform/kernel/index.ts";
 
-/** By mount(2) of Linux. */
-const FLAGS: Readonly<Record<string, number>> = {
-  nosuid: 2,
-  nodev: 4,
-  noexec: 8,
-  sync: 16,
-  dirsync: 128,
-  noatime: 1024,
-  nodiratime: 2048,
-  relatime: 1 << 21,
-  strictatime: 1 << 24,
-  lazytime: 1 << 25,
-};
+const READ_ONLY = 1;
+const NOSUID = 2;
+const NODEV = 4;
+const NOEXEC = 8;
 
-/** The options as the system call takes them. */
+/** The option that sets a flag of mount(2), the option that clears it, and the flag. */
+const FLAGS: readonly (readonly [set: string, clear: string | undefined, flag: number])[] = [
+  ["ro", "rw", READ_ONLY],
+  ["nosuid", "suid", NOSUID],
+  ["nodev", "dev", NODEV],
+  ["noexec", "exec", NOEXEC],
+  ["user", undefined, NOSUID | NODEV | NOEXEC],
+  ["users", undefined, NOSUID | NODEV | NOEXEC],
+  ["owner", undefined, NOSUID | NODEV],
+  ["group", undefined, NOSUID | NODEV],
+  ["sync", "async", 16],
+  ["dirsync", undefined, 128],
+  ["nosymfollow", "symfollow", 256],
+  ["noatime", "atime", 1024],
+  ["nodiratime", "diratime", 2048],
+  ["silent", "loud", 1 << 15],
+  ["relatime", "norelatime", 1 << 21],
+  ["iversion", "noiversion", 1 << 23],
+  ["strictatime", "nostrictatime", 1 << 24],
+  ["lazytime", "nolazytime", 1 << 25],
+];
+
+/** The kernel refuses these. */
+const IGNORED = /^(|defaults|(no)?auto|nofail|_netdev|no(users?|owner|group)|comment=.*|[xX]-.*)$/;
+
+/** The options as the system call takes them. Of two opposite options the later one counts. */
 export function mountOptions(words: readonly string[]): MountOptions {
-  const all = words.flatMap((word) => word.split(",")).filter((word) => word !== "");
   let flags = 0;
-  for (const word of all) flags |= FLAGS[word] ?? 0;
-  const data = all.filter((word) => !(word in FLAGS) && word !== "ro" && word !== "rw").join(",");
-  return { flags, readOnly: all.includes("ro"), ...(data === "" ? {} : { data }) };
+  const data: string[] = [];
+  for (const word of words.flatMap((list) => list.split(","))) {
+    const [set, , flag] = FLAGS.find(([on, off]) => word === on || word === off) ?? [];
+    if (flag !== undefined) flags = word === set ? flags | flag : flags & ~flag;
+    else if (!IGNORED.test(word)) data.push(word);
+  }
+  return {
+    flags: flags & ~READ_ONLY,
+    readOnly: (flags & READ_ONLY) !== 0,
+    ...(data.length === 0 ? {} : { data: data.join(",") }),
+  };
 }

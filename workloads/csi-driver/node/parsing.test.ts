@@ -1,7 +1,8 @@
 // What the node's half reads: devices, the kernel's mount table, mount options.
 import { describe, expect, it } from "@jest/globals";
 
-import { contentOf } from "./file-system.ts";
+import { fileSystemOf } from "./device-content.ts";
+import { xfsFeatureOptions } from "./file-system.ts";
 import { fileSystemBytes } from "./growth.ts";
 import { mountOptions } from "./mount-options.ts";
 import { parseMounts } from "./mount-table.ts";
@@ -16,21 +17,25 @@ describe("a device", () => {
   const ext4 = [1024 + 56, Buffer.from([0x53, 0xef])] as const;
   const xfs = [0, Buffer.from("XFSB")] as const;
   it.each([
-    { name: "zeros", given: device(), want: "blank" },
+    { name: "zeros", given: device(), want: undefined },
     { name: "ext4", given: device(ext4), want: "ext4" },
     { name: "XFS", given: device(xfs), want: "xfs" },
-    { name: "XFS that is being made", given: device(xfs, [126, Buffer.from([1])]), want: "blank" },
-    { name: "ext4 that is being made", given: device([8192, Buffer.from("x")]), want: "blank" },
-    { name: "btrfs", given: device([65_600, Buffer.from("_BHRfS_M")]), want: "unknown" },
-    { name: "a raw database", given: device([100, Buffer.from("x")]), want: "unknown" },
-    {
-      name: "a partition table",
-      given: device([510, Buffer.from("U\xaa", "latin1")]),
-      want: "unknown",
-    },
-  ])("with $name is $want", ({ given, want }) => {
-    expect(contentOf(given)).toBe(want);
+    { name: "half an XFS", given: device(xfs, [126, Buffer.from([1])]), want: "unfinished" },
+  ])("with $name has the superblock $want", ({ given, want }) => {
+    expect(fileSystemOf(given)).toBe(want);
   });
+});
+
+it.each([
+  { version: "5.3.0", want: "" },
+  { version: "5.13.0", want: "-m bigtime=0,inobtcount=0" },
+  { version: "6.1.0", want: "-m bigtime=0,inobtcount=0 -i nrext64=0" },
+  {
+    version: "7.0.1",
+    want: "-m bigtime=0,inobtcount=0 -i nrext64=0 -i exchange=0 -n parent=0 -m metadir=0",
+  },
+])("mkfs.xfs $version turns off the new features that it knows", ({ version, want }) => {
+  expect(xfsFeatureOptions(`mkfs.xfs version ${version}\n`).join(" ")).toBe(want);
 });
 
 it("a file system tells its size", () => {
@@ -66,4 +71,14 @@ it("mount options are flags of the call or words of the file system", () => {
     data: "discard,nobarrier",
   });
   expect(mountOptions([])).toEqual({ flags: 0, readOnly: false });
+});
+
+it.each([
+  { given: ["defaults", "_netdev,nofail", "x-systemd.automount"], want: { flags: 0 } },
+  { given: ["ro,noexec,nosuid", "exec", "rw"], want: { flags: 2 } },
+  { given: ["user", "dev"], want: { flags: 2 | 8 } },
+  { given: ["constructor", "user_xattr"], want: { flags: 0, data: "constructor,user_xattr" } },
+  { given: ['context="a:b:s0:c1,c2"'], want: { flags: 0, data: 'context="a:b:s0:c1,c2"' } },
+])("the mount options $given mean what they mean to mount(8)", ({ given, want }) => {
+  expect(mountOptions(given)).toEqual({ readOnly: false, ...want });
 });

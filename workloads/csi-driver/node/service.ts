@@ -30,22 +30,14 @@ import {
 import { CSI_TOPOLOGY } from "#api/workload/csi.ts";
 import type { ServiceHandlers } from "#workloads/platform/grpc/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
-import {
-  bindMount,
-  detachLoopWithLastUser,
-  mountDevice,
-  unmount,
-} from "#workloads/platform/kernel/index.ts";
+import { bindMount, blockingCall, unmount } from "#workloads/platform/kernel/index.ts";
 
-import type { Attachment } from "../device/attachment.ts";
-import type { Usage } from "../refusals.ts";
 import { notFound, notNow, required, requiredUsage } from "../refusals.ts";
 import type { SerialCalls } from "../serial-calls.ts";
 import type { FileSystem } from "./file-system.ts";
-import { checkFileSystem, FILE_SYSTEMS, format, probe } from "./file-system.ts";
-import { canGrow, growMounted, growsMounted, growUnmounted } from "./growth.ts";
-import { mountOptions } from "./mount-options.ts";
+import { FILE_SYSTEMS } from "./file-system.ts";
 import { mountAt, otherMounts } from "./mount-table.ts";
+import { growFileSystem, mountVolume, unmountVolume } from "./mount-volume.ts";
 import type { NodeVolumes } from "./volumes.ts";
 
 /** What the service needs. */
@@ -123,36 +115,9 @@ async function stage(volumes: NodeVolumes, request: NodeStageVolumeRequest): Pro
   }
 }
 
-async function mountVolume(
-  attachment: Attachment,
-  target: string,
-  { type, flags }: Extract<Usage, { readonly kind: "mount" }>,
-): Promise<void> {
-  const { path } = attachment;
-  const mounted = await mountAt(target);
-  if (mounted?.source === path) return;
-  // Left by a block device that has ended.
-  if (mounted !== undefined) await unmount(target, { detach: true });
-  const sizeBytes = await attachment.grow();
-  const content = await probe(path);
-  if (content === "blank") await format(path, type);
-  else if (content === type) await checkFileSystem(path, type);
-  else
-    throw notNow(`the volume holds ${content === "unknown" ? "other data" : content}, not ${type}`);
-  const isShort = content === type && (await canGrow(path, sizeBytes, type));
-  if (isShort && !growsMounted(type)) await growUnmounted(path);
-  await mkdir(target, { recursive: true });
-  const options = mountOptions(flags);
-  await mountDevice(path, target, type, options);
-  await detachLoopWithLastUser(path);
-  if (isShort && growsMounted(type) && options.readOnly !== true) {
-    await growMounted(path, target, type);
-  }
-}
-
 async function unstage(volumes: NodeVolumes, request: NodeUnstageVolumeRequest): Promise<void> {
   const target = required(request.stagingTargetPath, "staging_target_path");
-  if ((await mountAt(target)) !== undefined) await unmount(target);
+  await unmountVolume(await volumes.find(request.volumeId), target);
   await volumes.detach(request.volumeId);
 }
 
@@ -200,9 +165,7 @@ async function expand(volumes: NodeVolumes, request: NodeExpandVolumeRequest): P
   }
   const mounted = await mountAt(path);
   const type = FILE_SYSTEMS.find((one): one is FileSystem => one === mounted?.type);
-  if (type !== undefined && (await canGrow(attachment.path, size, type))) {
-    await growMounted(attachment.path, path, type);
-  }
+  if (type !== undefined) await growFileSystem(attachment, path, type);
   return size;
 }
 
@@ -213,13 +176,15 @@ async function stats(
   const id = required(request.volumeId, "volume_id");
   const path = required(request.volumePath, "volume_path");
   const attachment = await volumes.find(id);
-  const found = await stat(path).catch(ignoreMissing);
+  const found = await blockingCall(() => stat(path)).catch(ignoreMissing);
   if (attachment === undefined || found === undefined) throw notFound(`${id} is not at ${path}`);
   if (!found.isDirectory()) {
     const total = BigInt(attachment.sizeBytes);
     return create(NodeGetVolumeStatsResponseSchema, { usage: [{ total, unit: Unit.BYTES }] });
   }
-  const { blocks, bfree, bavail, bsize, files, ffree } = await statfs(path, { bigint: true });
+  const { blocks, bfree, bavail, bsize, files, ffree } = await blockingCall(() =>
+    statfs(path, { bigint: true }),
+  );
   return create(NodeGetVolumeStatsResponseSchema, {
     usage: [
       {

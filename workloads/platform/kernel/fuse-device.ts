@@ -4,6 +4,7 @@ import { closeSync, constants, openSync } from "node:fs";
 import { open } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 
+import { blockingCall } from "./blocking-calls.ts";
 import { callNow, must, mustLater } from "./libc.ts";
 
 const FSOPEN = 430;
@@ -20,13 +21,18 @@ export function openFuse(): number {
   return openSync("/dev/fuse", constants.O_RDWR | constants.O_NONBLOCK);
 }
 
+/** Begins to configure a FUSE file system. The caller closes the result. Throws KernelError. */
+export function openFuseContext(): number {
+  return must("open a fuse file system", "fsopen", FSOPEN, "fuse", CLOEXEC);
+}
+
 /**
  * Makes the file system behind `fuse` and returns a descriptor of its one file, for
  * {@link openServedFile}. The server starts after this: before there is nothing to read. Throws
  * KernelError.
  */
 export async function mountFuse(fuse: number, name: string): Promise<number> {
-  const context = must("open a fuse file system", "fsopen", FSOPEN, "fuse", CLOEXEC);
+  const context = openFuseContext();
   try {
     const settings = { source: name, fd: String(fuse), rootmode: "100600", user_id: "0" };
     for (const [key, value] of Object.entries({ ...settings, group_id: "0" })) {
@@ -45,7 +51,29 @@ export async function mountFuse(fuse: number, name: string): Promise<number> {
  * `mounted` and the handle are closed and nothing else has the file open.
  */
 export function openServedFile(mounted: number): Promise<FileHandle> {
-  return open(`/proc/self/fd/${String(mounted)}`, constants.O_RDWR | constants.O_DIRECT);
+  const path = `/proc/self/fd/${String(mounted)}`;
+  return blockingCall(() => open(path, constants.O_RDWR | constants.O_DIRECT));
+}
+
+/**
+ * Opens the control file that aborts a FUSE connection: a write to it fails all present and future
+ * requests. It has no effect once the connection has ended, even if the number is used again.
+ * `connection` is the minor device number of the file system. The caller closes the result.
+ */
+export function openFuseAbort(connection: number): number {
+  const context = must("open fusectl", "fsopen", FSOPEN, "fusectl", CLOEXEC);
+  try {
+    must("mount fusectl", "fsconfig", FSCONFIG, context, CMD_CREATE, null, null, 0);
+    const root = must("mount fusectl", "fsmount", FSMOUNT, context, CLOEXEC, ATTRIBUTES);
+    try {
+      const path = `/proc/self/fd/${String(root)}/${String(connection)}/abort`;
+      return openSync(path, constants.O_WRONLY);
+    } finally {
+      closeSync(root);
+    }
+  } finally {
+    closeSync(context);
+  }
 }
 
 /**

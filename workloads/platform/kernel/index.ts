@@ -1,12 +1,15 @@
 // Public face: what the Linux kernel offers and Node does not, for programs that serve block
 // devices.
-export { mountFuse, openFuse, openServedFile, readFuse } from "./fuse-device.ts";
+export { blockingCall } from "./blocking-calls.ts";
+export { mountFuse, openFuse, openFuseAbort, openServedFile, readFuse } from "./fuse-device.ts";
 export { KernelError } from "./libc.ts";
 export type { KernelErrorCode } from "./libc.ts";
 export {
   attachLoop,
+  backingMinor,
   detachLoop,
   detachLoopWithLastUser,
+  deviceBytes,
   LOOP_NAME_BYTES_MAX,
   loopName,
   resizeLoop,
@@ -20,3 +23,4 @@ export {
   takeDescriptor,
 } from "./processes.ts";
 export { Readiness } from "./readiness.ts";
+export { checkKernel, isLinuxAtLeast } from "./requirements.ts";

@@ -5,7 +5,9 @@ import koffi from "koffi";
 
 import { PlatformError } from "#api/base/index.ts";
 
-/** KERNEL_CALL: the kernel refused, `errno` says why. KERNEL_UNSUPPORTED: this is not Linux. */
+import { blockingCall } from "./blocking-calls.ts";
+
+/** KERNEL_CALL: the kernel refused, `errno` says why. KERNEL_UNSUPPORTED: not Linux, or too old. */
 export type KernelErrorCode = "KERNEL_CALL" | "KERNEL_UNSUPPORTED";
 
 /** A system call failed. */
@@ -32,9 +34,7 @@ const PROTOTYPES = {
   ioctl: "int ioctl(int fd, uint64_t request, uint64_t argument)",
   ioctlBytes: "int ioctl(int fd, uint64_t request, void *argument)",
   read: "int64_t read(int fd, void *buffer, size_t count)",
-  epoll_create1: "int epoll_create1(int flags)",
-  epoll_ctl: "int epoll_ctl(int epoll, int operation, int fd, void *event)",
-  epoll_wait: "int epoll_wait(int epoll, void *events, int count, int timeout)",
+  statvfs: "int statvfs(str path, void *status)",
   prctl: "int prctl(int option, uint64_t a, uint64_t b, uint64_t c, uint64_t d)",
   fsopen: "int64_t syscall(int64_t number, str type, uint flags)",
   fsconfig: "int64_t syscall(int64_t number, int fd, uint command, str key, str value, int aux)",
@@ -75,13 +75,23 @@ export function must(what: string, call: KernelCall, ...args: readonly Argument[
 
 /**
  * Calls in the thread pool: for what waits for a file system that this very process may serve.
- * Rejects with {@link KernelError}; errno is the one of that thread.
+ * A call that a signal interrupts is repeated. Rejects with {@link KernelError}.
  */
-export function mustLater(
+export async function mustLater(
   what: string,
   call: KernelCall,
   ...args: readonly Argument[]
 ): Promise<number> {
+  for (;;) {
+    try {
+      return await blockingCall(() => callInPool(what, call, args));
+    } catch (cause: unknown) {
+      if (!(cause instanceof KernelError && cause.errno === "EINTR")) throw cause;
+    }
+  }
+}
+
+function callInPool(what: string, call: KernelCall, args: readonly Argument[]): Promise<number> {
   return new Promise((resolve, reject) => {
     (bind(call) as unknown as Async).async(...args, (cause: unknown, value: number | bigint) => {
       const result = Number(value);

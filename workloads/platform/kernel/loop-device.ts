@@ -1,10 +1,11 @@
 // Loop devices: a file as a block device, with direct I/O. Even opening, closing and asking for the
 // status of one may read or write the file, so all of it waits in the thread pool: this process may
 // be the one that serves the file.
-import { closeSync, constants, openSync } from "node:fs";
+import { constants } from "node:fs";
 import { open } from "node:fs/promises";
 
-import { KernelError, must, mustLater } from "./libc.ts";
+import { blockingCall } from "./blocking-calls.ts";
+import { KernelError, mustLater } from "./libc.ts";
 
 const CONFIGURE = 0x4c0a;
 const CLEAR = 0x4c01;
@@ -12,6 +13,7 @@ const SET_STATUS = 0x4c04;
 const GET_STATUS = 0x4c05;
 const SET_CAPACITY = 0x4c07;
 const GET_FREE = 0x4c82;
+const GET_SIZE_BYTES = 0x8008_1272;
 const FLAG_AUTOCLEAR = 4;
 const FLAG_DIRECT_IO = 16;
 const CONFIG_BYTES = 304;
@@ -35,11 +37,9 @@ export async function attachLoop(file: number, name: string): Promise<string> {
   config.writeUInt32LE(FLAG_DIRECT_IO, FLAGS_AT);
   config.write(name, NAME_AT, LOOP_NAME_BYTES_MAX, "latin1");
   for (let attempt = 1; ; attempt += 1) {
-    const path = `/dev/loop${String(freeNumber())}`;
+    const path = await freeDevice();
     try {
-      await withDevice(path, (fd) =>
-        mustLater(`attach ${path}`, "ioctlBytes", fd, CONFIGURE, config),
-      );
+      await configure(path, config);
       return path;
     } catch (cause: unknown) {
       const isTaken = cause instanceof KernelError && cause.errno === "EBUSY";
@@ -48,13 +48,45 @@ export async function attachLoop(file: number, name: string): Promise<string> {
   }
 }
 
-function freeNumber(): number {
-  const control = openSync("/dev/loop-control", constants.O_RDWR);
+async function configure(path: string, config: Buffer): Promise<void> {
+  const call = (fd: number): Promise<number> =>
+    mustLater(`attach ${path}`, "ioctlBytes", fd, CONFIGURE, config);
+  // Attached through a read-only descriptor, the device would be read-only.
+  await withDevice(path, call, constants.O_RDWR);
+}
+
+async function freeDevice(): Promise<string> {
+  const number = await withDevice("/dev/loop-control", (fd) =>
+    mustLater("find a free loop device", "ioctl", fd, GET_FREE, 0),
+  );
+  return `/dev/loop${String(number)}`;
+}
+
+/** Rejects with KernelError if the kernel does not know LOOP_CONFIGURE. Attaches nothing. */
+export async function tryLoopConfigure(): Promise<void> {
+  const config = Buffer.alloc(CONFIG_BYTES);
+  config.writeInt32LE(-1, 0);
   try {
-    return must("find a free loop device", "ioctl", control, GET_FREE, 0);
-  } finally {
-    closeSync(control);
+    await configure(await freeDevice(), config);
+  } catch (cause: unknown) {
+    // A kernel that knows the request objects to the descriptor.
+    if (!(cause instanceof KernelError && cause.errno === "EBADF")) throw cause;
   }
+}
+
+/** The size of a block device as its users see it. */
+export async function deviceBytes(path: string): Promise<number> {
+  const size = Buffer.alloc(8);
+  await withDevice(path, (fd) =>
+    mustLater(`size of ${path}`, "ioctlBytes", fd, GET_SIZE_BYTES, size),
+  );
+  return Number(size.readBigUInt64LE());
+}
+
+/** The minor device number of the file system that holds the attached file. */
+export async function backingMinor(path: string): Promise<number> {
+  const device = (await withDevice(path, (fd) => statusOf(path, fd))).readUInt32LE(0);
+  return (device & 0xff) | ((device >>> 12) & 0xf_ff00);
 }
 
 /** The name under which a device was attached, or undefined if it is free or not there. */
@@ -110,16 +142,20 @@ function isFree(cause: unknown): boolean {
   return (cause as NodeJS.ErrnoException).code === "ENOENT";
 }
 
-/** Takes over the file's new size. */
+/** Takes over the file's new size; before Linux 6.17, the size that the kernel has cached. */
 export async function resizeLoop(path: string): Promise<void> {
   await withDevice(path, (fd) => mustLater(`resize ${path}`, "ioctl", fd, SET_CAPACITY, 0));
 }
 
-async function withDevice<T>(path: string, use: (fd: number) => Promise<T>): Promise<T> {
-  const device = await open(path, constants.O_RDWR);
+async function withDevice<T>(
+  path: string,
+  use: (fd: number) => Promise<T>,
+  flags: number = constants.O_RDONLY,
+): Promise<T> {
+  const device = await blockingCall(() => open(path, flags));
   try {
     return await use(device.fd);
   } finally {
-    await device.close();
+    await blockingCall(() => device.close());
   }
 }

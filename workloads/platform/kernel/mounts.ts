@@ -13,8 +13,14 @@ export interface MountOptions {
 
 const MS_RDONLY = 1;
 const MS_REMOUNT = 32;
+const MS_NOSYMFOLLOW = 256;
 const MS_BIND = 4096;
 const MNT_DETACH = 2;
+/** statvfs(3) and mount(2) use the same bits for these three. */
+const NOSUID_NODEV_NOEXEC = 2 | 4 | 8;
+const ST_NOSYMFOLLOW = 0x2000;
+const STATVFS_BYTES = 112;
+const STATVFS_FLAGS_AT = 72;
 
 /** Mounts a device. Throws KernelError. */
 export async function mountDevice(
@@ -44,8 +50,22 @@ export async function bindMount(
   const what = `bind ${source} to ${target}`;
   await mustLater(what, "mount", source, target, "", MS_BIND, null);
   if (options.readOnly !== true) return;
-  const flags = MS_BIND | MS_REMOUNT | MS_RDONLY;
-  await mustLater(`${what} read-only`, "mount", source, target, "", flags, null);
+  try {
+    const flags = MS_BIND | MS_REMOUNT | MS_RDONLY | (await restrictionsOf(target));
+    await mustLater(`${what} read-only`, "mount", source, target, "", flags, null);
+  } catch (cause: unknown) {
+    // A repeated call would take the writable mount for the finished one.
+    await unmount(target, { detach: true });
+    throw cause;
+  }
+}
+
+/** The flags of a mount that a remount clears unless it repeats them. */
+async function restrictionsOf(path: string): Promise<number> {
+  const status = Buffer.alloc(STATVFS_BYTES);
+  await mustLater(`flags of ${path}`, "statvfs", path, status);
+  const flags = status.readUInt32LE(STATVFS_FLAGS_AT);
+  return (flags & NOSUID_NODEV_NOEXEC) | ((flags & ST_NOSYMFOLLOW) === 0 ? 0 : MS_NOSYMFOLLOW);
 }
 
 /** Unmounts; with `detach` at once, its end follows the last user. Throws KernelError. */

@@ -1,67 +1,63 @@
-// Tells when descriptors that Node's event loop cannot watch have something to read. One thread of
-// the pool waits for all of them.
-import { closeSync } from "node:fs";
+// Tells when a descriptor that is neither a socket nor a pipe has something to read. The event loop
+// itself polls it, so this works even when every thread of the pool is busy.
+import koffi from "koffi";
 
-import { must, mustLater } from "./libc.ts";
+interface Watched {
+  readonly handle: ReturnType<typeof koffi.node.poll>;
+  readonly notify: () => void;
+  isPaused: boolean;
+}
 
-const EPOLL_CLOEXEC = 0x80000;
-const ADD = 1;
-const REMOVE = 2;
-const EPOLLIN = 1;
-const EPOLLET = 0x8000_0000;
-/** The kernel packs the event on x86-64 only. */
-const DATA_AT = process.arch === "x64" ? 4 : 8;
-const EVENT_BYTES = DATA_AT + 8;
-const EVENTS_MAX = 64;
-/** The thread looks up this often, so that the process can end. */
-const WAIT_MS = 500;
+const READABLE = { readable: true };
 
-/** Watches until it is closed. */
+/** Watches descriptors until it is closed. */
 export class Readiness {
-  readonly #epoll = must("epoll_create1", "epoll_create1", EPOLL_CLOEXEC);
-  readonly #events = Buffer.alloc(EVENT_BYTES * EVENTS_MAX);
-  readonly #watched = new Map<number, () => void>();
-  #running: Promise<void> | undefined;
+  readonly #watched = new Map<number, Watched>();
 
   /**
-   * Calls `onReadable` whenever something new has come since, not for what is left from before:
-   * read until there is nothing. `fd` stays the caller's.
+   * Calls `onReadable` in every turn of the event loop in which `fd` has something to read, and
+   * when it has failed. A caller that cannot read now must {@link pause}. The caller keeps `fd`.
    */
   watch(fd: number, onReadable: () => void): void {
-    const event = Buffer.alloc(EVENT_BYTES);
-    event.writeUInt32LE((EPOLLIN | EPOLLET) >>> 0, 0);
-    event.writeInt32LE(fd, DATA_AT);
-    must("epoll_ctl", "epoll_ctl", this.#epoll, ADD, fd, event);
-    this.#watched.set(fd, onReadable);
-    this.#running ??= this.#run();
-  }
-
-  /** Before `fd` is closed. */
-  unwatch(fd: number): void {
-    if (!this.#watched.delete(fd)) return;
-    must("epoll_ctl", "epoll_ctl", this.#epoll, REMOVE, fd, Buffer.alloc(EVENT_BYTES));
-  }
-
-  async #run(): Promise<void> {
-    while (this.#watched.size > 0) {
-      const count = await mustLater(
-        "epoll_wait",
-        "epoll_wait",
-        this.#epoll,
-        this.#events,
-        EVENTS_MAX,
-        WAIT_MS,
-      );
-      for (let index = 0; index < count; index += 1) {
-        this.#watched.get(this.#events.readInt32LE(index * EVENT_BYTES + DATA_AT))?.();
+    const notify = (): void => {
+      try {
+        onReadable();
+      } catch (cause: unknown) {
+        // koffi does not pass exceptions of this callback on to Node.
+        setImmediate(() => {
+          throw cause;
+        });
       }
-    }
-    this.#running = undefined;
+    };
+    const handle = koffi.node.poll(fd, READABLE, notify);
+    this.#watched.set(fd, { handle, notify, isPaused: false });
   }
 
-  /** Waits for the thread. Nothing may be watched any more. */
-  async close(): Promise<void> {
-    await this.#running;
-    closeSync(this.#epoll);
+  /** Stops the calls for `fd` until {@link resume}. */
+  pause(fd: number): void {
+    const watched = this.#watched.get(fd);
+    if (watched === undefined || watched.isPaused) return;
+    watched.isPaused = true;
+    watched.handle.stop();
+  }
+
+  /** Ends a pause; does nothing if there is none. */
+  resume(fd: number): void {
+    const watched = this.#watched.get(fd);
+    if (watched?.isPaused !== true) return;
+    watched.isPaused = false;
+    watched.handle.start(READABLE, watched.notify);
+  }
+
+  /** Must be called before `fd` is closed. */
+  unwatch(fd: number): void {
+    this.#watched.get(fd)?.handle.close();
+    this.#watched.delete(fd);
+  }
+
+  /** Stops watching all descriptors. */
+  close(): Promise<void> {
+    for (const fd of [...this.#watched.keys()]) this.unwatch(fd);
+    return Promise.resolve();
   }
 }

@@ -1,0 +1,31 @@
+// The CSI calls that a driver is working on. A call goes on when its caller has hung up, so closing
+// the server does not end it.
+import { setTimeout as sleep } from "node:timers/promises";
+
+type Handler = (request: never, context: never) => Promise<unknown>;
+
+/** Knows when all calls of the tracked handlers have ended. */
+export class CallTracker {
+  readonly #running = new Set<Promise<unknown>>();
+
+  /** The same handlers, with their calls counted. */
+  track<H extends Readonly<Record<string, Handler | undefined>>>(handlers: H): H {
+    const tracked: Record<string, Handler> = {};
+    for (const [name, handler] of Object.entries(handlers)) {
+      if (handler === undefined) continue;
+      tracked[name] = (request, context) => {
+        const call: Promise<unknown> = handler(request, context).finally(() =>
+          this.#running.delete(call),
+        );
+        this.#running.add(call);
+        return call;
+      };
+    }
+    return { ...handlers, ...tracked };
+  }
+
+  /** Resolves when the calls that run now have ended, or after `limitMs`. */
+  async ended(limitMs: number): Promise<void> {
+    await Promise.race([Promise.allSettled(this.#running), sleep(limitMs, 0, { ref: false })]);
+  }
+}
