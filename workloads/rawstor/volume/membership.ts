@@ -176,7 +176,7 @@ export class Membership {
         this.isServiceAway = false;
         const isFenced = answer.kind === "refused" && answer.reason === "Fenced";
         if (isFenced && (await this.#retake(await maps.get(), onFailed))) continue;
-        if (answer.kind === "refused" || answer.view.spec.epoch >= this.spec.epoch) return answer;
+        if (answer.kind === "refused" || !isBehind(answer.view.spec, this.spec)) return answer;
         // The map was restored from a backup: it may count copies that were left out since.
         const corrected = await maps.change(this.#correction());
         if (corrected.kind === "refused") return corrected;
@@ -267,4 +267,18 @@ export class Membership {
     };
     return { ...stored };
   }
+}
+
+/**
+ * Whether `stored` comes from a backup older than `known`. A change on top of a backup can reach
+ * the known epoch with other copies, while a true epoch has only one set of current copies.
+ */
+function isBehind(stored: RawstorMapSpec, known: RawstorMapSpec): boolean {
+  if (stored.epoch !== known.epoch) return stored.epoch < known.epoch;
+  const namesOf = (spec: RawstorMapSpec): string =>
+    copiesIn(spec, "Current")
+      .map(({ target }) => target)
+      .sort()
+      .join();
+  return namesOf(stored) !== namesOf(known);
 }
