@@ -2587,6 +2587,15 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                    objectIds:
+                      description: "Exact: an object id is any text of 1 to 160 bytes, and case matters. Folded: ids are
+                        converted to lower case and may contain only a-z 0-9 . _ : -. Can be changed
+                        only while the class has no objects. Default: what the data was created
+                        with; for new data Exact if the class has code, otherwise Folded."
+                      type: string
+                      enum:
+                        - Exact
+                        - Folded
                     partitioning:
                       description: How objects are assigned to partitions; cannot be changed while data exists. Default
                         Hashed.
@@ -3040,6 +3049,10 @@ spec:
                   description: Summary of the OdgmCollection.
                   type: object
                   properties:
+                    copies:
+                      description: Copies of the data, as "available/desired".
+                      type: string
+                      maxLength: 16
                     name:
                       description: Name of the OdgmCollection.
                       type: string
@@ -3052,6 +3065,12 @@ spec:
                       format: int32
                       minimum: 0
                       maximum: 2147483647
+                    objectIds:
+                      description: The rule for object ids that the data has.
+                      type: string
+                      enum:
+                        - Exact
+                        - Folded
                     partitions:
                       description: Desired number of partitions.
                       type: integer
@@ -3667,6 +3686,10 @@ spec:
           type: string
           priority: 1
           jsonPath: .status.conditions[?(@.type=="NfrMet")].status
+        - name: Copies
+          type: string
+          priority: 1
+          jsonPath: .status.collection.copies
         - name: Template
           type: string
           priority: 1

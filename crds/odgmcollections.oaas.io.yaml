@@ -87,6 +87,13 @@ spec:
                   type: string
                   pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                   maxLength: 192
+                defaultObjectIds:
+                  description: Object ids of new data if resolvedClass.objectIds is unset. It has no effect on
+                    existing data. Default Folded.
+                  type: string
+                  enum:
+                    - Exact
+                    - Folded
                 deletionPolicy:
                   description: Whether the data is kept when this object is deleted. Default Retain.
                   type: string
@@ -444,6 +451,15 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                    objectIds:
+                      description: "Exact: an object id is any text of 1 to 160 bytes, and case matters. Folded: ids are
+                        converted to lower case and may contain only a-z 0-9 . _ : -. Can be changed
+                        only while the class has no objects. Default: what the data was created
+                        with; for new data Exact if the class has code, otherwise Folded."
+                      type: string
+                      enum:
+                        - Exact
+                        - Folded
                     partitioning:
                       description: How objects are assigned to partitions; cannot be changed while data exists. Default
                         Hashed.
@@ -1210,6 +1226,11 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+                copies:
+                  description: 'Copies of the data, as "available/desired": the serving, up-to-date replicas of the
+                    partition that has the fewest. With 1/1, losing one volume loses data.'
+                  type: string
+                  maxLength: 16
                 lagEntries:
                   description: "Raft: committed entries that the slowest replica lacks. Unset: none."
                   type: integer
@@ -1231,6 +1252,12 @@ spec:
                   format: int32
                   minimum: 0
                   maximum: 2147483647
+                objectIds:
+                  description: The rule for object ids that the data has.
+                  type: string
+                  enum:
+                    - Exact
+                    - Folded
                 objects:
                   description: Objects, over all partitions.
                   type: integer
@@ -1317,6 +1344,12 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1
                   maxLength: 63
+                storeCount:
+                  description: Data pods that the existing data is laid out for, also while none runs.
+                  type: integer
+                  format: int32
+                  minimum: 0
+                  maximum: 2147483647
                 troubledPartitions:
                   description: Unhealthy partitions, worst first.
                   type: array
@@ -1375,9 +1408,9 @@ spec:
         - name: Serving
           type: integer
           jsonPath: .status.partitions.serving
-        - name: Replicated
+        - name: Copies
           type: string
-          jsonPath: .status.conditions[?(@.type=="FullyReplicated")].status
+          jsonPath: .status.copies
         - name: Balanced
           type: boolean
           priority: 1
@@ -1394,6 +1427,10 @@ spec:
           type: string
           priority: 1
           jsonPath: .spec.shardType
+        - name: Ids
+          type: string
+          priority: 1
+          jsonPath: .status.objectIds
         - name: Objects
           type: integer
           priority: 1

@@ -570,6 +570,15 @@ spec:
                         type: string
                         pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
                         maxLength: 63
+                      objectIds:
+                        description: "Exact: an object id is any text of 1 to 160 bytes, and case matters. Folded: ids are
+                          converted to lower case and may contain only a-z 0-9 . _ : -. Can be
+                          changed only while the class has no objects. Default: what the data was
+                          created with; for new data Exact if the class has code, otherwise Folded."
+                        type: string
+                        enum:
+                          - Exact
+                          - Folded
                       parents:
                         description: Classes that it inherits from, the nearest first; its own settings win.
                         type: array

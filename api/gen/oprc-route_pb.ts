@@ -13,7 +13,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file oprc-route.proto.
  */
 export const file_oprc_route: GenFile = /*@__PURE__*/
-  fileDesc("ChBvcHJjLXJvdXRlLnByb3RvEgRvcHJjIhMKEUNsc1JvdXRpbmdSZXF1ZXN0IjEKD0Nsc1JvdXRpbmdUYWJsZRIeCgRjbHNzGAEgAygLMhAub3ByYy5DbHNSb3V0aW5nIqIDCgpDbHNSb3V0aW5nEgwKBG5hbWUYASABKAkSEgoKcGFydGl0aW9ucxgCIAEoBRInCgdyb3V0aW5nGAMgAygLMhYub3ByYy5QYXJ0aXRpb25Sb3V0aW5nEhMKCmdlbmVyYXRpb24Y6AcgASgEEikKDHBhcnRpdGlvbmluZxjpByABKA4yEi5vcHJjLlBhcnRpdGlvbmluZxIfCgVzbG90cxjqByADKAsyDy5vcHJjLlNsb3RSYW5nZRInCglmdW5jdGlvbnMY6wcgAygLMhMub3ByYy5GdW5jdGlvblJvdXRlEhUKDGxpbmtfYWRkcmVzcxjsByABKAkSFgoNbGlua19pZGVudGl0eRjtByABKAkSEQoIZGlzYWJsZWQY7gcgASgIEhAKB3JlbW92ZWQY7wcgASgIEhUKDHNuYXBzaG90X2VuZBjwByABKAgSEAoHcGFja2FnZRjxByABKAkSEwoKc2hhcmRfdHlwZRjyByABKAkSEgoJbmFtZXNwYWNlGPMHIAEoCRIZChBvdGhlcl9uYW1lc3BhY2VzGPQHIAMoCSI7CglTbG90UmFuZ2USDQoFZmlyc3QYASABKA0SDAoEbGFzdBgCIAEoDRIRCglwYXJ0aXRpb24YAyABKA0i2wEKEFBhcnRpdGlvblJvdXRpbmcSHwoEZGF0YRgBIAEoCzIRLm9wcmMuRGF0YVJvdXRpbmcSOAoJZnVuY3Rpb25zGAMgAygLMiUub3ByYy5QYXJ0aXRpb25Sb3V0aW5nLkZ1bmN0aW9uc0VudHJ5EicKCHJlcGxpY2FzGOgHIAMoCzIULm9wcmMuUmVwbGljYVJvdXRpbmcaQwoORnVuY3Rpb25zRW50cnkSCwoDa2V5GAEgASgJEiAKBXZhbHVlGAIgASgLMhEub3ByYy5GdW5jUm91dGluZzoCOAEiNgoOUmVwbGljYVJvdXRpbmcSDgoGbWVtYmVyGAEgASgEEhQKDGxpbmtfYWRkcmVzcxgCIAEoCSIxCgtEYXRhUm91dGluZxILCgN1cmwYASABKAkSFQoMbGlua19hZGRyZXNzGOgHIAEoCSIaCgtGdW5jUm91dGluZxILCgN1cmwYASABKAkikwMKDUZ1bmN0aW9uUm91dGUSDAoEbmFtZRgBIAEoCRILCgN1cmwYAiABKAkSEQoJc3RhdGVsZXNzGAMgASgIEiQKBmFjY2VzcxgEIAEoDjIULm9wcmMuQWNjZXNzTW9kaWZpZXISEAoIZGlzYWJsZWQYBSABKAgSEgoKdGltZW91dF9tcxgGIAEoDRIRCglpbW11dGFibGUYByABKAgSFQoNZGVmYXVsdF9yb3V0ZRgIIAEoCBI6CgxkZWZhdWx0X2FyZ3MYCSADKAsyJC5vcHJjLkZ1bmN0aW9uUm91dGUuRGVmYXVsdEFyZ3NFbnRyeRIXCg9tYXhfY29uY3VycmVuY3kYCiABKA0SEQoJY29uZGl0aW9uGAsgASgJEhAKCHByb3RvY29sGAwgASgJEhcKD2xhdGVuY3lfZ29hbF9tcxgNIAEoDRIXCg93YWtlX3RpbWVvdXRfbXMYDiABKA0aMgoQRGVmYXVsdEFyZ3NFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBKmAKDFBhcnRpdGlvbmluZxIcChhQQVJUSVRJT05JTkdfVU5TUEVDSUZJRUQQABIXChNQQVJUSVRJT05JTkdfSEFTSEVEEAESGQoVUEFSVElUSU9OSU5HX0VYUExJQ0lUEAIqiAEKDkFjY2Vzc01vZGlmaWVyEh8KG0FDQ0VTU19NT0RJRklFUl9VTlNQRUNJRklFRBAAEhoKFkFDQ0VTU19NT0RJRklFUl9QVUJMSUMQARIcChhBQ0NFU1NfTU9ESUZJRVJfSU5URVJOQUwQAhIbChdBQ0NFU1NfTU9ESUZJRVJfUFJJVkFURRADMpEBCg5Sb3V0aW5nU2VydmljZRI/Cg1HZXRDbHNSb3V0aW5nEhcub3ByYy5DbHNSb3V0aW5nUmVxdWVzdBoVLm9wcmMuQ2xzUm91dGluZ1RhYmxlEj4KD1dhdGNoQ2xzUm91dGluZxIXLm9wcmMuQ2xzUm91dGluZ1JlcXVlc3QaEC5vcHJjLkNsc1JvdXRpbmcwAWIGcHJvdG8z");
+  fileDesc("ChBvcHJjLXJvdXRlLnByb3RvEgRvcHJjIhMKEUNsc1JvdXRpbmdSZXF1ZXN0IjEKD0Nsc1JvdXRpbmdUYWJsZRIeCgRjbHNzGAEgAygLMhAub3ByYy5DbHNSb3V0aW5nIsYDCgpDbHNSb3V0aW5nEgwKBG5hbWUYASABKAkSEgoKcGFydGl0aW9ucxgCIAEoBRInCgdyb3V0aW5nGAMgAygLMhYub3ByYy5QYXJ0aXRpb25Sb3V0aW5nEhMKCmdlbmVyYXRpb24Y6AcgASgEEikKDHBhcnRpdGlvbmluZxjpByABKA4yEi5vcHJjLlBhcnRpdGlvbmluZxIfCgVzbG90cxjqByADKAsyDy5vcHJjLlNsb3RSYW5nZRInCglmdW5jdGlvbnMY6wcgAygLMhMub3ByYy5GdW5jdGlvblJvdXRlEhUKDGxpbmtfYWRkcmVzcxjsByABKAkSFgoNbGlua19pZGVudGl0eRjtByABKAkSEQoIZGlzYWJsZWQY7gcgASgIEhAKB3JlbW92ZWQY7wcgASgIEhUKDHNuYXBzaG90X2VuZBjwByABKAgSEAoHcGFja2FnZRjxByABKAkSEwoKc2hhcmRfdHlwZRjyByABKAkSEgoJbmFtZXNwYWNlGPMHIAEoCRIZChBvdGhlcl9uYW1lc3BhY2VzGPQHIAMoCRIiCglleGFjdF9pZHMY9QcgASgLMg4ub3ByYy5FeGFjdElkcyIcCghFeGFjdElkcxIQCghkaXNhYmxlZBgBIAEoCCI7CglTbG90UmFuZ2USDQoFZmlyc3QYASABKA0SDAoEbGFzdBgCIAEoDRIRCglwYXJ0aXRpb24YAyABKA0i2wEKEFBhcnRpdGlvblJvdXRpbmcSHwoEZGF0YRgBIAEoCzIRLm9wcmMuRGF0YVJvdXRpbmcSOAoJZnVuY3Rpb25zGAMgAygLMiUub3ByYy5QYXJ0aXRpb25Sb3V0aW5nLkZ1bmN0aW9uc0VudHJ5EicKCHJlcGxpY2FzGOgHIAMoCzIULm9wcmMuUmVwbGljYVJvdXRpbmcaQwoORnVuY3Rpb25zRW50cnkSCwoDa2V5GAEgASgJEiAKBXZhbHVlGAIgASgLMhEub3ByYy5GdW5jUm91dGluZzoCOAEiNgoOUmVwbGljYVJvdXRpbmcSDgoGbWVtYmVyGAEgASgEEhQKDGxpbmtfYWRkcmVzcxgCIAEoCSIxCgtEYXRhUm91dGluZxILCgN1cmwYASABKAkSFQoMbGlua19hZGRyZXNzGOgHIAEoCSIaCgtGdW5jUm91dGluZxILCgN1cmwYASABKAkikwMKDUZ1bmN0aW9uUm91dGUSDAoEbmFtZRgBIAEoCRILCgN1cmwYAiABKAkSEQoJc3RhdGVsZXNzGAMgASgIEiQKBmFjY2VzcxgEIAEoDjIULm9wcmMuQWNjZXNzTW9kaWZpZXISEAoIZGlzYWJsZWQYBSABKAgSEgoKdGltZW91dF9tcxgGIAEoDRIRCglpbW11dGFibGUYByABKAgSFQoNZGVmYXVsdF9yb3V0ZRgIIAEoCBI6CgxkZWZhdWx0X2FyZ3MYCSADKAsyJC5vcHJjLkZ1bmN0aW9uUm91dGUuRGVmYXVsdEFyZ3NFbnRyeRIXCg9tYXhfY29uY3VycmVuY3kYCiABKA0SEQoJY29uZGl0aW9uGAsgASgJEhAKCHByb3RvY29sGAwgASgJEhcKD2xhdGVuY3lfZ29hbF9tcxgNIAEoDRIXCg93YWtlX3RpbWVvdXRfbXMYDiABKA0aMgoQRGVmYXVsdEFyZ3NFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBKmAKDFBhcnRpdGlvbmluZxIcChhQQVJUSVRJT05JTkdfVU5TUEVDSUZJRUQQABIXChNQQVJUSVRJT05JTkdfSEFTSEVEEAESGQoVUEFSVElUSU9OSU5HX0VYUExJQ0lUEAIqiAEKDkFjY2Vzc01vZGlmaWVyEh8KG0FDQ0VTU19NT0RJRklFUl9VTlNQRUNJRklFRBAAEhoKFkFDQ0VTU19NT0RJRklFUl9QVUJMSUMQARIcChhBQ0NFU1NfTU9ESUZJRVJfSU5URVJOQUwQAhIbChdBQ0NFU1NfTU9ESUZJRVJfUFJJVkFURRADMpEBCg5Sb3V0aW5nU2VydmljZRI/Cg1HZXRDbHNSb3V0aW5nEhcub3ByYy5DbHNSb3V0aW5nUmVxdWVzdBoVLm9wcmMuQ2xzUm91dGluZ1RhYmxlEj4KD1dhdGNoQ2xzUm91dGluZxIXLm9wcmMuQ2xzUm91dGluZ1JlcXVlc3QaEC5vcHJjLkNsc1JvdXRpbmcwAWIGcHJvdG8z");
 
 /**
  * @generated from message oprc.ClsRoutingRequest
@@ -152,6 +152,14 @@ export type ClsRouting = Message<"oprc.ClsRouting"> & {
    * @generated from field: repeated string other_namespaces = 1012;
    */
   otherNamespaces: string[];
+
+  /**
+   * Present if the class has Exact object ids. `disabled` above is then always true, so that
+   * gateways which would fold the ids answer 503.
+   *
+   * @generated from field: oprc.ExactIds exact_ids = 1013;
+   */
+  exactIds?: ExactIds | undefined;
 };
 
 /**
@@ -160,6 +168,25 @@ export type ClsRouting = Message<"oprc.ClsRouting"> & {
  */
 export const ClsRoutingSchema: GenMessage<ClsRouting> = /*@__PURE__*/
   messageDesc(file_oprc_route, 2);
+
+/**
+ * @generated from message oprc.ExactIds
+ */
+export type ExactIds = Message<"oprc.ExactIds"> & {
+  /**
+   * Replaces ClsRouting.disabled.
+   *
+   * @generated from field: bool disabled = 1;
+   */
+  disabled: boolean;
+};
+
+/**
+ * Describes the message oprc.ExactIds.
+ * Use `create(ExactIdsSchema)` to create a new message.
+ */
+export const ExactIdsSchema: GenMessage<ExactIds> = /*@__PURE__*/
+  messageDesc(file_oprc_route, 3);
 
 /**
  * Slots first..last, both included.
@@ -188,7 +215,7 @@ export type SlotRange = Message<"oprc.SlotRange"> & {
  * Use `create(SlotRangeSchema)` to create a new message.
  */
 export const SlotRangeSchema: GenMessage<SlotRange> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 3);
+  messageDesc(file_oprc_route, 4);
 
 /**
  * @generated from message oprc.PartitionRouting
@@ -217,7 +244,7 @@ export type PartitionRouting = Message<"oprc.PartitionRouting"> & {
  * Use `create(PartitionRoutingSchema)` to create a new message.
  */
 export const PartitionRoutingSchema: GenMessage<PartitionRouting> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 4);
+  messageDesc(file_oprc_route, 5);
 
 /**
  * @generated from message oprc.ReplicaRouting
@@ -243,7 +270,7 @@ export type ReplicaRouting = Message<"oprc.ReplicaRouting"> & {
  * Use `create(ReplicaRoutingSchema)` to create a new message.
  */
 export const ReplicaRoutingSchema: GenMessage<ReplicaRouting> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 5);
+  messageDesc(file_oprc_route, 6);
 
 /**
  * @generated from message oprc.DataRouting
@@ -269,7 +296,7 @@ export type DataRouting = Message<"oprc.DataRouting"> & {
  * Use `create(DataRoutingSchema)` to create a new message.
  */
 export const DataRoutingSchema: GenMessage<DataRouting> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 6);
+  messageDesc(file_oprc_route, 7);
 
 /**
  * @generated from message oprc.FuncRouting
@@ -286,7 +313,7 @@ export type FuncRouting = Message<"oprc.FuncRouting"> & {
  * Use `create(FuncRoutingSchema)` to create a new message.
  */
 export const FuncRoutingSchema: GenMessage<FuncRouting> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 7);
+  messageDesc(file_oprc_route, 8);
 
 /**
  * One binding of the class as the gateway must treat it.
@@ -384,7 +411,7 @@ export type FunctionRoute = Message<"oprc.FunctionRoute"> & {
  * Use `create(FunctionRouteSchema)` to create a new message.
  */
 export const FunctionRouteSchema: GenMessage<FunctionRoute> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 8);
+  messageDesc(file_oprc_route, 9);
 
 /**
  * @generated from enum oprc.Partitioning

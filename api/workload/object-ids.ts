@@ -18,6 +18,7 @@ export type ParsedId =
   | { readonly kind: "invalid"; readonly message: string };
 
 const FOLDED = /^[a-z0-9._:-]*$/;
+const PORTABLE = /^[a-z0-9_:-][a-z0-9._:-]{0,159}$/;
 const PLAIN = /^[A-Za-z0-9._:-]*$/;
 const NOT_PLAIN = /[^A-Za-z0-9._:-]+/g;
 const LONE_SURROGATE = /\p{Surrogate}/u;
@@ -25,6 +26,11 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 /** The rule that a stored or transmitted value names. Data without a value is Folded. */
 export function objectIdsOf(value: string | undefined): ObjectIds {
   return value === "Exact" ? "Exact" : "Folded";
+}
+
+/** A fast test: true only for ids that both rules accept unchanged. */
+export function isPortableId(id: string): boolean {
+  return PORTABLE.test(id);
 }
 
 /** Checks an id under the rule of its class. */

@@ -10,12 +10,15 @@ describe("names of objects", () => {
     ["till.Cart/anna", { cls: "till.Cart", id: "anna" }],
     ["till.Cart/3/anna", { cls: "till.Cart", partition: "3", id: "anna" }],
     ["Cart/3", { cls: "shop.Cart", id: "3" }],
+    ["Cart/A@b/é c", { cls: "shop.Cart", id: "A@b/é c" }],
+    ["Cart/1/b/c", { cls: "shop.Cart", partition: "1", id: "b/c" }],
+    ["Cart//2026/anna", { cls: "shop.Cart", id: "2026/anna" }],
     ["Cart", { cls: "shop.Cart" }],
   ])("%s in the project shop", (text, want) => {
     expect(parseObjectName(text, "shop")).toEqual(want);
   });
 
-  it.each(["", "/anna", "Cart/", "Cart/a/b", "Cart/1/b/c", "Ca rt/anna"])("refuses %j", (text) => {
+  it.each(["", "/anna", "Cart/", "Cart/1/", "Ca rt/anna"])("refuses %j", (text) => {
     expect(() => parseObjectName(text, "shop")).toThrow("names no object");
   });
 

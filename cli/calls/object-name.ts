@@ -13,11 +13,16 @@ export interface ObjectName {
   readonly id?: string;
 }
 
-/** Reads a name; `packageName` is that of the project, if there is one. Throws Problem. */
+/** CLASS, CLASS/ID or CLASS/PARTITION/ID. The id may contain slashes, and the partition may be empty. */
+const NAME = /^([A-Za-z0-9_.-]+)(?:\/(?:(\d*)\/)?(.*))?$/s;
+
+/**
+ * Reads a name; `packageName` is that of the project, if there is one. An id that begins with digits
+ * and a slash is written after an empty partition: Cart//2026/anna. Throws Problem.
+ */
 export function parseObjectName(text: string, packageName: string | undefined): ObjectName {
-  const [cls = "", ...rest] = text.split("/");
-  const isPartition = rest.length === 2 && /^\d+$/.test(rest[0] ?? "");
-  if (!/^[A-Za-z0-9_.-]+$/.test(cls) || rest.length > (isPartition ? 2 : 1) || rest.includes("")) {
+  const [, cls, partition = "", id] = NAME.exec(text) ?? [];
+  if (cls === undefined || id === "") {
     throw new Problem(`"${text}" names no object`, "write CLASS/ID, as in shop.Cart/anna");
   }
   if (!cls.includes(".") && packageName === undefined) {
@@ -26,10 +31,11 @@ export function parseObjectName(text: string, packageName: string | undefined): 
       `write PACKAGE.${cls}, or change to the folder of the project`,
     );
   }
-  const id = rest.at(-1);
+  // A URL parser would remove it from the path, and the request would go to another address.
+  if (id === "." || id === "..") throw new Problem(`"${id}" cannot be an id`, "choose another id");
   return {
     cls: cls.includes(".") ? cls : `${packageName}.${cls}`,
-    ...(isPartition ? { partition: rest[0] ?? "" } : {}),
+    ...(partition === "" ? {} : { partition }),
     ...(id === undefined ? {} : { id }),
   };
 }

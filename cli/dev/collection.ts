@@ -6,6 +6,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionFunctionSchema, CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { CodeMethod } from "#api/workload/code.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
+import type { ObjectIds } from "#api/workload/object-ids.ts";
 import { withMethods } from "#controllers/class-runtime/plan/methods.ts";
 
 /** What is served under the name of a class. */
@@ -18,13 +19,17 @@ export interface ServedClass {
 }
 
 /** The collection of a class; without methods for one whose file is gone. */
-export function collectionOf({ name, url, methods }: ServedClass): CollectionSpec {
+export function collectionOf(
+  { name, url, methods }: ServedClass,
+  objectIds: ObjectIds,
+): CollectionSpec {
   return create(CollectionSpecSchema, {
     collection: name,
     package: name.slice(0, name.lastIndexOf(".")),
     partitioning: "Hashed",
     hashVersion: ODGM_SLOTS.hashVersion,
     shardType: "Basic",
+    objectIds: objectIds === "Exact" ? objectIds : "",
     persistent: true,
     disabled: methods.length === 0,
     members: [{ id: 1n, ordinal: 0 }],

@@ -3,6 +3,7 @@ import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { GATEWAY_ENV, GATEWAY_ENV_PREFIX, parseGatewayEnv } from "#api/workload/gateway.ts";
 import { ODGM_ENV, parseOdgmEnv } from "#api/workload/odgm.ts";
+import type { ObjectIds } from "#api/workload/object-ids.ts";
 import { startGateway } from "#workloads/gateway/program.ts";
 import { startOdgm } from "#workloads/odgm/process/odgm.ts";
 import type { ShutdownStep } from "#workloads/platform/shutdown/index.ts";
@@ -56,7 +57,9 @@ export async function startPlatform(options: {
     [GATEWAY_ENV_PREFIX + GATEWAY_ENV.odgm]: dataService,
   });
   if (entry.kind === "invalid") throw new Error(entry.problems.join("\n"));
-  const targets = { ...entry.config.targets, findsPartitions: true };
+  // As in a cluster: stored data keeps its rule, and a new class has Exact ids.
+  const objectIdsOf = (cls: string): ObjectIds => odgm.objectIdsOf(cls) ?? "Exact";
+  const targets = { ...entry.config.targets, findsPartitions: true, objectIdsOf };
   const gateway = await startGateway({ ...entry.config, targets }, log).catch((cause: unknown) => {
     const advice = `take another port: ${command(`dev --port ${port + 1}`)}`;
     throw new Problem(`port ${port}: ${errorMessage(cause)}`, advice, { cause });
@@ -64,7 +67,7 @@ export async function startPlatform(options: {
   return {
     port: gateway.port,
     dataService,
-    serve: async (served) => await odgm.serve(collectionOf(served)),
+    serve: async (served) => await odgm.serve(collectionOf(served, objectIdsOf(served.name))),
     shutdown: [{ name: "gateway", run: () => gateway.close(GRACE_MS) }, ...odgm.shutdown],
   };
 }

@@ -11,6 +11,9 @@ spec:
   classes:
     - name: Cart
       code:
+        resources:
+          requests: { memory: 96Mi }
+          limits: { memory: 512Mi }
         source: |
           import { method, OaaSObject } from "oaas";
 

@@ -18,6 +18,7 @@ spec:
     consistency: Strong
     persistent: true
     partitioning: Hashed
+    objectIds: Exact
     keys:
       - name: balance
         type: Integer

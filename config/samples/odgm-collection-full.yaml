@@ -37,8 +37,10 @@ spec:
     - primary: 1
       owners: [1, 2]
       shardIds: [3, 4]
+  defaultObjectIds: Folded
   resolvedClass:
     consistency: None
+    objectIds: Exact
     keys:
       - name: total
         type: Counter

@@ -40,6 +40,7 @@ spec:
         size: 5Gi
         class: local-disks
       partitioning: Hashed
+      objectIds: Folded
       keys:
         - name: source
           type: File

@@ -27,16 +27,25 @@ spec:
       provision:
         deployment:
           image: oaas-operator.local/fn-echo:dev
+          resources:
+            requests: { cpu: 25m, memory: 64Mi }
+            limits: { memory: 256Mi }
     - name: random
       description: Writes random entries into the object and answers with them.
       provision:
         deployment:
           image: oaas-operator.local/fn-random:dev
+          resources:
+            requests: { cpu: 25m, memory: 64Mi }
+            limits: { memory: 256Mi }
     - name: counter
       description: Adds to the entry `count` and answers with the new value.
       provision:
         deployment:
           image: oaas-operator.local/fn-counter:dev
+          resources:
+            requests: { cpu: 25m, memory: 64Mi }
+            limits: { memory: 256Mi }
   deployments:
     - name: counter
       class: Counter

@@ -15,6 +15,9 @@ spec:
         - name: echo
           stateless: true
       code:
+        resources:
+          requests: { memory: 96Mi }
+          limits: { memory: 512Mi }
         scale:
           min: 0
           idleSeconds: 60
@@ -34,6 +37,9 @@ spec:
       provision:
         deployment:
           image: oaas-operator.local/fn-echo:dev
+          resources:
+            requests: { cpu: 25m, memory: 64Mi }
+            limits: { memory: 256Mi }
       scale:
         min: 0
         max: 3

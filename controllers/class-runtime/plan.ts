@@ -83,6 +83,7 @@ export interface RuntimePlan {
 
 const NO_LIMIT = Number.POSITIVE_INFINITY;
 
+/** Most data pods that a template spreads partitions over. */
 const dataNodes: Readonly<Record<ServedTemplate, number>> = { Dev: 1, Edge: 2, Cloud: 3 };
 
 /** Decides; see the head of the file. */
@@ -291,8 +292,12 @@ function planCollection(
   const { spec } = observed.runtime;
   const effective = effectiveClassRuntime(spec);
   if (effective.collection === undefined) return undefined;
-  const planned = Math.max(dataNodes[template], effective.collection.replicas);
-  const remembered = observed.collection?.spec.nodes ?? 0;
+  const { partitions, replicas } = effective.collection;
+  // A pod beyond partitions * replicas would hold nothing.
+  const planned = Math.max(replicas, Math.min(dataNodes[template], partitions * replicas));
+  // The stores also count while the class is disabled, and when retained data is used again.
+  const { spec: before, status } = observed.collection ?? {};
+  const remembered = Math.max(before?.nodes ?? 0, status?.storeCount ?? 0);
   const nodes = spec.collection?.nodes ?? Math.max(planned, remembered);
   return {
     nodes: effective.state === "Disabled" ? 0 : nodes,

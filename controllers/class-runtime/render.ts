@@ -162,6 +162,7 @@ function renderCollection(
   data: CollectionPlan,
 ): RenderedCollection {
   const { spec } = runtime;
+  const hasCode = (spec.functions ?? []).some((fn) => fn.provision?.code !== undefined);
   return {
     apiVersion: apiVersionOf(ODGM_COLLECTION),
     kind: ODGM_COLLECTION.kind,
@@ -174,6 +175,7 @@ function renderCollection(
     spec: present({
       ...shapeOf(runtime, plan, data),
       collection: spec.class,
+      defaultObjectIds: hasCode ? ("Exact" as const) : undefined,
       deletionPolicy: effectiveClassRuntime(spec).deletionPolicy,
       resolvedClass: classWithFunctions(runtime, plan),
       routes: nonEmpty(routesOf(runtime, plan)),

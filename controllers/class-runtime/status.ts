@@ -224,6 +224,8 @@ function collectionSummary(collection: OdgmCollection | undefined): CollectionSu
     name: collection.metadata.name ?? "",
     partitions,
     readyPartitions: collection.status?.partitions?.serving,
+    copies: collection.status?.copies,
+    objectIds: collection.status?.objectIds,
     replicas,
     nodes,
     shardType,

@@ -15,6 +15,7 @@ const CLASS_FIELDS: readonly string[] = [
   "functions[].name",
   "functions[].stateless",
   "keys",
+  "objectIds",
   "partitioning",
   "persistent",
   "stalenessBoundSeconds",

@@ -129,6 +129,7 @@ function readyMember(ordinal: number): MemberSeen {
     kind: "known",
     status: create(MemberStatusSchema, {
       storeState: StoreState.READY,
+      objectIds: "Folded",
       identity: "u",
       incarnation: `i${ordinal}`,
       ordinal,
@@ -172,6 +173,7 @@ describe("every served field", () => {
   };
   /** What taking it away does not show, because it says what holds anyway. */
   const silent = new Map([
+    ["defaultObjectIds", "only new data has it: plan/object-ids.test.ts"],
     ["routes[].disabled", "false is the default; another test has true"],
     ["routes[].latencyGoalMs", "only gateways hear of it: operators/oaas/routes.test.ts"],
     ["storage.provider", "Volume is the default; another test has Memory"],

@@ -4,6 +4,7 @@ import { servedClassFields } from "#controllers/objects/index.ts";
 /** Paths below `spec`; anything else that is set is refused as Unsupported. */
 export const served: readonly string[] = [
   "collection",
+  "defaultObjectIds",
   "deletionPolicy",
   "image",
   "nodes",

@@ -231,6 +231,16 @@ function lag({ lagEntries, lagMs }: Summary): Pick<CollectionFields, "lagEntries
   return { ...(lagEntries === 0 ? {} : { lagEntries }), ...(lagMs === 0 ? {} : { lagMs }) };
 }
 
+/** What the identity record says; it also holds while there are no pods. */
+function recorded({
+  identity,
+}: CollectionPlan): Pick<CollectionFields, "objectIds" | "storeCount"> {
+  if (identity === undefined) return {};
+  const kept = [...identity.members].filter(([, { kind }]) => kind !== "evacuated");
+  const storeCount = Math.max(0, ...kept.map(([ordinal]) => ordinal + 1));
+  return { objectIds: identity.objectIds ?? "Folded", storeCount };
+}
+
 /** Every partition: without the meta group's only voter others still say what they serve. */
 function groupsToTell(observed: Observed, plan: CollectionPlan): readonly GroupSeen[] {
   if (plan.committed !== undefined || plan.nodes === 0) return plan.groups;
@@ -261,6 +271,7 @@ export function computeStatus(
   const { namespace, name } = observed.collection.metadata;
   const summary = summarize(groupsToTell(observed, plan));
   const { leaders, moving, troubled } = summary;
+  const { replicas } = effectiveOdgmCollection(observed.collection.spec);
   const rests = plan.nodes === 0;
   const data = dataReady(observed, plan, summary);
   const isStuck = data.status !== "True" && isWaitingInVain(observed, data.reason, now);
@@ -270,6 +281,8 @@ export function computeStatus(
     fields: {
       ...present({ problems: statusProblems(refusedFields(outcome?.refusal)) }),
       nodeCount: observed.pods.length,
+      ...recorded(plan),
+      ...(rests ? {} : { copies: `${summary.copies}/${replicas}` }),
       selector: selector.join(","),
       partitions: {
         total: summary.total,

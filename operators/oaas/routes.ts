@@ -7,6 +7,7 @@ import {
   AccessModifier,
   ClsRoutingSchema,
   ClsRoutingTableSchema,
+  ExactIdsSchema,
   FunctionRouteSchema,
   Partitioning,
   PartitionRoutingSchema,
@@ -87,7 +88,7 @@ function collectionRoute(routed: RoutedCollection, clusterUid: string): ClsRouti
     functions,
     linkAddress: `${collectionNames(namespace, name).service}.${namespace}.svc:${ODGM_PORTS.link}`,
     linkIdentity: collectionIdentity(clusterUid, { namespace, name }),
-    disabled,
+    ...availability(committed.objectIds === "Exact", disabled),
     package: committed.package,
     shardType: committed.shardType,
   });
@@ -135,9 +136,19 @@ function functionsRoute(runtime: ClassRuntime): ClsRouting {
     partitioning: Partitioning.HASHED,
     slots: [create(SlotRangeSchema, { first: 0, last: ODGM_SLOTS.count - 1, partition: 0 })],
     functions,
-    disabled: off,
+    ...availability(spec.resolvedClass?.objectIds === "Exact", off),
     package: packageOf(spec.class),
   });
+}
+
+/** Gateways that do not know Exact ids would fold them, so to these the class is disabled. */
+function availability(
+  isExact: boolean,
+  disabled: boolean,
+): Pick<ClsRouting, "disabled" | "exactIds"> {
+  return isExact
+    ? { disabled: true, exactIds: create(ExactIdsSchema, { disabled }) }
+    : { disabled };
 }
 
 function packageOf(className: string): string {
@@ -181,7 +192,8 @@ export function routingTable(
     const key = `${namespace}/${cls}`;
     if (routes.has(key)) continue;
     const old = known.get(key);
-    if (old !== undefined) routes.set(key, placed({ ...old, disabled }, namespace));
+    const kept = old && { ...old, ...availability(old.exactIds !== undefined, disabled) };
+    if (kept !== undefined) routes.set(key, placed(kept, namespace));
     else if (disabled) routes.set(key, placed(disabledRoute(cls), namespace));
   }
   const clss = [...routes]

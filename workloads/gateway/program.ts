@@ -66,6 +66,7 @@ function openSources(
         kind: "standalone",
         address: formatHostPort(targets.odgm),
         findsPartitions: targets.findsPartitions ?? false,
+        objectIdsOf: targets.objectIdsOf,
       },
       table: undefined,
       start: () => Promise.resolve(),

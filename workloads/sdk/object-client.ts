@@ -29,7 +29,7 @@ export interface ObjectRef {
   readonly class: string;
   /** 0 for Hashed classes, or what the invocation says. */
   readonly partition: number;
-  /** `[a-z0-9._:-]{1,160}` */
+  /** At most 160 bytes; which characters are allowed depends on `objectIds` of the class. */
   readonly object: string;
 }
 

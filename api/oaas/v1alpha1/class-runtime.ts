@@ -13,7 +13,7 @@ import type {
   Time,
 } from "../../meta/index.ts";
 
-import type { BindingName, ResolvedClass } from "./class-spec.ts";
+import type { BindingName, ObjectIds, ResolvedClass } from "./class-spec.ts";
 import type { CollectionShape, ShardType } from "./collection-spec.ts";
 import type { FunctionName, FunctionSpec } from "./function-spec.ts";
 import type { DeploymentCondition, EnabledState } from "./opackage.ts";
@@ -49,6 +49,7 @@ import type {
  *   {name: "Data", condition: "DataReady"},
  *   {name: "Goals", type: "string", jsonPath: ".status.nfr.summary"},
  *   {name: "NFR", condition: "NfrMet", priority: 1},
+ *   {name: "Copies", type: "string", jsonPath: ".status.collection.copies", priority: 1},
  *   {name: "Template", type: "string", jsonPath: ".status.template", priority: 1},
  *   {name: "Address", type: "string", jsonPath: ".status.address", priority: 1},
  *   {name: "Message", condition: "Ready", field: "message", priority: 1},
@@ -333,6 +334,14 @@ export interface CollectionSummary {
   readonly nodes?: Int32;
   /** Replication protocol. */
   readonly shardType?: ShardType;
+  /**
+   * Copies of the data, as "available/desired".
+   *
+   * @maxLength 16
+   */
+  readonly copies?: string;
+  /** The rule for object ids that the data has. */
+  readonly objectIds?: ObjectIds;
 }
 
 /** Measurements and what follows from them. */

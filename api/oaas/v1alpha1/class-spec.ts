@@ -47,6 +47,13 @@ export interface ClassBody {
    */
   readonly partitioning?: Partitioning;
   /**
+   * Exact: an object id is any text of 1 to 160 bytes, and case matters. Folded: ids are converted
+   * to lower case and may contain only a-z 0-9 . _ : -. Can be changed only while the class has no
+   * objects. Default: what the data was created with; for new data Exact if the class has code,
+   * otherwise Folded.
+   */
+  readonly objectIds?: ObjectIds;
+  /**
    * Declared entries of the state; undeclared ones are allowed.
    *
    * @maxItems 128
@@ -98,6 +105,9 @@ export type Consistency = "None" | "ReadYourWrites" | "BoundedStaleness" | "Stro
 
 /** How objects are assigned to partitions. */
 export type Partitioning = "Hashed" | "Explicit";
+
+/** Which object ids are allowed, and which of them name the same object. */
+export type ObjectIds = "Exact" | "Folded";
 
 /** Where data is kept. */
 export interface Storage {

@@ -10,7 +10,7 @@ import type {
   StatusBase,
 } from "../../meta/index.ts";
 
-import type { BindingName, ResolvedClass } from "./class-spec.ts";
+import type { BindingName, ObjectIds, ResolvedClass } from "./class-spec.ts";
 import type { CollectionShape } from "./collection-spec.ts";
 import type { HostPort } from "./environment.ts";
 import type { BuiltinFunction, Macro } from "./function-spec.ts";
@@ -36,11 +36,12 @@ import type { DeletionPolicy, Telemetry } from "./requirements.ts";
  *   {name: "Nodes", type: "integer", jsonPath: ".status.nodeCount"},
  *   {name: "Partitions", type: "integer", jsonPath: ".status.partitions.total"},
  *   {name: "Serving", type: "integer", jsonPath: ".status.partitions.serving"},
- *   {name: "Replicated", condition: "FullyReplicated"},
+ *   {name: "Copies", type: "string", jsonPath: ".status.copies"},
  *   {name: "Balanced", type: "boolean", jsonPath: ".status.leadersBalanced", priority: 1},
  *   {name: "Moving", condition: "Rebalancing", priority: 1},
  *   {name: "Lag", type: "integer", jsonPath: ".status.lagEntries", priority: 1},
  *   {name: "Type", type: "string", jsonPath: ".spec.shardType", priority: 1},
+ *   {name: "Ids", type: "string", jsonPath: ".status.objectIds", priority: 1},
  *   {name: "Objects", type: "integer", jsonPath: ".status.objects", priority: 1},
  *   {name: "Bytes", type: "integer", jsonPath: ".status.bytes", priority: 1},
  *   {name: "Message", condition: "Ready", field: "message", priority: 1},
@@ -135,6 +136,11 @@ export interface OdgmCollectionSpec extends CollectionShape {
   readonly collection: string;
   /** The class of its objects: keys, triggers, timers, bindings, consistency. */
   readonly resolvedClass?: ResolvedClass;
+  /**
+   * Object ids of new data if resolvedClass.objectIds is unset. It has no effect on existing data.
+   * Default Folded.
+   */
+  readonly defaultObjectIds?: ObjectIds;
   /**
    * Where the functions of its objects are called.
    *
@@ -262,6 +268,17 @@ export interface OdgmCollectionStatus extends StatusBase {
   readonly problems?: readonly FieldProblem[];
   /** Data pods that exist. */
   readonly nodeCount?: Int32;
+  /** Data pods that the existing data is laid out for, also while none runs. */
+  readonly storeCount?: Int32;
+  /**
+   * Copies of the data, as "available/desired": the serving, up-to-date replicas of the partition
+   * that has the fewest. With 1/1, losing one volume loses data.
+   *
+   * @maxLength 16
+   */
+  readonly copies?: string;
+  /** The rule for object ids that the data has. */
+  readonly objectIds?: ObjectIds;
   /**
    * Label selector of the data pods, as text.
    *

@@ -66,6 +66,9 @@ export const TEMPLATES: Readonly<Record<ServedTemplate, TemplateFunction>> = {
 /** CPU that an autoscaled function requests if it says nothing: without one nothing is measured. */
 export const AUTOSCALED_CPU = "100m";
 
+/** Default requests of a pod that runs a class's code. Pods without requests are evicted first. */
+const CODE_REQUESTS = { cpu: "25m", memory: "96Mi" };
+
 /** A pod per node as far as possible, and never more than one evicted at once. */
 function resilient(workload: FunctionWorkload): readonly Rendered[] {
   return [
@@ -131,7 +134,7 @@ function callers(workload: FunctionWorkload): readonly {
 }
 
 function pods(workload: FunctionWorkload, options: { readonly spread: boolean }): Rendered {
-  const parts = withMeasurableCpu(workload);
+  const parts = withRequests(workload);
   const ownAccount = parts.serviceAccountName === undefined;
   return deployment({
     ...metadata(workload, "Deployment"),
@@ -170,15 +173,19 @@ function replicasOf(workload: FunctionWorkload): number {
   return Math.min(Math.max(liveReplicas, scale.min), scale.max);
 }
 
-function withMeasurableCpu(workload: FunctionWorkload): ContainerParts {
-  const { parts, scale } = workload;
+/** The parts with a default request for each resource that has neither a request nor a limit. */
+function withRequests({ parts, scale, source }: FunctionWorkload): ContainerParts {
   const { requests, limits } = parts.resources ?? {};
-  const measured = requests?.["cpu"] !== undefined || limits?.["cpu"] !== undefined;
-  if (scale.kind !== "autoscaled" || measured) return parts;
-  return {
-    ...parts,
-    resources: { ...parts.resources, requests: { ...requests, cpu: AUTOSCALED_CPU } },
+  const defaults = {
+    ...(source === undefined ? {} : CODE_REQUESTS),
+    ...(scale.kind === "autoscaled" ? { cpu: AUTOSCALED_CPU } : {}),
   };
+  const missing = Object.entries(defaults).filter(
+    ([name]) => requests?.[name] === undefined && limits?.[name] === undefined,
+  );
+  if (missing.length === 0) return parts;
+  const all = { ...requests, ...Object.fromEntries(missing) };
+  return { ...parts, resources: { ...parts.resources, requests: all } };
 }
 
 function metadata(workload: FunctionWorkload, kind: FunctionChildKind): MetadataInput {

@@ -1165,6 +1165,7 @@ spec:
           resources:
             requests:
               cpu: 100m
+              memory: 96Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -1229,6 +1230,7 @@ spec:
           resources:
             requests:
               cpu: 100m
+              memory: 96Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -1458,6 +1460,7 @@ spec:
     spreadBy: topology.kubernetes.io/zone
     spread: Soft
   collection: shop.Cart
+  defaultObjectIds: Exact
   deletionPolicy: Delete
   resolvedClass:
     description: A cart.
@@ -1478,6 +1481,7 @@ spec:
     persistent: true
     ttlSeconds: 86400
     partitioning: Hashed
+    objectIds: Exact
     storage:
       provider: Volume
       size: 5Gi

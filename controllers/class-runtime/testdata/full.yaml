@@ -34,6 +34,7 @@ spec:
     persistent: true
     ttlSeconds: 86400
     partitioning: Hashed
+    objectIds: Exact
     storage:
       provider: Volume
       size: 5Gi

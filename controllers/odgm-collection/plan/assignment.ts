@@ -37,6 +37,8 @@ export interface WantedCollection {
   readonly collection: string;
   readonly package: string;
   readonly partitioning: "Hashed" | "Explicit";
+  /** Default Folded. */
+  readonly objectIds?: "Exact" | "Folded";
   readonly partitions: number;
   readonly shardType: "Basic" | "Mst" | "Raft";
   /** Of each partition; 1 for Basic. */
@@ -191,6 +193,7 @@ export function nextGeneration(
     generation: current?.generation ?? 0n,
     partitioning: wanted.partitioning,
     hashVersion: wanted.partitioning === "Hashed" ? ODGM_SLOTS.hashVersion : 0,
+    objectIds: wanted.objectIds === "Exact" ? "Exact" : "",
     members: [...members],
     partitions: partitions.map((entry) =>
       create(PartitionAssignmentSchema, {

@@ -15,6 +15,7 @@ import { isWhole } from "./groups.ts";
 import { handoversSeen } from "./handover.ts";
 import { wentWithItsPod } from "./in-memory.ts";
 import type { MetaSeen } from "./meta.ts";
+import { knowsExactIds, planObjectIds } from "./object-ids.ts";
 import type { IdentityRecord, Observed } from "./observed.ts";
 import { slotsSeen } from "./slots.ts";
 
@@ -53,7 +54,9 @@ export function planGeneration(observed: Observed, input: GenerationInput): Gene
   }
   const { committed } = meta;
   if (committed === undefined && (!meta.isNew || !settled)) return { calls: [] };
-  const next = nextGeneration(committed, wantedCollection(observed, input));
+  const { refusal: ofIds, ...ids } = planObjectIds(observed, input.record, committed, input.groups);
+  if (ofIds !== undefined) return { calls: [], refusal: ofIds };
+  const next = nextGeneration(committed, { ...wantedCollection(observed, input), ...ids });
   if (next.kind === "refused") {
     const { path, message } = next;
     const refusal =
@@ -61,6 +64,11 @@ export function planGeneration(observed: Observed, input: GenerationInput): Gene
         ? { reason: REASONS.EmptyDisk, message: `${message} (annotation ${ACCEPT_DATA_LOSS})` }
         : { reason: REASONS.Unsupported, path: `spec.${path}`, message };
     return { calls: [], refusal };
+  }
+  const outdated = next.spec.objectIds === "Exact" ? outdatedMember(observed) : undefined;
+  if (outdated !== undefined) {
+    const message = `member ${outdated} runs an image that does not support objectIds Exact`;
+    return { calls: [], progress: { reason: REASONS.WaitingForPods, message } };
   }
   const { target } = meta;
   if (next.kind === "propose" && (target === undefined || inTrouble.has(target.ordinal))) {
@@ -77,6 +85,11 @@ export function planGeneration(observed: Observed, input: GenerationInput): Gene
   if (calls.length === 0) return { calls };
   const message = `bringing generation ${next.spec.generation} to ${apply.length} members`;
   return { calls, progress: { reason: REASONS.Progressing, message } };
+}
+
+/** Ordinal of a member that would fold Exact ids. */
+function outdatedMember({ members }: Observed): number | undefined {
+  return [...members].find(([, seen]) => seen.kind === "known" && !knowsExactIds(seen.status))?.[0];
 }
 
 /** Hands this generation to its members that serve an older one. */
@@ -118,25 +131,29 @@ function wantedMembers(
   });
 }
 
-function wantedCollection(observed: Observed, input: GenerationInput): WantedCollection {
-  const { record, leaving, meta, groups } = input;
+function wantedCollection(
+  observed: Observed,
+  input: GenerationInput,
+): Omit<WantedCollection, "disabled"> {
+  const { record, leaving, meta, groups, settled } = input;
   const { spec, metadata } = observed.collection;
   const effective = effectiveOdgmCollection(spec);
   const accepted = metadata.annotations?.[ACCEPT_DATA_LOSS];
   const lost = (meta.committed?.members ?? []).filter(
     (member) => member.incarnation === accepted || wentWithItsPod(observed, record, member),
   );
+  const placed = meta.committed?.partitions.length ?? effective.partitions;
   const dot = spec.collection.lastIndexOf(".");
   return {
     collection: spec.collection,
     package: dot < 0 ? "" : spec.collection.slice(0, dot),
     partitioning: effective.partitioning,
-    partitions: effective.partitions,
+    // New partitions wait for new members, because those of Basic never move afterwards.
+    partitions: settled ? effective.partitions : Math.min(effective.partitions, placed),
     shardType: effective.shardType,
     replicas: effective.replicas,
     persistent: effective.persistent,
     inMemory: effective.inMemory,
-    disabled: false,
     options: Object.fromEntries((spec.options ?? []).map((option) => [option.name, option.value])),
     functions: routedFunctions(spec),
     members: wantedMembers(observed, record, meta.committed),

@@ -6,7 +6,7 @@ import type { IdentityRecord, MemberRecord } from "./observed.ts";
 const INTENT = "intent";
 const EVACUATED = "evacuated";
 
-/** The record as data of a ConfigMap. Keys: identity, collection, member-<ordinal>. */
+/** The record as data of a ConfigMap. Keys: identity, collection, objectIds, member-<ordinal>. */
 export function encodeIdentity(record: IdentityRecord): Readonly<Record<string, string>> {
   const members = [...record.members].map(([ordinal, member]): [string, string] => [
     `member-${ordinal}`,
@@ -15,6 +15,8 @@ export function encodeIdentity(record: IdentityRecord): Readonly<Record<string, 
   return {
     identity: record.identity,
     collection: record.collection,
+    // Older operators refuse a record with this key, and so leave the collection alone.
+    ...(record.objectIds === undefined ? {} : { objectIds: record.objectIds }),
     ...Object.fromEntries(members),
   };
 }
@@ -27,14 +29,18 @@ export function parseIdentity(
   const collection = data?.["collection"];
   if (identity === undefined || identity === "") return { malformed: "key identity is missing" };
   if (collection === undefined) return { malformed: "key collection is missing" };
+  const objectIds = data?.["objectIds"];
+  if (objectIds !== undefined && objectIds !== "Exact") {
+    return { malformed: `key objectIds is "${objectIds}"; it must be Exact or absent` };
+  }
   const members = new Map<number, MemberRecord>();
   for (const [key, value] of Object.entries(data ?? {})) {
-    if (key === "identity" || key === "collection") continue;
+    if (key === "identity" || key === "collection" || key === "objectIds") continue;
     const ordinal = /^member-(\d{1,4})$/.exec(key)?.[1];
     if (ordinal === undefined || value === "") return { malformed: `key ${key} is unknown` };
     members.set(Number(ordinal), parseMember(value));
   }
-  return { identity, collection, members };
+  return { identity, collection, ...(objectIds === undefined ? {} : { objectIds }), members };
 }
 
 function parseMember(value: string): MemberRecord {

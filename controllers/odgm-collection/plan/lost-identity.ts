@@ -6,6 +6,7 @@ import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
 
+import { askedObjectIds, withObjectIds } from "./object-ids.ts";
 import type { IdentityRecord, MemberRecord, Observed, ObservedClaim } from "./observed.ts";
 
 /**
@@ -52,8 +53,11 @@ export function presentRecord(observed: Observed): IdentityRecord | undefined {
   if (stored !== undefined && !("malformed" in stored)) return stored;
   const isNew =
     keptClaims(observed).length === 0 || (adopting(observed) === "empty" && areAllEmpty(observed));
-  const { collection: name } = collection.spec;
-  if (isNew) return { identity: collection.metadata.uid, collection: name, members: new Map() };
+  const { collection: name, defaultObjectIds } = collection.spec;
+  if (isNew) {
+    const first = { identity: collection.metadata.uid, collection: name, members: new Map() };
+    return withObjectIds(first, askedObjectIds(observed) ?? defaultObjectIds);
+  }
   const stores = formattedStores(observed);
   const identity = stores[0]?.identity;
   if (identity === undefined || awaitedClaims(observed).length > 0) return undefined;
@@ -63,7 +67,8 @@ export function presentRecord(observed: Observed): IdentityRecord | undefined {
       ordinal,
       { kind: "formatted", incarnation },
     ]);
-  return { identity, collection: name, members: new Map(members) };
+  const rule = stores.find((store) => store.identity === identity && store.objectIds === "Exact");
+  return withObjectIds({ identity, collection: name, members: new Map(members) }, rule?.objectIds);
 }
 
 /** How many pods it takes to ask the store behind every claim. */
@@ -108,13 +113,14 @@ interface FormattedStore {
   readonly ordinal: number;
   readonly identity: string;
   readonly incarnation: string;
+  readonly objectIds: string;
 }
 
 function formattedStores({ members }: Observed): readonly FormattedStore[] {
   return [...members].flatMap(([ordinal, seen]) => {
     if (seen.kind !== "known" || seen.status.storeState !== StoreState.READY) return [];
-    const { identity, incarnation } = seen.status;
-    return [{ ordinal, identity, incarnation }];
+    const { identity, incarnation, objectIds } = seen.status;
+    return [{ ordinal, identity, incarnation, objectIds }];
   });
 }
 

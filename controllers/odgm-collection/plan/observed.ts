@@ -74,6 +74,8 @@ export interface IdentityRecord {
   /** Drawn once for a set of data; stores are formatted with it. */
   readonly identity: string;
   readonly collection: string;
+  /** Absent: Folded. */
+  readonly objectIds?: "Exact";
   /** Per ordinal: an incarnation, that formatting was intended, or that it may go. */
   readonly members: ReadonlyMap<number, MemberRecord>;
 }

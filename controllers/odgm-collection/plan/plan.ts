@@ -28,6 +28,7 @@ import type { MemberTrouble } from "./members.ts";
 import { planMembers } from "./members.ts";
 import { metaSeen } from "./meta.ts";
 import { planNodes } from "./nodes.ts";
+import { withObjectIds } from "./object-ids.ts";
 import type { IdentityRecord, Observed } from "./observed.ts";
 import { LOOK_AGAIN_MS, planRestart } from "./restart.ts";
 import { collectionIdentity } from "./san.ts";
@@ -68,9 +69,10 @@ export function plan(observed: Observed, now: Date): CollectionPlan {
   const effective = effectiveOdgmCollection(collection.spec);
   const lost =
     unsupportedValue(observed) ?? keptClaimsRefusal(observed) ?? identityRefusal(observed);
-  const record = presentRecord(observed);
-  const meta = metaSeen(observed, record);
+  const stored = presentRecord(observed);
+  const meta = metaSeen(observed, stored);
   const { committed } = meta;
+  const record = stored && withObjectIds(stored, (committed ?? stored).objectIds);
   const groups = groupsSeen(observed, committed, effective.partitions);
   const nodes = record === undefined ? undefined : planNodes(observed, record, meta, groups);
   const refusal = lost ?? nodes?.refusal;

@@ -19,6 +19,8 @@ export interface Summary {
   readonly troubled: readonly TroubledPartition[];
   /** Partitions that have as many replicas as wanted, which have caught up and can grow. */
   readonly whole: number;
+  /** Serving, up-to-date replicas of the partition that has the fewest. */
+  readonly copies: number;
   /** Partitions whose replicas are not where they shall be. */
   readonly moving: number;
   /** Partitions per member ordinal that leads them. */
@@ -46,6 +48,14 @@ function messageOf(group: GroupSeen, lame: ReplicaSeen | undefined): string {
   const parts = [group.message, lame?.message ?? ""].filter((text) => text !== "");
   // The leader of a group that moves knows more than its replicas.
   return group.serving && !group.settled ? parts.join("; ") : (parts.at(0) ?? "");
+}
+
+/** Partitions that have no slots yet hold nothing to copy. */
+function fewestCopies(groups: readonly GroupSeen[]): number {
+  const counts = groups
+    .filter(({ empty }) => !empty)
+    .map(({ replicas }) => replicas.filter(({ serves, caughtUp }) => serves && caughtUp).length);
+  return counts.length === 0 ? 0 : Math.min(...counts);
 }
 
 /** Sums up every partition of the collection. */
@@ -89,6 +99,7 @@ export function summarize(groups: readonly GroupSeen[]): Summary {
   return {
     total: groups.length,
     ...sum,
+    copies: fewestCopies(groups),
     whyFull,
     troubled: worst.slice(0, TROUBLED_MAX),
     leaders,

@@ -15,6 +15,7 @@ spec:
     - name: ODGM_LOG
       value: debug
   partitioning: Explicit
+  defaultObjectIds: Folded
   partitions: 6
   placement:
     nodeSelector:
@@ -55,6 +56,7 @@ spec:
         access: Internal
         ttlSeconds: 60
     partitioning: Explicit
+    objectIds: Exact
     persistent: true
     ttlSeconds: 86400
     stalenessBoundSeconds: 30

@@ -41,6 +41,7 @@ const settings = [
   "ttlSeconds",
   "storage",
   "partitioning",
+  "objectIds",
   "events",
 ] as const;
 

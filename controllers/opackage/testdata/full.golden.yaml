@@ -202,6 +202,7 @@ spec:
       size: 5Gi
       class: fast
     partitioning: Explicit
+    objectIds: Exact
     events:
       enabled: true
       maxDepth: 4
@@ -408,6 +409,7 @@ spec:
       size: 5Gi
       class: fast
     partitioning: Explicit
+    objectIds: Exact
     events:
       enabled: true
       maxDepth: 4

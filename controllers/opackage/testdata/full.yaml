@@ -47,6 +47,7 @@ spec:
         size: 5Gi
         class: fast
       partitioning: Explicit
+      objectIds: Exact
       functions:
         - name: add
           function: cart.add

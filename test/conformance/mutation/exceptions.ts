@@ -117,6 +117,9 @@ export const CHOSEN_ONCE: ByProperty<string> = {
     "deployments[].requirements.locality.regions": "what is placed stays where it is",
     "deployments[].requirements.locality.zones": "what is placed stays where it is",
   },
+  OdgmCollection: {
+    defaultObjectIds: "only new data takes it",
+  },
   Environment: {
     region: "what is placed stays where it is",
     zone: "what is placed stays where it is",

@@ -31,6 +31,7 @@ import type { KubeObject, Live, ObjectKey } from "#controllers/runtime/index.ts"
 import { KINDS, Manager } from "#controllers/runtime/index.ts";
 import { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
+import { objectIdsOf } from "#api/workload/object-ids.ts";
 import { FakeClock } from "#controllers/runtime/testing/fake-clock.ts";
 import type { LogLine } from "#controllers/runtime/testing/memory-logger.ts";
 import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";
@@ -168,7 +169,11 @@ class Members implements CollectionPort {
   #status({ address, ordinal }: MemberTarget): MemberStatus {
     const store = this.stores.get(address);
     if (store === undefined) {
-      return create(MemberStatusSchema, { storeState: StoreState.EMPTY, ordinal });
+      return create(MemberStatusSchema, {
+        storeState: StoreState.EMPTY,
+        ordinal,
+        objectIds: "Folded",
+      });
     }
     const { identity, incarnation, spec, committed } = store;
     const id = spec?.members.find((member) => member.ordinal === ordinal)?.id ?? 0n;
@@ -183,6 +188,7 @@ class Members implements CollectionPort {
       identity,
       incarnation,
       generation: spec?.generation ?? 0n,
+      objectIds: objectIdsOf(spec?.objectIds),
       // Who is to go has handed over at once.
       shards: own.map(({ partition, retiring }) => ({
         partition,

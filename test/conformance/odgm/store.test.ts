@@ -185,16 +185,16 @@ describe("a program and stores of other formats", () => {
 
   it("refuses a newer one by its number and changes nothing", async () => {
     const dataDir = await stopped({ a: "1" });
-    const format = { ...readFormat(dataDir), formatVersion: 3 };
+    const format = { ...readFormat(dataDir), formatVersion: 4 };
     writeFileSync(join(dataDir, "format.json"), JSON.stringify(format));
     const before = filesOf(dataDir);
     expect(await refusalOf(dataDir)).toMatchObject({
       code: "STORE_REFUSED",
-      message: expect.stringMatching(/format version 3; this program knows up to 2/),
+      message: expect.stringMatching(/format version 4; this program knows up to 3/),
     });
     expect(await compact(dataDir)).toMatchObject({
       code: 3,
-      log: expect.stringMatching(/version 3/),
+      log: expect.stringMatching(/version 4/),
     });
     expect(filesOf(dataDir)).toEqual(before);
   });

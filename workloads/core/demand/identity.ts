@@ -1,5 +1,7 @@
 // By what a repeated write is recognised, and by what an exclusive call proves that it is still the
 // newest one of its object.
+import { escapeId, unescapeId } from "#api/workload/object-ids.ts";
+
 import type { SessionIdentity } from "../raft/index.ts";
 import type { ObjectWrite } from "../store/index.ts";
 import { compareText } from "../store/index.ts";
@@ -65,18 +67,23 @@ export interface HeldToken extends ExclusiveToken {
   readonly staged?: boolean;
 }
 
-/** As a header carries it: "term.sequence@class/object", with "+" before the "@" if staged. */
+/**
+ * As a header carries it: "term.sequence@class/object", with "+" before the "@" if staged. The id is
+ * percent-encoded.
+ */
 export function renderExclusiveToken(token: HeldToken): string {
   const staged = token.staged === true ? "+" : "";
-  return `${token.term}.${token.sequence}${staged}@${token.cls}/${token.object}`;
+  return `${token.term}.${token.sequence}${staged}@${token.cls}/${escapeId(token.object)}`;
 }
 
 /** The inverse; undefined if the text is no token. */
 export function parseExclusiveToken(text: string): HeldToken | undefined {
-  const match = /^(\d{1,16})\.(\d{1,16})(\+?)@([^/]{1,256})\/([^/]{1,160})$/.exec(text);
+  const match = /^(\d{1,16})\.(\d{1,16})(\+?)@([^/]{1,256})\/([^/]{1,480})$/.exec(text);
   if (match === null) return undefined;
   const [term, sequence] = [Number(match[1]), Number(match[2])];
   if (!Number.isSafeInteger(term) || !Number.isSafeInteger(sequence)) return undefined;
-  const held = { term, sequence, cls: match[4] ?? "", object: match[5] ?? "" };
+  const object = unescapeId(match[5] ?? "");
+  if (object === undefined) return undefined;
+  const held = { term, sequence, cls: match[4] ?? "", object };
   return match[3] === "+" ? { ...held, staged: true } : held;
 }

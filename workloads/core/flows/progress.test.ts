@@ -47,6 +47,7 @@ describe("a flow", () => {
   it.each([
     ["$.self", { cls: "shop.Cart", partition: 2, object: "anna" }],
     ["{$.input.to}", { cls: "shop.Cart", partition: 2, object: "ben" }],
+    ["Order/0/A@b/é c", { cls: "shop.Order", partition: 0, object: "A@b/é c" }],
     ["Order/0/o-{$.input.n}", { cls: "shop.Order", partition: 0, object: "o-3" }],
     ["mail.Box/1", { cls: "mail.Box", partition: 1, object: undefined }],
     ["{$.input.n}", { cls: "shop.Cart", partition: 2, object: "3" }],
@@ -56,7 +57,7 @@ describe("a flow", () => {
     ]);
   });
 
-  it.each(["a//b", "a/b/c", "a/1/b/c", "$.input.missing", "$.input", "a/4294967296/b"])(
+  it.each(["a//b", "a/b/c", "a/1/", "$.input.missing", "$.input", "a/4294967296/b"])(
     "with target %s fails and says so, and steps beside it do not begin",
     (target) => {
       const flow = begin({ steps: [step("a"), step("b", { target })] });

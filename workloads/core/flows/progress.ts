@@ -150,10 +150,12 @@ export class FlowProgress {
     const value = evaluate(target, scope);
     const parts =
       typeof value === "string" || typeof value === "number" ? `${value}`.split("/") : [];
-    const [first = "", number, object] = parts;
+    const [first = "", number, ...rest] = parts;
+    // Everything after the second slash is the id.
+    const object = rest.length === 0 ? undefined : rest.join("/");
     if (parts.length === 1 && first !== "") return { cls: own, partition, object: first };
     const isNumber = /^\d{1,10}$/.test(number ?? "") && Number(number) <= PARTITION_MAX;
-    if (first === "" || parts.length > 3 || !isNumber || object === "") {
+    if (first === "" || !isNumber || object === "") {
       const given = JSON.stringify(value) ?? "nothing";
       throw new Error(`target is ${given.slice(0, 200)}, not an id or Class/partition/id`);
     }

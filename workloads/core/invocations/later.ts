@@ -1,6 +1,7 @@
 // Calls that a write queues for later, in the same record as what it changes: to another object, or
 // to its own when a time has come. Each has a name in its object; a new one takes the place of that
 // with the same name.
+import { escapeId } from "#api/workload/object-ids.ts";
 import type { RecordWriter } from "#workloads/core/moves/index.ts";
 import type { LaterCall } from "#workloads/core/store/index.ts";
 
@@ -19,8 +20,8 @@ export function queueLater(
   nowMs: number,
 ): void {
   for (const { name, afterMs, request } of calls) {
-    // No idempotency key has a space.
-    const id = `later ${of.object} ${name}`;
+    // Neither an idempotency key nor an escaped id contains a space.
+    const id = `later ${escapeId(of.object)} ${name}`;
     forgetQueued(id, writer);
     if (request === undefined) continue;
     const head = { ...of, fingerprint: "", fn: SEND_FUNCTION, ttlMs: RESULT_MS };

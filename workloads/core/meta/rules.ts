@@ -18,6 +18,9 @@ export function checkSpec(spec: CollectionSpec): SpecProblem | undefined {
   const count = spec.partitions.length;
   if (spec.collection === "") return invalid("collection is empty");
   if (!SHARD_TYPES.has(spec.shardType)) return unsupported(`shard type "${spec.shardType}"`);
+  if (spec.objectIds !== "" && spec.objectIds !== "Exact") {
+    return unsupported(`object ids "${spec.objectIds}"`);
+  }
   if (count === 0 || count > PARTITIONS_MAX) return invalid(`${count} partitions`);
   return (
     checkMembers(spec) ??
@@ -39,6 +42,10 @@ export function checkTransition(
   if (wanted.collection !== current.collection) return invalid("the collection has another name");
   if (wanted.shardType !== current.shardType) return unsupported("changing the shard type");
   if (wanted.partitioning !== current.partitioning) return unsupported("changing the partitioning");
+  // The operator disables a collection and sees that it is empty before it changes the rule.
+  if (wanted.objectIds !== current.objectIds && !current.disabled) {
+    return unsupported("changing the object ids of a collection that is in use");
+  }
   if (wanted.partitions.length < current.partitions.length) {
     return unsupported("removing partitions");
   }

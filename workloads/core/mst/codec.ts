@@ -8,7 +8,7 @@
 //   page:    1 key | 2 digest | 3 child, each in order; a child without keys is empty; no field at
 //            all is a range without keys
 //   object:  1 id | 2 digest | 3 offset | 4 total | 5 bytes
-import { assertNever } from "#api/base/index.ts";
+import { assertNever, utf8Decode } from "#api/base/index.ts";
 
 import { byteText, scanFields, textBytes, WireWriter } from "../store/index.ts";
 import type { Header, MstMessage, ObjectPiece, RefusalReason, Want } from "./messages.ts";
@@ -37,7 +37,7 @@ export function encodeMstMessage(message: MstMessage): Uint8Array {
       writer.varint(3, message.step);
       for (const range of message.ranges) writer.message(8, () => writeRange(range));
       for (const { id, offset } of message.wants) {
-        writer.message(9, () => writer.bytes(1, textBytes(id)).varint(2, offset));
+        writer.message(9, () => writer.text(1, id).varint(2, offset));
       }
       break;
     case "root-reply":
@@ -66,18 +66,18 @@ function writeHeader(header: Header): void {
 }
 
 function writeRange({ low, high }: KeyRange): void {
-  if (low !== undefined) SCRATCH.bytes(1, textBytes(low));
-  if (high !== undefined) SCRATCH.bytes(2, textBytes(high));
+  if (low !== undefined) SCRATCH.text(1, low);
+  if (high !== undefined) SCRATCH.text(2, high);
 }
 
 function writePage(page: PageView | undefined): void {
-  for (const key of page?.keys ?? []) SCRATCH.bytes(1, textBytes(key));
+  for (const key of page?.keys ?? []) SCRATCH.text(1, key);
   for (const digest of page?.digests ?? []) SCRATCH.bytes(2, textBytes(digest));
   for (const child of page?.children ?? []) SCRATCH.bytes(3, textBytes(child));
 }
 
 function writePiece(piece: ObjectPiece): void {
-  SCRATCH.bytes(1, textBytes(piece.id))
+  SCRATCH.text(1, piece.id)
     .bytes(2, textBytes(piece.digest))
     .varint(3, piece.offset)
     .varint(4, piece.total)
@@ -135,7 +135,7 @@ function decodeField(draft: Draft, number: number, varint: number, field: Uint8A
   if (number === 4) draft.header = decodeHeader(field);
   else if (number === 5) draft.digest = digestOf(draft, field);
   else if (number === 7) draft.pages.push(decodePage(draft, field));
-  else if (number === 8) draft.ranges.push(decodeRange(field));
+  else if (number === 8) draft.ranges.push(decodeRange(draft, field));
   else if (number === 9) draft.wants.push(decodeWant(draft, field));
   else if (number === 10) draft.objects.push(decodePiece(draft, field));
   else decodeNumber(draft, number, varint);
@@ -174,10 +174,10 @@ function decodeHeader(bytes: Uint8Array): Header | undefined {
   return { generation, ack, cut, clockMs };
 }
 
-function decodeRange(bytes: Uint8Array): KeyRange {
+function decodeRange(draft: Draft, bytes: Uint8Array): KeyRange {
   const ends: (string | undefined)[] = [];
   scanFields(bytes, (number, _varint, field) => {
-    if (number === 1 || number === 2) ends[number] = byteText(field);
+    if (number === 1 || number === 2) ends[number] = idOf(draft, field);
   });
   return { low: ends[1], high: ends[2] };
 }
@@ -185,7 +185,7 @@ function decodeRange(bytes: Uint8Array): KeyRange {
 function decodeWant(draft: Draft, bytes: Uint8Array): Want {
   const want = { id: "", offset: 0 };
   const whole = scanFields(bytes, (number, varint, field) => {
-    if (number === 1) want.id = byteText(field);
+    if (number === 1) want.id = idOf(draft, field);
     else if (number === 2) want.offset = varint;
   });
   if (!whole || want.id === "" || !Number.isSafeInteger(want.offset)) draft.well = false;
@@ -197,7 +197,7 @@ function decodePage(draft: Draft, bytes: Uint8Array): PageView | undefined {
   const digests: Digest[] = [];
   const children: Digest[] = [];
   const whole = scanFields(bytes, (number, _varint, field) => {
-    if (number === 1) keys.push(byteText(field));
+    if (number === 1) keys.push(idOf(draft, field));
     else if (number === 2) digests.push(digestOf(draft, field));
     else if (number === 3) children.push(digestOf(draft, field));
   });
@@ -209,7 +209,7 @@ function decodePiece(draft: Draft, bytes: Uint8Array): ObjectPiece {
   const nothing: Uint8Array = new Uint8Array(0);
   const piece = { id: "", digest: EMPTY_DIGEST, offset: 0, total: 0, bytes: nothing };
   const whole = scanFields(bytes, (number, varint, field) => {
-    if (number === 1) piece.id = byteText(field);
+    if (number === 1) piece.id = idOf(draft, field);
     else if (number === 2) piece.digest = digestOf(draft, field);
     else if (number === 3) piece.offset = varint;
     else if (number === 4) piece.total = varint;
@@ -218,6 +218,12 @@ function decodePiece(draft: Draft, bytes: Uint8Array): ObjectPiece {
   const isExact = Number.isSafeInteger(piece.offset) && Number.isSafeInteger(piece.total);
   if (!whole || piece.id === "" || !isExact) draft.well = false;
   return piece;
+}
+
+function idOf(draft: Draft, bytes: Uint8Array): string {
+  const id = utf8Decode(bytes);
+  if (id === undefined) draft.well = false;
+  return id ?? "";
 }
 
 function digestOf(draft: Draft, bytes: Uint8Array): Digest {

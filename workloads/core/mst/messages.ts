@@ -102,9 +102,14 @@ export const WANTS_MAX = 512;
 /** Largest object that a member takes from another. */
 export const OBJECT_BYTES_MAX = 64 * 1024 * 1024;
 
+/** Upper bound of a key's bytes in UTF-8; exact for ASCII. */
+export function keyBytesMax(key: string): number {
+  return /[\x80-\uffff]/.test(key) ? 3 * key.length : key.length;
+}
+
 /** Bytes of a page within a reply, about. */
 export function pageBytes(page: PageView): number {
   let size = 16;
-  for (const key of page.keys) size += key.length + 36;
+  for (const key of page.keys) size += keyBytesMax(key) + 36;
   return size;
 }

@@ -33,7 +33,7 @@ import type {
   RootReply,
   RootRequest,
 } from "./messages.ts";
-import { pageBytes, REPLY_BYTES_MAX } from "./messages.ts";
+import { keyBytesMax, pageBytes, REPLY_BYTES_MAX } from "./messages.ts";
 import type { PulledObject } from "./pull.ts";
 import { PullWalk } from "./pull.ts";
 import type { MstTimes, Now } from "./times.ts";
@@ -361,7 +361,7 @@ export class MstReplica {
       if (room <= 0) break;
       const piece = this.#pieceOf(id, offset, room);
       objects.push(piece);
-      room -= piece.bytes.byteLength + id.length + 32;
+      room -= piece.bytes.byteLength + keyBytesMax(id) + 32;
       if (piece.offset + piece.bytes.byteLength < piece.total) room = 0;
     }
     const pages: (PageView | undefined)[] = [];

@@ -5,7 +5,9 @@
 //
 // Beyond the paper: `range` cuts out the canonical tree of any open range, so that two members
 // compare the same range even where their trees are shaped differently around it.
-import { assert } from "#api/base/index.ts";
+import { assert, utf8Encode } from "#api/base/index.ts";
+
+import { byteText } from "../store/index.ts";
 
 /** 16 bytes as a text of 16 characters U+0000 to U+00FF: compares and keeps cheaper than bytes. */
 export type Digest = string;
@@ -39,7 +41,7 @@ interface Page {
   hash: Digest | undefined;
 }
 
-/** Keys (ASCII, at most 65,535 characters) with a digest each. Not shared between turns. */
+/** Keys (at most 65,535 bytes of UTF-8) with a digest each. Not shared between turns. */
 export class MerkleSearchTree {
   readonly #digest: Digester;
   #root: Page | undefined;
@@ -128,7 +130,8 @@ export class MerkleSearchTree {
     return page;
   }
 
-  #levelOf(key: string): number {
+  #levelOf(text: string): number {
+    const key = asBytes(text);
     const bytes = this.#reserve(key.length);
     for (let at = 0; at < key.length; at += 1) bytes[at] = key.charCodeAt(at);
     const hash = this.#digest(bytes.subarray(0, key.length));
@@ -151,11 +154,12 @@ export class MerkleSearchTree {
     // Children first: they use the same scratch bytes.
     for (const child of page.children) this.#hashOf(child);
     let size = 17;
-    for (const key of page.keys) size += 34 + key.length;
+    const keys = page.keys.map(asBytes);
+    for (const key of keys) size += 34 + key.length;
     const bytes = this.#reserve(size);
     let at = 0;
     bytes[at++] = page.level;
-    for (const [index, key] of page.keys.entries()) {
+    for (const [index, key] of keys.entries()) {
       at = put(bytes, at, page.children[index]?.hash ?? NO_CHILD);
       bytes[at++] = key.length >> 8;
       bytes[at++] = key.length & 0xff;
@@ -179,6 +183,11 @@ interface Item {
   readonly key: string;
   readonly digest: Digest;
   readonly level: number;
+}
+
+/** The UTF-8 of a key with one character per byte, so that no two keys hash alike. */
+function asBytes(key: string): string {
+  return /[\x80-\uffff]/.test(key) ? byteText(utf8Encode(key)) : key;
 }
 
 function put(bytes: Uint8Array, at: number, text: string): number {

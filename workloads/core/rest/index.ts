@@ -26,7 +26,7 @@ export {
 export type { BodyFormat, HeaderSource, TimeoutRequest } from "./headers.ts";
 export { httpFunctionAnswer, httpFunctionRequest } from "./http-function.ts";
 export type { HttpFunctionRequest, HttpFunctionResponse } from "./http-function.ts";
-export { OBJECT_ID_LENGTH_MAX, parseObjectId, parseObjectIdPrefix, parsePartition } from "./ids.ts";
+export { parsePartition, withEscapedBytes } from "./url-text.ts";
 export { decodeBatch, decodeValData, renderJson, valDataToJson } from "./json.ts";
 export type { Base64, JsonDecoded, JsonOut } from "./json.ts";
 export {

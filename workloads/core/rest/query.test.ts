@@ -35,7 +35,7 @@ describe("parseListQuery", () => {
     ["cursor=AQI", { prefix: "", limit: 100, cursor: new Uint8Array([1, 2]) }],
     ["cursor=", { prefix: "", limit: 100 }],
   ])("%j", (query, value) => {
-    expect(parseListQuery(query, "objects")).toEqual({ kind: "ok", value });
+    expect(parseListQuery(query, "Folded")).toEqual({ kind: "ok", value });
   });
 
   it.each([
@@ -45,7 +45,7 @@ describe("parseListQuery", () => {
     ["prefix=%20", "INVALID_OBJECT_ID"],
     ["prefix=%zz", "INVALID_URL"],
   ])("%j is %s", (query, code) => {
-    expect(parseListQuery(query, "objects")).toMatchObject({ kind: "fault", fault: { code } });
+    expect(parseListQuery(query, "Folded")).toMatchObject({ kind: "fault", fault: { code } });
   });
 
   it("keeps the case of an entry key", () => {

@@ -1,9 +1,12 @@
 // Query strings, cursors and conditional headers, without any web API.
 import { base64Decode, base64Encode } from "@bufbuild/protobuf/wire";
 
+import type { ObjectIds } from "#api/workload/object-ids.ts";
+import { parseIdPrefix } from "#api/workload/object-ids.ts";
+
 import type { RestFault } from "./fault.ts";
 import { restFault } from "./fault.ts";
-import { parseObjectIdPrefix } from "./ids.ts";
+import { withEscapedBytes } from "./url-text.ts";
 
 /** Page of a listing as the caller asks for it. */
 export interface ListQuery {
@@ -56,17 +59,21 @@ function fault(code: string, message: string): { readonly kind: "fault"; fault: 
 }
 
 /**
- * `prefix`, `limit` and `cursor`. A prefix of object ids is lower-cased and checked, one of keys
- * not.
+ * `prefix`, `limit` and `cursor`. A prefix of object ids is checked by the rule of their class; one
+ * of entry keys is taken as it is.
  */
-export function parseListQuery(query: string, of: "objects" | "entries"): Parsed<ListQuery> {
-  const parsed = parseQuery(query);
+export function parseListQuery(query: string, of: ObjectIds | "entries"): Parsed<ListQuery> {
+  const parsed = parseQuery(of === "Exact" ? withEscapedBytes(query) : query);
   if (parsed.kind === "fault") return parsed;
   const text = parsed.value.get("prefix") ?? "";
-  const prefix = of === "objects" ? parseObjectIdPrefix(text) : text;
-  if (prefix === undefined) {
-    return fault("INVALID_OBJECT_ID", "no object id can begin with this prefix");
+  const checked = of === "entries" ? undefined : parseIdPrefix(of, text);
+  if (checked?.kind === "invalid") {
+    return fault(
+      "INVALID_OBJECT_ID",
+      `no object id can begin with this prefix: ${checked.message}`,
+    );
   }
+  const prefix = checked?.id ?? text;
   const limitText = parsed.value.get("limit") ?? String(LIST_LIMIT_DEFAULT);
   if (!/^\d{1,10}$/.test(limitText)) return fault("INVALID_LIMIT", `"${limitText}" is no limit`);
   const limit = Number(limitText) === 0 ? LIST_LIMIT_DEFAULT : Number(limitText);

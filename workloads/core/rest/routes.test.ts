@@ -22,7 +22,8 @@ describe("matchRoute", () => {
   it.each([
     ["POST", "/api/class/shop.Cart/3/invokes/sum", { kind: "invoke-class", scope, fn: "sum" }],
     ["GET", "/api/class/shop.Cart/3/objects", { kind: "list-objects", scope }],
-    ["GET", "/api/class/shop.Cart/3/objects/A-1", { kind: "object", verb: "get", object: "a-1" }],
+    ["GET", "/api/class/shop.Cart/3/objects/A-1", { kind: "object", verb: "get", object: "A-1" }],
+    ["GET", "/api/class/c/objects/A%40b%2F%C3%A9%20c", { kind: "object", object: "A@b/é c" }],
     ["HEAD", "/api/class/shop.Cart/3/objects/a", { kind: "object", verb: "get" }],
     ["PUT", "/api/class/shop.Cart/3/objects/a%3Ab", { kind: "object", verb: "put", object: "a:b" }],
     ["DELETE", "/api/class/shop.Cart/3/objects/a", { kind: "object", verb: "delete" }],
@@ -99,8 +100,6 @@ describe("matchRoute", () => {
   });
 
   it.each([
-    ["/api/class/c/1/objects/a%20b", 400, "INVALID_OBJECT_ID"],
-    [`/api/class/c/1/objects/${"a".repeat(161)}`, 400, "INVALID_OBJECT_ID"],
     ["/api/class/c/1/objects/", 400, "INVALID_OBJECT_ID"],
     ["/api/class/c/65536/objects/a", 400, "PARSE_ID_ERROR"],
     ["/api/class/c/-1/objects/a", 400, "PARSE_ID_ERROR"],

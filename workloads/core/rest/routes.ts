@@ -1,6 +1,6 @@
 // The REST surface as one pure function: method and path in, a typed route or a fault out.
 // Upstream's paths, plus the same without a partition (Hashed classes) and the entries of an
-// object.
+// object. Object ids are percent-decoded but not checked: their rule depends on the class.
 //
 //   /api/class/{cls}[/{pid}]/invokes[/{fn}]                    POST, without a name: the default
 //   /api/class/{cls}[/{pid}]/invokes/{fn}/async/{id}           PUT, without waiting for the answer
@@ -19,7 +19,7 @@ import { isNamespace } from "#api/workload/class-address.ts";
 
 import type { RestFault } from "./fault.ts";
 import { restFault } from "./fault.ts";
-import { parseObjectId, parsePartition } from "./ids.ts";
+import { parsePartition } from "./url-text.ts";
 
 /** What is done to the thing that the path names. HEAD is "get". */
 export type RestVerb = "get" | "put" | "delete" | "post";
@@ -188,21 +188,17 @@ function matchCall({ method, scope, base, rest }: ClassPath, object: string): Ro
 }
 
 function matchObjectPath({ method, scope, base, rest }: ClassPath): RouteMatch {
-  const [id, part, name] = rest;
-  if (id !== undefined && (part === "invokes" || part === "results")) {
-    const object = parseObjectId(id);
-    const matched = matchCall({ method, scope, base, rest: rest.slice(1) }, object ?? "");
-    return object === undefined && matched.kind === "route"
-      ? invalidId(matched.route.template)
-      : matched;
+  const [object, part, name] = rest;
+  if (object !== undefined && (part === "invokes" || part === "results")) {
+    const matched = matchCall({ method, scope, base, rest: rest.slice(1) }, object);
+    return object === "" && matched.kind === "route" ? emptyId(matched.route.template) : matched;
   }
   const shape = objectShape(rest);
-  if (shape === undefined || id === undefined) return unknownPath();
+  if (shape === undefined || object === undefined) return unknownPath();
   const template = `${base}${shape.suffix}`;
   const checked = verbOf(method, shape.allow);
   if ("fault" in checked) return { kind: "fault", template, fault: checked.fault };
-  const object = parseObjectId(id);
-  if (object === undefined) return invalidId(template);
+  if (object === "") return emptyId(template);
   const { verb } = checked;
   if (part === undefined) return route({ kind: "object", template, verb, scope, object });
   if (part === "batch-set") return route({ kind: "batch-set", template, verb, scope, object });
@@ -210,9 +206,8 @@ function matchObjectPath({ method, scope, base, rest }: ClassPath): RouteMatch {
   return route({ kind: "entry", template, verb, scope, object, key: name });
 }
 
-function invalidId(template: string): RouteMatch {
-  const rule = "an object id has 1 to 160 characters of a-z 0-9 . _ : -";
-  return invalid(template, "INVALID_OBJECT_ID", rule);
+function emptyId(template: string): RouteMatch {
+  return invalid(template, "INVALID_OBJECT_ID", "object id must not be empty");
 }
 
 function route(matched: RestRoute): RouteMatch {

@@ -3,25 +3,8 @@ import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import { decodeCursor, encodeCursor, pageLimit } from "./cursor.ts";
-import { parseEntryKey, parseObjectId } from "./names.ts";
+import { parseEntryKey } from "./names.ts";
 import { openSealed, sealValue } from "./seal.ts";
-
-describe("object ids", () => {
-  it.each([
-    { given: "AbC.1_:-", want: "abc.1_:-" },
-    { given: "007", want: "007" },
-    { given: "x".repeat(160), want: "x".repeat(160) },
-  ])("$given is stored as $want", ({ given, want }) => {
-    expect(parseObjectId(given, 160)).toEqual({ kind: "ok", name: want });
-  });
-
-  it.each([undefined, "", "a b", "a/b", "é", "a\u0000b", "x".repeat(161)])(
-    "%j is refused",
-    (given) => {
-      expect(parseObjectId(given, 160).kind).toBe("invalid");
-    },
-  );
-});
 
 describe("entry keys", () => {
   it.each(["Key", "a b", "é", "\u{1f600}", "x".repeat(1024)])("%j is taken as it is", (given) => {

@@ -24,7 +24,7 @@ export {
   systemKey,
 } from "./keys.ts";
 export type { ParsedKey } from "./keys.ts";
-export { ENTRY_KEY_BYTES_MAX, ID_BYTES_MAX, parseEntryKey, parseObjectId } from "./names.ts";
+export { ENTRY_KEY_BYTES_MAX, parseEntryKey } from "./names.ts";
 export type { NameResult } from "./names.ts";
 export { invocationWithNumber, responseWithNumbers, withNumbers } from "./numbers.ts";
 export { planWrite } from "./object.ts";

@@ -1,5 +1,5 @@
 // Keys of the store. Byte order of keys is the order of ListObjects and ListValues: an id never
-// holds a byte below 0x2d, so "a" with all its records sorts before "a-b".
+// contains the byte 0, so "a" with all its records sorts before "a-b".
 //
 //   | u32 BE shard | id bytes (1..160) | 0x00 | kind u8 | entry key bytes (0..1024) |
 //

@@ -1,8 +1,6 @@
-// Names that a caller gives: object ids are lower-cased and narrow, entry keys are taken as they
-// are, case and all.
+// Entry keys that a caller gives are taken as they are, case included. The rules for object ids are
+// in api/workload/object-ids.ts.
 
-/** Longest object id that the key layout allows. */
-export const ID_BYTES_MAX = 160;
 /** Longest entry key that the key layout allows, in bytes of UTF-8. */
 export const ENTRY_KEY_BYTES_MAX = 1024;
 
@@ -10,19 +8,6 @@ export const ENTRY_KEY_BYTES_MAX = 1024;
 export type NameResult =
   | { readonly kind: "ok"; readonly name: string }
   | { readonly kind: "invalid"; readonly message: string };
-
-const ID = /^[a-z0-9._:-]+$/;
-
-/** Lower-cases and checks an object id: `[a-z0-9._:-]`, 1 to `lengthMax` characters. */
-export function parseObjectId(given: string | undefined, lengthMax: number): NameResult {
-  if (given === undefined || given === "") return invalid("object id must not be empty");
-  const name = given.toLowerCase();
-  if (name.length > lengthMax) {
-    return invalid(`object id has ${name.length} characters, at most ${lengthMax} are allowed`);
-  }
-  if (!ID.test(name)) return invalid("object id may only hold a-z, 0-9, '.', '_', ':' and '-'");
-  return { kind: "ok", name };
-}
 
 /** Checks an entry key: any text of 1 to 1024 bytes of UTF-8, case-sensitive. */
 export function parseEntryKey(given: string | undefined): NameResult {

@@ -1,7 +1,9 @@
 // A call on its way through the gateway.
+import type { ObjectIds } from "#api/workload/object-ids.ts";
 import type { CallHeaders } from "#workloads/core/demand/index.ts";
 import type { CallFault } from "#workloads/core/rest/index.ts";
 
+import type { ClassSubject } from "../routing/find.ts";
 import type { CallSubject } from "../routing/resolve.ts";
 
 /** A call as an edge hands it over. `request` names the subject's partition, or 0 without one. */
@@ -33,4 +35,6 @@ export interface CallSink {
 export interface Caller {
   /** Starts a call; answers how to cancel it (the sink hears nothing after that). */
   call(call: GatewayCall, sink: CallSink): () => void;
+  /** The id rule of the class that a caller with this credential means. */
+  objectIdsOf(subject: ClassSubject, credential: string | undefined): ObjectIds;
 }

@@ -6,11 +6,13 @@ import { randomUUID } from "node:crypto";
 import { create, toBinary } from "@bufbuild/protobuf";
 
 import { Method, SessionRequestSchema } from "#api/gen/oaas-stream_pb.ts";
+import type { ObjectIds } from "#api/workload/object-ids.ts";
 import type { CallFault } from "#workloads/core/rest/index.ts";
 import { GrpcCode, withFunction } from "#workloads/core/rest/index.ts";
 import type { StreamCall, WireReply } from "#workloads/platform/stream/index.ts";
 import { failedReply } from "#workloads/platform/stream/index.ts";
 
+import type { ClassSubject } from "../routing/find.ts";
 import { findClass } from "../routing/find.ts";
 import type { CallSubject, Destination } from "../routing/resolve.ts";
 import { resolveCall, resolveStandalone } from "../routing/resolve.ts";
@@ -43,6 +45,15 @@ export class Dispatcher implements Caller {
   /** Starts a call; answers how to cancel it (the sink hears nothing after that). */
   call(call: GatewayCall, sink: CallSink): () => void {
     return this.#run(call, sink, this.options.onCall);
+  }
+
+  /** An unknown class counts as Exact: its ids stay unchanged, and the call fails as NO_CLASS. */
+  objectIdsOf(subject: ClassSubject, credential: string | undefined): ObjectIds {
+    const { targets, callerOf } = this.options;
+    if (targets.kind === "standalone") return targets.objectIdsOf?.(subject.cls) ?? "Folded";
+    const caller =
+      credential === undefined ? undefined : callerOf && (callerOf(credential) ?? STRANGER);
+    return findClass(targets.routes, { ...subject, caller })?.objectIds ?? "Exact";
   }
 
   #run(call: GatewayCall, sink: CallSink, onCall: DispatcherOptions["onCall"]): () => void {

@@ -1,5 +1,6 @@
 // What the gateway's calls work with.
 import type { Hasher } from "#api/base/index.ts";
+import type { ObjectIds } from "#api/workload/object-ids.ts";
 import type { CallFault } from "#workloads/core/rest/index.ts";
 import type { FunctionPool } from "#workloads/platform/functions/index.ts";
 
@@ -25,6 +26,8 @@ export type Targets =
       readonly address: string;
       /** The odgm finds the partition of an object. */
       readonly findsPartitions: boolean;
+      /** The id rule of a class. Default Folded. */
+      readonly objectIdsOf?: ((cls: string) => ObjectIds) | undefined;
     };
 
 /** Hears of the end of one call, by one of the two. */

@@ -64,6 +64,7 @@ function play(options: {
       return { member: BigInt(at + 1), address };
     }),
     hasLeader,
+    exactIds: false,
     reroute: options.newOwner === undefined ? undefined : "a:1",
     fn: undefined,
   };
@@ -87,6 +88,7 @@ function play(options: {
         ? destination
         : { ...destination, partition: moved, address: options.newOwner ?? "", replicas: [] },
     call: () => () => undefined,
+    objectIdsOf: () => "Folded",
     isAway: (address) => away.includes(address),
     send: (member, call: StreamCall, onReply) => {
       sent.push({ address: member.address, identity: call.identity });

@@ -311,6 +311,7 @@ export class CallRun {
       identity,
       demand: READS.has(method) ? this.#demand(destination) : undefined,
       wantsHint: destination.hasLeader,
+      exactIds: destination.exactIds,
       headers: this.#headersFor(callerWithin(this.#call.caller, namespace), namespace),
       // An object of the same name in another namespace is another one.
       token: isFromElsewhere(this.#call.caller, namespace) ? undefined : headers?.token,

@@ -3,6 +3,7 @@ import type { ClsRouting, FunctionRoute } from "#api/gen/oprc-route_pb.ts";
 import { AccessModifier, Partitioning } from "#api/gen/oprc-route_pb.ts";
 import { namespaceOfMember } from "#api/workload/class-address.ts";
 import type { Condition } from "#api/workload/condition.ts";
+import type { ObjectIds } from "#api/workload/object-ids.ts";
 import { conditionOf, encodeDefaultArgs } from "#workloads/core/rest/index.ts";
 import type { SlotTable } from "#workloads/core/slots/index.ts";
 import { makeSlotTable } from "#workloads/core/slots/index.ts";
@@ -68,6 +69,7 @@ export interface ClassRoute {
   /** URI SAN of the members. */
   readonly linkIdentity: string;
   readonly disabled: boolean;
+  readonly objectIds: ObjectIds;
   readonly functions: ReadonlyMap<string, FunctionTarget>;
   /** Name of the function that answers calls which name none; empty if there is none. */
   readonly defaultFunction: string;
@@ -117,7 +119,8 @@ export function indexClass(entry: ClsRouting): IndexResult {
       hasLeaders: entry.shardType === "Raft",
       anyLink: entry.linkAddress,
       linkIdentity: entry.linkIdentity,
-      disabled: entry.disabled,
+      disabled: entry.exactIds?.disabled ?? entry.disabled,
+      objectIds: entry.exactIds === undefined ? "Folded" : "Exact",
       functions: new Map(entry.functions.map((fn) => [fn.name, indexFunction(fn)])),
       defaultFunction: entry.functions.find((fn) => fn.defaultRoute)?.name ?? "",
     },

@@ -2,9 +2,10 @@
 // an invalid call is the same on REST and gRPC; only "no partition given" is told by each edge.
 import type { Hasher } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { parseId } from "#api/workload/object-ids.ts";
 import { mayCall } from "#workloads/core/demand/index.ts";
 import type { CallFault } from "#workloads/core/rest/index.ts";
-import { GrpcCode, parseObjectId } from "#workloads/core/rest/index.ts";
+import { GrpcCode } from "#workloads/core/rest/index.ts";
 import { slotOf } from "#workloads/core/slots/index.ts";
 
 import type { ClassRoute, FunctionTarget, ReplicaLink } from "./class-route.ts";
@@ -45,6 +46,8 @@ export interface MemberDestination {
   readonly replicas: readonly ReplicaLink[];
   /** One of them leads and takes the writes. */
   readonly hasLeader: boolean;
+  /** The table says that the class has Exact ids. */
+  readonly exactIds: boolean;
   /** Where to turn if the slot has moved; undefined = the caller chose the partition. */
   readonly reroute: string | undefined;
   /** The function that will run, for its limits. */
@@ -96,6 +99,7 @@ export function resolveStandalone(
     anyAddress: "",
     replicas: [],
     hasLeader: false,
+    exactIds: false,
     reroute: undefined,
     fn: undefined,
   };
@@ -198,12 +202,14 @@ function resolveOwner(
   if (subject.object === "" && !CLASS_CALLS.has(subject.method)) {
     return refuse(GrpcCode.invalidArgument, "OBJECT_REQUIRED", "the call names no object");
   }
-  const object = subject.object === "" ? invocation : parseObjectId(subject.object);
-  if (object === undefined) {
-    const message = "an object id has 1 to 160 characters of a-z 0-9 . _ : -";
-    return refuse(GrpcCode.invalidArgument, "INVALID_OBJECT_ID", message);
+  if (subject.object === "" && invocation !== undefined) {
+    return resolvePlace(route, subject, hash, { given, place: invocation, fn });
   }
-  return resolvePlace(route, subject, hash, { given, place: object, fn });
+  const object = parseId(route.objectIds, subject.object);
+  if (object.kind === "invalid") {
+    return refuse(GrpcCode.invalidArgument, "INVALID_OBJECT_ID", object.message);
+  }
+  return resolvePlace(route, subject, hash, { given, place: object.id, fn });
 }
 
 /** Calls that may be of the class instead of an object. */
@@ -266,6 +272,7 @@ function destination(
     anyAddress: route.anyLink,
     replicas: route.replicas[partition] ?? [],
     hasLeader: route.hasLeaders,
+    exactIds: route.objectIds === "Exact",
     reroute: given === undefined ? (route.anyLink === "" ? address : route.anyLink) : undefined,
     fn,
   };

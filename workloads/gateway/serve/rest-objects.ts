@@ -49,6 +49,7 @@ import {
 } from "#workloads/core/rest/index.ts";
 
 import { base64 } from "./base64.ts";
+import { objectIdsAt, withCheckedId } from "./rest-ids.ts";
 import { serveInvoke, serveResult } from "./rest-invocations.ts";
 import type { ApiRoute, RestCall } from "./rest.ts";
 import { encoded, headerOf, reader } from "./rest.ts";
@@ -65,7 +66,9 @@ const JSON_TYPE = { "content-type": "application/json" };
 const readNothing = (): undefined => undefined;
 
 /** Serves every route of a class and its objects. */
-export function serveApi(call: RestCall, route: ApiRoute): void {
+export function serveApi(call: RestCall, matched: ApiRoute): void {
+  const route = withCheckedId(call, matched);
+  if (route === undefined) return;
   switch (route.kind) {
     case "list-objects":
       listObjects(call, route);
@@ -244,7 +247,7 @@ function deleteObject(call: RestCall, route: ObjectRoute<"object">): void {
 }
 
 function listObjects(call: RestCall, route: ObjectRoute<"list-objects">): void {
-  const parsed = parseListQuery(call.exchange.query, "objects");
+  const parsed = parseListQuery(call.exchange.query, objectIdsAt(call, route));
   if (parsed.kind === "fault") {
     call.fault(parsed.fault);
     return;

@@ -27,6 +27,7 @@ function serve(
   };
   const options = {
     caller: {
+      objectIdsOf: () => "Folded" as const,
       call: (_call: unknown, sink: CallSink) => {
         later.push(() => answer(sink));
         return () => undefined;

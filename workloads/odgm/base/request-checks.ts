@@ -1,5 +1,6 @@
 // What every request is checked for, whatever it asks for.
-import { parseObjectId } from "#workloads/core/store/index.ts";
+import type { ObjectIds } from "#api/workload/object-ids.ts";
+import { parseId } from "#api/workload/object-ids.ts";
 
 import { refuse } from "./errors.ts";
 
@@ -16,8 +17,8 @@ export function wellFormed<T>(request: T | undefined): T {
 }
 
 /** The id in the form in which it is stored. Throws INVALID_OBJECT_ID. */
-export function checkedId(id: string | undefined, settings: NameSettings): string {
-  const parsed = parseObjectId(id, settings.idLengthMax);
-  if (parsed.kind === "ok") return parsed.name;
+export function checkedId(id: string | undefined, rule: ObjectIds, settings: NameSettings): string {
+  const parsed = parseId(rule, id ?? "", settings.idLengthMax);
+  if (parsed.kind === "ok") return parsed.id;
   throw refuse("INVALID_OBJECT_ID", parsed.message);
 }

@@ -25,6 +25,7 @@ import { checkedId, wellFormed } from "../base/request-checks.ts";
 import { invocationIdOf, tokenOf } from "../base/request-identity.ts";
 import { nodeTime } from "../base/timers.ts";
 import type { EndedCall } from "../events/events.ts";
+import { calledCollection } from "../member/called-collection.ts";
 import type { Owner, ServedCollection } from "../member/collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
 import { replicasOf } from "../meta/replicas.ts";
@@ -87,7 +88,7 @@ export class Invocations {
   answer(given: DataCall, respond: Responder): Cancel {
     const { member } = this.#host;
     const request = wellFormed(decodeInvokeRequest(given.request));
-    const collection = member.collection(request.cls);
+    const collection = calledCollection(member, given, request.cls);
     const fn = collection.functionOf(request.fn);
     const isNamed = request.fn !== "";
     const call = isNamed ? given : { ...given, request: withFunction(given.request, fn.name) };
@@ -108,7 +109,10 @@ export class Invocations {
     const { collection, fn, request } = asked;
     const partition =
       call.method === Method.INVOKE_OBJ
-        ? collection.partitionOf(checkedId(request.id, this.#settings), request.partition)
+        ? collection.partitionOf(
+            checkedId(request.id, collection.objectIds, this.#settings),
+            request.partition,
+          )
         : request.partition;
     let cancel: Cancel;
     let isGone = false;
@@ -140,7 +144,9 @@ export class Invocations {
     const onObject = call.method === Method.INVOKE_OBJ;
     const isDurable = isDurableCall(call, fn, collection);
     if (!onObject && !isDurable) return this.#run(job, respond);
-    const object = onObject ? checkedId(request.id, this.#settings) : undefined;
+    const object = onObject
+      ? checkedId(request.id, collection.objectIds, this.#settings)
+      : undefined;
     const id = isDurable ? (invocationIdOf(call) ?? randomUUID()) : "";
     const named = isDurable ? { ...call, identity: call.identity ?? keyOf(id) } : call;
     const partition = collection.partitionOf(object ?? id, request.partition);

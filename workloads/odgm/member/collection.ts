@@ -8,6 +8,8 @@ import type {
   CollectionSpec,
 } from "#api/gen/oaas-admin_pb.ts";
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
+import type { ObjectIds } from "#api/workload/object-ids.ts";
+import { objectIdsOf } from "#api/workload/object-ids.ts";
 import { PARTITIONS_MAX } from "#workloads/core/meta/index.ts";
 import type { SlotSpan } from "#workloads/core/moves/index.ts";
 import { slotSet } from "#workloads/core/moves/index.ts";
@@ -107,6 +109,10 @@ export class ServedCollection {
 
   get name(): string {
     return this.#spec.collection;
+  }
+
+  get objectIds(): ObjectIds {
+    return objectIdsOf(this.#spec.objectIds);
   }
 
   get isHashed(): boolean {

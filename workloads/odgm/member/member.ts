@@ -254,6 +254,7 @@ export class Member {
       if (problem !== undefined) throw refuse(problem.reason, problem.message);
       this.#checkIncarnation(spec, format);
       await prepare(spec);
+      if (spec.objectIds === "Exact") await this.#options.dataDir.allowExactIds();
       const key = systemKey(`applied/${spec.collection}`);
       await host.store.commit([
         { key, value: encodeSpec(spec), index: 0 },

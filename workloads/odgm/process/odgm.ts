@@ -4,6 +4,7 @@ import { randomUUID } from "node:crypto";
 import type { Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmConfig, OdgmRole } from "#api/workload/odgm.ts";
+import type { ObjectIds } from "#api/workload/object-ids.ts";
 import { FunctionPool } from "#workloads/platform/functions/index.ts";
 import type { ShutdownStep } from "#workloads/platform/index.ts";
 import { exposeExpiry } from "#workloads/platform/tls/index.ts";
@@ -56,6 +57,8 @@ export interface RunningOdgm {
    */
   readonly serve: (wanted: CollectionSpec) => Promise<void>;
   /** To be run in this order. */
+  /** The id rule of a stored collection; undefined if the store has none of this name. */
+  objectIdsOf(cls: string): ObjectIds | undefined;
   readonly shutdown: readonly ShutdownStep[];
 }
 
@@ -112,6 +115,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   return {
     ports,
     serve: (wanted) => serveAnew(member, wanted),
+    objectIdsOf: (cls) => member.collections.find(({ name }) => name === cls)?.objectIds,
     shutdown: [
       { name: "moves", run: () => mover.close() },
       { name: "invocations", run: () => calls.close() },

@@ -114,6 +114,7 @@ export function statusOf(member: Member, version: string): MemberStatus {
     programVersion: version,
     contentDigest: collection?.digest ?? "",
     resigned: member.isResigned,
+    objectIds: collection?.objectIds ?? "Folded",
     ...(member.committed === undefined ? {} : { committed: member.committed }),
     ...(member.metaStatus === undefined ? {} : { meta: member.metaStatus }),
   });

@@ -18,6 +18,7 @@ import type { Callers, CallingHost } from "../invoke/function-call.ts";
 import { callerIn } from "../invoke/function-call.ts";
 import type { InvokeSettings } from "../invoke/invocations.ts";
 import { Invocations } from "../invoke/invocations.ts";
+import { calledCollection } from "../member/called-collection.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
 import { answerGroup } from "../member/group-answer.ts";
@@ -27,7 +28,7 @@ import type { ReadWish, Shard } from "../shards/shard.ts";
 import type { ObjectAccess } from "./answers.ts";
 import { answerRead, answerWrite, forCaller } from "./answers.ts";
 import { withClassRules, hiddenFromCaller } from "./class-state.ts";
-import type { ObjectRead } from "./decode.ts";
+import type { DecodeSettings, ObjectRead } from "./decode.ts";
 import { decodeObjectList, decodeRead, decodeWrite } from "./decode.ts";
 import { answerLookup } from "./invocation-lookup.ts";
 import { answerEverywhere } from "./list-everywhere.ts";
@@ -47,6 +48,7 @@ interface LocalWork {
 export class Calls {
   readonly #member: Member;
   readonly #settings: InvokeSettings;
+  readonly #decoding: DecodeSettings;
   readonly #invocations: Invocations;
   readonly #callers: Callers | undefined;
   readonly #waits = new RetryWaits();
@@ -60,6 +62,7 @@ export class Calls {
   ) {
     this.#member = member;
     this.#settings = settings;
+    this.#decoding = { ...settings, objectIdsOf: (cls) => member.collection(cls).objectIds };
     this.#callers = parts.callers;
     this.#invocations = new Invocations({ ...parts, member }, settings, log);
     this.invoker = new Invoker(
@@ -140,8 +143,8 @@ export class Calls {
   }
 
   readonly #read = (call: DataCall, given: Responder): Cancel => {
-    const read = decodeRead(call.method, call.request, this.#settings);
-    const { collection, owner } = this.#locate(read.request, read.id);
+    const read = decodeRead(call.method, call.request, this.#decoding);
+    const { collection, owner } = this.#locate(call, read.request, read.id);
     if (owner.kind === "remote") return forward(this.#member, { call, collection, owner }, given);
     const respond = read.kind === "object" ? forCaller(read.request, given) : given;
     const { shard } = owner;
@@ -159,9 +162,9 @@ export class Calls {
   };
 
   readonly #write = (call: DataCall, given: Responder): Cancel => {
-    const decoded = decodeWrite(call.method, call.request, this.#settings);
+    const decoded = decodeWrite(call.method, call.request, this.#decoding);
     const { request, view } = decoded;
-    const { collection, owner } = this.#locate(request, decoded.write.id);
+    const { collection, owner } = this.#locate(call, request, decoded.write.id);
     if (owner.kind === "remote") return forward(this.#member, { call, collection, owner }, given);
     const respond = view ? forCaller(request, given) : given;
     const { shard } = owner;
@@ -282,13 +285,14 @@ export class Calls {
   };
 
   #locate(
+    call: DataCall,
     request: Addressed,
     id: string,
   ): {
     readonly collection: ServedCollection;
     readonly owner: ReturnType<ServedCollection["ownerOf"]>;
   } {
-    const collection = this.#member.collection(request.cls);
+    const collection = calledCollection(this.#member, call, request.cls);
     const partition = collection.partitionOf(id, request.partition);
     return { collection, owner: collection.ownerOf(partition) };
   }

@@ -1,7 +1,8 @@
 // Requests, decoded and checked: what is refused here is the caller's mistake and has touched
-// nothing. Entry keys are taken as they are; ids are lower-cased.
+// nothing. Entry keys are taken as they are; ids follow the rule of their class.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
+import type { ObjectIds } from "#api/workload/object-ids.ts";
 import type { SlotSpan } from "#workloads/core/moves/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/raft/index.ts";
 import type {
@@ -31,6 +32,12 @@ import { checkedId, wellFormed } from "../base/request-checks.ts";
 
 const NO_KEYS: readonly string[] = [];
 
+/** How the names in one request are treated. */
+export interface DecodeSettings extends NameSettings {
+  /** Throws the refusal if the class is not served. */
+  readonly objectIdsOf: (cls: string) => ObjectIds;
+}
+
 /** One page of a listing. */
 export interface Page {
   readonly prefix: string;
@@ -53,19 +60,23 @@ export interface ObjectWriteRequest {
 }
 
 /** Decodes Get, GetValue, ListValues. Throws the refusal. */
-export function decodeRead(method: Method, bytes: Uint8Array, settings: NameSettings): ObjectRead {
+export function decodeRead(
+  method: Method,
+  bytes: Uint8Array,
+  settings: DecodeSettings,
+): ObjectRead {
   if (method === Method.GET) {
     const request = wellFormed(decodeObjectRequest(bytes));
-    return { kind: "object", request, id: checkedId(request.id, settings) };
+    return { kind: "object", request, id: idOf(request, settings) };
   }
   requireEntryKeys(settings);
   if (method === Method.GET_VALUE) {
     const request = wellFormed(decodeKeyRequest(bytes));
-    const id = checkedId(request.id, settings);
+    const id = idOf(request, settings);
     return { kind: "value", request, id, key: checkedKey(request.key) };
   }
   const request = wellFormed(decodeListValuesRequest(bytes));
-  const id = checkedId(request.id, settings);
+  const id = idOf(request, settings);
   return { kind: "values", request, id, page: pageOf(request, { kind: "values", id }) };
 }
 
@@ -106,12 +117,12 @@ function decodeSpans(bytes: Uint8Array): readonly SlotSpan[] {
 export function decodeWrite(
   method: Method,
   bytes: Uint8Array,
-  settings: NameSettings,
+  settings: DecodeSettings,
 ): ObjectWriteRequest {
   switch (method) {
     case Method.DELETE: {
       const request = wellFormed(decodeObjectRequest(bytes));
-      const id = checkedId(request.id, settings);
+      const id = idOf(request, settings);
       return { request, write: { kind: "delete", id, ...expectedOf(request) }, view: false };
     }
     case Method.SET:
@@ -122,7 +133,7 @@ export function decodeWrite(
     case Method.DELETE_VALUE: {
       requireEntryKeys(settings);
       const request = wellFormed(decodeKeyRequest(bytes));
-      const id = checkedId(request.id, settings);
+      const id = idOf(request, settings);
       const deletes = [checkedKey(request.key)];
       const write = { kind: "mutate" as const, id, sets: [], deletes, create: false };
       return { request, write, view: false };
@@ -132,9 +143,13 @@ export function decodeWrite(
   }
 }
 
-function decodeSet(bytes: Uint8Array, settings: NameSettings, merge: boolean): ObjectWriteRequest {
+function decodeSet(
+  bytes: Uint8Array,
+  settings: DecodeSettings,
+  merge: boolean,
+): ObjectWriteRequest {
   const request = wellFormed(decodeSetRequest(bytes));
-  const id = checkedId(request.id, settings);
+  const id = idOf(request, settings);
   const { object } = request;
   if (object === undefined) throw refuse("INVALID_REQUEST", "object must not be none");
   if (object.entries.length > 0) requireEntryKeys(settings);
@@ -152,20 +167,20 @@ function decodeSet(bytes: Uint8Array, settings: NameSettings, merge: boolean): O
   return { request, write, view: merge };
 }
 
-function decodeSetValue(bytes: Uint8Array, settings: NameSettings): ObjectWriteRequest {
+function decodeSetValue(bytes: Uint8Array, settings: DecodeSettings): ObjectWriteRequest {
   requireEntryKeys(settings);
   const request = wellFormed(decodeSetKeyRequest(bytes));
-  const id = checkedId(request.id, settings);
+  const id = idOf(request, settings);
   const key = checkedKey(request.key);
   if (request.value === undefined) throw refuse("INVALID_REQUEST", "value must not be none");
   const sets = [{ key, value: request.value }];
   return { request, write: { kind: "mutate", id, sets, deletes: [], create: true }, view: false };
 }
 
-function decodeBatch(bytes: Uint8Array, settings: NameSettings): ObjectWriteRequest {
+function decodeBatch(bytes: Uint8Array, settings: DecodeSettings): ObjectWriteRequest {
   requireEntryKeys(settings);
   const request = wellFormed(decodeBatchRequest(bytes));
-  const id = checkedId(request.id, settings);
+  const id = idOf(request, settings);
   const { sets, deletes } = request;
   for (const { key } of sets) checkedKey(key);
   for (const key of deletes) checkedKey(key);
@@ -200,13 +215,17 @@ function checkedLater(later: readonly LaterCall[]): readonly LaterCall[] {
   return later;
 }
 
+function idOf(request: Pick<ObjectRequest, "cls" | "id">, settings: DecodeSettings): string {
+  return checkedId(request.id, settings.objectIdsOf(request.cls), settings);
+}
+
 function checkedKey(key: string | undefined): string {
   const parsed = parseEntryKey(key);
   if (parsed.kind === "ok") return parsed.name;
   throw refuse("INVALID_KEY", parsed.message);
 }
 
-function requireEntryKeys(settings: NameSettings): void {
+function requireEntryKeys(settings: DecodeSettings): void {
   if (settings.entryKeys) return;
   throw refuse("STRING_KEYS_DISABLED", "string entry keys feature disabled");
 }

@@ -14,6 +14,7 @@ import { refuse } from "../base/errors.ts";
 import type { NameSettings } from "../base/request-checks.ts";
 import { checkedId } from "../base/request-checks.ts";
 import { statusMessage } from "../invoke/durable/results.ts";
+import { calledCollection } from "../member/called-collection.ts";
 import { forward } from "../member/forward.ts";
 import type { Member } from "../member/member.ts";
 import { refusalOfMark } from "../shards/slots.ts";
@@ -27,8 +28,8 @@ export function answerLookup(
   respond: Responder,
 ): Cancel {
   const { clsId, partitionId, objectId, invocationId: id } = decode(call.request);
-  const collection = member.collection(clsId);
-  const place = objectId === "" ? id : checkedId(objectId, settings);
+  const collection = calledCollection(member, call, clsId);
+  const place = objectId === "" ? id : checkedId(objectId, collection.objectIds, settings);
   const owner = collection.ownerOf(collection.partitionOf(place, partitionId));
   if (owner.kind === "remote") return forward(member, { call, collection, owner }, respond);
   const { shard } = owner;

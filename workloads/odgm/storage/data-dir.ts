@@ -34,9 +34,11 @@ import {
 
 import { Ballast } from "./ballast.ts";
 
-/** The newest layout on disk that this program reads, and the one it writes. */
+/** The format of a new store. */
 export const FORMAT_VERSION = 2;
-/** The layout without a log; a store that has it is brought to the newest when it is opened. */
+/** The same layout with Exact object ids, which older releases would fold and so must refuse. */
+const FORMAT_VERSION_EXACT_IDS = 3;
+/** The layout without a log; such a store is upgraded to version 2 when it is opened. */
 const FORMAT_VERSION_LMDB = 1;
 
 /** Whose store it is. `collection` is "*" for a standalone program, which may keep several. */
@@ -152,6 +154,13 @@ export class DataDir {
     return { kind: "ready", format, store };
   }
 
+  /** Durably marks a formatted store as one that may hold Exact object ids. */
+  async allowExactIds(): Promise<void> {
+    const format = JSON.parse(await readFile(this.#file(FORMAT_FILE), "utf8")) as FormatRecord;
+    if (format.formatVersion >= FORMAT_VERSION_EXACT_IDS) return;
+    await this.#migrate({ ...format, formatVersion: FORMAT_VERSION_EXACT_IDS });
+  }
+
   /** Why the folder cannot be worked on while no member runs; undefined: it can. */
   async problem(): Promise<string | undefined> {
     if (!existsSync(this.#file(FORMAT_FILE))) return "the store has never been formatted";
@@ -187,8 +196,9 @@ export class DataDir {
     if (!existsSync(this.#file(FORMAT_FILE))) return this.#openWithoutFormat();
     const text = await readFile(this.#file(FORMAT_FILE), "utf8");
     const version = readVersion(text);
-    if (version !== FORMAT_VERSION && version !== FORMAT_VERSION_LMDB) {
-      return refused(`format version ${version}; this program knows up to ${FORMAT_VERSION}`);
+    if (![FORMAT_VERSION_LMDB, FORMAT_VERSION, FORMAT_VERSION_EXACT_IDS].includes(version)) {
+      const known = `this program knows up to ${FORMAT_VERSION_EXACT_IDS}`;
+      return refused(`format version ${version}; ${known}`);
     }
     const format = JSON.parse(text) as FormatRecord;
     if (format.collection !== owner.collection || format.ordinal !== owner.ordinal) {
@@ -214,7 +224,7 @@ export class DataDir {
     if (inside === undefined || incarnationOf(inside.value) !== stored.incarnation) {
       return refused(`${STORE_FILE} does not belong to ${FORMAT_FILE}`);
     }
-    const format = { ...stored, formatVersion: FORMAT_VERSION };
+    const format = { ...stored, formatVersion: Math.max(stored.formatVersion, FORMAT_VERSION) };
     if (opened.kind === "damaged") {
       const { message, get } = opened;
       const open = async () => {
@@ -224,15 +234,15 @@ export class DataDir {
       };
       return { kind: "refused", message, damaged: { get, open } };
     }
-    if (stored.formatVersion !== FORMAT_VERSION) await this.#migrate(format);
+    if (stored.formatVersion < FORMAT_VERSION) await this.#migrate(format);
     await this.#ballast.load();
     return { kind: "ready", format, store: opened.store };
   }
 
-  /** Before anything is written to the log, which a program of the old version would not read. */
+  /** Runs before anything is written that a program of the old version would misread. */
   async #migrate(format: FormatRecord): Promise<void> {
     await this.#writeFormat(format);
-    this.#log.info("store upgraded to a newer format", { formatVersion: FORMAT_VERSION });
+    this.#log.info("store upgraded to a newer format", { formatVersion: format.formatVersion });
   }
 
   async #writeFormat(format: FormatRecord): Promise<void> {

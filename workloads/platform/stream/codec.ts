@@ -40,6 +40,8 @@ export interface CallExtras {
   readonly token?: HeldToken | undefined;
   /** Of an invocation: an answer is wanted as soon as it is sure to be carried out. */
   readonly respondAsync?: boolean | undefined;
+  /** The gateway knows that the class has Exact ids. */
+  readonly exactIds?: boolean | undefined;
 }
 
 /** The leader of a partition. */
@@ -192,6 +194,7 @@ function writeCall(to: WireWriter, call: SentCall): void {
   if (token !== undefined) to.message(11, (fields) => writeToken(fields, token));
   if (call.partial === true) to.varint(12, 1);
   if (call.respondAsync === true) to.varint(13, 1);
+  if (call.exactIds === true) to.varint(14, 1);
 }
 
 function readCall(fields: WireReader): WireCall {
@@ -199,6 +202,7 @@ function readCall(fields: WireReader): WireCall {
   let [id, method, deadlineMs, generation] = [0, 0, 0, 0];
   let request = EMPTY;
   let [forwarded, wantsHint, partial, respondAsync] = [false, false, false, false];
+  let exactIds: true | undefined;
   let identity: CallIdentity | undefined;
   let demand: ReadDemand | undefined;
   let token: HeldToken | undefined;
@@ -217,6 +221,7 @@ function readCall(fields: WireReader): WireCall {
     else if (number === 11) token = readToken(fields.bytes());
     else if (number === 12) partial = varint !== 0;
     else if (number === 13) respondAsync = varint !== 0;
+    else if (number === 14 && varint !== 0) exactIds = true;
   }
   return {
     id,
@@ -233,6 +238,7 @@ function readCall(fields: WireReader): WireCall {
     token,
     partial,
     respondAsync,
+    exactIds,
   };
 }
 

@@ -172,6 +172,7 @@ export class StreamLane {
       demand: call.demand,
       wantsHint: call.wantsHint,
       respondAsync: call.respondAsync,
+      exactIds: call.exactIds,
       token: call.token,
     });
   }

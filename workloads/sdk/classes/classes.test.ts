@@ -238,7 +238,7 @@ describe("calls for later", () => {
   });
 });
 
-it.each(["a/b", "a/x/c", "a/1/b/c", "/1/b", "a/1/", "a/4294967296/b"])(
+it.each(["a/b", "a/x/c", "a/1/\ud800", "/1/b", "a/1/", "a/4294967296/b"])(
   "%s names no object",
   (text) => expect(() => ObjectRef.parse(text)).toThrow(OaaSError),
 );
@@ -246,5 +246,6 @@ it.each(["a/b", "a/x/c", "a/1/b/c", "/1/b", "a/1/", "a/4294967296/b"])(
 it("names an object by its text", () => {
   const ref = ObjectRef.parse("bank.Account/3/anna");
   expect(ref.equals(ObjectRef.from("bank.Account", 3, "anna"))).toBe(true);
+  expect(ObjectRef.parse("bank.Account/3/A@b/é c").id).toBe("A@b/é c");
   expect(JSON.stringify({ ref })).toBe('{"ref":"bank.Account/3/anna"}');
 });

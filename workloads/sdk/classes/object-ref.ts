@@ -1,4 +1,6 @@
 // Names one object: class, partition and id.
+import { parseReference } from "#api/workload/object-ids.ts";
+
 import { OaaSError } from "./errors.ts";
 
 const PARTITION_MAX = 0xffff_ffff;
@@ -20,10 +22,13 @@ export class ObjectRef {
 
   /** Throws {@link OaaSError} for a part that cannot be one. */
   static from(cls: string, partition: number, id: string): ObjectRef {
-    for (const [name, text] of Object.entries({ class: cls, "object id": id })) {
-      if (text === "" || text.includes("/")) {
-        throw new OaaSError(`${name} ${JSON.stringify(text)}: must not be empty or contain "/"`);
-      }
+    if (cls === "" || cls.includes("/")) {
+      throw new OaaSError(`class ${JSON.stringify(cls)}: must not be empty or contain "/"`);
+    }
+    if (id === "") throw new OaaSError("object id must not be empty");
+    // Encoding would replace half a character, and two ids would name one object.
+    if (/\p{Surrogate}/u.test(id)) {
+      throw new OaaSError(`object id ${JSON.stringify(id)}: must be valid Unicode text`);
     }
     if (!Number.isInteger(partition) || partition < 0 || partition > PARTITION_MAX) {
       throw new OaaSError(`partition ${partition}: must be a whole number from 0 to 4294967295`);
@@ -31,13 +36,16 @@ export class ObjectRef {
     return new ObjectRef(cls, partition, id);
   }
 
-  /** Reads "class/partition/id". Throws {@link OaaSError} for anything else. */
+  /**
+   * Reads "class/partition/id"; everything after the second slash is the id. Throws
+   * {@link OaaSError} for anything else.
+   */
   static parse(text: string): ObjectRef {
-    const [cls = "", partition = "", id = "", ...rest] = text.split("/");
-    if (rest.length > 0 || id === "" || !/^\d{1,10}$/.test(partition)) {
+    const parts = parseReference(text);
+    if (parts === undefined) {
       throw new OaaSError(`${JSON.stringify(text)}: an object is named "class/partition/id"`);
     }
-    return ObjectRef.from(cls, Number(partition), id);
+    return ObjectRef.from(parts.cls, parts.partition, parts.id);
   }
 
   /** Whether both name the same object. */

@@ -17,6 +17,7 @@ import {
   ShardStatusSchema,
   StoreState,
 } from "#api/gen/oaas-admin_pb.ts";
+import { objectIdsOf } from "#api/workload/object-ids.ts";
 
 /** How a store was formatted. */
 export interface StoreFormat {
@@ -53,7 +54,7 @@ export class MemberStore {
     hears: (incarnation: string, generation: bigint) => boolean,
   ): MemberStatus {
     if (this.format === undefined) {
-      return create(MemberStatusSchema, { storeState: StoreState.EMPTY });
+      return create(MemberStatusSchema, { storeState: StoreState.EMPTY, objectIds: "Folded" });
     }
     const { format, served, committed, resigned } = this;
     const meta = raftOf("meta");
@@ -61,6 +62,7 @@ export class MemberStore {
       ...format,
       storeState: StoreState.READY,
       generation: served?.generation ?? 0n,
+      objectIds: objectIdsOf(served?.objectIds),
       metaGeneration: committed?.generation ?? 0n,
       shards: served?.shardType === "Raft" ? raftShards(served, raftOf) : this.#plainShards(hears),
       resigned,

@@ -1,4 +1,6 @@
 // Upstream's key expressions: what is served under which, and what one of them asks for.
+// An object id in a key is percent-encoded.
+import { unescapeId } from "#api/workload/object-ids.ts";
 import type { ZenohDeclaration } from "#workloads/platform/zenoh/index.ts";
 
 /** What a key names: an operation on an object, or without `object` on a partition of a class. */
@@ -36,9 +38,10 @@ export function parseKey(key: string): Target | undefined {
     const call = callOf(path);
     return call && { ...at, object: undefined, ...call };
   }
-  const [, object = "", ...rest] = path;
-  if (object === "list-objects" && rest.length === 0)
+  const [, chunk = "", ...rest] = path;
+  if (chunk === "list-objects" && rest.length === 0)
     return { ...at, object: undefined, op: "list" };
+  const object = unescapeId(chunk) ?? "";
   const operation = object === "" ? undefined : ofObject(rest);
   return operation && { ...at, object, ...operation };
 }
