@@ -28,7 +28,7 @@ spec:
         - name: keeper
           image: oaas-operator.local/csi-driver:dev
           imagePullPolicy: IfNotPresent
-          args: [--mode=keeper, "--health-listen=:9090"]
+          args: [--mode=keeper, --kubelet-dir=/var/lib/kubelet, "--health-listen=:9090"]
           livenessProbe:
             httpGet: { path: /healthz, port: 9090 }
             initialDelaySeconds: 10

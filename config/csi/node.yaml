@@ -27,6 +27,7 @@ spec:
           imagePullPolicy: IfNotPresent
           args:
             - --mode=node
+            - --kubelet-dir=/var/lib/kubelet
             - --registry=/var/lib/kubelet/plugins_registry
             - --health-listen=:9090
           env:

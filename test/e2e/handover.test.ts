@@ -1,0 +1,303 @@
+// Claims of two copies in everyday use and under faults: pods move between nodes, a node dies or is
+// cut off, a disk fills up, a namespace is deleted. No byte is wrong, no file system turns
+// read-only while a copy lives, and status is true at each step.
+import { setTimeout as delay } from "node:timers/promises";
+
+import { afterAll, beforeAll, expect, it } from "@jest/globals";
+
+import { deployStorage } from "#hack/doors/storage.ts";
+import { buildImages } from "#hack/images/index.ts";
+
+import { fillDisk, freeDisk, onNode } from "./support/faults.ts";
+import type { AnyObject, Kube } from "./support/kube.ts";
+import { condition, eventually, waitCondition } from "./support/kube.ts";
+import { keepsWriting, podOnClaim } from "./support/line-writer.ts";
+import type { TargetDisk } from "./support/targets.ts";
+import { addTargets, removeTargets, wholeVolume } from "./support/targets.ts";
+import type { World } from "./support/world.ts";
+import { openWorld } from "./support/world.ts";
+
+const MINUTES_3 = 180_000;
+const KEPT_NAMESPACE = "e2e-handover-kept";
+/** node-3 has no disk, so a pod there reaches both copies through the network. */
+const DISKS: readonly TargetDisk[] = ["node-1", "node-2"].map((nodeName) => {
+  return { name: `handover-${nodeName}`, nodeName, path: "/var/lib/rawstor/disks/disk-2" };
+});
+
+let world: World;
+let kube: Kube;
+
+const say = (line: string): void => void process.stderr.write(`handover: ${line}\n`);
+
+beforeAll(async () => {
+  world = await openWorld("e2e-handover");
+  kube = world.kube;
+  await deployStorage(world.cluster, await buildImages(), say);
+  await addTargets(kube, DISKS);
+}, 1_800_000);
+
+afterAll(async () => {
+  await kube.run("delete", "deployments,statefulsets,jobs,pods", "--all", "--timeout=60s");
+  await kube.run("delete", "persistentvolumeclaims", "--all", "--timeout=120s");
+  await kube.run("delete", "namespace", KEPT_NAMESPACE, "--ignore-not-found", "--timeout=120s");
+  await removeTargets(world, DISKS);
+  await world.dispose();
+}, 500_000);
+
+async function apply(where: Kube, type: string, name: string, spec: object): Promise<void> {
+  const at = type.lastIndexOf("/");
+  const head = { apiVersion: type.slice(0, at), kind: type.slice(at + 1) };
+  await where.apply(JSON.stringify({ ...head, metadata: { name }, spec }));
+}
+
+async function claim(where: Kube, name: string, storage: string, more: object = {}): Promise<void> {
+  const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage } } };
+  await apply(where, "v1/PersistentVolumeClaim", name, {
+    ...spec,
+    storageClassName: "rawstor",
+    ...more,
+  });
+}
+
+/** The name of a claim's RawstorVolume, which is also that of its PersistentVolume. */
+async function volumeOf(where: Kube, claimName: string): Promise<string> {
+  return `pvc-${String((await where.get("pvc", claimName))?.metadata.uid)}`;
+}
+
+function pinnedTo(node: string): object {
+  return { nodeSelector: { "kubernetes.io/hostname": node } };
+}
+
+function workload(app: string, pod: object): object {
+  const template = { metadata: { labels: { app } }, spec: pod };
+  return { replicas: 1, selector: { matchLabels: { app } }, template };
+}
+
+async function podOn(app: string, node: string): Promise<string> {
+  return await eventually(`a pod of ${app} on ${node}`, MINUTES_3, async () => {
+    const pods = await kube.list("pods", `app=${app}`);
+    const isLive = ({ metadata }: AnyObject) => !("deletionTimestamp" in metadata);
+    return pods.find((pod) => isLive(pod) && pod.spec?.["nodeName"] === node)?.metadata.name;
+  });
+}
+
+async function isAttachedTo(volume: string, node: string): Promise<void> {
+  await eventually(`status to name ${node}`, MINUTES_3, async () => {
+    const { status } = await wholeVolume(kube, volume, MINUTES_3);
+    return status?.["node"] === node ? true : undefined;
+  });
+}
+
+async function hasEvent(where: Kube, about: string, text: RegExp): Promise<void> {
+  const events = () => where.run("get", "events", `--field-selector=involvedObject.name=${about}`);
+  const isThere = async () => (text.test(await events()) ? true : undefined);
+  await eventually(`an Event of ${about} with ${text.source}`, MINUTES_3, isThere, events);
+}
+
+/** Waits until the pod has ended well; returns what it printed. */
+async function outputOf(where: Kube, pod: string): Promise<string> {
+  const phase = await eventually(
+    `${pod} to end`,
+    MINUTES_3,
+    async () => {
+      const now = (await where.get("pod", pod))?.status?.["phase"];
+      return now === "Succeeded" || now === "Failed" ? now : undefined;
+    },
+    () => where.run("describe", "pod", pod),
+  );
+  const output = await where.run("logs", pod);
+  expect({ phase, output }).toMatchObject({ phase: "Succeeded" });
+  return output;
+}
+
+async function runOnce(where: Kube, name: string, pod: object): Promise<string> {
+  await apply(where, "v1/Pod", name, { ...pod, restartPolicy: "Never" });
+  return await outputOf(where, name);
+}
+
+async function noMapsAreLeft(): Promise<void> {
+  await eventually("the data of deleted claims to go", MINUTES_3, async () =>
+    (await kube.list("rawstormaps")).length === 0 ? true : undefined,
+  );
+}
+
+it("a rolling update onto another node waits, and the old pod keeps serving", async () => {
+  await claim(kube, "web", "32Mi");
+  const on = (node: string) => workload("web", { ...podOnClaim("web"), ...pinnedTo(node) });
+  await apply(kube, "apps/v1/Deployment", "web", on("node-1"));
+  const old = await podOn("web", "node-1");
+  await keepsWriting(kube, old);
+  const volume = await volumeOf(kube, "web");
+
+  await apply(kube, "apps/v1/Deployment", "web", on("node-2"));
+  await hasEvent(kube, await podOn("web", "node-2"), /node-1.*strategy: Recreate/);
+  await keepsWriting(kube, old);
+  await isAttachedTo(volume, "node-1");
+  await kube.run("rollout", "undo", "deployment/web");
+  await kube.run("rollout", "status", "deployment/web", "--timeout=120s");
+  const { last } = await keepsWriting(kube, old);
+
+  const strategy = { type: "Recreate", rollingUpdate: null };
+  await kube.patch("deployment", "web", { spec: { strategy, ...on("node-2") } });
+  const { found } = await keepsWriting(kube, await podOn("web", "node-2"));
+  expect(found).toBeGreaterThan(last);
+  await isAttachedTo(volume, "node-2");
+  await kube.run("delete", "deployment/web", "pvc/web", "--timeout=90s");
+});
+
+it("each Job of a chain reads what its predecessor on another node wrote without a sync", async () => {
+  await claim(kube, "chain", "128Mi");
+  let previous = "";
+  for (const [index, node] of ["node-3", "node-1", "node-3", "node-2"].entries()) {
+    const script = `set -e; cd /data; [ ! -e blob ] || md5sum blob
+      rm -f blob; head -c 40m /dev/urandom | tee blob | md5sum`;
+    const spec = { ...podOnClaim("chain", script), ...pinnedTo(node), restartPolicy: "Never" };
+    const template = { metadata: { labels: { app: `link-${index}` } }, spec };
+    await apply(kube, "batch/v1/Job", `link-${index}`, { backoffLimit: 0, template });
+    const output = await outputOf(kube, await podOn(`link-${index}`, node));
+    const sums = output.match(/[0-9a-f]{32}/g) ?? [];
+    expect(sums.slice(0, -1)).toEqual(index === 0 ? [] : [previous]);
+    previous = String(sums.at(-1));
+  }
+  await kube.run("delete", "jobs", "--all", "--cascade=foreground", "--timeout=60s");
+  await kube.run("delete", "pvc", "chain", "--timeout=60s");
+});
+
+it("eight claims are mounted at once, and unmounted at once for another node", async () => {
+  const names = Array.from({ length: 8 }, (_, index) => `many-${index}`);
+  for (const name of names) await claim(kube, name, "16Mi");
+  const pod = (script: string, node: string): object => {
+    const plain = podOnClaim("", script);
+    const [container] = plain["containers"] as readonly [object];
+    const volumeMounts = names.map((name) => ({ name, mountPath: `/data/${name}` }));
+    const volumes = names.map((name) => ({ name, persistentVolumeClaim: { claimName: name } }));
+    return { ...plain, ...pinnedTo(node), containers: [{ ...container, volumeMounts }], volumes };
+  };
+  const write = "for d in /data/*; do head -c 2m /dev/urandom >$d/f & done; wait; md5sum /data/*/f";
+  const written = await runOnce(kube, "many-write", pod(write, "node-1"));
+  expect(written.trim().split("\n")).toHaveLength(names.length);
+  expect(await runOnce(kube, "many-read", pod("md5sum /data/*/f", "node-3"))).toBe(written);
+  await kube.run("delete", "pods,persistentvolumeclaims", "--all", "--timeout=120s");
+  await noMapsAreLeft();
+});
+
+it("the data of a claim outlives its RawstorVolume and, with Retain, its namespace", async () => {
+  const kept = kube.in(KEPT_NAMESPACE);
+  await kube.run("create", "namespace", KEPT_NAMESPACE);
+  await claim(kept, "retained", "16Mi");
+  await claim(kept, "deleted", "16Mi");
+  await runOnce(kept, "write", podOnClaim("retained", "echo precious >/data/note"));
+  const volume = await volumeOf(kept, "retained");
+  const volumeId = (await wholeVolume(kept, volume, MINUTES_3)).status?.["volumeId"];
+  await wholeVolume(kept, await volumeOf(kept, "deleted"), MINUTES_3);
+
+  await kept.run("delete", "rawstorvolume", volume, "--wait=false");
+  expect(await runOnce(kept, "read", podOnClaim("retained", "cat /data/note"))).toBe("precious\n");
+
+  await kube.patch("pv", volume, { spec: { persistentVolumeReclaimPolicy: "Retain" } });
+  await kube.run("delete", "namespace", KEPT_NAMESPACE, "--timeout=180s");
+  await eventually("only the retained data to be left", MINUTES_3, async () => {
+    const names = (await kube.list("rawstormaps")).map(({ metadata }) => metadata.name);
+    return names.join() === volumeId ? true : undefined;
+  });
+
+  // An administrator frees the Released PersistentVolume for a new claim.
+  await kube.patch("pv", volume, { spec: { claimRef: null } });
+  await claim(kube, "again", "16Mi", { volumeName: volume });
+  expect(await runOnce(kube, "again", podOnClaim("again", "cat /data/note"))).toBe("precious\n");
+  await kube.patch("pv", volume, { spec: { persistentVolumeReclaimPolicy: "Delete" } });
+  await kube.run("delete", "pod/again", "pvc/again", "--timeout=90s");
+  await noMapsAreLeft();
+});
+
+it("a full disk shows in status, and the file system goes on with the other copy", async () => {
+  const [{ name, nodeName, path }] = DISKS as readonly [TargetDisk];
+  const disk = { node: nodeName, folder: path, pod: "", claim: "" };
+  await claim(kube, "full", "64Mi");
+  await apply(kube, "v1/Pod", "full", podOnClaim("full"));
+  await keepsWriting(kube, "full");
+  const volume = await volumeOf(kube, "full");
+  const inPod = (script: string) => kube.run("exec", "full", "--", "sh", "-ec", script);
+  await fillDisk(world, disk, 100);
+  try {
+    const sum = await inPod("head -c 24m /dev/urandom | tee /data/blob | md5sum; sync /data/blob");
+    const isFull = { type: "DiskFull", status: "True" };
+    await waitCondition(kube, { kind: "osttarget", name }, isFull, MINUTES_3);
+    await waitCondition(kube, { kind: "rawstorvolume", name: volume }, isFull, MINUTES_3);
+    await hasEvent(kube.in("default"), name, /Warning +StorageFull/);
+    say(`\n${await kube.run("get", "osttargets,rawstorvolumes", "-o", "wide")}`);
+    await keepsWriting(kube, "full");
+    expect(await inPod("dd if=/data/blob iflag=direct bs=1M 2>/dev/null | md5sum")).toBe(sum);
+  } finally {
+    await freeDisk(world, disk);
+  }
+  await wholeVolume(kube, volume, MINUTES_3);
+  await keepsWriting(kube, "full");
+  await kube.run("delete", "pod/full", "pvc/full", "--timeout=90s");
+});
+
+it("I/O waits through a cut of three minutes, and goes on without an error", async () => {
+  await claim(kube, "cut", "32Mi");
+  await apply(kube, "v1/Pod", "cut", { ...podOnClaim("cut"), ...pinnedTo("node-3") });
+  const before = await keepsWriting(kube, "cut");
+  const volume = await volumeOf(kube, "cut");
+  const node = world.cluster.node("node-3");
+  await node.cut();
+  try {
+    const cutIsOver = delay(MINUTES_3);
+    const isDown = { type: "Ready", status: "False" };
+    const seen = await waitCondition(
+      kube,
+      { kind: "rawstorvolume", name: volume },
+      isDown,
+      MINUTES_3,
+    );
+    expect(condition(seen, "Ready")?.message).toContain("node-3");
+    await cutIsOver;
+  } finally {
+    await node.heal();
+  }
+  expect((await keepsWriting(kube, "cut")).last).toBeGreaterThan(before.last);
+  const mounts = await kube.run("exec", "cut", "--", "cat", "/proc/mounts");
+  expect(mounts).toMatch(/ \/data ext4 rw,/);
+  await isAttachedTo(volume, "node-3");
+  await kube.run("delete", "pod/cut", "pvc/cut", "--timeout=90s");
+});
+
+it("a StatefulSet's pod leaves a dead node without an administrator", async () => {
+  await claim(kube, "db", "32Mi");
+  // Kubernetes evicts after five minutes by default.
+  const key = "node.kubernetes.io/unreachable";
+  const tolerations = [{ key, operator: "Exists", effect: "NoExecute", tolerationSeconds: 5 }];
+  const preference = {
+    matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: ["node-2"] }],
+  };
+  const preferred = [{ weight: 100, preference }];
+  const affinity = { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: preferred } };
+  const set = workload("db", { ...podOnClaim("db"), tolerations, affinity });
+  await apply(kube, "apps/v1/StatefulSet", "db", { serviceName: "db", ...set });
+  const { last } = await keepsWriting(kube, await podOn("db", "node-2"));
+  const volume = await volumeOf(kube, "db");
+  const node = world.cluster.node("node-2");
+  await node.stop();
+  try {
+    const successor = await eventually("the pod on another node", 2 * MINUTES_3, async () => {
+      const place = (await kube.get("pod", "db-0"))?.spec?.["nodeName"];
+      return place === "node-2" ? undefined : place;
+    });
+    expect((await keepsWriting(kube, "db-0")).found).toBeGreaterThan(last);
+    const isShort = { type: "Redundant", status: "False" };
+    await waitCondition(kube, { kind: "rawstorvolume", name: volume }, isShort, MINUTES_3);
+    expect((await kube.get("rawstorvolume", volume))?.status?.["node"]).toBe(successor);
+    await hasEvent(kube, volume, /AttachmentRevoked.*node-2/);
+  } finally {
+    await node.start();
+  }
+  await wholeVolume(kube, volume, MINUTES_3);
+  await keepsWriting(kube, "db-0");
+  await kube.run("delete", "statefulset/db", "pvc/db", "--timeout=90s");
+  await noMapsAreLeft();
+  for (const name of world.cluster.nodes) {
+    expect(await onNode(world, name, "cat", "/proc/mounts")).not.toMatch(/kubernetes\.io[~/]csi/);
+  }
+});
