@@ -33,6 +33,7 @@ export const LONG_TESTS: readonly LongTest[] = [
     shortForm: "raft",
   },
   { name: "claim", areas: STORAGE },
+  { name: "handover", areas: STORAGE },
   { name: "claim-database", areas: STORAGE },
   {
     name: "code",
