@@ -232,7 +232,36 @@ describe("data pods", () => {
     expect(nodesOf(withSpec({ templateHint: "Dev", collection: { nodes: 1 } }), 3)).toBe(1);
   });
 
+  it.each([
+    [{}, 1],
+    [{ partitions: 2 }, 2],
+    [{ partitions: 8 }, 3],
+    [{ replicas: 2, shardType: "Mst" }, 2],
+    [{ replicas: 5, shardType: "Raft" }, 5],
+  ] as const)("of %j on Cloud are %d: none is without a replica", (collection, nodes) => {
+    expect(nodesOf(withSpec({ templateHint: "Cloud", collection }), 0)).toBe(nodes);
+  });
+
+  it("are as many as the stores of a class that was disabled or whose data was retained", () => {
+    const collection = { ...there(0), status: { storeCount: 3 } };
+    const observed = observe(withSpec({ templateHint: "Cloud", collection: {} }), { collection });
+    expect(collectionOf(renderAll(observed)).spec.nodes).toBe(3);
+  });
+
   it("come back after a rest", () => {
     expect(nodesOf(edge, 0)).toBe(2);
+  });
+});
+
+describe("pods of a class's code", () => {
+  it.each([
+    [{}, { requests: { cpu: "25m", memory: "96Mi" } }],
+    [{ limits: { memory: "64Mi" } }, { limits: { memory: "64Mi" }, requests: { cpu: "25m" } }],
+    [{ requests: { cpu: "1" } }, { requests: { cpu: "1", memory: "96Mi" } }],
+  ])("request what the resources %j leave open", (resources, want) => {
+    const functions = [{ name: "code", provision: { code: { source: "//", resources } } }];
+    const runtime = { ...edge, spec: { class: "shop.Cart", functions } };
+    const pods = renderAll(observe(runtime)).find(({ kind }) => kind === "Deployment");
+    expect((pods as Deployment).spec?.template.spec?.containers[0]?.resources).toEqual(want);
   });
 });

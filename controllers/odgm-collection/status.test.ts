@@ -456,6 +456,18 @@ describe("status of", () => {
     });
   });
 
+  it("counts the copies of the partition that has the fewest", () => {
+    const fieldsOf = (spec: NonNullable<Picture["spec"]>, more: Parameters<typeof serving>[0]) => {
+      const observed = observe({ spec, identity: formatted, members: serving(more, spec) });
+      return computeStatus(observed, plan(observed, now)).fields;
+    };
+    const two = { shardType: "Mst", replicas: 2 } as const;
+    const starting = { shards: withShards(ShardState.STARTING) };
+    expect(fieldsOf({}, () => ({}))).toMatchObject({ copies: "1/1", storeCount: 2 });
+    expect(fieldsOf(two, () => ({})).copies).toBe("2/2");
+    expect(fieldsOf(two, (n) => (n === 1 ? starting : {})).copies).toBe("1/2");
+  });
+
   it("bounds what a member says", () => {
     const members = serving(() => ({ shards: withShards(ShardState.FAILED, "x".repeat(5000)) }));
     const observed = observe({ identity: formatted, members });

@@ -94,6 +94,18 @@ describe("a class with data", () => {
     resolvedClass: { functions: [{ name: "add", access: "Internal" }] },
   };
 
+  it("with Exact ids is disabled for gateways that would fold them, and only for those", () => {
+    const exact = create(CollectionSpecSchema, { ...committed(), objectIds: "Exact" });
+    const classes = routedClasses([], [collection("Cart")], () => exact);
+    const first = routingTable(classes, { clusterUid: UID, addresses: new Map() }, undefined);
+    // The second table keeps the entry while no member tells the generation.
+    const kept = table({ collections: [collection("Cart")] }, parseRoutesJson(routesJson(first)));
+    for (const found of [first, kept]) {
+      const want = { disabled: true, exactIds: { disabled: false } };
+      expect(routeOf(found, "shop.Cart")).toMatchObject(want);
+    }
+  });
+
   it("is routed by its committed generation, with its functions and who its members are", () => {
     const found = table({ collections: [collection("Cart", spec)], generations: { Cart: 7n } });
     expect(routeOf(found, "shop.Cart")).toMatchObject({

@@ -534,3 +534,12 @@ describe("values that are not served", () => {
     expect(result.calls).toEqual([]);
   });
 });
+
+it("adds partitions only when the new members can take them", () => {
+  const grown = plan(withSpec(served(), { partitions: 6, nodes: 3 }), now);
+  expect(kinds(grown)).not.toContain("propose");
+  const members = new Map([...served().members, [2, ready(2)]]);
+  const joined = withSpec(served({ members }), { partitions: 6, nodes: 3 });
+  const { partitions } = committedBy(plan(joined, now));
+  expect(partitions.slice(4).map((partition) => partition.members)).toEqual([[3n], [3n]]);
+});

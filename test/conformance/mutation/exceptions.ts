@@ -97,11 +97,6 @@ export const REMEMBERED: ByProperty<string> = {
   ClassRuntime: {
     "collection.partitions": "partitions that hold data stay",
     "collection.replicas": SINCE_WHEN,
-    "functions[].requirements.availability": NEVER_LOWERED,
-    "functions[].requirements.latencyMs": NEVER_LOWERED,
-    "functions[].requirements.throughputRps": NEVER_LOWERED,
-    "requirements.availability": NEVER_LOWERED,
-    "requirements.throughputRps": NEVER_LOWERED,
   },
   OdgmCollection: {
     nodes: "replicas that have gone are named to the sessions that wrote to them",

@@ -30,6 +30,8 @@ export interface Shape {
   readonly options: Readonly<Record<string, string>>;
   /** Where its functions are; none if absent. */
   readonly routes?: NonNullable<OdgmCollectionSpec["routes"]>;
+  /** Default Folded. */
+  readonly objectIds?: "Exact";
   /** Ordinals that shall hold nothing any more. */
   readonly leaving?: readonly number[];
 }
@@ -151,6 +153,7 @@ export class Expander {
       package: "shop",
       partitioning: "Hashed",
       ...{ shardType, replicas, partitions, resolvedClassJson, options },
+      objectIds: this.#shape.objectIds ?? "Folded",
       persistent: true,
       inMemory: false,
       lost: new Set(),

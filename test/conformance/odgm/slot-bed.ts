@@ -121,6 +121,7 @@ export class Bed {
         linkIdentity: MEMBER,
         shardType: spec.shardType,
         routing,
+        ...(spec.objectIds === "Exact" ? { disabled: true, exactIds: {} } : {}),
       }),
     ]);
   }

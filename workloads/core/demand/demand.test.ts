@@ -147,7 +147,11 @@ describe("an exclusive token", () => {
     const held = { term: 4, sequence: 77, cls: "shop.Cart", object: "a:1" };
     expect(renderExclusiveToken(held)).toBe("4.77@shop.Cart/a:1");
     expect(parseExclusiveToken(renderExclusiveToken(held))).toEqual(held);
+    const exact = { ...held, object: "A@b/é c" };
+    expect(renderExclusiveToken(exact)).toBe("4.77@shop.Cart/A%40b%2F%C3%A9%20c");
+    expect(parseExclusiveToken(renderExclusiveToken(exact))).toEqual(exact);
     for (const text of [
+      "1.2@a/50%",
       "",
       "1",
       "1.2",

@@ -9,7 +9,7 @@ const header = fc.record({ generation: fc.nat(), ack: time, cut: time, clockMs: 
 const digest = fc
   .uint8Array({ minLength: 16, maxLength: 16 })
   .map((bytes) => String.fromCharCode(...bytes));
-const id = fc.stringMatching(/^[a-z0-9._:-]{1,40}$/);
+const id = fc.string({ unit: "binary", minLength: 1, maxLength: 40 });
 const end = fc.option(id, { nil: undefined });
 const page = fc.array(fc.tuple(id, digest), { minLength: 1, maxLength: 6 }).chain((items) =>
   fc.record({

@@ -133,3 +133,8 @@ describe("pages", () => {
     expect(tree.range({ low: undefined, high: undefined })).toBeUndefined();
   });
 });
+
+it("tells apart keys whose characters share their low byte", () => {
+  const rootOf = (key: string) => treeOf(new Map([[key, "digest-0-1234567"]]), sha).root;
+  expect(rootOf("\u0101")).not.toBe(rootOf("\u0201"));
+});

@@ -7,6 +7,8 @@ const cls = "shop.Cart";
 describe("parseKey", () => {
   it.each([
     ["objects/a", { object: "a", op: "object" }],
+    ["objects/A%40b%2F%C3%A9%20c/set", { object: "A@b/é c", op: "set" }],
+    ["objects/list%2Dobjects", { object: "list-objects", op: "object" }],
     ["objects/a/set", { object: "a", op: "set" }],
     ["objects/a/batch-set", { object: "a", op: "batch-set" }],
     ["objects/a/entries/x", { object: "a", op: "entry", entry: "x" }],
