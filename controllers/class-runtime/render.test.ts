@@ -260,7 +260,10 @@ describe("pods of a class's code", () => {
     [{ requests: { cpu: "1" } }, { requests: { cpu: "1", memory: "96Mi" } }],
   ])("request what the resources %j leave open", (resources, want) => {
     const functions = [{ name: "code", provision: { code: { source: "//", resources } } }];
-    const runtime = { ...edge, spec: { class: "shop.Cart", functions } };
+    const runtime = {
+      ...edge,
+      spec: { class: "shop.Cart", templateHint: "Dev" as const, functions },
+    };
     const pods = renderAll(observe(runtime)).find(({ kind }) => kind === "Deployment");
     expect((pods as Deployment).spec?.template.spec?.containers[0]?.resources).toEqual(want);
   });
