@@ -37,6 +37,8 @@ export interface ObjectRef {
 export interface ObjectState {
   readonly version: bigint;
   readonly entries: ReadonlyMap<string, Uint8Array>;
+  /** Type notes of the entries that have one (ValData.type_note). */
+  readonly notes?: ReadonlyMap<string, string>;
 }
 
 /** An entry as read; `version` is the object's, 0 if there is no object. */
@@ -48,6 +50,8 @@ export interface EntryState {
 /** One atomic change: all sets, then all deletes. */
 export interface Batch {
   readonly set?: Readonly<Record<string, Uint8Array | string>>;
+  /** Type notes of entries in `set`; an entry that is set without one has none afterwards. */
+  readonly notes?: ReadonlyMap<string, string>;
   readonly delete?: readonly string[];
   /** Only if the object is at this version (0 = does not exist), else VERSION_MISMATCH. */
   readonly expectedVersion?: bigint;
@@ -71,6 +75,8 @@ export interface TargetCall {
   readonly fn: string;
   readonly payload: Uint8Array;
   readonly key: string;
+  /** Further options of the call. */
+  readonly options?: Readonly<Record<string, string>>;
 }
 
 /** One object of a listing. */
@@ -94,6 +100,8 @@ export interface ObjectClientOptions {
 export interface CallOptions {
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
+  /** Sent with this call only; names in lower case. */
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 const TIMEOUT_MS = 10_000;
@@ -147,9 +155,12 @@ export class ObjectClient {
     try {
       const response = await this.#client.get(request, this.#call(options));
       const entries = Object.entries(response.obj?.entries ?? {});
+      const noted = entries.filter(([, value]) => value.typeNote !== "");
+      const notes = new Map(noted.map(([key, value]) => [key, value.typeNote]));
       return {
         version: response.objectVersion ?? 0n,
         entries: new Map(entries.map(([key, value]) => [key, value.data])),
+        ...(notes.size === 0 ? {} : { notes }),
       };
     } catch (cause: unknown) {
       if (cause instanceof GrpcFailure && (cause.status as number) === GrpcCode.notFound) {
@@ -202,7 +213,7 @@ export class ObjectClient {
   async batchSet(ref: ObjectRef, batch: Batch, options?: CallOptions): Promise<void> {
     const request = create(BatchSetValuesRequestSchema, {
       ...scope(ref),
-      values: mapValues(batch.set ?? {}),
+      values: mapValues(batch.set ?? {}, batch.notes),
       deleteKeys: [...(batch.delete ?? [])],
       later: (batch.later ?? []).map(queued),
       ...(batch.expectedVersion === undefined
@@ -285,7 +296,7 @@ export class ObjectClient {
 
   #call(options: CallOptions | undefined): ClientCallOptions {
     return {
-      headers: { ...handedOn(), ...this.#headers },
+      headers: { ...handedOn(), ...this.#headers, ...options?.headers },
       timeoutMs: options?.timeoutMs ?? this.#timeoutMs,
       ...(options?.signal === undefined ? {} : { signal: options.signal }),
     };
@@ -298,9 +309,13 @@ function scope(ref: ObjectRef): { clsId: string; partitionId: number; objectId: 
 
 function mapValues(
   entries: Readonly<Record<string, Uint8Array | string>>,
-): Record<string, { data: Uint8Array }> {
+  notes?: Batch["notes"],
+): Record<string, { data: Uint8Array; typeNote: string }> {
   return Object.fromEntries(
-    Object.entries(entries).map(([key, value]) => [key, { data: bytesOf(value) }]),
+    Object.entries(entries).map(([key, value]) => [
+      key,
+      { data: bytesOf(value), typeNote: notes?.get(key) ?? "" },
+    ]),
   );
 }
 
@@ -308,7 +323,7 @@ function queued({ name, afterMs, call }: LaterCall): MessageInitShape<typeof Lat
   const at = { name, afterMs: BigInt(Math.ceil(afterMs)) };
   if (call === undefined) return at;
   const { ref, fn: fnId, payload, key } = call;
-  const options = { "content-type": "application/json", "oaas-key": key };
+  const options = { ...call.options, "content-type": "application/json", "oaas-key": key };
   const request = create(ObjectInvocationRequestSchema, { ...scope(ref), fnId, payload, options });
   return { ...at, request: toBinary(ObjectInvocationRequestSchema, request) };
 }

@@ -29,6 +29,8 @@ export async function runFunctions(
   about: {
     readonly env: Readonly<Record<string, string | undefined>>;
     readonly args: readonly string[];
+    /** Longest call, if it may exceed what the environment says; shutdown waits for it. */
+    readonly longestCallMs?: number;
   },
   handlersOf: (context: ProgramContext) => FunctionHandlers,
 ): Promise<void> {
@@ -55,7 +57,8 @@ export async function runFunctions(
     return client;
   };
   try {
-    const { port, host, callTimeoutMs: graceMs = GRACE_MS } = config;
+    const { port, host, callTimeoutMs = GRACE_MS } = config;
+    const graceMs = Math.max(callTimeoutMs, about.longestCallMs ?? 0);
     const listen = { port, ...(host === undefined ? {} : { host }) };
     const starting = serveFunctions(handlersOf({ config, objects }), { ...listen, log });
     exitOnSignal({

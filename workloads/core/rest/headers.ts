@@ -2,6 +2,7 @@
 // headers into the response. Everything else stays outside: a function never sees credentials.
 
 import { utf8Decode } from "#api/base/index.ts";
+import { TYPE_NOTE } from "#api/workload/code.ts";
 
 /** Request headers with lower-case names, one value each. */
 export type HeaderSource = Readonly<Record<string, string | readonly string[] | undefined>>;
@@ -76,7 +77,8 @@ export function isHeaderValue(text: string): boolean {
 
 /**
  * Response headers made of a function's: `content-type` as it is, all others behind `x-oprc-h-`.
- * Names and values that HTTP cannot carry are left out.
+ * Names and values that HTTP cannot carry are left out, and so is the type note, which can exceed
+ * the header limits of proxies.
  */
 export function resultHeaders(headers: Readonly<Record<string, string>>): Record<string, string> {
   const result: Record<string, string> = {};
@@ -84,7 +86,7 @@ export function resultHeaders(headers: Readonly<Record<string, string>>): Record
     const name = given.toLowerCase();
     // Spaces at either end are no part of a value, and some clients refuse them.
     const value = text.trim();
-    if (!HEADER_NAME.test(name) || !HEADER_VALUE.test(value)) continue;
+    if (name === TYPE_NOTE || !HEADER_NAME.test(name) || !HEADER_VALUE.test(value)) continue;
     result[name === "content-type" ? name : RESULT_PREFIX + name] = value;
   }
   return result;

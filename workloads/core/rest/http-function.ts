@@ -8,6 +8,7 @@ import {
   ObjectInvocationRequestSchema,
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
+import { TYPE_NOTE } from "#api/workload/code.ts";
 
 import { invocationWithNumber } from "../store/index.ts";
 import { FUNCTION_HEADER, OPTION_PREFIX, TIMEOUT_HEADER } from "./headers.ts";
@@ -57,6 +58,8 @@ export function httpFunctionRequest(
   const call = fromBinary(ObjectInvocationRequestSchema, invocationWithNumber(request));
   const headers: Record<string, string> = { "content-type": "application/octet-stream" };
   for (const [name, value] of Object.entries(call.options)) {
+    // Only classes read it, and it can exceed the header limit of a server.
+    if (name === TYPE_NOTE) continue;
     headers[OWN_HEADERS.has(name) ? name : OPTION_PREFIX + headerName(name)] = headerText(value);
   }
   for (const [name, value] of Object.entries(handedOn)) headers[name] = headerText(value);

@@ -1,6 +1,7 @@
 // Decorators of a class whose fields are its state. Each works as a standard decorator and as one
 // of TypeScript's older kind, and marks the decorated function itself, so that the copy of this
 // module that a class was built with does not matter.
+import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
 
 const MARK = Symbol.for("oaas.member");
 const SERVICE = Symbol.for("oaas.service");
@@ -11,7 +12,7 @@ export interface MethodOptions {
   readonly stateless?: boolean;
   /** It changes nothing, so that calls on one object run side by side. Default false. */
   readonly readonly?: boolean;
-  /** Milliseconds that one call may take. Default: what the caller allows. */
+  /** Milliseconds that the method may run, at most 15 minutes. Default: about 30 seconds. */
   readonly timeout?: number;
 }
 
@@ -83,6 +84,22 @@ export function membersOf(target: abstract new () => object): ReadonlyMap<string
     }
   }
   return found;
+}
+
+/** The methods that can be called, by name. */
+export function callableMethods(
+  target: abstract new () => object,
+): ReadonlyMap<string, MethodOptions> {
+  const members = [...membersOf(target)];
+  return new Map(
+    members.flatMap(([name, mark]) => (mark.kind === "method" ? [[name, mark.options]] : [])),
+  );
+}
+
+/** The timeout in force, in whole milliseconds; undefined if the method sets no valid one. */
+export function timeoutOf({ timeout }: MethodOptions): number | undefined {
+  if (timeout === undefined || !(timeout > 0)) return undefined;
+  return Math.min(Math.ceil(timeout), METHOD_TIMEOUT_MS_MAX);
 }
 
 /** What `service` was given; the class's own name without it. */

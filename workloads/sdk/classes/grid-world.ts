@@ -11,7 +11,12 @@ import {
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
-import { IDEMPOTENCY_HEADER, PREFER_HEADER } from "#workloads/core/demand/index.ts";
+import { SYSTEM_ENTRY } from "#api/workload/code.ts";
+import {
+  CONSISTENCY_HEADER,
+  IDEMPOTENCY_HEADER,
+  PREFER_HEADER,
+} from "#workloads/core/demand/index.ts";
 import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
@@ -21,6 +26,9 @@ import { ObjectClient } from "../object-client.ts";
 import type { Batch, CallOptions, ObjectState } from "../object-client.ts";
 import { OaaSError } from "./errors.ts";
 import type { ObjectRef } from "./object-ref.ts";
+import { decodePayload, encodeArgument } from "./payloads.ts";
+import { TargetProbe } from "./target-probe.ts";
+import { Warnings } from "./warnings.ts";
 import type { LogLevel, World } from "./world.ts";
 
 const CALL_MS = 30_000;
@@ -44,7 +52,7 @@ export interface GridWorldOptions {
   readonly gateway: string;
   /** Headers of calls through the gateway. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** How long a call is tried; 30,000 by default. */
+  /** How long a call is tried; by default 30,000, or as long as the calling method has time. */
   readonly callMs?: number;
   readonly log: Logger;
 }
@@ -55,6 +63,8 @@ export class GridWorld implements World {
   readonly #own: ObjectClient;
   readonly #others: ObjectClient;
   readonly #functions: GrpcClient<typeof OprcFunction>;
+  readonly #probe: TargetProbe;
+  readonly #warnings = new Warnings();
 
   constructor(options: GridWorldOptions) {
     const { dataService, gateway, headers = {} } = options;
@@ -62,14 +72,21 @@ export class GridWorld implements World {
     this.#own = new ObjectClient({ address: dataService });
     this.#others = new ObjectClient({ address: gateway, headers });
     this.#functions = createGrpcClient(OprcFunction, { address: gateway });
+    this.#probe = new TargetProbe(this.#functions, (ref, call) =>
+      this.#of(ref).getValue(scope(ref), SYSTEM_ENTRY, call),
+    );
   }
 
   /** Waits, as long as the method has time, for a data pod that is being replaced. */
-  async read(ref: ObjectRef): Promise<ObjectState | undefined> {
+  async read(
+    ref: ObjectRef,
+    options?: { readonly newest: boolean },
+  ): Promise<ObjectState | undefined> {
+    const headers = options?.newest === true ? { [CONSISTENCY_HEADER]: "strong" } : {};
     const endMs = performance.now() + (timeLeftMs() ?? CALL_MS) - ANSWER_MS;
     for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
       try {
-        return await this.#of(ref).get(scope(ref), inTime());
+        return await this.#of(ref).get(scope(ref), { ...inTime(), headers });
       } catch (cause: unknown) {
         const isPassing = cause instanceof ObjectError && cause.retry.kind !== "never";
         if (!isPassing || performance.now() + pauseMs > endMs) throw cause;
@@ -94,25 +111,31 @@ export class GridWorld implements World {
     await this.#call(ref, method, payload, { [PREFER_HEADER]: "respond-async" });
   }
 
+  refusalOf(ref: ObjectRef, method: string | undefined): Promise<string | undefined> {
+    return this.#probe.refusalOf(ref, method);
+  }
+
   async #call(
     ref: ObjectRef,
     method: string,
     payload: unknown,
     more: Readonly<Record<string, string>>,
   ): Promise<InvocationResponse> {
+    const argument = encodeArgument(payload, method, (message) => this.warn(message, ref));
     const request = create(ObjectInvocationRequestSchema, {
       clsId: ref.cls,
       partitionId: ref.partition,
       objectId: ref.id,
       fnId: method,
-      payload: payload === undefined ? new Uint8Array(0) : Buffer.from(JSON.stringify(payload)),
+      ...argument,
     });
     const plain = { ...handedOn(), ...this.#options.headers, ...more };
     let headers: Readonly<Record<string, string>> = {
       ...plain,
-      [IDEMPOTENCY_HEADER]: nextKey(`${ref} ${method} ${JSON.stringify(payload) ?? ""}`),
+      [IDEMPOTENCY_HEADER]: nextKey(`${ref} ${method} ${argument.payload.toString()}`),
     };
-    const endMs = performance.now() + (this.#options.callMs ?? CALL_MS);
+    const { callMs = Math.max(CALL_MS, timeLeftMs() ?? 0) } = this.#options;
+    const endMs = performance.now() + callMs;
     for (let timeouts = 0; ;) {
       const timeoutMs = Math.max(1, endMs - performance.now());
       try {
@@ -139,6 +162,10 @@ export class GridWorld implements World {
     this.#options.log[level](message, { object: ref.toString() });
   }
 
+  warn(message: string, ref: ObjectRef): void {
+    if (this.#warnings.isNew(ref.cls, message)) this.log("warn", message, ref);
+  }
+
   /** Ends the connections. */
   close(): void {
     this.#own.close();
@@ -163,7 +190,7 @@ function scope(ref: ObjectRef): { class: string; partition: number; object: stri
 
 function answerOf(response: InvocationResponse): unknown {
   const text = Buffer.from(response.payload ?? new Uint8Array(0)).toString();
-  if (response.status === ResponseStatus.OKAY) return text === "" ? undefined : JSON.parse(text);
+  if (response.status === ResponseStatus.OKAY) return decodePayload(text, response.headers);
   if (response.status === ResponseStatus.APP_ERROR) throw new OaaSError(text);
   throw new Error(text === "" ? "the called method failed" : text);
 }

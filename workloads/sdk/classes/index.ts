@@ -4,6 +4,7 @@ export type { MethodOptions } from "./decorators.ts";
 export { isOaaSError, OaaSError } from "./errors.ts";
 export type { When } from "./later.ts";
 export { TestWorld } from "./memory-world.ts";
+export type { TestWorldOptions } from "./memory-world.ts";
 export { extractPackageMetadata } from "./metadata.ts";
 export type { PackageMetadata } from "./metadata.ts";
 export { OaaSObject, ObjectProxy } from "./oaas-object.ts";

@@ -1,19 +1,27 @@
-// Objects in memory, so that a class is tested without a server: the same host, versions as the
-// grid counts them, calls between classes that the test names.
+// Objects in memory, so that a class is tested without a server. It runs the same host and codec as
+// the runner, and applies the id rules and write limits of odgm.
 import { AsyncLocalStorage } from "node:async_hooks";
+
+import { DEFAULT_FUNCTION_TIMEOUT_MS } from "#api/oaas/v1alpha1/function-spec.funcs.ts";
+import { callTimeoutOf } from "#api/workload/code.ts";
+import type { ObjectIds } from "#api/workload/object-ids.ts";
+import { parseId } from "#api/workload/object-ids.ts";
+import { EFFECT_BYTES_MAX, LATER_MAX } from "#api/workload/write-limits.ts";
 
 import { FunctionError, ObjectError } from "../errors.ts";
 import type { Batch, LaterCall, ObjectState, TargetCall } from "../object-client.ts";
 import type { FunctionHandlers, Invocation } from "../serve.ts";
+import { callableMethods, timeoutOf } from "./decorators.ts";
 import { OaaSError } from "./errors.ts";
 import { classHandlers } from "./host.ts";
 import type { ObjectClass } from "./host.ts";
 import { Later } from "./later.ts";
 import { ObjectProxy } from "./oaas-object.ts";
 import { ObjectRef } from "./object-ref.ts";
+import { decodePayload, encodeArgument } from "./payloads.ts";
+import { withShiftedDate } from "./shifted-date.ts";
+import { classWarnings, Warnings } from "./warnings.ts";
 import type { LogLevel, World } from "./world.ts";
-
-const TIMEOUT_MS = 30_000;
 
 /** Objects whose calls wait for the one that runs. */
 const holding = new AsyncLocalStorage<ReadonlySet<string>>();
@@ -25,21 +33,41 @@ export interface LoggedLine {
   readonly ref: ObjectRef;
 }
 
+/** Settings of a {@link TestWorld}. */
+export interface TestWorldOptions {
+  /** The id rule of all its classes. Default Exact, as for a new class. */
+  readonly objectIds?: ObjectIds;
+}
+
+interface TestClass {
+  readonly target: ObjectClass;
+  readonly handlers: FunctionHandlers;
+  readonly warnings: readonly string[];
+}
+
+type Argument = Pick<TargetCall, "payload" | "options">;
+
 /** Classes by wire id, with objects that live as long as this. */
 export class TestWorld implements World {
-  /** What methods have logged. */
+  /** What methods have logged, and warnings about them. */
   readonly lines: LoggedLine[] = [];
-  readonly #handlers = new Map<string, FunctionHandlers>();
+  readonly #classes = new Map<string, TestClass>();
+  readonly #objectIds: ObjectIds;
   readonly #objects = new Map<string, ObjectState>();
+  /** Last version of deleted objects, from which their next life counts on. */
+  readonly #tombstones = new Map<string, bigint>();
   /** Calls that wait for their time, by object and name. */
   readonly #later = new Map<string, { readonly atMs: number; readonly call: TargetCall }>();
-  #nowMs = 0;
+  readonly #warnings = new Warnings();
+  #passedMs = 0;
   /** The end of the last call in each line. */
   readonly #lastCalls = new Map<string, Promise<unknown>>();
 
-  constructor(classes: Readonly<Record<string, ObjectClass>>) {
+  constructor(classes: Readonly<Record<string, ObjectClass>>, options: TestWorldOptions = {}) {
+    this.#objectIds = options.objectIds ?? "Exact";
     for (const [name, target] of Object.entries(classes)) {
-      this.#handlers.set(name, classHandlers(target, this));
+      const handlers = classHandlers(target, this);
+      this.#classes.set(name, { target, handlers, warnings: classWarnings(target) });
     }
   }
 
@@ -48,75 +76,112 @@ export class TestWorld implements World {
     return new ObjectProxy(ObjectRef.from(cls, 0, id), this);
   }
 
-  read(ref: ObjectRef): Promise<ObjectState | undefined> {
-    return Promise.resolve(this.#objects.get(ref.toString()));
+  async read(ref: ObjectRef): Promise<ObjectState | undefined> {
+    return await Promise.resolve(this.#objects.get(this.#keyOf(ref)));
   }
 
-  write(ref: ObjectRef, batch: Batch): Promise<void> {
-    const found = this.#objects.get(ref.toString());
+  async write(ref: ObjectRef, batch: Batch): Promise<void> {
+    const key = this.#keyOf(ref);
+    assertWithinLimits(batch);
+    const found = this.#objects.get(key);
     const version = found?.version ?? 0n;
     if (batch.expectedVersion !== undefined && batch.expectedVersion !== version) {
       const message = `${ref}: version is ${version}, not ${batch.expectedVersion}`;
-      return Promise.reject(new ObjectError("VERSION_MISMATCH", message, {}));
+      throw new ObjectError("VERSION_MISMATCH", message, {});
     }
-    const entries = new Map(found?.entries);
-    for (const [key, value] of Object.entries(batch.set ?? {})) {
-      entries.set(key, typeof value === "string" ? Buffer.from(value) : value);
-    }
-    for (const key of batch.delete ?? []) entries.delete(key);
-    this.#objects.set(ref.toString(), { version: version + 1n, entries });
+    const last = found?.version ?? this.#tombstones.get(key) ?? 0n;
+    this.#objects.set(key, { ...changed(found, batch), version: last + 1n });
     this.#queue(ref, batch.later ?? []);
-    return Promise.resolve();
+    await Promise.resolve();
   }
 
-  delete(ref: ObjectRef): Promise<void> {
-    this.#objects.delete(ref.toString());
-    return Promise.resolve();
+  async delete(ref: ObjectRef): Promise<void> {
+    const key = this.#keyOf(ref);
+    const found = this.#objects.get(key);
+    if (found !== undefined) this.#tombstones.set(key, found.version + 1n);
+    this.#objects.delete(key);
+    await Promise.resolve();
   }
 
-  send(ref: ObjectRef, method: string, payload: unknown): Promise<void> {
-    const later = new Later();
+  async send(ref: ObjectRef, method: string, payload: unknown): Promise<void> {
+    const refusal = await this.refusalOf(ref, method);
+    if (refusal !== undefined) throw new Error(refusal);
+    const later = new Later(ref, this);
     later.send(ref, method, payload, undefined);
     this.#queue(ref, later.calls);
-    return Promise.resolve();
+  }
+
+  refusalOf(ref: ObjectRef, method: string | undefined): Promise<string | undefined> {
+    const id = parseId(this.#objectIds, ref.id);
+    const missing = method === undefined ? undefined : this.#missing(ref.cls, method);
+    return Promise.resolve(missing ?? (id.kind === "ok" ? undefined : id.message));
   }
 
   /**
-   * Lets time pass: makes the calls that were sent and are due by then, the earliest first, alarms
-   * included, and those that come of them. One that fails is tried no more: its error is thrown.
+   * Lets time pass, also for `Date` in methods. Makes the sent calls and alarms that are due by then,
+   * the earliest first, and those that they cause. A call that fails is not retried: it throws.
    */
   async pass(ms = 0): Promise<void> {
-    const untilMs = this.#nowMs + ms;
+    const untilMs = this.#passedMs + ms;
     for (;;) {
       const [next] = [...this.#later].toSorted(([, a], [, b]) => a.atMs - b.atMs);
       if (next === undefined || next[1].atMs > untilMs) break;
       const [name, { atMs, call }] = next;
       this.#later.delete(name);
-      this.#nowMs = Math.max(this.#nowMs, atMs);
+      this.#passedMs = Math.max(this.#passedMs, atMs);
       const ref = ObjectRef.from(call.ref.class, call.ref.partition, call.ref.object);
-      const text = Buffer.from(call.payload).toString();
-      await this.invoke(ref, call.fn, text === "" ? undefined : JSON.parse(text));
+      await this.#inTurn(ref, call.fn, call);
     }
-    this.#nowMs = untilMs;
+    this.#passedMs = untilMs;
+  }
+
+  async invoke(ref: ObjectRef, method: string, payload: unknown): Promise<unknown> {
+    const argument = encodeArgument(payload, method, (message) => this.warn(message, ref));
+    return await this.#inTurn(ref, method, argument);
+  }
+
+  log(level: LogLevel, message: string, ref: ObjectRef): void {
+    this.lines.push({ level, message, ref });
+  }
+
+  warn(message: string, ref: ObjectRef): void {
+    if (this.#warnings.isNew(ref.cls, message)) this.log("warn", message, ref);
+  }
+
+  /** The reference with the id as it is stored. Throws for an id that the rule refuses. */
+  #stored(ref: ObjectRef): ObjectRef {
+    const parsed = parseId(this.#objectIds, ref.id);
+    if (parsed.kind === "invalid") throw new ObjectError("INVALID_ARGUMENT", parsed.message, {});
+    return ObjectRef.from(ref.cls, ref.partition, parsed.id);
+  }
+
+  #keyOf(ref: ObjectRef): string {
+    return this.#stored(ref).toString();
+  }
+
+  #missing(cls: string, method: string): string | undefined {
+    const handlers = this.#classes.get(cls)?.handlers;
+    if (handlers === undefined) return `the test has no class ${cls}`;
+    return method in handlers ? undefined : `${cls} has no method ${method}`;
   }
 
   #queue(ref: ObjectRef, calls: readonly LaterCall[]): void {
     for (const { name, afterMs, call } of calls) {
-      const place = `${ref} ${name}`;
+      const place = `${this.#keyOf(ref)}\0${name}`;
       this.#later.delete(place);
-      if (call !== undefined) this.#later.set(place, { atMs: this.#nowMs + afterMs, call });
+      if (call !== undefined) this.#later.set(place, { atMs: this.#passedMs + afterMs, call });
     }
   }
 
-  async invoke(ref: ObjectRef, method: string, payload: unknown): Promise<unknown> {
-    const key = ref.toString();
+  async #inTurn(ref: ObjectRef, method: string, argument: Argument): Promise<unknown> {
+    const key = this.#keyOf(ref);
     const held = holding.getStore();
     if (held?.has(key) === true) throw new Error(`${key} is in a call that waits for this one`);
     // Calls from outside run one at a time, so that none waits for what another one holds.
     const line = held === undefined ? "" : key;
     const before = this.#lastCalls.get(line) ?? Promise.resolve();
     const call = before.then(() => {
-      return holding.run(new Set([...(held ?? []), key]), () => this.#call(ref, method, payload));
+      return holding.run(new Set([...(held ?? []), key]), () => this.#call(ref, method, argument));
     });
     this.#lastCalls.set(
       line,
@@ -125,31 +190,65 @@ export class TestWorld implements World {
     return await call;
   }
 
-  log(level: LogLevel, message: string, ref: ObjectRef): void {
-    this.lines.push({ level, message, ref });
-  }
-
-  async #call(ref: ObjectRef, method: string, payload: unknown): Promise<unknown> {
-    const handlers = this.#handlers.get(ref.cls);
-    if (handlers === undefined) throw new Error(`the test has no class ${ref.cls}`);
-    const handler = handlers[method];
-    if (handler === undefined) throw new Error(`${ref.cls} has no method ${method}`);
+  async #call(
+    ref: ObjectRef,
+    method: string,
+    { payload, options = {} }: Argument,
+  ): Promise<unknown> {
+    const known = this.#classes.get(ref.cls);
+    const handler = known?.handlers[method];
+    if (known === undefined || handler === undefined)
+      throw new Error(this.#missing(ref.cls, method));
+    for (const message of known.warnings) this.warn(message, ref);
+    const timeoutMs = timeoutOf(callableMethods(known.target).get(method) ?? {});
     const call: Invocation = {
       class: ref.cls,
       function: method,
       partition: ref.partition,
       object: ref.id,
-      options: {},
-      payload: payload === undefined ? new Uint8Array(0) : Buffer.from(JSON.stringify(payload)),
+      options,
+      payload,
       signal: new AbortController().signal,
-      remainingMs: TIMEOUT_MS,
+      remainingMs: callTimeoutOf(timeoutMs, DEFAULT_FUNCTION_TIMEOUT_MS),
     };
     try {
-      const answer = await handler(call);
-      return JSON.parse(String(answer.payload));
+      const answer = await withShiftedDate(
+        () => this.#passedMs,
+        async () => await handler(call),
+      );
+      return decodePayload(String(answer.payload), answer.headers);
     } catch (cause: unknown) {
       const isOurs = cause instanceof FunctionError && cause.code === "APP_ERROR";
       throw isOurs ? new OaaSError(cause.message, { cause }) : cause;
     }
   }
+}
+
+function changed(found: ObjectState | undefined, batch: Batch): Omit<ObjectState, "version"> {
+  const entries = new Map(found?.entries);
+  const notes = new Map(found?.notes);
+  for (const [key, value] of Object.entries(batch.set ?? {})) {
+    entries.set(key, Buffer.from(value));
+    const note = batch.notes?.get(key);
+    if (note === undefined) notes.delete(key);
+    else notes.set(key, note);
+  }
+  for (const key of batch.delete ?? []) {
+    entries.delete(key);
+    notes.delete(key);
+  }
+  return { entries, notes };
+}
+
+/** A method's own write, which expects a version, has the limits of a call with an idempotency key. */
+function assertWithinLimits({ set = {}, notes, later = [], expectedVersion }: Batch): void {
+  if (later.length > LATER_MAX) {
+    throw new ObjectError("INVALID_ARGUMENT", `one write queues at most ${LATER_MAX} calls`, {});
+  }
+  const payloads = later.flatMap(({ call }) => (call === undefined ? [] : [call.payload]));
+  const parts = [...Object.entries(set).flat(), ...(notes?.values() ?? []), ...payloads];
+  const bytes = parts.reduce((sum, part) => sum + Buffer.byteLength(part), 0);
+  if (expectedVersion === undefined || bytes <= EFFECT_BYTES_MAX) return;
+  const message = `one call writes at most ${EFFECT_BYTES_MAX} bytes to its object`;
+  throw new ObjectError("INVALID_ARGUMENT", message, {});
 }

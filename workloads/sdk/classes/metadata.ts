@@ -1,5 +1,5 @@
 // What a class offers, read from the class itself.
-import { membersOf, serviceOf } from "./decorators.ts";
+import { membersOf, serviceOf, timeoutOf } from "./decorators.ts";
 import type { MemberMark } from "./decorators.ts";
 
 /** A method as described. */
@@ -7,6 +7,7 @@ export interface MethodMetadata {
   readonly name: string;
   readonly stateless: boolean;
   readonly readonly: boolean;
+  readonly timeoutMs?: number;
 }
 
 /** A class as described. */
@@ -55,5 +56,6 @@ export function extractPackageMetadata(target: new () => object): PackageMetadat
 function methodOf([name, mark]: readonly [string, MemberMark]): readonly MethodMetadata[] {
   if (mark.kind !== "method") return [];
   const { stateless = false, readonly = false } = mark.options;
-  return [{ name, stateless, readonly }];
+  const timeoutMs = timeoutOf(mark.options);
+  return [{ name, stateless, readonly, ...(timeoutMs === undefined ? {} : { timeoutMs }) }];
 }

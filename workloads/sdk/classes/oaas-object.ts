@@ -1,7 +1,10 @@
 // Base class of what authors write, and the proxy through which one object reaches another.
+import { SYSTEM_ENTRY } from "#api/workload/code.ts";
+
 import type { Later, When } from "./later.ts";
 import { ObjectRef } from "./object-ref.ts";
-import { parseEntry } from "./state.ts";
+import { parseEntry, setOf } from "./state.ts";
+import { encodeValue } from "./values.ts";
 import type { LogLevel, World } from "./world.ts";
 
 /** What an object is given for the time of one call. */
@@ -27,9 +30,15 @@ function bindingOf(object: object): Binding {
   return binding;
 }
 
+function laterOf(object: object, action: string): Later {
+  const { later } = bindingOf(object);
+  if (later !== undefined) return later;
+  throw new Error(`${action} is written with the state, and a stateless method has none`);
+}
+
 /**
- * An object whose own fields are its durable state. A field is declared with its initial value; the
- * value is JSON, and each field is one entry of the object.
+ * An object whose own fields are its durable state. A field is declared with its initial value and
+ * is one entry of the object. It holds JSON, Date, Map, Set, bigint or Uint8Array, at any depth.
  */
 export class OaaSObject {
   /** The name of this object. */
@@ -48,18 +57,20 @@ export class OaaSObject {
    * state when the running method ends; a new one for the same method replaces it.
    */
   setAlarm(method: string, when: When, payload?: unknown): void {
-    this.#later("setAlarm").setAlarm(this.ref, method, payload, when);
+    laterOf(this, "setAlarm").setAlarm(method, payload, when);
   }
 
   /** Takes the alarm of a method back. */
   cancelAlarm(method: string): void {
-    this.#later("cancelAlarm").cancelAlarm(method);
+    laterOf(this, "cancelAlarm").cancelAlarm(method);
   }
 
-  #later(name: string): Later {
-    const { later } = bindingOf(this);
-    if (later !== undefined) return later;
-    throw new Error(`${name} is written with the state, and a stateless method has none`);
+  /**
+   * Deletes this object and its alarms when the running method returns, unless it throws. Calls
+   * that the method sends are still made.
+   */
+  destroy(): void {
+    laterOf(this, "destroy").destroy();
   }
 
   /** Writes a line to the log of the function, with this object's name. */
@@ -69,7 +80,7 @@ export class OaaSObject {
   }
 }
 
-/** Reads, writes and calls another object. A value is JSON; the raw forms take bytes. */
+/** Reads, writes and calls another object. The raw forms take and return bytes. */
 export class ObjectProxy {
   readonly ref: ObjectRef;
   readonly #world: World;
@@ -84,8 +95,8 @@ export class ObjectProxy {
 
   /** The value of an entry; undefined if there is none. */
   async get(key: string): Promise<unknown> {
-    const bytes = await this.getRaw(key);
-    return bytes === undefined ? undefined : parseEntry(key, bytes);
+    const stored = await this.#world.read(this.ref);
+    return stored === undefined ? undefined : parseEntry(stored, key);
   }
 
   async getRaw(key: string): Promise<Uint8Array | undefined> {
@@ -99,8 +110,10 @@ export class ObjectProxy {
   }
 
   async getAll(): Promise<Readonly<Record<string, unknown>>> {
-    const entries = (await this.#world.read(this.ref))?.entries ?? new Map<string, Uint8Array>();
-    return Object.fromEntries([...entries].map(([key, bytes]) => [key, parseEntry(key, bytes)]));
+    const stored = await this.#world.read(this.ref);
+    if (stored === undefined) return {};
+    const keys = [...stored.entries.keys()].filter((key) => key !== SYSTEM_ENTRY);
+    return Object.fromEntries(keys.map((key) => [key, parseEntry(stored, key)]));
   }
 
   async set(key: string, value: unknown): Promise<void> {
@@ -113,12 +126,14 @@ export class ObjectProxy {
 
   /** Writes these entries in one step. */
   async setMany(values: Readonly<Record<string, unknown>>): Promise<void> {
-    const set = Object.fromEntries(
-      Object.entries(values).map(([key, value]) => [key, JSON.stringify(value ?? null)]),
+    const warn = (message: string): void => this.#world.warn(message, this.ref);
+    const encoded = Object.entries(values).map(
+      ([key, value]) => [key, encodeValue(value, `entry ${key}`, { warn })] as const,
     );
-    await this.#world.write(this.ref, { set });
+    await this.#world.write(this.ref, setOf(new Map(encoded)));
   }
 
+  /** Deletes the object and its alarms. In the object's own method this is `destroy()`. */
   async delete(): Promise<void> {
     await this.#world.delete(this.ref);
   }

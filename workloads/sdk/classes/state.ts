@@ -1,82 +1,163 @@
-// The fields of an object as entries of the grid: one JSON text per field. Changes are found by
-// comparing texts, so that a change inside of a list or map counts, too.
+// The fields of an object as entries of the grid: one JSON text per field, with its type note.
+// Changes are found by comparing texts, so that a change inside of a list or map counts, too.
+import { types } from "node:util";
+
 import { errorMessage } from "#api/base/index.ts";
+
+import type { Batch, ObjectState } from "../object-client.ts";
+import { decodeValue, impliesTypes, withTypesOf } from "./revive.ts";
+import type { Encoded } from "./values.ts";
+import { builtInOf, classNameOf, encodeValue, isPlainObject, PLAIN_NOTE } from "./values.ts";
 
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
-/** JSON text by field. */
-export type StateTexts = ReadonlyMap<string, string>;
+/** Length of a field's text from which on its author is warned. */
+const LARGE_FIELD = 262_144;
 
-/** The value of an entry; throws if it is no JSON. */
-export function parseEntry(key: string, bytes: Uint8Array): unknown {
+/** Encoded values by entry. */
+export type Entries = ReadonlyMap<string, Encoded>;
+
+/** The value of an entry; undefined if there is none. Throws if it is not JSON. */
+export function parseEntry({ entries, notes }: ObjectState, key: string): unknown {
+  const bytes = entries.get(key);
+  if (bytes === undefined) return undefined;
   try {
-    return JSON.parse(decoder.decode(bytes));
+    return decodeValue(decoder.decode(bytes), notes?.get(key) ?? "");
   } catch (cause: unknown) {
     throw new Error(`entry ${key} is not JSON: ${errorMessage(cause)}`, { cause });
   }
 }
 
-/** Fills the fields of a new object with what is stored; entries without a field are left alone. */
-export function fill(target: object, entries: ReadonlyMap<string, Uint8Array>): void {
-  const fields = target as Record<string, unknown>;
-  for (const name of Object.keys(target)) {
-    const bytes = entries.get(name);
-    if (bytes === undefined) continue;
-    const value = parseEntry(name, bytes);
-    assertType(name, fields[name], value);
-    fields[name] = value;
+/** The part of a batch that writes these entries. */
+export function setOf(entries: Entries): Pick<Batch, "set" | "notes"> {
+  const all = [...entries];
+  return {
+    set: Object.fromEntries(all.map(([key, { json }]) => [key, json])),
+    notes: new Map(all.flatMap(([key, { note }]) => (note === "" ? [] : [[key, note]]))),
+  };
+}
+
+/** Gives a new object copies of its initial values, which may be constants of its module. */
+export function copyInitialValues(object: object): void {
+  const fields = object as Record<string, unknown>;
+  const copies = new Map<object, unknown>();
+  for (const name of Object.keys(fields)) fields[name] = copyOf(fields[name], copies);
+}
+
+/** The fields of one object during one call. */
+export class Fields {
+  readonly #fields: Record<string, unknown>;
+  readonly #initial: Readonly<Record<string, unknown>>;
+  readonly #stored: ObjectState | undefined;
+  readonly #before = new Map<string, Encoded>();
+
+  /** Fills a new object with what is stored; entries without a field are left alone. */
+  constructor(object: object, stored: ObjectState | undefined) {
+    this.#fields = object as Record<string, unknown>;
+    this.#initial = { ...object };
+    this.#stored = stored;
+    const copies = new Map<object, unknown>();
+    for (const [name, initial] of Object.entries(this.#initial)) {
+      const value =
+        stored?.entries.has(name) === true
+          ? storedValue(stored, name, initial)
+          : copyOf(initial, copies);
+      this.#fields[name] = value;
+      this.#before.set(name, encodeValue(value, `field ${name}`, { allowsNaN: () => true }));
+    }
+  }
+
+  /**
+   * The names of the fields that the method has changed, and the entries to write: those fields and
+   * the ones that are not stored yet. Throws for a value that cannot be stored.
+   */
+  changes(warn: (message: string) => void): {
+    readonly changed: readonly string[];
+    readonly entries: Entries;
+  } {
+    const changed: string[] = [];
+    const entries = new Map<string, Encoded>();
+    for (const [name, value] of Object.entries(this.#fields)) {
+      const [initial, before] = [this.#initial[name], this.#before.get(name)];
+      assertType(name, initial, value);
+      const allowsNaN = (): boolean => hasNaN(initial);
+      const { json, note } = encodeValue(value, `field ${name}`, { warn, allowsNaN });
+      const isChanged = before?.json !== json || before.note !== note;
+      if (isChanged) changed.push(name);
+      else if (this.#stored?.entries.has(name) === true) continue;
+      entries.set(name, { json, note: note === "" && impliesTypes(initial) ? PLAIN_NOTE : note });
+    }
+    return { changed, entries };
   }
 }
 
-/** The fields as texts. Throws if a field has no JSON. */
-export function textsOf(target: object): StateTexts {
-  return new Map(
-    Object.entries(target).map(([name, value]) => {
-      const text = JSON.stringify(value ?? null) as string | undefined;
-      if (text === undefined)
-        throw new Error(`field ${name}: ${typeof value} cannot be stored as JSON`);
-      return [name, text];
-    }),
+/** Warnings for the large ones among these entries, each once for `told`. */
+export function largeFields(entries: Entries, told: Set<string>): readonly string[] {
+  const large = [...entries].filter(
+    ([name, { json }]) => json.length >= LARGE_FIELD && !told.has(name),
   );
-}
-
-/** The fields that differ, as a change of the object. */
-export function changesOf(before: StateTexts, after: StateTexts): Readonly<Record<string, string>> {
-  return Object.fromEntries([...after].filter(([name, text]) => before.get(name) !== text));
-}
-
-/** Length of a field's text from which on its author hears of it. */
-const LARGE_FIELD = 262_144;
-
-/** What to tell of the fields among these changes that are large, each once for `told`. */
-export function largeFields(
-  changes: Readonly<Record<string, string>>,
-  told: Set<string>,
-): readonly string[] {
-  const large = Object.entries(changes).filter(
-    ([name, text]) => text.length >= LARGE_FIELD && !told.has(name),
-  );
-  return large.map(([name, text]) => {
+  return large.map(([name, { json }]) => {
     told.add(name);
-    const size = `${Math.round(text.length / 1024)} KiB`;
+    const size = `${Math.round(json.length / 1024)} KiB`;
     return `field ${name} has ${size}, and every change rewrites it: move parts to other objects`;
   });
 }
 
-/** Throws if a method has given a field another JSON type than the declared one. */
-export function assertTypes(initial: object, target: object): void {
-  const declared = initial as Record<string, unknown>;
-  for (const [name, value] of Object.entries(target)) assertType(name, declared[name], value);
+function storedValue(stored: ObjectState, name: string, initial: unknown): unknown {
+  const parsed = parseEntry(stored, name);
+  const value = stored.notes?.has(name) === true ? parsed : withTypesOf(initial, parsed);
+  assertType(name, initial, value);
+  return value;
+}
+
+/** NaN in an initial value is deliberate, so that field may hold it. */
+function hasNaN(initial: unknown): boolean {
+  let isFound = false;
+  encodeValue(initial, "initial value", { allowsNaN: () => (isFound = true) });
+  return isFound;
+}
+
+/** A deep copy. Instances of other classes are kept, since a copy would lack their private state. */
+function copyOf(value: unknown, copies: Map<object, unknown>): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  if (copies.has(value)) return copies.get(value);
+  const copy = (part: unknown): unknown => copyOf(part, copies);
+  const started = <T>(made: T): T => {
+    copies.set(value, made);
+    return made;
+  };
+  if (isPlainObject(value)) {
+    // Spreading makes every key an own property, also "__proto__".
+    const made = started({ ...value });
+    for (const key of Object.keys(made)) made[key] = copy(made[key]);
+    return Object.getPrototypeOf(value) === null ? Object.setPrototypeOf(made, null) : made;
+  }
+  if (builtInOf(value) !== classNameOf(value)) return value;
+  if (types.isDate(value)) return started(new Date(value));
+  if (types.isUint8Array(value)) return started(Uint8Array.prototype.slice.call(value));
+  if (types.isMap(value)) {
+    const made = started(new Map<unknown, unknown>());
+    for (const [key, item] of value) made.set(copy(key), copy(item));
+    return made;
+  }
+  if (types.isSet(value)) {
+    const made = started(new Set<unknown>());
+    for (const item of value) made.add(copy(item));
+    return made;
+  }
+  const made = started<unknown[]>([]);
+  for (const item of value as readonly unknown[]) made.push(copy(item));
+  return made;
 }
 
 function assertType(name: string, declared: unknown, value: unknown): void {
-  const [want, found] = [jsonType(declared), jsonType(value)];
+  const [want, found] = [typeOf(declared), typeOf(value)];
   if (want !== "null" && found !== "null" && want !== found) {
     throw new Error(`field ${name} is declared as ${want} and got ${found}`);
   }
 }
 
-function jsonType(value: unknown): string {
+function typeOf(value: unknown): string {
   if (value === undefined || value === null) return "null";
   return Array.isArray(value) ? "array" : typeof value;
 }

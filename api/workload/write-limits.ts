@@ -1,0 +1,11 @@
+// Limits of what a function writes to its object. odgm enforces them, and so does TestWorld.
+
+/** Calls that one write queues. */
+export const LATER_MAX = 256;
+/** Longest delay of a queued call: ten years. */
+export const LATER_MS_MAX = 315_360_000_000;
+/**
+ * Bytes that one call with an idempotency key may write: with its result they are one command of a
+ * Raft log, which has at most 1 MiB.
+ */
+export const EFFECT_BYTES_MAX = 448 * 1024;
