@@ -3321,6 +3321,12 @@ spec:
                       stateless:
                         description: It needs no object.
                         type: boolean
+                      timeoutMs:
+                        description: Timeout that the method sets for itself.
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
                     required:
                       - name
                   maxItems: 64

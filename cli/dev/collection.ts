@@ -4,6 +4,8 @@ import { create } from "@bufbuild/protobuf";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionFunctionSchema, CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { DEFAULT_FUNCTION_TIMEOUT_MS } from "#api/oaas/v1alpha1/index.ts";
+import { callTimeoutOf } from "#api/workload/code.ts";
 import type { CodeMethod } from "#api/workload/code.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
@@ -42,6 +44,10 @@ export function collectionOf(
         stateless: binding.stateless ?? false,
         immutable: binding.immutable ?? false,
         access: "Public",
+        timeoutMs: callTimeoutOf(
+          methods.find((method) => method.name === binding.name)?.timeoutMs,
+          DEFAULT_FUNCTION_TIMEOUT_MS,
+        ),
         concurrency: binding.concurrency ?? "Shared",
       }),
     ),

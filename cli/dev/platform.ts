@@ -1,6 +1,7 @@
 // Gateway and object grid in this process, on loopback, with the state in a folder of the project.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
+import { callTimeoutOf, METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
 import { GATEWAY_ENV, GATEWAY_ENV_PREFIX, parseGatewayEnv } from "#api/workload/gateway.ts";
 import { ODGM_ENV, parseOdgmEnv } from "#api/workload/odgm.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
@@ -55,6 +56,10 @@ export async function startPlatform(options: {
   const entry = parseGatewayEnv({
     [GATEWAY_ENV_PREFIX + GATEWAY_ENV.listen]: `${LOOPBACK}:${port}`,
     [GATEWAY_ENV_PREFIX + GATEWAY_ENV.odgm]: dataService,
+    // This gateway has no table of methods; odgm enforces the timeout of each.
+    [GATEWAY_ENV_PREFIX + GATEWAY_ENV.requestTimeoutMs]: String(
+      callTimeoutOf(METHOD_TIMEOUT_MS_MAX, 0),
+    ),
   });
   if (entry.kind === "invalid") throw new Error(entry.problems.join("\n"));
   // As in a cluster: stored data keeps its rule, and a new class has Exact ids.

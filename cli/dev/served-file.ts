@@ -15,8 +15,10 @@ import type { ClassProcess } from "./class-process.ts";
 import { startClass } from "./class-process.ts";
 import type { ServedClass } from "./collection.ts";
 
-/** A version that ends by itself sooner than that after its start is not started again. */
+/** A process that ends sooner than this after its start is restarted after a growing pause. */
 const SETTLED_MS = 2000;
+const PAUSE_MS = 250;
+const PAUSE_MS_MAX = 10_000;
 const PROBLEMS_SHOWN = 5;
 
 /** What all files of a project have in common. */
@@ -40,7 +42,7 @@ export interface FileHost {
   readonly restart: (file: string) => void;
 }
 
-/** See the top of the file. */
+/** Serves the newest version of one file that loads, and restarts its process when it ends. */
 export class ServedFile {
   readonly #host: FileHost;
   readonly #file: string;
@@ -48,6 +50,10 @@ export class ServedFile {
   #current: ClassProcess | undefined;
   #loading = new AbortController();
   #turn: Promise<void> = Promise.resolve();
+  /** Source of the last version that served. */
+  #servedSource: string | undefined;
+  #restart: NodeJS.Timeout | undefined;
+  #pauseMs = 0;
 
   constructor(host: FileHost, file: string, inspectPort: number | undefined) {
     this.#host = host;
@@ -72,6 +78,9 @@ export class ServedFile {
       const seconds = `${((performance.now() - startedAt) / 1000).toFixed(2)} s`;
       if (problem === undefined) this.#tellServed(seconds);
       else this.#tellRefused(problem);
+      if (problem === undefined) this.#servedSource = source;
+      // A version that has served may fail to load for a passing reason.
+      else if (this.#current === undefined && source === this.#servedSource) this.#restartLater();
     });
     return this.#turn;
   }
@@ -80,6 +89,7 @@ export class ServedFile {
   async stop(): Promise<void> {
     this.#loading.abort();
     await this.#turn;
+    clearTimeout(this.#restart);
     const last = this.#current;
     this.#current = undefined;
     await last?.stop();
@@ -157,11 +167,20 @@ export class ServedFile {
     void process.ended.then((by) => {
       if (this.#current !== process) return;
       this.#current = undefined;
-      const isSettled = performance.now() - startedAt > SETTLED_MS;
-      const next = isSettled ? "it starts again" : "it starts again when the file is saved";
-      this.#host.tell(`${this.#file}: the process of ${process.name} has ended (${by}); ${next}`);
-      if (isSettled) this.#host.restart(this.#file);
+      this.#host.tell(
+        `${this.#file}: the process of ${process.name} has ended (${by}); it starts again`,
+      );
+      if (performance.now() - startedAt > SETTLED_MS) this.#pauseMs = 0;
+      this.#restartLater();
     });
+  }
+
+  #restartLater(): void {
+    clearTimeout(this.#restart);
+    this.#restart = setTimeout(() => {
+      if (this.#current === undefined) this.#host.restart(this.#file);
+    }, this.#pauseMs);
+    this.#pauseMs = Math.min(Math.max(PAUSE_MS, 2 * this.#pauseMs), PAUSE_MS_MAX);
   }
 
   #tellServed(seconds: string): void {

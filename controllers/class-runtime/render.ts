@@ -32,7 +32,7 @@ import type {
   ObservedRuntime,
   RuntimePlan,
 } from "./plan.ts";
-import { wakeTimeoutOf } from "./plan/sleep.ts";
+import { drainTimeoutOf, routeTimeouts } from "./plan/methods.ts";
 import { sourceOf } from "./plan/source.ts";
 import { codeParts, runnerEnv } from "./render/code.ts";
 import { functionPort } from "./render/container.ts";
@@ -141,7 +141,7 @@ function renderFunction(
         }),
       ),
     },
-    timeoutMs: fn.timeoutMs,
+    timeoutMs: drainTimeoutOf(fn.timeoutMs, sourceOf(code, observed.sources)),
     scale: fn.scale,
     liveReplicas: observed.deployments.get(deploymentName)?.spec?.replicas,
     hasAutoscaler: observed.autoscaled.has(deploymentName),
@@ -227,6 +227,7 @@ function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRo
     if (target === undefined) return [];
     const way = wayOf(target);
     if (!target.served || way === undefined) return [{ name: binding.name, disabled: true }];
+    const method = plan.methods.find(({ name }) => name === binding.name);
     const { maxConcurrency } = target;
     const { asyncResultTtlSeconds } = target.spec;
     const latencyGoalMs = latencyGoalOf(target.spec, runtime.spec.requirements);
@@ -234,13 +235,10 @@ function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRo
       {
         name: binding.name,
         stateless: binding.stateless,
-        timeoutMs: target.timeoutMs,
+        ...routeTimeouts(runtime, target, method),
         ...way,
         ...(target.protocol === "Grpc" ? {} : { protocol: target.protocol }),
         ...(target.standby ? { standby: true } : {}),
-        ...(target.sleep === undefined
-          ? {}
-          : { wakeTimeoutMs: wakeTimeoutOf(target.spec, runtime) }),
         ...(maxConcurrency === 0 ? {} : { maxConcurrency }),
         ...(latencyGoalMs === undefined ? {} : { latencyGoalMs }),
         ...(asyncResultTtlSeconds === undefined ? {} : { asyncResultTtlSeconds }),

@@ -11,6 +11,7 @@ import { encodeCodeReport, REPORT_BYTES_MAX } from "#api/workload/code.ts";
 
 import { checkSource } from "./check.ts";
 import { serveClass } from "./serve.ts";
+import { logUnhandledErrors } from "./unhandled.ts";
 
 /** Kubernetes shows what is written there as the container's termination message. */
 const TERMINATION_LOG = "/dev/termination-log";
@@ -46,4 +47,8 @@ program
   .command("serve <folder>")
   .description("serves the class that check has compiled, as functions over gRPC")
   .action((folder: string) => serveClass(join(folder, MODULE), process.env));
-await program.parseAsync();
+logUnhandledErrors();
+await program.parseAsync().catch((cause: unknown) => {
+  process.stderr.write(`runner: ${errorMessage(cause)}\n`);
+  process.exit(1);
+});

@@ -1,12 +1,15 @@
 // Serves a compiled class as functions, with the objects of the cluster as its world.
 import { errorMessage } from "#api/base/index.ts";
+import { callTimeoutOf } from "#api/workload/code.ts";
 import { RUNNER_ENV } from "#api/workload/runner.ts";
-import { createLogger } from "#workloads/platform/log/index.ts";
+import { callableMethods, timeoutOf } from "#workloads/sdk/classes/decorators.ts";
 import { classHandlers } from "#workloads/sdk/classes/host.ts";
 import { GridWorld } from "#workloads/sdk/classes/grid-world.ts";
+import { classWarnings } from "#workloads/sdk/classes/warnings.ts";
 import { runFunctions } from "#workloads/sdk/index.ts";
 
 import { loadClass } from "./load.ts";
+import { classLogger, withOrigin } from "./unhandled.ts";
 
 const GATEWAY = "gateway.oaas-system.svc:8080";
 /** Says whose classes an address without a namespace means. */
@@ -21,9 +24,14 @@ export async function serveClass(
     process.stderr.write(`the class cannot be loaded: ${errorMessage(cause)}\n`);
     process.exit(1);
   });
-  const log = createLogger({ service: "class", level: "info", format: "json" });
+  const log = classLogger();
+  for (const warning of classWarnings(target)) log.warn(warning);
+  const timeouts = [...callableMethods(target).values()].map((one) =>
+    callTimeoutOf(timeoutOf(one), 0),
+  );
+  const longestCallMs = Math.max(0, ...timeouts);
   const namespace = env[RUNNER_ENV.namespace];
-  await runFunctions("class", { env, args: [] }, ({ config }) => {
+  await runFunctions("class", { env, args: [], longestCallMs }, ({ config }) => {
     const { odgmService, class: cls } = config;
     if (odgmService === undefined || cls === undefined) {
       throw new Error("ODGM_SERVICE and OAAS_CLASS must be set: a class needs its objects");
@@ -35,6 +43,6 @@ export async function serveClass(
       ...(namespace === undefined ? {} : { headers: { [NAMESPACE_HEADER]: namespace } }),
       log,
     });
-    return classHandlers(target, world);
+    return withOrigin(classHandlers(target, world));
   });
 }

@@ -225,6 +225,8 @@ export interface MethodStatus {
   readonly stateless?: boolean;
   /** It changes nothing. */
   readonly readonly?: boolean;
+  /** Timeout that the method sets for itself. */
+  readonly timeoutMs?: Int32;
 }
 
 /** Asleep: no pods until the next call. Waking: calls wait for the first pod. */

@@ -7,6 +7,7 @@ import { FUNCTION_ENV } from "#api/workload/function.ts";
 import { faultOf } from "#workloads/runner/check.ts";
 import { loadClass, reportOf } from "#workloads/runner/load.ts";
 import { serveClass } from "#workloads/runner/serve.ts";
+import { logUnhandledErrors } from "#workloads/runner/unhandled.ts";
 import { extractPackageMetadata } from "#workloads/sdk/classes/index.ts";
 
 import type { ClassOrder, ClassReport } from "./messages.ts";
@@ -36,6 +37,7 @@ async function serve(order: Extract<ClassOrder, { kind: "serve" }>): Promise<voi
 }
 
 process.setSourceMapsEnabled(true);
+logUnhandledErrors();
 // The parent process has ended.
 process.on("disconnect", () => process.exit());
 process.on("message", (order: ClassOrder) => {

@@ -5,9 +5,12 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { LABELS, labelValue } from "#api/meta/index.ts";
 import type { ClassRuntime, FunctionBinding, MethodStatus } from "#api/oaas/v1alpha1/index.ts";
-import { parseCodeReport } from "#api/workload/code.ts";
+import { callTimeoutOf, METHOD_TIMEOUT_MS_MAX, parseCodeReport } from "#api/workload/code.ts";
 import type { CodeMethod } from "#api/workload/code.ts";
 import { present } from "#controllers/objects/index.ts";
+
+import type { FunctionPlan } from "./observed.ts";
+import { wakeTimeoutOf } from "./sleep.ts";
 
 /** Name of the init container that reports. */
 export const CHECK_CONTAINER = "check";
@@ -25,9 +28,16 @@ export function methodsOf(runtime: ClassRuntime, pods: readonly Pod[]): readonly
   if (first === undefined) return status?.methods ?? [];
   return first
     .filter(({ name }) => others.every((report) => report.some((method) => method.name === name)))
-    .map(({ name, stateless, readonly }) =>
-      present({ name, stateless: stateless || undefined, readonly: readonly || undefined }),
-    )
+    .map(({ name, stateless, readonly }) => {
+      // During a rollout the longest one counts; each pod enforces its own.
+      const timeouts = reports.flat().map((one) => (one.name === name ? (one.timeoutMs ?? 0) : 0));
+      return present({
+        name,
+        stateless: stateless || undefined,
+        readonly: readonly || undefined,
+        timeoutMs: Math.max(...timeouts) || undefined,
+      });
+    })
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 
@@ -54,6 +64,33 @@ export function withMethods(
       function: functionName,
     });
   });
+}
+
+/**
+ * The timeouts of a route: those of its function, extended for a method with a longer timeout of its
+ * own. A hard latency limit bounds their sum.
+ */
+export function routeTimeouts(
+  runtime: ClassRuntime,
+  fn: FunctionPlan,
+  method: MethodStatus | undefined,
+): { readonly timeoutMs: number; readonly wakeTimeoutMs?: number } {
+  const limits = [fn.spec.constraints, runtime.spec.constraints];
+  const hardMs = Math.min(...limits.flatMap((one) => one?.hardLatencyMs ?? []));
+  const ownMs = fn.spec.provision?.code === undefined ? undefined : method?.timeoutMs;
+  const timeoutMs = Math.max(fn.timeoutMs, Math.min(callTimeoutOf(ownMs, fn.timeoutMs), hardMs));
+  if (fn.sleep === undefined) return { timeoutMs };
+  const wakeMs = wakeTimeoutOf(fn.spec, runtime);
+  return { timeoutMs, wakeTimeoutMs: Math.max(1, Math.min(wakeMs, hardMs - timeoutMs)) };
+}
+
+/**
+ * How long a terminating pod may need for its calls. Its template is written before the methods are
+ * reported, so a source that mentions a timeout gets the maximum. A pod ends when it is idle.
+ */
+export function drainTimeoutOf(functionMs: number, source: string | undefined): number {
+  const maySetTimeout = source !== undefined && /\btimeout\b/.test(source);
+  return callTimeoutOf(maySetTimeout ? METHOD_TIMEOUT_MS_MAX : undefined, functionMs);
 }
 
 function isReady(pod: Pod): boolean {

@@ -3,6 +3,7 @@
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
+import { LATER_MAX, LATER_MS_MAX } from "#api/workload/write-limits.ts";
 import type { SlotSpan } from "#workloads/core/moves/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/raft/index.ts";
 import type {
@@ -194,11 +195,7 @@ function decodeBatch(bytes: Uint8Array, settings: DecodeSettings): ObjectWriteRe
   return { request, write, view: false };
 }
 
-/** Calls that one write queues. */
-const LATER_MAX = 256;
 const LATER_NAME_MAX = 160;
-/** Ten years. */
-const LATER_MS_MAX = 315_360_000_000;
 
 function checkedLater(later: readonly LaterCall[]): readonly LaterCall[] {
   if (later.length > LATER_MAX) {

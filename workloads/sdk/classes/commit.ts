@@ -58,8 +58,9 @@ export async function commitState(
  */
 export async function commitDeletion({ world, ref, stored, later }: Commit): Promise<void> {
   const { calls } = later;
-  if (calls.some(({ call }) => call !== undefined)) {
-    const keys = [...(stored?.entries.keys() ?? [])];
+  if (calls.length > 0) {
+    const isSending = calls.some(({ call }) => call !== undefined);
+    const keys = isSending ? [...(stored?.entries.keys() ?? [])] : [];
     await world.write(ref, { delete: keys, expectedVersion: stored?.version ?? 0n, later: calls });
   }
   await world.delete(ref);

@@ -82,7 +82,7 @@ export class GridWorld implements World {
     ref: ObjectRef,
     options?: { readonly newest: boolean },
   ): Promise<ObjectState | undefined> {
-    const headers = options?.newest === true ? { [CONSISTENCY_HEADER]: "strong" } : {};
+    const headers = options?.newest === true ? { [CONSISTENCY_HEADER]: "Strong" } : {};
     const endMs = performance.now() + (timeLeftMs() ?? CALL_MS) - ANSWER_MS;
     for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
       try {

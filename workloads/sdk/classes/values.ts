@@ -26,7 +26,9 @@ export interface EncodeOptions {
 /** The note of a value that is plain JSON where a reader might expect other types. */
 export const PLAIN_NOTE = "{}";
 
-type Notes = Readonly<Record<string, Note>>;
+interface Notes {
+  readonly [key: string]: Note;
+}
 type Note = string | Notes | readonly [type: string, parts: Notes];
 
 /** A part that JSON.stringify would not write as it is. */

@@ -1,6 +1,7 @@
 // What an exclusive call with an id has written to its object, seen by that call alone. When the
 // call ends, the writes are carried out together with the result, all of them or none: a call
 // whose member dies begins again from the object as it was.
+import { EFFECT_BYTES_MAX } from "#api/workload/write-limits.ts";
 import type { RecordReader } from "#workloads/core/moves/index.ts";
 import { RecordLayer } from "#workloads/core/invocations/index.ts";
 import type { RequestIdentity } from "#workloads/core/raft/index.ts";
@@ -19,12 +20,6 @@ import {
   readValue,
 } from "../../shards/objects.ts";
 import type { ObjectView, PageOf, StoredObject, WriteOutcome } from "../../shards/shard.ts";
-
-/**
- * Bytes that one call may write: with its result they are one command of a Raft log, which has at
- * most 1 MiB.
- */
-const EFFECT_BYTES_MAX = 448 * 1024;
 
 const WALL_TIME = {
   get nowMs() {
