@@ -7,11 +7,11 @@ import {
   prepareClusterPrograms,
 } from "./e2e-cluster.ts";
 import { runJest } from "./jest.ts";
-import { needNoCluster } from "./long-e2e.ts";
+import { areStandalone, needNoCluster } from "./long-e2e.ts";
 
 const words = process.argv.slice(2);
 const isAlone = needNoCluster(words);
-await prepareClusterPrograms();
+if (!areStandalone(words)) await prepareClusterPrograms();
 if (!isAlone) await bringUpE2eCluster();
 const args = words.filter((arg) => arg !== "all");
 process.exitCode = await runJest(["e2e"], args);

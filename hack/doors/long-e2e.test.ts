@@ -35,6 +35,12 @@ it("leaves a short form out only when its long form runs", () => {
   expect(leftOut(["docs/a.md"])).toEqual(["grid"]);
 });
 
+it("leaves a standalone test out even when it has changed", () => {
+  const { run, leftOut } = selectLongTests(["test/e2e/stock-kernel.test.ts"]);
+  expect(run).toEqual([]);
+  expect(leftOut.map(({ name }) => name)).toContain("stock-kernel");
+});
+
 it.each([
   [["release"], true],
   [["test/e2e/release.test.ts"], true],

@@ -15,6 +15,8 @@ export interface LongTest {
   readonly shortForm?: string;
   /** It brings up a cluster by itself and needs none from the door. */
   readonly hasOwnCluster?: true;
+  /** It uses neither a cluster nor its programs, and `npm test` never runs it. */
+  readonly isStandalone?: true;
 }
 
 /** What claims rest on. */
@@ -39,6 +41,7 @@ export const LONG_TESTS: readonly LongTest[] = [
     name: "code",
     areas: ["workloads/runner", "workloads/sdk", "api/workload/runner.ts", "api/workload/code.ts"],
   },
+  { name: "stock-kernel", areas: [], hasOwnCluster: true, isStandalone: true },
   { name: "oaas", areas: ["cli", "bin"] },
   { name: "release", areas: ["hack/release", "hack/images/push"], hasOwnCluster: true },
   { name: "argocd", areas: ["config/argocd"], hasOwnCluster: true },
@@ -78,7 +81,16 @@ export interface Selection {
 
 /** Whether these arguments of `npm run e2e` name only tests that bring up their own clusters. */
 export function needNoCluster(args: readonly string[]): boolean {
-  const own = LONG_TESTS.filter(({ hasOwnCluster }) => hasOwnCluster).map(({ name }) => name);
+  return nameOnly(args, ({ hasOwnCluster }) => hasOwnCluster === true);
+}
+
+/** Whether these arguments name only tests that need none of the programs of a cluster. */
+export function areStandalone(args: readonly string[]): boolean {
+  return nameOnly(args, ({ isStandalone }) => isStandalone === true);
+}
+
+function nameOnly(args: readonly string[], isWanted: (test: LongTest) => boolean): boolean {
+  const own = LONG_TESTS.filter(isWanted).map(({ name }) => name);
   const paths = args.filter((arg) => !arg.startsWith("-"));
   const names = paths.map((path) => basename(path, ".test.ts"));
   return names.length > 0 && names.every((name) => own.includes(name));
@@ -101,6 +113,7 @@ export function selectLongTests(
         areas.some((area) => file === area || file.startsWith(`${area}/`)),
     ).length;
   const touched = tests
+    .filter(({ isStandalone }) => isStandalone !== true)
     .map((test) => ({ name: test.name, count: touches(test) }))
     .toSorted((a, b) => b.count - a.count);
   const run = touched
@@ -118,7 +131,10 @@ export function selectLongTests(
       ? [{ name: shortForm, why: `${name} is its long form` }]
       : [],
   );
-  return { run, leftOut: [...leftOut, ...covered] };
+  const standalone = tests
+    .filter(({ isStandalone }) => isStandalone === true)
+    .map(({ name }) => ({ name, why: "it runs only when asked for" }));
+  return { run, leftOut: [...leftOut, ...covered, ...standalone] };
 }
 
 /**

@@ -16,6 +16,7 @@ import { waitFor } from "#hack/cluster/wait.ts";
 import { archivesOf, buildImages } from "#hack/images/index.ts";
 import type { BuiltImage } from "#hack/images/index.ts";
 import { applyManifest, deploySystem } from "./deploy.ts";
+import { writeToClaim } from "./first-claim.ts";
 import { ensureHostPrograms, STORAGE_PROGRAMS } from "./host-packages.ts";
 import { deployMonitoring } from "./monitoring.ts";
 import { deployStorage } from "./storage.ts";
@@ -65,6 +66,8 @@ function say(line: string): void {
 }
 
 async function start(options: StartOptions): Promise<void> {
+  // The image of the CSI driver takes these programs from this machine.
+  if (options.storage === true) await storagePrograms();
   // Packed while the cluster comes up.
   const images = buildImages(undefined, { say });
   images.catch(() => undefined); // `run` awaits it
@@ -83,7 +86,6 @@ async function run(
   building: Promise<readonly BuiltImage[]>,
   { storage = false, monitoring = false }: StartOptions,
 ): Promise<void> {
-  if (storage) await storagePrograms();
   const images = await building;
   say("images onto the nodes");
   await cluster.loadImages(archivesOf(images));
@@ -98,7 +100,11 @@ async function run(
   } finally {
     door.close();
   }
-  if (storage) await deployStorage(cluster, images, say);
+  if (storage) {
+    await deployStorage(cluster, images, say);
+    const written = await writeToClaim(cluster, say);
+    if (written !== undefined) process.stdout.write(`\n${written}`);
+  }
   const prometheus = monitoring ? await deployMonitoring(cluster, say) : undefined;
   await farewell(cluster, door.forwarded ? undefined : door.url, prometheus);
 }
@@ -251,7 +257,7 @@ async function farewell(
 const command = withClusterOptions(new Command("npm start --"))
   .description("a cluster with the system and a sample that answers")
   .option("--nodes <n>", "worker nodes (default 2)", Number)
-  .option("--storage", "also Rawstor volumes for claims; the first build takes some minutes")
+  .option("--storage", "also Rawstor volumes and a pod with a claim; builds for minutes at first")
   .option("--monitoring", "also Prometheus and metrics-server, as processes of this machine")
   .action(start);
 

@@ -66,14 +66,16 @@ export function encodeResend(): Uint8Array {
 const NOTIFY_RESEND = 7;
 
 /**
- * Raises the size that the kernel has cached for the file, by storing no bytes at its end. A reply
- * to GETATTR is not enough: the kernel ignores it if a write has ended meanwhile.
+ * Raises the size that the kernel has cached for the file, by storing its last byte in the page
+ * cache. That byte is never read or written back: a page that is stored in part stays invalid. A
+ * reply to GETATTR is not enough, since the kernel ignores it if a write has ended meanwhile.
  */
 export function encodeSizeNotice({ sizeBytes }: ServedFile): Uint8Array {
-  return encodeBody(0n, 24, (view, at) => {
+  return encodeBody(0n, 24 + 1, (view, at) => {
     view.setInt32(4, NOTIFY_STORE, true);
     view.setBigUint64(at, ROOT_NODE, true);
-    view.setBigUint64(at + 8, BigInt(sizeBytes), true);
+    view.setBigUint64(at + 8, BigInt(sizeBytes - 1), true);
+    view.setUint32(at + 16, 1, true);
   });
 }
 const NOTIFY_STORE = 4;

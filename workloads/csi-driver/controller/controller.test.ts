@@ -51,6 +51,14 @@ describe("CreateVolume", () => {
     return service.createVolume?.(request, context);
   };
 
+  it("refuses XFS below its minimum size, and says what to change", async () => {
+    const xfs = capability(1, "xfs");
+    await expect(call([BigInt(299 * MIB), 0n], xfs)).rejects.toThrow(
+      "XFS needs at least 300Mi, not 299Mi: request more storage",
+    );
+    expect((await call([BigInt(300 * MIB), 0n], xfs))?.volume?.volumeId).toBe("a");
+  });
+
   it.each([
     [[1n, 0n], MIB],
     [[0n, 0n], 1024 * MIB],

@@ -24,6 +24,7 @@ import type { BlockDevice } from "#workloads/rawstor/index.ts";
 
 import { guarded } from "./exit-guard.ts";
 import { FuseServer, resendRequests } from "./fuse-server.ts";
+import type { RequestMemory } from "./request-memory.ts";
 import { withoutSpawns } from "./spawn-gate.ts";
 
 /** What every attachment of a process shares. */
@@ -34,6 +35,8 @@ export interface AttachmentOptions {
   readonly requestMs?: number | undefined;
   /** Called once, when a request fails in a way that ends the device. */
   readonly onFailure?: ((reason: string) => void) | undefined;
+  /** By default that of the process. */
+  readonly memory?: RequestMemory | undefined;
 }
 
 /** How long the kernel may take to end a file system whose last user has gone. */
@@ -116,7 +119,7 @@ export class Attachment {
   ): Promise<Attachment | undefined> {
     const { fuse, path, name } = held;
     if (!resendRequests(fuse) && !held.isIdle) {
-      const cause = "Linux is older than 6.9 and the last driver crashed";
+      const cause = "the last driver crashed, and Linux is older than 6.9 or has ended the device";
       options.log.error(`${cause}: the volume fails; restart the pods that use it`);
       await device.close();
       return undefined;
@@ -152,6 +155,7 @@ export class Attachment {
   /** Takes over the size that the volume has now, and returns it. */
   async grow(): Promise<number> {
     const sizeBytes = await this.#device.resized();
+    if ((await deviceBytes(this.path)) === sizeBytes) return sizeBytes;
     this.#server.announceSize();
     await resizeLoop(this.path);
     await checkSize(this.path, sizeBytes);

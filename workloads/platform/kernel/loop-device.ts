@@ -118,11 +118,22 @@ export async function detachLoopWithLastUser(path: string): Promise<void> {
 export async function detachLoop(path: string, name: string): Promise<void> {
   try {
     await withDevice(path, async (fd) => {
-      if (nameIn(await statusOf(path, fd)) !== name) return;
+      if (!(await mayDetach(path, fd, name))) return;
       await mustLater(`detach ${path}`, "ioctl", fd, CLEAR, 0);
     });
   } catch (cause: unknown) {
     if (!isFree(cause)) throw cause;
+  }
+}
+
+/** The status of a device cannot be read once the FUSE connection of its file was aborted. */
+async function mayDetach(path: string, fd: number, name: string): Promise<boolean> {
+  try {
+    return nameIn(await statusOf(path, fd)) === name;
+  } catch (cause: unknown) {
+    if (cause instanceof KernelError && ["ENOTCONN", "ECONNABORTED"].includes(cause.errno))
+      return true;
+    throw cause;
   }
 }
 

@@ -1,0 +1,114 @@
+// The real driver ends when it must, and only then. Needs root, /dev/fuse and loop devices.
+import type { ChildProcess } from "node:child_process";
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { promisify } from "node:util";
+
+import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+
+import { Node, VolumeCapability_AccessMode_Mode as Mode } from "#api/gen/csi_pb.ts";
+import { waitUntil } from "#test/support/wait.ts";
+import { publishedVolumes } from "#workloads/csi-driver/controller/published.ts";
+import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
+import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
+
+import type { OstProcess } from "../../conformance/ost/ost-process.ts";
+import { NodeOfTest } from "./driver-process.ts";
+
+const MAIN = join(import.meta.dirname, "..", "..", "..", "workloads", "csi-driver", "main.ts");
+const PATIENT = { timeoutMs: 60_000 };
+const SOON = { deadlineMs: 30_000, intervalMs: 20 };
+
+it.each(["keeper", "controller"])("a %s that cannot listen exits", async (mode) => {
+  const args = [MAIN, "--mode", mode, "--kubelet-dir=/nonexistent", "--health-listen=127.0.0.1:0"];
+  await expect(
+    promisify(execFile)(process.execPath, args, { timeout: 60_000 }),
+  ).rejects.toMatchObject({
+    code: 1,
+    killed: false,
+    stderr: expect.stringContaining("/nonexistent/plugins/csi.rawstor.io/"),
+  });
+});
+
+describe("a driver with a mounted volume", () => {
+  let node: NodeOfTest;
+  let target: OstProcess;
+  let driver: ChildProcess;
+  let client: GrpcClient<typeof Node>;
+  let volume: { readonly volumeId: string; readonly stagingTargetPath: string };
+
+  beforeAll(async () => {
+    node = new NodeOfTest();
+    [target] = await Promise.all([node.target(), node.keeper()]);
+    const parameters = { location: `ost://127.0.0.1:${String(target.port)}` };
+    const made = await publishedVolumes().create({ name: "a", sizeBytes: 16 << 20, parameters });
+    volume = { volumeId: made.volumeId, stagingTargetPath: `${node.folder}/staged` };
+    await startAndStage();
+  });
+
+  afterAll(async () => {
+    client.close();
+    target.kill("SIGCONT");
+    await node.clear();
+  });
+
+  async function startAndStage(): Promise<void> {
+    driver = await node.driver();
+    client = createGrpcClient(Node, { address: `unix:${node.socket}` });
+    const volumeCapability = {
+      accessMode: { mode: Mode.SINGLE_NODE_WRITER },
+      accessType: { case: "mount" as const, value: { fsType: "ext4" } },
+    };
+    await client.nodeStageVolume({ ...volume, volumeCapability }, PATIENT);
+  }
+
+  /** Begins an unmount that waits for the stopped target, and hangs up. */
+  async function beginUnmount(text: string): Promise<void> {
+    await writeFile(`${volume.stagingTargetPath}/file`, text);
+    target.kill("SIGSTOP");
+    await expect(client.nodeUnstageVolume(volume, { timeoutMs: 500 })).rejects.toThrow();
+    client.close();
+    const isUnmounted = (): boolean =>
+      !readFileSync("/proc/self/mounts", "utf8").includes(volume.stagingTargetPath);
+    await waitUntil(() => isUnmounted() && states().includes("D"), { ...SOON, what: "umount" });
+  }
+
+  /** Of the driver's threads. */
+  function states(): readonly string[] {
+    const tasks = `/proc/${String(driver.pid)}/task`;
+    return readdirSync(tasks).map(
+      (id) => /^State:\s+(\w)/m.exec(readFileSync(`${tasks}/${id}/status`, "utf8"))?.[1] ?? "",
+    );
+  }
+
+  it("goes on after SIGSTOP and SIGCONT, which interrupt its system calls", async () => {
+    driver.kill("SIGSTOP");
+    await waitUntil(() => states().every((state) => state === "T"), { ...SOON, what: "the stop" });
+    driver.kill("SIGCONT");
+    await writeFile(`${volume.stagingTargetPath}/synced`, "kept", { flush: true });
+    expect(driver.exitCode).toBeNull();
+  });
+
+  it("finishes an unmount after SIGTERM", async () => {
+    await beginUnmount("written back");
+    const exited = once(driver, "exit");
+    driver.kill("SIGTERM");
+    await waitUntil(() => !existsSync(node.socket), { ...SOON, what: "the socket to close" });
+    target.kill("SIGCONT");
+    expect(await exited).toEqual([0, null]);
+    await startAndStage();
+    expect(await readFile(`${volume.stagingTargetPath}/file`, "utf8")).toBe("written back");
+  });
+
+  it("exits after SIGKILL during an unmount, and keeps what was synced", async () => {
+    await beginUnmount("not synced");
+    driver.kill("SIGKILL");
+    await waitUntil(() => driver.signalCode, { ...SOON, what: "the driver to exit" });
+    target.kill("SIGCONT");
+    await startAndStage();
+    expect(await readFile(`${volume.stagingTargetPath}/synced`, "utf8")).toBe("kept");
+  });
+});
