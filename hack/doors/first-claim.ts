@@ -1,5 +1,5 @@
-// The last step of `npm start -- --storage`: offers one disk of each node and runs a pod that writes
-// to a claim. The targets have the names that docs/guides/volumes.md uses, so the guide still applies.
+// The last step of `npm start -- --storage`: offers one disk of each node and runs a pod that
+// writes to a claim. The targets have the same names as in docs/guides/volumes.md.
 import { BUSYBOX_IMAGE } from "#hack/cluster/engines/local/node-config.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 

@@ -7,7 +7,13 @@ import { release } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
-import { Node, VolumeCapability_AccessMode_Mode as Mode } from "#api/gen/csi_pb.ts";
+import { create } from "@bufbuild/protobuf";
+
+import {
+  Node,
+  VolumeCapability_AccessMode_Mode as Mode,
+  VolumeCapabilitySchema,
+} from "#api/gen/csi_pb.ts";
 import { publishedVolumes } from "#workloads/csi-driver/controller/published.ts";
 import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
 import { checkKernel, isLinuxAtLeast } from "#workloads/platform/kernel/index.ts";
@@ -31,11 +37,11 @@ function passed(step: string): void {
 }
 
 function stageRequest(type: string, volumeId = VOLUME, stagingTargetPath = STAGED) {
-  const accessType =
-    type === "block"
-      ? { case: "block" as const, value: {} }
-      : { case: "mount" as const, value: { fsType: type } };
-  const volumeCapability = { accessMode: { mode: Mode.SINGLE_NODE_WRITER }, accessType };
+  const volumeCapability = create(VolumeCapabilitySchema, {
+    accessMode: { mode: Mode.SINGLE_NODE_WRITER },
+    accessType:
+      type === "block" ? { case: "block", value: {} } : { case: "mount", value: { fsType: type } },
+  });
   const volumeContext: Record<string, string> = volumeId === VOLUME ? { volumeId: MAP_ID } : {};
   return { volumeId, stagingTargetPath, volumeCapability, volumeContext };
 }

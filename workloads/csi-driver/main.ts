@@ -11,6 +11,7 @@ import {
   checkKernel,
   isIoFlusher,
   isLinuxAtLeast,
+  setPoolThreads,
 } from "#workloads/platform/kernel/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
@@ -38,8 +39,12 @@ function servesDevices({ mode }: CsiOptions): boolean {
  */
 function prepareThreads(): void {
   const hasNewFlag = !isIoFlusher() && becomeIoFlusher();
-  if (!hasNewFlag && process.env["UV_THREADPOOL_SIZE"] !== undefined) return;
-  process.env["UV_THREADPOOL_SIZE"] ??= String(POOL_THREADS);
+  const poolSize = process.env["UV_THREADPOOL_SIZE"];
+  if (!hasNewFlag && poolSize !== undefined) {
+    setPoolThreads(Number.parseInt(poolSize, 10));
+    return;
+  }
+  process.env["UV_THREADPOOL_SIZE"] = poolSize ?? String(POOL_THREADS);
   process.execve?.(process.execPath, [
     process.execPath,
     ...process.execArgv,

@@ -53,6 +53,7 @@ export class Attachment {
   readonly #device: BlockDevice;
   readonly #server: FuseServer;
   #abort: number | undefined;
+  #guardsEnded: Promise<void> = Promise.resolve();
   #hasEnded = false;
 
   private constructor(parts: {
@@ -149,7 +150,10 @@ export class Attachment {
    */
   guarded<T>(use: () => Promise<T>): Promise<T> {
     const abort = this.#abort;
-    return abort === undefined ? use() : guarded({ abort, name: this.name }, use);
+    if (abort === undefined) return use();
+    const running = guarded({ abort, name: this.name }, use);
+    this.#guardsEnded = Promise.allSettled([this.#guardsEnded, running]).then(() => undefined);
+    return running;
   }
 
   /** Takes over the size that the volume has now, and returns it. */
@@ -183,8 +187,10 @@ export class Attachment {
     clearTimeout(timer);
     await this.#server.stop();
     closeSync(this.fuse);
-    if (this.#abort !== undefined) closeSync(this.#abort);
+    const abort = this.#abort;
     this.#abort = undefined;
+    // An operation that still runs refers to the descriptor by its number.
+    if (abort !== undefined) void this.#guardsEnded.then(() => closeSync(abort));
     await this.#device.close();
   }
 }

@@ -1,5 +1,5 @@
 // Finds out what a block device holds. Formatting is the one step that can lose data, so a device
-// is blank only if blkid finds no signature and its start, its end and samples in between are zeros.
+// is blank only if blkid finds no signature, and both ends and samples in between are zeros.
 //
 // An interrupted mkfs leaves data without a signature. A marker that is written before mkfs and
 // removed after it tells these remains from foreign data.
@@ -8,11 +8,10 @@ import { open } from "node:fs/promises";
 
 import { blockingCall } from "#workloads/platform/kernel/index.ts";
 
-import type { FileSystem } from "./file-system.ts";
 import { FileSystemError, run } from "./programs.ts";
 
 /** `foreign` describes data that is no file system of ours. */
-export type Content = FileSystem | "blank" | { readonly foreign: string };
+export type Content = "ext4" | "xfs" | "blank" | { readonly foreign: string };
 
 const HEAD_BYTES = 4096;
 const EDGE_BYTES = 1 << 20;
@@ -49,7 +48,7 @@ export function firstBytes(device: string): Promise<Buffer> {
 }
 
 /** The file system whose superblock is in these first bytes; `unfinished` if mkfs did not end. */
-export function fileSystemOf(head: Buffer): FileSystem | "unfinished" | undefined {
+export function fileSystemOf(head: Buffer): "ext4" | "xfs" | "unfinished" | undefined {
   if (head.toString("latin1", 0, 4) === "XFSB") {
     return head[XFS_IN_PROGRESS_AT] === 1 ? "unfinished" : "xfs";
   }

@@ -1,6 +1,6 @@
 // Public face: what the Linux kernel offers and Node does not, for programs that serve block
 // devices.
-export { blockingCall } from "./blocking-calls.ts";
+export { blockingCall, setPoolThreads } from "./blocking-calls.ts";
 export { mountFuse, openFuse, openFuseAbort, openServedFile, readFuse } from "./fuse-device.ts";
 export { KernelError } from "./libc.ts";
 export type { KernelErrorCode } from "./libc.ts";

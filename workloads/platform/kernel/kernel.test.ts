@@ -1,21 +1,17 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { blockingCall, blockingCallsMax } from "./blocking-calls.ts";
+import { blockingCall, setPoolThreads } from "./blocking-calls.ts";
 import { KernelError } from "./libc.ts";
 import { checkKernel } from "./requirements.ts";
 
 describe("blocking calls", () => {
   it.each([
-    [undefined, 2],
-    ["64", 62],
-    ["1", 1],
-    ["many", 1],
-  ])("with a pool size of %s are at most %d", (poolSize, want) => {
-    expect(blockingCallsMax(poolSize)).toBe(want);
-  });
-
-  it("stay within the limit, and a failed one gives up its place", async () => {
-    const limit = blockingCallsMax(process.env["UV_THREADPOOL_SIZE"]);
+    [4, 2],
+    [64, 62],
+    [1, 1],
+    [Number.NaN, 1],
+  ])("in a pool of %d are at most %d at a time, also after failures", async (threads, limit) => {
+    setPoolThreads(threads);
     const seen: number[] = [];
     let running = 0;
     const call = async (): Promise<void> => {
