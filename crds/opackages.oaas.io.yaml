@@ -1218,7 +1218,7 @@ spec:
                         minimum: 1
                         maximum: 4096
                       replicas:
-                        description: "Replicas of each partition. Default: chosen by the operator."
+                        description: Replicas of each partition. Default 1, unless requirements or consistency need more.
                         type: integer
                         format: int32
                         minimum: 1

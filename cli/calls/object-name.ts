@@ -13,12 +13,12 @@ export interface ObjectName {
   readonly id?: string;
 }
 
-/** CLASS, CLASS/ID or CLASS/PARTITION/ID. The id may contain slashes, and the partition may be empty. */
+/** CLASS, CLASS/ID or CLASS/PARTITION/ID. The id may contain slashes. */
 const NAME = /^([A-Za-z0-9_.-]+)(?:\/(?:(\d*)\/)?(.*))?$/s;
 
 /**
- * Reads a name; `packageName` is that of the project, if there is one. An id that begins with digits
- * and a slash is written after an empty partition: Cart//2026/anna. Throws Problem.
+ * Reads a name; `packageName` is that of the project, if there is one. An id that begins with
+ * digits and a slash is written after an empty partition: Cart//2026/anna. Throws Problem.
  */
 export function parseObjectName(text: string, packageName: string | undefined): ObjectName {
   const [, cls, partition = "", id] = NAME.exec(text) ?? [];

@@ -264,7 +264,7 @@ export interface OPackageDeployment {
    */
   readonly partitions?: Int32;
   /**
-   * Replicas of each partition. Default: chosen by the operator.
+   * Replicas of each partition. Default 1, unless requirements or consistency need more.
    *
    * @minimum 1
    * @maximum 9

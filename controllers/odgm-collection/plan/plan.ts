@@ -99,8 +99,7 @@ export function plan(observed: Observed, now: Date): CollectionPlan {
   const { leaving } = nodes;
   const generation = planGeneration(observed, { ...members, inTrouble, leaving, meta, groups });
   if (generation.refusal !== undefined) {
-    const { troubles } = members;
-    return { ...stay, refusal: generation.refusal, calls: [], troubles };
+    return { ...stay, refusal: generation.refusal, calls: [], troubles: members.troubles };
   }
   const progress = members.progress ?? generation.progress ?? nodes.progress;
   const areWhole = groups.every(isWhole);

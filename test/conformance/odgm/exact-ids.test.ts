@@ -11,7 +11,7 @@ import { compareText } from "#workloads/core/store/index.ts";
 
 import { startGatewayProgram } from "../gateway/support/process.ts";
 import { explicitClass, writeRoutes } from "../gateway/support/routes.ts";
-import { DataClient } from "./data-client.ts";
+import { DataClient, failureOf } from "./data-client.ts";
 import { COLLECTION, GATEWAY, MEMBER } from "./members.ts";
 import { Bed, PATIENT, put, read, soon } from "./slot-bed.ts";
 
@@ -55,6 +55,13 @@ describe.each(["Raft", "Mst"] as const)("%s", (shardType) => {
       expect((await read(bed, encodeURIComponent(id))).text).toBe(`of ${id}`);
     }
   }, 180_000);
+
+  it("serves them over the gateway's gRPC", async () => {
+    const client = new DataClient(new URL(bed.url("")).host, COLLECTION);
+    for (const id of IDS) expect(await client.get(id)).toEqual({ k: `of ${id}` });
+    expect(await failureOf(client.get(".."))).toMatchObject({ code: "INVALID_OBJECT_ID" });
+    client.close();
+  });
 
   it("lists them in the order of their bytes", async () => {
     const ids: string[] = [];

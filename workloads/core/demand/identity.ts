@@ -68,8 +68,8 @@ export interface HeldToken extends ExclusiveToken {
 }
 
 /**
- * As a header carries it: "term.sequence@class/object", with "+" before the "@" if staged. The id is
- * percent-encoded.
+ * As a header carries it: "term.sequence@class/object", with "+" before the "@" if staged. The id
+ * is percent-encoded.
  */
 export function renderExclusiveToken(token: HeldToken): string {
   const staged = token.staged === true ? "+" : "";

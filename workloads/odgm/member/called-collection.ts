@@ -5,8 +5,8 @@ import type { ServedCollection } from "./collection.ts";
 import type { Member } from "./member.ts";
 
 /**
- * As {@link Member.collection}. Also refuses a gateway that may have folded an id of an Exact class:
- * one of an older release, or one whose routing table comes from an older operator.
+ * As {@link Member.collection}. Also refuses a gateway that may have folded an id of an Exact
+ * class: one of an older release, or one whose routing table comes from an older operator.
  */
 export function calledCollection(member: Member, call: DataCall, cls: string): ServedCollection {
   const collection = member.collection(cls);
