@@ -1,4 +1,6 @@
 // How a program is made of its sources, for images and for whatever measures what images run.
+import { join } from "node:path";
+
 import type { BuildOptions } from "esbuild";
 
 import { NATIVE_PACKAGE_NAMES } from "./native-packages.ts";
@@ -27,5 +29,6 @@ export const PROGRAM_OPTIONS = {
   charset: "ascii",
   legalComments: "eof",
   banner: { js: BANNER },
+  inject: [join(import.meta.dirname, "early-sigterm.ts")],
   external: [...NATIVE_PACKAGE_NAMES],
 } satisfies BuildOptions;

@@ -327,13 +327,14 @@ export class ObjectBytes {
     await readFully(this.#open(), new Uint8Array(page.buffer), sumsPosition(group));
     await readFully(this.#open(), data, dataPosition(group * GROUP_BYTES));
     const wrong = mismatches(data, page, 0);
+    // Even if all match: what the crashed process wrote may be in the page cache only.
+    this.#changeCount += 1;
     if (wrong.length === 0) return 0;
     for (const index of wrong) {
       page[index] = sumOf(data.subarray(index * BLOCK_BYTES, (index + 1) * BLOCK_BYTES));
     }
     writeFullySync(this.#open(), new Uint8Array(page.buffer), sumsPosition(group));
     this.#disk.sums.delete(this.#key(group));
-    this.#changeCount += 1;
     return wrong.length;
   }
 

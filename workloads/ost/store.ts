@@ -1,6 +1,7 @@
 // The store of one target: what clients of the published protocol ask for, what is left to do after
 // a crash, and the state of the disk. Which objects there are is the business of object-table.ts,
 // their bytes that of object.ts, volumes that of volumes/volumes.ts.
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 
 import { assertNever, errorMessage } from "#api/base/index.ts";
@@ -14,6 +15,7 @@ import {
   encodeSpec,
   errno,
 } from "#workloads/core/ost/index.ts";
+import { syncDirectory } from "#workloads/platform/files/index.ts";
 
 import type { BufferPool } from "./buffers.ts";
 import { DiskState } from "./disk-state.ts";
@@ -31,7 +33,7 @@ import type { ScrubSettings } from "./scrub/scrubber.ts";
 import { Scrubber } from "./scrub/scrubber.ts";
 import { observeSpace } from "./space.ts";
 import type { OpenDisk } from "./superblock.ts";
-import { INTENTS, MARKS, OBJECTS } from "./superblock.ts";
+import { INTENTS, MARKS, OBJECTS, VOLUMES } from "./superblock.ts";
 import { Volumes } from "./volumes/volumes.ts";
 
 /** An open disk and how to serve it. */
@@ -134,6 +136,7 @@ export class OstStore {
       }
     }
     for (const object of table.objects) await object.flush();
+    await this.#syncFolders();
     for (const slot of sealed) intents.forget(slot);
     if (left.size > 0) await intents.sync();
     metrics.resealed(blocks);
@@ -142,6 +145,15 @@ export class OstStore {
     state.advance("Serving");
     keeping.start((handle) => table.findByHandle(handle));
     this.#parts.scrubber.start();
+  }
+
+  /** A crashed process may have left a rename unsynced, which a repeated request would rely on. */
+  async #syncFolders(): Promise<void> {
+    const { dataDir } = this.#options.disk;
+    for (const name of [OBJECTS, MARKS, VOLUMES, "."]) {
+      const folder = join(dataDir, name);
+      if (existsSync(folder)) await syncDirectory(folder);
+    }
   }
 
   /** Carries out an operation; known failures become negated errnos. Never rejects for those. */

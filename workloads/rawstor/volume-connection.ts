@@ -3,7 +3,7 @@
 // the target still does with that call is unknown.
 import type { Socket } from "node:net";
 
-import type { VolumeRequest, VolumeResponse } from "#workloads/core/ost/index.ts";
+import type { VolumeRequest, VolumeResponse, VolumeTarget } from "#workloads/core/ost/index.ts";
 import {
   decodeBody,
   encodeVolumeRequest,
@@ -29,6 +29,8 @@ interface Waiting {
 
 /** How often deadlines are looked at; they are late by this at most. */
 const TICK_MS = 50;
+/** How long a stopping target may take to report its last flush. */
+const STOP_LINGER_MS = 60_000;
 const empty = new Uint8Array(0);
 
 /** Opened with {@link VolumeConnection.open}; useless once `broken`. */
@@ -41,6 +43,7 @@ export class VolumeConnection {
   readonly #ticker: NodeJS.Timeout;
   #nextCid = 0;
   #broken: RawstorError | undefined;
+  #stop: VolumeTarget["stop"];
 
   private constructor(socket: Socket, where: string, timeouts: ConnectionTimeouts) {
     this.#socket = socket;
@@ -75,6 +78,11 @@ export class VolumeConnection {
   /** Whether every further call fails. */
   get broken(): boolean {
     return this.#broken !== undefined;
+  }
+
+  /** What the target has said about stopping; see {@link VolumeTarget.stop}. */
+  get stop(): VolumeTarget["stop"] {
+    return this.#stop;
   }
 
   /** Asks and waits for the answer. Rejects with RawstorError, also for a refusal. */
@@ -119,6 +127,11 @@ export class VolumeConnection {
   }
 
   #take(response: VolumeResponse): void {
+    if (response.command === "stopping") {
+      this.#stop = decodeBody(response.payload)["isFlushed"] === true ? "flushed" : "announced";
+      this.#break("RAWSTOR_UNREACHABLE", "the target is stopping");
+      return;
+    }
     const waiting = this.#waiting.get(response.cid);
     if (waiting?.command !== response.command) {
       this.#break("RAWSTOR_PROTOCOL", "unexpected response");
@@ -147,8 +160,12 @@ export class VolumeConnection {
     const error = new RawstorError(code, `${this.#where}: ${why}`);
     for (const { reject } of this.#waiting.values()) reject(error);
     this.#waiting.clear();
+    const socket = this.#socket;
     // Not by FIN: the kernel would go on to send writes that are repeated on the next connection.
-    this.#socket.resetAndDestroy();
+    const reset = (): void => void socket.resetAndDestroy();
+    // A stopping target takes no more writes, and its second notice is still to come.
+    if (this.#stop === undefined) reset();
+    else socket.unref().setTimeout(STOP_LINGER_MS, () => socket.destroy());
   }
 }
 

@@ -83,7 +83,7 @@ async function openSession(
   const connection = await VolumeConnection.open(address, timeouts);
   try {
     const nonce = randomBytes(32).toString("hex");
-    const body = { version: VOLUME_PROTOCOL_VERSION, volume, client, nonce };
+    const body = { version: VOLUME_PROTOCOL_VERSION, volume, client, nonce, wantsStopNotice: true };
     const hello = answerOf<HelloAnswer>(
       await connection.call({ command: "hello", payload: encodeBody(body) }),
     );
@@ -120,6 +120,10 @@ class RemoteVolumeTarget implements VolumeTarget {
 
   get broken(): boolean {
     return this.#connection.broken;
+  }
+
+  get stop(): VolumeTarget["stop"] {
+    return this.#connection.stop;
   }
 
   get epoch(): number {

@@ -1,14 +1,16 @@
 // The volume protocol against the real process: each rule of the contract in
 // workloads/core/ost/README.md.
-import { readdirSync } from "node:fs";
-import { join } from "node:path";
+import { readdirSync, readFileSync } from "node:fs";
+import { join, relative } from "node:path";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 
+import { waitUntil } from "#test/support/wait.ts";
 import type { ObjectId, VolumeId, VolumeTarget } from "#workloads/core/ost/index.ts";
-import { ID_ZERO } from "#workloads/core/ost/index.ts";
-import { volumeKeyOf, xxh3 } from "#workloads/platform/hash/index.ts";
+import { decodeBody, encodeBody, ID_ZERO } from "#workloads/core/ost/index.ts";
+import { volumeKeyOf, volumeProof, xxh3 } from "#workloads/platform/hash/index.ts";
 import { connectVolumeTarget, listVolumes } from "#workloads/rawstor/index.ts";
+import { VolumeConnection } from "#workloads/rawstor/volume-connection.ts";
 
 import type { OstProcess } from "./ost-process.ts";
 import { KEY, keyFile, Scratch, startOst, stopOst } from "./ost-process.ts";
@@ -66,6 +68,43 @@ describe("volumes on a target", () => {
     const found = await again.open(id);
     expect(Buffer.compare((await found?.read(1000, data.byteLength)) ?? data, data)).toBe(0);
     expect(await found?.dirtyRegions()).toEqual([0, 1]);
+  });
+
+  it("have synced what a killed process left in the page cache when FLUSH is answered", async () => {
+    const { dataDir, ost, object } = await withObject(8 * MIB);
+    await object.write(0, Buffer.alloc(MIB, 7));
+    ost.kill("SIGKILL");
+    await ost.ended;
+    const trace = join(scratch.folder(), "trace");
+    const wrapper = ["strace", "-f", "--seccomp-bpf", "-qqy", "-o", trace, "-e", "fsync,fdatasync"];
+    const args = ["--key-file", keyFile(scratch.folder())];
+    const again = await connect((await startOst({ dataDir, args, wrapper })).port, { epoch: 1 });
+    await (await again.open(id))?.flush();
+    const synced = [...readFileSync(trace, "utf8").matchAll(/sync\(\d+<([^>]+)>/g)].map(
+      ([, path = ""]) => relative(dataDir, path),
+    );
+    const wanted = [`objects/${id}`, `marks/${id}`, "objects", "volumes"];
+    expect(synced).toEqual(expect.arrayContaining(wanted));
+    // The intents may be forgotten only once the data is durable.
+    expect(synced.indexOf(`objects/${id}`)).toBeLessThan(synced.lastIndexOf("intents"));
+  });
+
+  it("hear that the target stops and has flushed, if their client asked for it", async () => {
+    const { ost, target, object } = await withObject(MIB);
+    await object.write(0, Buffer.alloc(4096, 7));
+    // A client of an earlier release, which would take a notice for a protocol error.
+    const timeouts = { connectMs: 5_000, requestMs: 15_000 };
+    const older = await VolumeConnection.open({ host: "127.0.0.1", port: ost.port }, timeouts);
+    const nonce = "0".repeat(32);
+    const hello = encodeBody({ version: 1, volume, client: "older", nonce });
+    const answer = decodeBody((await older.call({ command: "hello", payload: hello })).payload);
+    const nonces = { client: nonce, target: String(answer["nonce"]) };
+    const proof = volumeProof(volumeKeyOf(KEY, volume), "client", nonces);
+    await older.call({ command: "auth", payload: encodeBody({ proof }) });
+    expect((await stopOst(ost)).code).toBe(0);
+    await waitUntil(() => target.stop === "flushed" && older.broken, { what: "both to end" });
+    await expect(object.flush()).rejects.toThrow("the target is stopping");
+    expect(older.stop).toBeUndefined();
   });
 
   it("are opened with their key alone", async () => {

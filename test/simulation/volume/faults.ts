@@ -186,4 +186,15 @@ export const FAULTS: readonly Fault[] = [
       return true;
     },
   },
+  {
+    // With or without a reboot of the node; the target has flushed, so nothing is lost.
+    name: "planned-stop",
+    weight: 2,
+    strike({ targets }, dice) {
+      const target = dice.pick(targets);
+      if (target.isDown || target.failsSync) return false;
+      target.stop(dice.int(100, 15_000), dice.chance(0.5));
+      return true;
+    },
+  },
 ];

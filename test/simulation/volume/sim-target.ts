@@ -27,6 +27,8 @@ export class SimTarget {
   delayMs = 0;
   /** Nothing is done before. */
   stalledUntilMs = 0;
+  /** A new epoch is stored at once, and answered only after the client's timeout. */
+  installsSlowly = false;
   isDown = false;
   isFull = false;
   failsSync = false;
@@ -37,6 +39,8 @@ export class SimTarget {
   #tokens = 1;
   /** Changes that are being made, which an installation waits for. */
   running = new Set<Promise<unknown>>();
+  /** One for each open connection. */
+  readonly onStop = new Set<() => void>();
   readonly #time: SimTime;
   readonly #dice: Dice;
 
@@ -52,6 +56,7 @@ export class SimTarget {
     this.isDown = true;
     this.fill = undefined;
     this.running = new Set();
+    this.onStop.clear();
     if (losesPower) {
       this.disk.losePower(this.#dice);
       this.boot += 1;
@@ -63,6 +68,13 @@ export class SimTarget {
       this.disk.failedSyncs += 1;
     }
     this.#time.after(downMs, () => (this.isDown = false));
+  }
+
+  /** As on SIGTERM: tells the clients that hear it, flushes, and ends. */
+  stop(downMs: number, reboots: boolean): void {
+    this.disk.flush();
+    for (const tell of this.onStop) tell();
+    this.crash(downMs, reboots);
   }
 
   nextToken(): FillToken {
@@ -102,6 +114,9 @@ export async function connectSim(
 class SimConnection implements VolumeTarget {
   readonly hello;
   epoch: number;
+  stop: VolumeTarget["stop"];
+  /** Rejects a call that has no answer yet. */
+  readonly #waiting = new Set<() => void>();
   readonly #time: SimTime;
   readonly #client: SimClient;
   readonly #target: SimTarget;
@@ -116,7 +131,14 @@ class SimConnection implements VolumeTarget {
     this.epoch = epoch;
     const incarnation = { boot: String(target.boot), failedSyncs: target.disk.failedSyncs };
     this.hello = { cluster: "c", target: target.name, incarnation };
+    target.onStop.add(this.#onStop);
   }
+
+  readonly #onStop = (): void => {
+    if (this.#isLost()) return;
+    this.stop = "flushed";
+    for (const fail of this.#waiting) this.#time.after(0.1, fail);
+  };
 
   get broken(): boolean {
     return this.#isClosed || this.#run !== this.#target.run;
@@ -124,6 +146,7 @@ class SimConnection implements VolumeTarget {
 
   close(): void {
     this.#isClosed = true;
+    this.#target.onStop.delete(this.#onStop);
   }
 
   /**
@@ -143,11 +166,14 @@ class SimConnection implements VolumeTarget {
       });
       const end = (tell: () => void): void => {
         late();
+        this.#waiting.delete(fail);
         // A client that has crashed hears nothing.
         if (!this.#client.isDead) tell();
       };
+      const fail = (): void => end(() => reject(failure("RAWSTOR_UNREACHABLE")));
+      this.#waiting.add(fail);
       if (this.broken || target.isDown) {
-        this.#time.after(0.1, () => end(() => reject(failure("RAWSTOR_UNREACHABLE"))));
+        this.#time.after(0.1, fail);
         return;
       }
       this.#time.after(target.hopMs(), () => {
@@ -163,7 +189,7 @@ class SimConnection implements VolumeTarget {
           if (this.broken) throw failure("RAWSTOR_UNREACHABLE");
           return act(target);
         });
-        target.running.add(done);
+        if (options.isFree !== true) target.running.add(done);
         const over = (): void => void target.running.delete(done);
         done.then(over, over);
         const back = (tell: () => void): void => {
@@ -186,7 +212,7 @@ class SimConnection implements VolumeTarget {
   async install(epoch: number, map: VolumeMapDocument): Promise<void> {
     this.epoch = epoch;
     await this.ask(
-      async ({ disk, running }) => {
+      async ({ disk, running, installsSlowly }) => {
         if (epoch < disk.epoch) {
           throw new RawstorError("RAWSTOR_FENCED", "older epoch", { epoch: disk.epoch });
         }
@@ -196,7 +222,8 @@ class SimConnection implements VolumeTarget {
         }
         disk.epoch = epoch;
         disk.map = map;
-        await Promise.race([Promise.allSettled(running), this.#time.sleep(REQUEST_MS)]);
+        const late = this.#time.sleep(REQUEST_MS);
+        await (installsSlowly ? late : Promise.race([Promise.allSettled(running), late]));
       },
       { isFree: true },
     );
@@ -266,7 +293,7 @@ class SimObject implements TargetObject {
   }
 
   write(offset: number, payload: Uint8Array, options?: { readonly sync?: boolean }): Promise<void> {
-    const data = payload.slice();
+    const data = new Uint8Array(payload);
     return this.#change(offset, data.byteLength, options?.sync ?? false, (target) => {
       if (target.isFull) throw failure("RAWSTOR_NO_SPACE");
       target.disk.write(offset, data);
@@ -318,7 +345,7 @@ class SimObject implements TargetObject {
   }
 
   fill(token: FillToken, offset: number, payload: Uint8Array): Promise<void> {
-    const data = payload.slice();
+    const data = new Uint8Array(payload);
     return this.#connection.ask(({ disk, fill }) => {
       if (fill?.token !== token) throw failure("RAWSTOR_FILL_ENDED");
       for (let at = 0; at < data.byteLength; at += CHECKSUM_BLOCK_BYTES) {

@@ -1,12 +1,9 @@
 // Seeds replay exactly, and a few are well. Thousands: `npm run sim -- volume`.
 import { expect, it } from "@jest/globals";
 
-import { Dice } from "#controllers/runtime/testing/index.ts";
-
-import type { RedundantVolume } from "#workloads/rawstor/volume/redundant-volume.ts";
-
+import { FAULTS } from "./faults.ts";
+import { opened, page, soon, worldWithCopies } from "./script.ts";
 import { simulate } from "./suite.ts";
-import { VolumeWorld } from "./world.ts";
 
 it("a seed replays exactly, and another one goes another way", async () => {
   const first = await simulate({ seed: 1 });
@@ -187,27 +184,22 @@ it("mends damage that no read meets, also behind blocks that no copy has", async
   expect(maps.spec.epoch).toBe(epoch);
 });
 
-const page = (value: number): Uint8Array => new Uint8Array(4096).fill(value);
+it("passes the seed in which a restored map is changed under a live client", async () => {
+  const kinds = FAULTS.filter(({ name }) => name !== "planned-stop");
+  const { violations, faults } = await simulate({ seed: 668_087 }, kinds);
+  expect(violations).toEqual([]);
+  expect(faults["old-map"]).toBe(1);
+});
 
-/** Lets time pass until it is over. */
-async function soon<T>(world: VolumeWorld, call: Promise<T>): Promise<T> {
-  let isOver = false;
-  const over = (): void => void (isOver = true);
-  call.then(over, over);
-  await world.time.run(world.time.nowMs + 120_000, () => isOver);
-  return call;
-}
-
-async function opened(world: VolumeWorld, node = "node-x"): Promise<RedundantVolume> {
-  await soon(world, world.open(node));
-  const volume = world.users.at(-1)?.volume;
-  if (volume === undefined) throw new Error(world.lines.at(-1));
-  return volume;
-}
-
-function worldWithCopies(count: number): VolumeWorld {
-  for (let seed = 1; ; seed += 1) {
-    const world = new VolumeWorld(new Dice(seed));
-    if (world.maps.spec.copies.length === count) return world;
-  }
-}
+it("does not take a stale copy back from a restored map that it changes", async () => {
+  const world = worldWithCopies(3);
+  const { maps, targets } = world;
+  const volume = await opened(world, "node-a");
+  const old = maps.spec;
+  targets[0]?.crash(60_000, false);
+  await soon(world, volume.write(0, page(7)));
+  maps.spec = old;
+  targets[2]?.crash(60_000, false);
+  await soon(world, volume.write(4096, page(8))).catch(() => undefined);
+  expect(maps.spec.copies.map(({ state }) => state)).toEqual(["Out", "Current", "Out"]);
+});

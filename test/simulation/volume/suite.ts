@@ -11,12 +11,19 @@ const STEPS = 8;
 /** After the last fault redundancy is back within this time. */
 const HEAL_MS = 240_000;
 
-/** Runs one seed. */
-export async function simulate(options: SeedOptions): Promise<SeedReport> {
+/** Time limits of requests, by seed: none as in the driver, one that often expires, a long one. */
+const REQUEST_TIMEOUTS_MS = [Infinity, 4_000, Infinity, 30_000];
+
+/** Runs one seed with faults drawn from `kinds`. */
+export async function simulate(options: SeedOptions, kinds = FAULTS): Promise<SeedReport> {
   const { seed, steps = STEPS } = options;
   if (options.bug !== undefined) throw new Error("this simulation has no bugs; see hack/mutants");
   const dice = new Dice(seed);
-  const world = new VolumeWorld(dice.fork());
+  const world = new VolumeWorld(
+    dice.fork(),
+    REQUEST_TIMEOUTS_MS[seed % REQUEST_TIMEOUTS_MS.length],
+  );
+  for (const target of world.targets) target.installsSlowly = seed % 3 === 2;
   const faults: Record<string, number> = {};
   const { time } = world;
   let isOver = false;
@@ -32,7 +39,7 @@ export async function simulate(options: SeedOptions): Promise<SeedReport> {
   await time.run(1_000);
   for (let worker = 0; worker < 4; worker += 1) void work();
   for (let step = 0; step < steps; step += 1) {
-    const fault = dice.weighted(FAULTS);
+    const fault = dice.weighted(kinds);
     if (time.nowMs >= world.calmUntilMs && fault.strike(world, dice)) {
       faults[fault.name] = (faults[fault.name] ?? 0) + 1;
       world.note(`fault ${fault.name}`);
@@ -44,7 +51,8 @@ export async function simulate(options: SeedOptions): Promise<SeedReport> {
   // The client that opens the volume last has it in the end.
   void world.open("node-a");
   const untilMs = time.nowMs + HEAL_MS;
-  while (time.nowMs < untilMs && world.wholeness().length > 0) await time.run(time.nowMs + 5_000);
+  const isWell = (): boolean => world.wholeness().length + world.hanging().length === 0;
+  while (time.nowMs < untilMs && !isWell()) await time.run(time.nowMs + 5_000);
   const violations = [...world.violations, ...world.wholeness(), ...world.hanging()];
   const digest = sha256Hex(utf8Encode(world.lines.join("\n"))).slice(0, 16);
   return { seed, violations, trace: world.lines, faults, writes: world.acknowledged, digest };
@@ -53,9 +61,22 @@ export async function simulate(options: SeedOptions): Promise<SeedReport> {
 /** See {@link Suite}. */
 export const suite: Suite = {
   faultsPerThousand: {
-    ...{ crash: 600, "power-cut": 100, "lost-disk": 50, "sync-fails": 50, stall: 400, slow: 200 },
-    ...{ partition: 300, "bit-rot": 40, "full-disk": 200, "mds-away": 200, "client-crash": 400 },
-    ...{ "fenced-writer": 200, "map-change": 200, "old-map": 80, "lease-ended": 200 },
+    crash: 550,
+    "power-cut": 90,
+    "lost-disk": 45,
+    "sync-fails": 45,
+    stall: 360,
+    slow: 180,
+    partition: 270,
+    "bit-rot": 35,
+    "full-disk": 180,
+    "mds-away": 180,
+    "client-crash": 360,
+    "fenced-writer": 180,
+    "map-change": 180,
+    "old-map": 70,
+    "lease-ended": 180,
+    "planned-stop": 360,
   },
-  runSeed: simulate,
+  runSeed: (options) => simulate(options),
 };

@@ -29,7 +29,7 @@ interface User {
   volume: RedundantVolume | undefined;
 }
 
-/** See the head of this file. */
+/** Three targets, one volume and its users. */
 export class VolumeWorld {
   readonly time = new SimTime();
   readonly targets: readonly SimTarget[];
@@ -45,10 +45,14 @@ export class VolumeWorld {
   readonly #dice: Dice;
   readonly #history = new History();
   readonly #open = new Set<{ readonly client: SimClient; readonly beganAtMs: number }>();
+  readonly #requestTimeoutMs: number;
+  /** Buffers of writes that have ended, which later writes use again as the driver does. */
+  readonly #spare: Buffer[] = [];
   #value = 0;
   #openings = 0;
 
-  constructor(dice: Dice) {
+  constructor(dice: Dice, requestTimeoutMs = TIMEOUT_MS) {
+    this.#requestTimeoutMs = requestTimeoutMs;
     this.#dice = dice;
     const names = ["a", "b", "c"];
     this.targets = names.map((name) => new SimTarget(name, this.time, dice.fork()));
@@ -94,7 +98,7 @@ export class VolumeWorld {
         isBackground: false,
         retryForMs: 3_000,
         timeoutMs: TIMEOUT_MS,
-        requestTimeoutMs: TIMEOUT_MS,
+        requestTimeoutMs: this.#requestTimeoutMs,
         rebuildBytesPerSecond: 100_000_000,
       });
       this.note(`${holder} has it, epoch ${this.maps.spec.epoch}`);
@@ -132,10 +136,11 @@ export class VolumeWorld {
     }
     this.#open.delete(open);
     const tookMs = this.time.nowMs - beganAtMs;
-    if (tookMs > TIMEOUT_MS + SLACK_MS) this.#violate(`hang: a ${kind} took ${tookMs} ms`);
+    if (tookMs > this.#requestTimeoutMs + SLACK_MS)
+      this.#violate(`hang: a ${kind} took ${tookMs} ms`);
   }
 
-  /** Requests without an answer for longer than they may take. */
+  /** After the last fault: requests that still have no answer. */
   hanging(): readonly string[] {
     const sinceMs = this.time.nowMs - TIMEOUT_MS - SLACK_MS;
     const late = [...this.#open].filter((one) => !one.client.isDead && one.beganAtMs < sinceMs);
@@ -189,10 +194,14 @@ export class VolumeWorld {
     );
     if (kind === "discard") await volume.discard(block * BLOCK, count * BLOCK);
     else {
-      const data = new Uint8Array(new Uint32Array((count * BLOCK) / 4).fill(value).buffer);
-      await volume.write(block * BLOCK, data, { sync: this.#dice.chance(0.3) });
-      // Users use their buffers again.
-      data.fill(0xee);
+      const buffer = this.#spare.pop() ?? Buffer.alloc(3 * BLOCK);
+      new Uint32Array(buffer.buffer, buffer.byteOffset, (count * BLOCK) / 4).fill(value);
+      try {
+        const data = buffer.subarray(0, count * BLOCK);
+        await volume.write(block * BLOCK, data, { sync: this.#dice.chance(0.3) });
+      } finally {
+        this.#spare.push(buffer.fill(0xee));
+      }
     }
     for (const end of ends) end(this.time.nowMs);
     this.acknowledged += 1;

@@ -37,7 +37,7 @@ export function decodeCommand(bytes: Uint8Array): MetaCommand | undefined {
     kind,
     expected: view.getBigUint64(2),
     generation: view.getBigUint64(10),
-    content: bytes.slice(COMMAND_HEAD),
+    content: new Uint8Array(bytes.subarray(COMMAND_HEAD)),
   };
 }
 
@@ -51,7 +51,10 @@ export function encodeState(state: MetaState): Uint8Array {
 /** The inverse; undefined if it is not one that this release knows. */
 export function decodeState(bytes: Uint8Array): MetaState | undefined {
   if (bytes.byteLength < STATE_HEAD || bytes[0] !== VERSION) return undefined;
-  return { generation: viewOf(bytes).getBigUint64(1), content: bytes.slice(STATE_HEAD) };
+  return {
+    generation: viewOf(bytes).getBigUint64(1),
+    content: new Uint8Array(bytes.subarray(STATE_HEAD)),
+  };
 }
 
 /** See the head of this file. */

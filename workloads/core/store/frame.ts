@@ -95,7 +95,11 @@ export function decodeSegmentHeader(crc32: Crc32, bytes: Uint8Array): SegmentHea
   if (crc32(bytes.subarray(0, 28), 0) >>> 0 !== view.getUint32(28)) return { kind: "bad" };
   const version = view.getUint32(4);
   if (version > LOG_VERSION) return { kind: "newer", version };
-  return { kind: "ok", storeId: bytes.slice(8, 16), number: getUint53(view, 16) };
+  return {
+    kind: "ok",
+    storeId: new Uint8Array(bytes.subarray(8, 16)),
+    number: getUint53(view, 16),
+  };
 }
 
 /** A frame of these commits, padded to a multiple of eight, and its records. */

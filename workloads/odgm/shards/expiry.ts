@@ -24,7 +24,7 @@ export function dueObjects(
   const due: Due[] = [];
   const range = { start: dueKey(number, 0, ""), end: dueKey(number, nowMs + 1, "") };
   for (const { key } of source.scan(range)) {
-    due.push({ key: key.slice(), id: dueIdOf(key) });
+    due.push({ key: new Uint8Array(key), id: dueIdOf(key) });
     if (due.length === limit) break;
   }
   return due;

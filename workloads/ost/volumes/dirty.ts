@@ -45,6 +45,8 @@ export class DirtyRegions {
     const found = await readFully(fd, bits, OWNER_BYTES);
     bits.fill(0xff, found);
     if (found < bits.byteLength) writeFullySync(fd, bits.subarray(found), OWNER_BYTES + found);
+    // A process that crashed may have set marks without syncing them.
+    if (bits.some((byte) => byte !== 0)) await syncData(fd);
     return new DirtyRegions(fd, bits);
   }
 

@@ -95,9 +95,13 @@ export class VolumeSession {
     this.#readOrWait();
   }
 
-  /** Takes no more requests; ends the connection once everything started is answered. */
+  /**
+   * Takes no more requests and tells the client, so that it can go on with its other copies. Ends
+   * the connection once everything started is answered.
+   */
   end(): void {
     this.#ending = true;
+    this.#announceStop({ isFlushed: false });
     this.#options.socket.resume();
     this.#endIfIdle();
   }
@@ -221,6 +225,32 @@ export class VolumeSession {
 
   #endIfIdle(): void {
     if (!this.#ending || this.#running > 0) return;
-    endSoon(this.#options.socket);
+    void this.#flushForStop().then(() => endSoon(this.#options.socket));
+  }
+
+  /** Without this, the client would suspect lost writes after an orderly reboot of the node. */
+  async #flushForStop(): Promise<void> {
+    const stage = this.#stage;
+    if (stage.kind !== "open" || stage.hello.wantsStopNotice !== true) return;
+    const { store, logger } = this.#options;
+    const { volume } = stage.hello;
+    try {
+      await store.volumes.flush(volume);
+      this.#announceStop({ isFlushed: true });
+    } catch (cause: unknown) {
+      store.noteFailure(cause);
+      logger.warn("cannot flush a volume before stopping", { volume, error: errorMessage(cause) });
+    }
+  }
+
+  #announceStop(body: { readonly isFlushed: boolean }): void {
+    const stage = this.#stage;
+    const { socket } = this.#options;
+    if (stage.kind !== "open" || stage.hello.wantsStopNotice !== true || !socket.writable) return;
+    const payload = encodeBody(body);
+    const hash = xxh3Direct(payload);
+    corkTurn(socket);
+    socket.write(encodeVolumeResponse({ command: "stopping", cid: 0, result: 0, hash, payload }));
+    socket.write(payload);
   }
 }

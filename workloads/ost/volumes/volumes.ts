@@ -115,6 +115,13 @@ export class Volumes {
     return { volume, ...installed, objects };
   }
 
+  /** Makes every change to the volume's objects durable. */
+  async flush(volume: VolumeId): Promise<void> {
+    for (const object of this.#options.table.objects) {
+      if (object.owned?.owner.volume === volume) await object.flush();
+    }
+  }
+
   /** Volumes with ids above `after`, ascending. */
   page(after: VolumeId): VolumesAnswer {
     const ids = [...this.#gates]

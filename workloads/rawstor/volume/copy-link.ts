@@ -52,6 +52,8 @@ export interface CopyLinkOptions {
 
 const DELAY_MIN_MS = 20;
 const DELAY_MAX_MS = 500;
+/** A target that announced its stop gets this long to show that it is back. */
+const STOPPED_CONNECT_MS = 400;
 const LOST = "restarted, and may have lost writes";
 
 /** The connection to one copy, and what is known about writes that the copy may have lost. */
@@ -67,6 +69,9 @@ export class CopyLink {
   readonly #options: CopyLinkOptions;
   #address: string;
   #connection: VolumeTarget | undefined;
+  /** The newest connection, also after it broke. */
+  #latest: VolumeTarget | undefined;
+  #isNeeded = false;
   #connecting: Promise<VolumeTarget> | undefined;
   #object: TargetObject | undefined;
   #opening: Promise<TargetObject> | undefined;
@@ -111,6 +116,11 @@ export class CopyLink {
   distrust(): void {
     this.hasLost = false;
     this.#flushedCount = -1;
+  }
+
+  /** The volume cannot go on without this copy: it is retried even if its target has stopped. */
+  waitForReturn(): void {
+    this.#isNeeded = true;
   }
 
   /** From now on everything is asked under this epoch; older ones are fenced off. */
@@ -197,6 +207,11 @@ export class CopyLink {
     }
   }
 
+  /** The target has announced its stop, so retries would only delay leaving the copy out. */
+  get #hasStopped(): boolean {
+    return this.#latest?.stop !== undefined && !this.#isNeeded;
+  }
+
   async #repeat<T>(run: () => Promise<T>): Promise<T> {
     const { time, retryForMs, target } = this.#options;
     const untilMs = time.nowMs() + retryForMs;
@@ -207,7 +222,7 @@ export class CopyLink {
       } catch (cause: unknown) {
         const failure = this.#judge(cause);
         if (failure !== undefined) throw failure;
-        if (time.nowMs() >= untilMs) {
+        if (this.#hasStopped || time.nowMs() >= untilMs) {
           const why = cause instanceof Error ? cause.message : String(cause);
           throw new CopyError("gone", target, why, { cause });
         }
@@ -284,7 +299,12 @@ export class CopyLink {
     const known = this.#connection;
     if (known?.broken === false) return Promise.resolve(known);
     this.#connecting ??= this.#connect().finally(() => (this.#connecting = undefined));
-    return this.#connecting;
+    if (!this.#hasStopped) return this.#connecting;
+    // The address of a deleted pod may drop packets instead of refusing them.
+    const late = pause(this.#options.time, STOPPED_CONNECT_MS).then((): never => {
+      throw new RawstorError("RAWSTOR_UNREACHABLE", "the target has stopped");
+    });
+    return Promise.race([this.#connecting, late]);
   }
 
   async #connect(): Promise<VolumeTarget> {
@@ -301,7 +321,10 @@ export class CopyLink {
     const isOther = this.incarnation !== undefined && !isSame(incarnation, this.incarnation);
     const { isWhole } = this;
     this.incarnation = incarnation;
+    if (this.#latest?.stop === "flushed") this.#flushedCount = this.#changeCount;
     this.#connection = connection;
+    this.#latest = connection;
+    this.#isNeeded = false;
     if (isOther && this.#changeCount > this.#flushedCount) {
       this.#flushedCount = this.#changeCount;
       this.hasLost = true;

@@ -332,6 +332,7 @@ export class RedundantVolume implements RemoteDevice {
   async #isBack(target: string): Promise<boolean> {
     const link = this.#membership.links.get(target);
     if (link === undefined) return true;
+    link.waitForReturn();
     try {
       await link.sync();
     } catch (cause: unknown) {

@@ -240,7 +240,7 @@ export function mend(world: RawstorWorld, round: number): readonly string[] {
       if (metadata.annotations?.[ACCEPT_DATA_LOSS] === incarnation) continue;
       sim.server.userPatch(TARGETS, { namespace: "", name }, { metadata: { annotations } });
       done.push(`accept the loss of ${name}`);
-    } else if (round === 6 && isRefused(world, name)) {
+    } else if (round === 6 && isLost(world, name)) {
       // A disk that is lost: the target is given up and the next one gets the disk as it is.
       sim.server.userDelete(TARGETS, { namespace: "", name });
       done.push(`give up ${name}`);
@@ -259,9 +259,15 @@ function untoldCounts({ sim, disks }: RawstorWorld): readonly string[] {
   });
 }
 
-function isRefused({ sim }: RawstorWorld, name: string): boolean {
+/** Not Ready alone is no reason: the status is old while no operator leads. */
+function isLost({ sim, disks }: RawstorWorld, name: string): boolean {
   const target = one(sim.server, TARGETS, { namespace: "", name });
-  return target !== undefined && !isReady(target);
+  if (target === undefined || isReady(target)) return false;
+  const key = { namespace: NAMESPACE, name: targetNames(name).identity };
+  const recorded = one(sim.server, KINDS.ConfigMap, key)?.data?.["incarnation"];
+  return (
+    recorded === undefined || recorded !== disks.at(`${PREFIX}/${name}`).superblock?.incarnation
+  );
 }
 
 function isReady(target: object): boolean {

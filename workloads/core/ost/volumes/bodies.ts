@@ -17,6 +17,8 @@ export interface HelloBody {
   /** Names the client for ALLOCATE; the same after its restart. */
   readonly client: string;
   readonly nonce: string;
+  /** The client understands STOPPING. */
+  readonly wantsStopNotice?: boolean;
 }
 
 /** HELLO's answer. */
@@ -78,7 +80,7 @@ export function decodeBody(payload: Uint8Array): Readonly<Record<string, unknown
 
 /** HELLO as it must be, else what is wrong with it. */
 export function parseHello(payload: Uint8Array): HelloBody | string {
-  const { version, volume, client, nonce } = decodeBody(payload);
+  const { version, volume, client, nonce, wantsStopNotice } = decodeBody(payload);
   const id = typeof volume === "string" ? parseObjectId(volume) : undefined;
   if (version !== VOLUME_PROTOCOL_VERSION) {
     return `version: this target speaks ${String(VOLUME_PROTOCOL_VERSION)}`;
@@ -90,7 +92,8 @@ export function parseHello(payload: Uint8Array): HelloBody | string {
   if (typeof nonce !== "string" || !/^[0-9a-f]{32,128}$/.test(nonce)) {
     return "nonce: 32 to 128 hex digits";
   }
-  return { version, volume: id, client, nonce };
+  const hello = { version, volume: id, client, nonce };
+  return wantsStopNotice === true ? { ...hello, wantsStopNotice } : hello;
 }
 
 /** ALLOCATE, RESIZE, RELEASE or OPEN as it must be, else what is wrong with it. */

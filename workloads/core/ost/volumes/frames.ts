@@ -59,6 +59,8 @@ export const volumeCommands = {
   "fill-start": 23,
   fill: 24,
   "fill-end": 25,
+  /** Sent by the target without a request, and only if HELLO asked for it. */
+  stopping: 26,
 } as const;
 
 /** A command of the volume protocol. */

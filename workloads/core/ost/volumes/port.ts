@@ -61,6 +61,11 @@ export interface VolumeTarget {
   readonly hello: TargetHello;
   /** Whether every further call fails. */
   readonly broken: boolean;
+  /**
+   * Set once the target has said that it is stopping, which breaks the connection. Becomes
+   * `flushed`, also after `close`, when the target has made every answered change durable.
+   */
+  readonly stop?: "announced" | "flushed" | undefined;
   /** Sent with every call; `install` raises it. */
   readonly epoch: number;
   /** Durable on the target, and older epochs fenced, when it resolves. */

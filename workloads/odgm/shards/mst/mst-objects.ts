@@ -337,7 +337,7 @@ export class MstObjects implements CommitMember {
   #otherRecords(): readonly Uint8Array[] {
     const start = keyAfter(shardKey(this.#number));
     const range = { start, end: firstObject(this.#number, "") };
-    return [...this.#store.scan(range, { limit: SLICE })].map(({ key }) => key.slice());
+    return [...this.#store.scan(range, { limit: SLICE })].map(({ key }) => new Uint8Array(key));
   }
 
   /** Changes the counters with the next commit; `after` is called when it is durable. */

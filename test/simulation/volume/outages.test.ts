@@ -1,0 +1,184 @@
+// What users of a volume see while copies are away, and after copies have lost writes.
+import { describe, expect, it } from "@jest/globals";
+
+import { opened, page, soon, worldWithCopies } from "./script.ts";
+import type { VolumeWorld } from "./world.ts";
+
+const IN_DOUBT = { code: "RAWSTOR_IN_DOUBT" };
+const CLOSED = { code: "RAWSTOR_CLOSED" };
+
+function pass({ time }: VolumeWorld, delayMs: number): Promise<void> {
+  return time.run(time.nowMs + delayMs);
+}
+
+/** The code of the call's error, or "ok". */
+function outcomeOf(call: Promise<unknown>): Promise<unknown> {
+  return call.then(
+    () => "ok",
+    (cause: { readonly code: unknown }) => cause.code,
+  );
+}
+
+function losePower({ targets }: VolumeWorld, downMs: number): void {
+  for (const target of targets) {
+    target.disk.wipeUnflushed();
+    target.crash(downMs, true);
+  }
+}
+
+describe("a buffer that is reused after a failed write", () => {
+  it.each([1, 2])("never reaches a volume with %d copies", async (copies) => {
+    const world = worldWithCopies(copies);
+    const volume = await opened(world);
+    for (const target of world.targets) target.crash(40_000, false);
+    const buffer = Buffer.from(page(7));
+    expect(await soon(world, outcomeOf(volume.write(0, buffer)))).toBe("RAWSTOR_TIMEOUT");
+    buffer.fill(9);
+    expect(await soon(world, volume.read(0, 4096))).toEqual(page(7));
+  });
+
+  it("is not sent by the retries of a fenced client", async () => {
+    const world = worldWithCopies(2);
+    const [away, fencing] = world.targets;
+    const volume = await opened(world);
+    away?.crash(1_000, false);
+    if (fencing !== undefined) fencing.disk.epoch += 1;
+    const buffer = Buffer.from(page(7));
+    expect(await soon(world, outcomeOf(volume.write(0, buffer)))).toBe("RAWSTOR_FENCED");
+    buffer.fill(9);
+    await pass(world, 10_000);
+    expect(away?.disk.read(0, 4096)).not.toEqual(page(9));
+  });
+});
+
+describe("lost writes", () => {
+  it.each([100, 900, 1_700, 2_500])("fail a flush that waited for %d ms", async (leadMs) => {
+    const world = worldWithCopies(1);
+    const volume = await opened(world);
+    await soon(world, volume.write(0, page(7)));
+    losePower(world, 20_000);
+    await pass(world, 20_000 - leadMs);
+    const flush = outcomeOf(volume.flush());
+    await pass(world, leadMs + 1);
+    // The read reconnects while the flush pauses between two attempts.
+    const read = outcomeOf(volume.read(0, 4096));
+    expect(await soon(world, Promise.all([flush, read]))).toEqual([IN_DOUBT.code, IN_DOUBT.code]);
+  });
+
+  it("hold up a flush while the map counts the copy that lost them", async () => {
+    const world = worldWithCopies(2);
+    const [lossy] = world.targets;
+    const volume = await opened(world, "node-a");
+    await soon(world, volume.write(0, page(7)));
+    lossy?.disk.wipeUnflushed();
+    lossy?.crash(1_000, true);
+    world.maps.awayUntilMs = Infinity;
+    const flush = outcomeOf(volume.flush());
+    await pass(world, 1_001);
+    void outcomeOf(volume.read(0, 4096));
+    // The map still counts the lossy copy, so the next client could choose it.
+    expect(await soon(world, flush)).toBe("RAWSTOR_TIMEOUT");
+  });
+
+  it.each([1, 2, 3])("on all %d copies are reported, and the volume recovers", async (copies) => {
+    const world = worldWithCopies(copies, Infinity);
+    const volume = await opened(world);
+    await soon(world, volume.write(0, page(7)));
+    await soon(world, volume.flush());
+    await soon(world, volume.write(4096, page(8)));
+    losePower(world, 20_000);
+    await expect(soon(world, volume.flush())).rejects.toMatchObject(IN_DOUBT);
+    expect(volume.health).toMatchObject({ kind: "failed", ...IN_DOUBT });
+    await soon(world, volume.write(8192, page(9)));
+    await soon(world, volume.flush());
+    const data = await soon(world, volume.read(0, 3 * 4096));
+    expect([data[0], data[4096], data[8192]]).toEqual([7, 0, 9]);
+    await pass(world, 60_000);
+    expect(world.wholeness()).toEqual([]);
+    expect(volume.health.kind).toBe("failed");
+    expect((await opened(world)).health).toEqual({ kind: "serving" });
+  });
+});
+
+describe("a request without a time limit", () => {
+  it.each([
+    ["a cut from all targets", ["a", "b"], "target a is unavailable; target b is unavailable"],
+    ["one copy and mds being away", ["a", "mds"], "target a is unavailable; mds does not answer"],
+  ])("outlasts %s, and says why it waits", async (_name, away, reason) => {
+    const world = worldWithCopies(2, Infinity);
+    const volume = await opened(world);
+    const cuts = world.targets.filter(({ name }) => away.includes(name)).map(({ cut }) => cut);
+    if (away.includes("mds")) cuts.push(world.maps.cut);
+    for (const cut of cuts) cut.add("node-x");
+    const calls = [volume.write(0, page(7)), volume.flush(), volume.read(0, 4096)] as const;
+    await pass(world, 600_000);
+    expect(volume.health).toEqual({ kind: "waiting", forMs: expect.closeTo(600_000), reason });
+    for (const cut of cuts) cut.clear();
+    const [, , data] = await soon(world, Promise.all(calls));
+    expect(data).toEqual(page(7));
+    expect(volume.health).toEqual({ kind: "serving" });
+  });
+
+  it("fails when another client takes the volume, although no target can say so", async () => {
+    const world = worldWithCopies(2, Infinity);
+    const volume = await opened(world);
+    for (const { cut } of world.targets) cut.add("node-x");
+    const write = outcomeOf(volume.write(0, page(7)));
+    await pass(world, 100_000);
+    await opened(world, "node-y");
+    await pass(world, 15_000);
+    expect(volume.health).toMatchObject({ kind: "failed", code: "RAWSTOR_FENCED" });
+    expect(await write).toBe("RAWSTOR_FENCED");
+  });
+
+  it.each(["abort", "close"] as const)("ends with %s, and is not sent later", async (end) => {
+    const world = worldWithCopies(1, Infinity);
+    const volume = await opened(world);
+    world.targets[0]?.crash(100_000, false);
+    const write = outcomeOf(volume.write(0, page(7)));
+    await pass(world, 10_000);
+    const ending = volume[end]();
+    expect(await soon(world, write)).toBe(CLOSED.code);
+    await expect(volume.flush()).rejects.toMatchObject(CLOSED);
+    await soon(world, Promise.all([ending, volume.close()]));
+    expect(world.maps.spec.lease).toBeUndefined();
+    await pass(world, 120_000);
+    expect(world.targets[0]?.disk.read(0, 4096)).toEqual(page(0));
+  });
+});
+
+describe("a target that announces its stop", () => {
+  it.each(["refuses", "drops"])("is left out within a second if its address %s", async (how) => {
+    const world = worldWithCopies(2, Infinity);
+    const [target] = world.targets;
+    const volume = await opened(world);
+    target?.stop(how === "refuses" ? 60_000 : 0, false);
+    if (how === "drops") target?.cut.add("node-x");
+    await pass(world, 10);
+    const startMs = world.time.nowMs;
+    await soon(world, volume.write(0, page(7)));
+    expect(world.time.nowMs - startMs).toBeLessThan(1_000);
+    expect(world.maps.spec.copies.map(({ state }) => state)).toEqual(["Out", "Current"]);
+  });
+
+  it("stays in the map if no request misses it", async () => {
+    const world = worldWithCopies(2, Infinity);
+    const volume = await opened(world);
+    await pass(world, 2_000);
+    const { epoch } = world.maps.spec;
+    world.targets[0]?.stop(10_000, false);
+    await pass(world, 11_000);
+    await soon(world, volume.write(0, page(7)));
+    expect(world.maps.spec.epoch).toBe(epoch);
+  });
+
+  it("is waited for if it has the last copy, and its reboot loses nothing", async () => {
+    const world = worldWithCopies(1, Infinity);
+    const volume = await opened(world);
+    await soon(world, volume.write(0, page(7)));
+    world.targets[0]?.stop(90_000, true);
+    await soon(world, Promise.all([volume.write(4096, page(8)), volume.flush()]));
+    expect(await soon(world, volume.read(0, 4096))).toEqual(page(7));
+    expect(volume.health).toEqual({ kind: "serving" });
+  });
+});
