@@ -60,6 +60,5 @@ async function stallMs(signal: NodeJS.Signals): Promise<number> {
 it("a planned stop stalls writes for a fraction of what a crash does", async () => {
   const plannedMs = await stallMs("SIGTERM");
   const crashMs = await stallMs("SIGKILL");
-  console.log("STALL", plannedMs, crashMs);
   expect(plannedMs / crashMs).toBeLessThan(0.5);
 });

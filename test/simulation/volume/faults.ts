@@ -1,5 +1,6 @@
 // What goes wrong, one fault at a time. A loss of power, a lost disk and a failed sync strike only
 // while another copy has everything: data that all copies lose at once cannot be kept.
+import { copiesIn } from "#api/workload/volume-map.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 
 import type { SimTarget } from "./sim-target.ts";
@@ -114,7 +115,11 @@ export const FAULTS: readonly Fault[] = [
     name: "bit-rot",
     strike(world, dice) {
       const target = spare(world, dice);
-      return target?.disk.rot(dice) ?? false;
+      // A copy that is about to be left out is current in the map, but may lack the block.
+      const current = copiesIn(world.maps.spec, "Current").map((copy) => copy.target);
+      const others = world.targets.filter((one) => one !== target && current.includes(one.name));
+      const disks = others.map(({ disk }) => disk);
+      return target?.disk.rot(dice, disks) ?? false;
     },
   },
   {

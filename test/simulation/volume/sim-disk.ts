@@ -10,7 +10,7 @@ const SECTOR = 512;
 const ZEROS = new Uint8Array(BLOCK);
 const ZERO_SUM = xxh3(ZEROS);
 
-/** See the head of this file. */
+/** The disk of one target. */
 export class SimDisk {
   sizeBytes: number | undefined;
   epoch = -1;
@@ -76,11 +76,15 @@ export class SimDisk {
     this.#durable.clear();
   }
 
-  rot(dice: Dice): boolean {
+  /** Damages a block, unless none of the `others` has the same bytes there. */
+  rot(dice: Dice, others: readonly SimDisk[]): boolean {
     const blocks = [...this.#blocks.keys()];
     if (blocks.length === 0) return false;
-    this.damaged.add(dice.pick(blocks));
-    return true;
+    const block = dice.pick(blocks);
+    const sumOf = (disk: SimDisk): bigint | undefined => disk.checksums(block * BLOCK, BLOCK)[0];
+    const isSpare = others.some((one) => !one.damaged.has(block) && sumOf(one) === sumOf(this));
+    if (isSpare) this.damaged.add(block);
+    return isSpare;
   }
 
   wipe(): void {
