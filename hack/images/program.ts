@@ -1,7 +1,8 @@
 // How a program is made of its sources, for images and for whatever measures what images run.
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
-import type { BuildOptions } from "esbuild";
+import type { BuildOptions, Plugin } from "esbuild";
 
 import { NATIVE_PACKAGE_NAMES } from "./native-packages.ts";
 
@@ -12,6 +13,24 @@ const BANNER = [
   "const __filename = import.meta.filename;",
   "const __dirname = import.meta.dirname;",
 ].join("\n");
+
+const EARLY_SIGTERM = "early-sigterm.ts";
+
+/** Loads that file under a fixed name: its path would make the digest depend on the folder. */
+const earlySigterm: Plugin = {
+  name: EARLY_SIGTERM,
+  setup(build) {
+    const namespace = "images";
+    build.onResolve({ filter: /^(\.\/)?early-sigterm\.ts$/ }, () => ({
+      path: EARLY_SIGTERM,
+      namespace,
+    }));
+    build.onLoad({ filter: /./, namespace }, async () => ({
+      contents: await readFile(join(import.meta.dirname, EARLY_SIGTERM)),
+      loader: "ts",
+    }));
+  },
+};
 
 /**
  * Options of esbuild: one entry point becomes `main.mjs` with chunks for what is imported lazily;
@@ -29,6 +48,7 @@ export const PROGRAM_OPTIONS = {
   charset: "ascii",
   legalComments: "eof",
   banner: { js: BANNER },
-  inject: [join(import.meta.dirname, "early-sigterm.ts")],
+  inject: [EARLY_SIGTERM],
+  plugins: [earlySigterm],
   external: [...NATIVE_PACKAGE_NAMES],
 } satisfies BuildOptions;

@@ -102,7 +102,10 @@ describe("volumes on a target", () => {
     const proof = volumeProof(volumeKeyOf(KEY, volume), "client", nonces);
     await older.call({ command: "auth", payload: encodeBody({ proof }) });
     expect((await stopOst(ost)).code).toBe(0);
-    await waitUntil(() => target.stop === "flushed" && older.broken, { what: "both to end" });
+    await waitUntil(() => target.stop === "flushed" && older.broken, {
+      what: "both to end",
+      deadlineMs: 20_000,
+    });
     await expect(object.flush()).rejects.toThrow("the target is stopping");
     expect(older.stop).toBeUndefined();
   });

@@ -4,6 +4,7 @@ import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
 import { CLIENT_MUTANTS } from "./client.ts";
+import { OUTAGE_MUTANTS } from "./outages.ts";
 
 const MAP = "api/workload/volume-map.ts";
 const MACHINE = "workloads/core/volume/machine.ts";
@@ -18,6 +19,7 @@ const inController = testsOf("controllers/rawstor-volume/reconcile.test.ts");
 /** All of them. */
 export const VOLUME_MUTANTS: readonly Mutant[] = [
   ...CLIENT_MUTANTS,
+  ...OUTAGE_MUTANTS,
   {
     id: "last-copy-left-out",
     breaks: "a volume goes on without any current copy",

@@ -123,6 +123,46 @@ describe("a read", () => {
   });
 });
 
+describe("after the last copy has lost writes", () => {
+  it("every flush and read under way fails, also one that the copy has not failed", () => {
+    const { ask, failed, take } = volume([a]);
+    ask(1, { kind: "flush" });
+    ask(2, { kind: "flush" });
+    ask(3, read);
+    failed(1, "a");
+    expect(take({ kind: "back", target: "a", hasLost: true })).toEqual([
+      "reject 1 in-doubt",
+      "reject 2 in-doubt",
+      "reject 3 in-doubt",
+    ]);
+  });
+
+  it("a write that it made and that is not acknowledged is made again", () => {
+    const { ask, done, take } = volume([a, { ...b, state: "Syncing" }]);
+    ask(1, write);
+    done(1, "a");
+    expect(take({ kind: "back", target: "a", hasLost: true })).toEqual(["send 1 a"]);
+    expect(done(1, "b")).toEqual([]);
+  });
+
+  it("a write that waits for more current copies fails", () => {
+    const { ask, done, take } = volume([a, b], 2);
+    ask(1, write);
+    done(1, "a");
+    take({ kind: "members", members: [a], minCopies: 2 });
+    expect(take({ kind: "back", target: "a", hasLost: true })).toEqual(["reject 1 in-doubt"]);
+  });
+});
+
+it("a read fails when the disk of the last copy fails it", () => {
+  const { ask, take } = volume([a]);
+  ask(1, read);
+  expect(take({ kind: "failed", id: 1, target: "a", failure: "broken" })).toEqual([
+    "leave-out a broken",
+    "reject 1 broken",
+  ]);
+});
+
 describe("a flush", () => {
   it("fails once when the last copy has lost writes", () => {
     const { ask, take, done } = volume([a]);

@@ -1,0 +1,109 @@
+// Deliberate bugs in what a volume does during outages, restarts and the loss of writes.
+import type { Mutant } from "#hack/mutants/model.ts";
+
+import { testsOf } from "../killer.ts";
+
+const CLIENT = "workloads/rawstor/volume";
+const inOutages = testsOf("test/simulation/volume/outages.test.ts");
+const inSimulation = testsOf("test/simulation/volume/simulation.test.ts");
+const inMachine = testsOf("workloads/core/volume/machine.test.ts");
+const inTarget = testsOf("test/conformance/ost/volumes.test.ts");
+
+/** All of them. */
+export const OUTAGE_MUTANTS: readonly Mutant[] = [
+  {
+    id: "late-write-shares-buffer",
+    breaks: "a write that timed out is sent again with the bytes of another request",
+    file: `${CLIENT}/volume-io.ts`,
+    find: "new Uint8Array(pending.data)",
+    replace: "pending.data.slice()",
+    killers: [
+      inOutages(
+        "a buffer that is reused after a failed write never reaches a volume with 1 copies",
+      ),
+    ],
+  },
+  {
+    id: "retry-shares-buffer",
+    breaks: "the retry of a fenced client's write carries the bytes of another request",
+    file: `${CLIENT}/volume-io.ts`,
+    find: "if (isNeeded || pending.sendCount > 0)",
+    replace: "if (isNeeded)",
+    killers: [
+      inOutages(
+        "a buffer that is reused after a failed write is not sent by the retries of a fenced client",
+      ),
+    ],
+  },
+  {
+    id: "flush-ignores-loss",
+    breaks: "a flush succeeds on a copy that has lost the writes before it",
+    file: `${CLIENT}/copy-link.ts`,
+    find: "await this.#whole(() => this.sync());",
+    replace: "await this.sync();",
+    killers: [
+      inOutages("lost writes fail a flush that waited for 900 ms"),
+      inOutages("lost writes hold up a flush while the map counts the copy that lost them"),
+    ],
+  },
+  {
+    id: "open-requests-hide-loss",
+    breaks: "a flush that is under way when the loss is found succeeds",
+    file: "workloads/core/volume/machine.ts",
+    find: 'if (!isChange(op)) this.#reject(op, "in-doubt");',
+    replace: 'if (op.lacking.size > 0) this.#reject(op, "in-doubt");',
+    killers: [
+      inMachine(
+        "after the last copy has lost writes every flush and read under way fails, also one that the copy has not failed",
+      ),
+    ],
+  },
+  {
+    id: "lossy-copies-wait-for-each-other",
+    breaks: "a volume whose copies all lost power never serves again",
+    file: `${CLIENT}/membership.ts`,
+    find: "!link.isWhole && !haveAllLost",
+    replace: "!link.isWhole",
+    killers: [inOutages("lost writes on all 2 copies are reported, and the volume recovers")],
+  },
+  {
+    id: "changed-backup-believed",
+    breaks: "a restored map that reaches the client's epoch makes a stale copy current",
+    file: `${CLIENT}/membership.ts`,
+    find: "return namesOf(stored) !== namesOf(known);",
+    replace: "return false;",
+    killers: [inSimulation("does not take a stale copy back from a restored map that it changes")],
+  },
+  {
+    id: "stop-notice-ignored",
+    breaks: "a planned restart stalls writes as long as a crash does",
+    file: `${CLIENT}/copy-link.ts`,
+    find: "if (this.#hasStopped || time.nowMs() >= untilMs) {",
+    replace: "if (time.nowMs() >= untilMs) {",
+    killers: [
+      inOutages(
+        "a target that announces its stop is left out within a second if its address refuses",
+      ),
+    ],
+  },
+  {
+    id: "every-restart-counts-as-flushed",
+    breaks: "a loss of power is taken for an orderly reboot",
+    file: `${CLIENT}/copy-link.ts`,
+    find: 'if (this.#latest?.stop === "flushed")',
+    replace: "if (this.#latest !== undefined)",
+    killers: [inOutages("lost writes on all 1 copies are reported, and the volume recovers")],
+  },
+  {
+    id: "crash-leaves-object-unsynced",
+    breaks: "FLUSH is answered without a sync after the target's process crashed",
+    file: "workloads/ost/object-bytes.ts",
+    find: "this.#changeCount += 1;\n    if (wrong.length === 0) return 0;",
+    replace: "if (wrong.length === 0) return 0;\n    this.#changeCount += 1;",
+    killers: [
+      inTarget(
+        "volumes on a target have synced what a killed process left in the page cache when FLUSH is answered",
+      ),
+    ],
+  },
+];
