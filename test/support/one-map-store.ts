@@ -30,6 +30,11 @@ export class OneMapStore implements MapStore {
     return id === this.#id ? this.map : undefined;
   }
 
+  read(id: string): Promise<RawstorMap> {
+    if (id !== this.#id) throw new MapRefusedError("Missing", "there is no such volume");
+    return Promise.resolve(this.map);
+  }
+
   list(): readonly RawstorMap[] {
     return [this.map];
   }

@@ -1,5 +1,6 @@
-// Ends the leases of clients on lost nodes, so that their volumes can be repaired and deleted. A
-// client that runs all the same takes its lease again and is left alone from then on.
+// Ends the leases of clients on lost nodes, so that their volumes can be repaired. A client that is
+// still running takes its lease again and is left alone from then on. The attachment stays: only
+// the operator, which sees the pods, may take a volume from its node.
 import type { V1Node } from "@kubernetes/client-node";
 
 import type { Logger } from "#api/base/index.ts";

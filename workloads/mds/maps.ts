@@ -34,6 +34,8 @@ export class MapRefusedError extends PlatformError {
 export interface MapStore {
   /** As last seen. */
   get(id: string): RawstorMap | undefined;
+  /** As it is stored now, not from the cache. Throws {@link MapRefusedError} if it is missing. */
+  read(id: string): Promise<RawstorMap>;
   list(): readonly RawstorMap[];
   targets(): readonly OstTarget[];
   /**
@@ -164,19 +166,20 @@ export class KubeMaps implements MapStore {
     next: (map: RawstorMap) => RawstorMap | undefined,
   ): Promise<RawstorMapSpec> {
     for (let attempt = 1; ; attempt++) {
-      const map = await this.#read(id);
+      const map = await this.read(id);
       const body = next(map);
       if (body === undefined) return map.spec;
       try {
-        await this.#api.replaceClusterCustomObject({ ...place(id), body });
-        return body.spec;
+        // What was stored counts: an older CRD drops the fields that it does not know.
+        const stored: unknown = await this.#api.replaceClusterCustomObject({ ...place(id), body });
+        return (stored as RawstorMap).spec;
       } catch (cause: unknown) {
         if (!isCode(cause, 409) || attempt === ATTEMPTS) throw cause;
       }
     }
   }
 
-  async #read(id: string): Promise<RawstorMap> {
+  async read(id: string): Promise<RawstorMap> {
     try {
       return (await this.#api.getClusterCustomObject(place(id))) as RawstorMap;
     } catch (cause: unknown) {

@@ -9,6 +9,7 @@ import { RawstorError } from "#workloads/rawstor/index.ts";
 import { connectWith, RETRY_FOR_MS, systemTime } from "#workloads/rawstor/volume/open-volume.ts";
 import type { MapService, VolumeView } from "#workloads/rawstor/volume/ports.ts";
 import { pause } from "#workloads/rawstor/volume/ports.ts";
+import type { RedundantVolume } from "#workloads/rawstor/volume/redundant-volume.ts";
 import { openRedundantVolume } from "#workloads/rawstor/volume/redundant-volume.ts";
 
 import type { MapStore } from "./maps.ts";
@@ -75,10 +76,31 @@ export class Repair {
 
   /** Repairs until the volume is whole, or a client wants it. */
   async run(volumeId: string): Promise<void> {
+    const damage = this.#damageOf(this.#maps.get(volumeId)?.spec, volumeId);
+    const opened = await this.#open(volumeId);
+    this.#log.info("repairing a volume that is not in use", { volume: volumeId });
+    while (!opened.isFenced && !opened.isWhole && !this.isStopped) {
+      await pause(systemTime, LOOK_MS);
+    }
+    if (opened.isWhole && damage !== undefined) this.#tried.set(volumeId, damage);
+    this.#log.info("repair ended", { volume: volumeId, isWhole: opened.isWhole });
+    await opened.close();
+  }
+
+  /** Calls `then` once every current copy has a new epoch and the other copies are left out. */
+  async takeOver(volumeId: string, then: () => Promise<void>): Promise<void> {
+    const opened = await this.#open(volumeId);
+    try {
+      await then();
+    } finally {
+      await opened.close();
+    }
+  }
+
+  async #open(volumeId: string): Promise<RedundantVolume> {
     const volume = parseObjectId(volumeId);
     if (volume === undefined) throw new RawstorError("RAWSTOR_REFUSED", `${volumeId} is no UUID`);
-    const damage = this.#damageOf(this.#maps.get(volumeId)?.spec, volumeId);
-    const opened = await openRedundantVolume({
+    return await openRedundantVolume({
       maps: new LocalMaps(this.#maps, volumeId),
       connect: connectWith(() => this.#keyOf(volumeId)),
       time: systemTime,
@@ -90,13 +112,6 @@ export class Repair {
       timeoutMs: TIMEOUT_MS,
       rebuildBytesPerSecond: BYTES_PER_SECOND,
     });
-    this.#log.info("repairing a volume that is not in use", { volume: volumeId });
-    while (!opened.isFenced && !opened.isWhole && !this.isStopped) {
-      await pause(systemTime, LOOK_MS);
-    }
-    if (opened.isWhole && damage !== undefined) this.#tried.set(volumeId, damage);
-    this.#log.info("repair ended", { volume: volumeId, isWhole: opened.isWhole });
-    await opened.close();
   }
 }
 

@@ -14,17 +14,17 @@ const CLIENT = "mds";
 
 /** Works on targets whose key `keyOf` tells for each volume. */
 export function targetObjects(keyOf: (volumeId: string) => Uint8Array): TargetObjects {
-  const withTarget = async (
+  const withTarget = async <T>(
     { address }: MapCopy,
     volumeId: string,
-    use: (target: VolumeTarget, id: ObjectId) => Promise<void>,
-  ): Promise<void> => {
+    use: (target: VolumeTarget, id: ObjectId) => Promise<T>,
+  ): Promise<T> => {
     const volume = parseObjectId(volumeId);
     if (volume === undefined) throw new RawstorError("RAWSTOR_REFUSED", `${volumeId} is no UUID`);
     const connect = connectWith(() => keyOf(volumeId));
     const target = await connect({ address, volume, client: CLIENT, epoch: 0 });
     try {
-      await use(target, volume);
+      return await use(target, volume);
     } finally {
       target.close();
     }
@@ -38,13 +38,16 @@ export function targetObjects(keyOf: (volumeId: string) => Uint8Array): TargetOb
         if (made === undefined) await target.allocate(id, spec.sizeBytes);
         else if (made.sizeBytes < spec.sizeBytes) await target.resize(id, spec.sizeBytes);
       }),
-    release: (copy, volumeId) =>
+    epoch: (copy, volumeId) =>
+      withTarget(copy, volumeId, async (target) => (await target.record())?.epoch ?? 0),
+    release: (copy, volumeId, confirm) =>
       withTarget(copy, volumeId, async (target, id) => {
         const record = await target.record();
         if (record === undefined) return;
         // Fences off a client that still believes to have the volume. Once only: an epoch that rose
         // with each attempt would pass for newer than the volume's.
         const isMarked = record.map[RELEASED] === true;
+        await confirm(isMarked ? record.epoch - 1 : record.epoch);
         if (isMarked) await target.install(record.epoch, record.map);
         else await target.install(record.epoch + 1, { [RELEASED]: true });
         await target.release(id);

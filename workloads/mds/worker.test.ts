@@ -29,6 +29,7 @@ function setUp(options: { readonly isDeleted?: boolean; readonly fails?: string 
   const ends: (() => void)[] = [];
   const store: MapStore = {
     get: () => map,
+    read: () => (map === undefined ? Promise.reject(new Error("gone")) : Promise.resolve(map)),
     list: () => (map === undefined ? [] : [map]),
     targets: () => [{ metadata: { name: "a" } } as OstTarget],
     watch: () => () => undefined,
@@ -57,12 +58,17 @@ function setUp(options: { readonly isDeleted?: boolean; readonly fails?: string 
       log.push(`make ${target} ${volumeId === ID ? sizeBytes : "?"}`);
       return Promise.resolve();
     },
+    epoch: () => Promise.resolve(0),
     release: ({ target }) => {
       log.push(`release ${target}`);
       return Promise.resolve();
     },
   };
-  const repairs = { needs: () => false, run: () => Promise.resolve() };
+  const repairs = {
+    needs: () => false,
+    run: () => Promise.resolve(),
+    takeOver: () => Promise.resolve(),
+  };
   const worker = new Worker(store, objects, repairs, silentLogger);
   const ended = new Promise<void>((resolve) => ends.push(resolve));
   worker.start();

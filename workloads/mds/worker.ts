@@ -1,38 +1,63 @@
-// Makes the objects of new volumes and releases those of deleted ones. Every replica of mds does
-// so: each step may be repeated, and done twice at once.
+// Makes the objects of new volumes, releases those of deleted ones, and fences revoked nodes. Every
+// replica of mds does so: each step may be repeated, and done twice at once.
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, PlatformError } from "#api/base/index.ts";
 import type { MapCopy, RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
 
+import { Fencing } from "./fencing.ts";
 import type { MapStore } from "./maps.ts";
 
 /** What the worker does on a target. */
 export interface TargetObjects {
   /** Makes the object of a volume, or finds it made. */
   make(copy: MapCopy, volumeId: string, spec: RawstorMapSpec): Promise<void>;
-  /** Releases it, or finds it gone. */
-  release(copy: MapCopy, volumeId: string): Promise<void>;
+  /**
+   * Releases it, or finds it gone. `confirm` gets the target's epoch and throws to keep the object;
+   * the release fails if a client installs a newer epoch after that.
+   */
+  release(
+    copy: MapCopy,
+    volumeId: string,
+    confirm: (epoch: number) => Promise<void>,
+  ): Promise<void>;
+  /** The epoch that the target has installed; 0 if it does not know the volume. */
+  epoch(copy: MapCopy, volumeId: string): Promise<number>;
 }
 
 /** Brings copies of a volume without a client in order. */
 export interface Repairs {
   needs(spec: RawstorMapSpec, volumeId: string): boolean;
   run(volumeId: string): Promise<void>;
+  /** Opens the volume in the background, which fences earlier clients, calls `then`, and closes. */
+  takeOver(volumeId: string, then: () => Promise<void>): Promise<void>;
 }
 
 /** A volume is left to the client that may come back to it for so long. */
 const UNUSED_MS = 30_000;
 /** Another replica that works on a volume changes its map at least so often. */
 const OTHERS_MS = 60_000;
+/** How often the targets are asked while another client takes a revoked volume over. */
+const FENCE_LOOK_MS = 1_000;
 const RETRY_MIN_MS = 500;
 const RETRY_MAX_MS = 30_000;
+
+/** A step was decided on a map that has changed since; the cache will catch up. */
+class OutdatedError extends PlatformError {
+  override readonly name = "OutdatedError";
+  override readonly code = "MAP_OUTDATED";
+
+  constructor() {
+    super("the map has changed");
+  }
+}
 
 /** Works on one map at a time per id, and on many ids side by side. */
 export class Worker {
   readonly #maps: MapStore;
   readonly #objects: TargetObjects;
   readonly #repairs: Repairs;
+  readonly #fencing: Fencing;
   readonly #log: Logger;
   /** State of each map that may need a repair, and when it was first seen so. */
   readonly #seen = new Map<string, { readonly version: string; readonly atMs: number }>();
@@ -47,6 +72,7 @@ export class Worker {
     this.#maps = maps;
     this.#objects = objects;
     this.#repairs = repairs;
+    this.#fencing = new Fencing(maps, objects, repairs);
     this.#log = log;
   }
 
@@ -81,6 +107,8 @@ export class Worker {
   #stepOf(map: RawstorMap): (() => Promise<void>) | undefined {
     if (isGoing(map)) return () => this.#release(map);
     if (map.spec.epoch === 0) return () => this.#make(map);
+    const { revocation } = map.spec;
+    if (revocation !== undefined && revocation.fenced !== true) return () => this.#fence(map);
     const left = map.spec.copies.find((copy) => this.#mayForget(copy));
     if (left !== undefined) return () => this.#forget(nameOf(map), left);
     const isUsed = map.spec.lease !== undefined && map.spec.lease.background !== true;
@@ -113,7 +141,8 @@ export class Worker {
       const count = (this.#failures.get(id) ?? 0) + 1;
       this.#failures.set(id, count);
       delayMs = Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** (count - 1));
-      await this.#complain(id, errorMessage(cause));
+      const isOutdated = cause instanceof OutdatedError;
+      if (!isOutdated) await this.#complain(id, errorMessage(cause));
     }
     this.#running.delete(id);
     if (delayMs !== undefined) this.#later(id, delayMs);
@@ -148,6 +177,13 @@ export class Worker {
     this.#log.info("volume is made", { volume: id, targets: copies.map(({ target }) => target) });
   }
 
+  async #fence(map: RawstorMap): Promise<void> {
+    const volume = nameOf(map);
+    if (await this.#fencing.step(map, performance.now())) {
+      this.#log.info("a node is fenced off", { volume, node: map.spec.revocation?.node });
+    } else this.#later(volume, FENCE_LOOK_MS);
+  }
+
   /** It has gone from the volume, and its target can be asked or is gone itself. */
   #mayForget({ target: name, state, retiring }: MapCopy): boolean {
     if (retiring !== true || state !== "Out") return false;
@@ -158,7 +194,17 @@ export class Worker {
 
   async #forget(id: string, copy: MapCopy): Promise<void> {
     const isThere = this.#maps.targets().some(({ metadata }) => metadata.name === copy.target);
-    if (isThere) await this.#objects.release(copy, id);
+    // The cache that decided this may be old, and the target may have a new copy by now.
+    const confirm = async (epoch: number): Promise<void> => {
+      const { spec } = await this.#maps.read(id);
+      const now = spec.copies.find(({ target }) => target === copy.target);
+      if (now?.state !== "Out" || now.retiring !== true) throw new OutdatedError();
+      if (epoch > spec.epoch) {
+        const newer = `epoch ${String(epoch)}, which is newer than the map`;
+        throw new Error(`${copy.target} has ${newer}: run mds reconstruct`);
+      }
+    };
+    if (isThere) await this.#objects.release(copy, id, confirm);
     await this.#maps.change(id, { kind: "forget", target: copy.target });
     this.#log.info("a copy was removed from its target", { volume: id, target: copy.target });
   }
@@ -168,7 +214,10 @@ export class Worker {
     const known = new Set(this.#maps.targets().map((target) => target.metadata.name));
     // The disk of a target that is gone cannot be reached, and no program waits for it.
     const copies = map.spec.copies.filter(({ target }) => known.has(target));
-    await all(copies, (copy) => this.#objects.release(copy, id));
+    const confirm = async (): Promise<void> => {
+      if (!isGoing(await this.#maps.read(id))) throw new OutdatedError();
+    };
+    await all(copies, (copy) => this.#objects.release(copy, id, confirm));
     await this.#maps.finish(id);
     this.#log.info("volume is released", { volume: id });
   }
@@ -184,6 +233,7 @@ async function all(
       try {
         await run(copy);
       } catch (cause: unknown) {
+        if (cause instanceof OutdatedError) throw cause;
         throw new Error(`${copy.target}: ${errorMessage(cause)}`, { cause });
       }
     }),

@@ -11,4 +11,6 @@ export type { VolumeTargetOptions } from "./volume-target.ts";
 export type { RetryPolicy } from "./retry.ts";
 export { openTargetDevice } from "./target-device.ts";
 export { openVolume } from "./volume/open-volume.ts";
-export type { OpenVolumeOptions } from "./volume/open-volume.ts";
+export type { OpenedVolume, OpenVolumeOptions } from "./volume/open-volume.ts";
+export { NodeAttachments } from "./volume/node-attachments.ts";
+export type { NodeAttachmentsOptions } from "./volume/node-attachments.ts";

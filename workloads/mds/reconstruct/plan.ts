@@ -2,6 +2,7 @@
 // target knows is the truth; a map that is as new stays as it is.
 import type {
   CopyState,
+  MapAttachment,
   MapPolicy,
   RawstorMap,
   RawstorMapSpec,
@@ -9,6 +10,7 @@ import type {
 import type { NewerMap } from "#api/workload/volume-map.ts";
 import type { VolumeRecord } from "#workloads/core/ost/index.ts";
 import { isRecord } from "#workloads/core/ost/index.ts";
+import { storedAttachment } from "#workloads/rawstor/volume/stored-attachment.ts";
 
 import { RELEASED } from "../target-objects.ts";
 
@@ -19,10 +21,16 @@ export interface TargetRecords {
   readonly volumes: readonly VolumeRecord[];
 }
 
+/**
+ * Targets do not learn of a detach, so the attachment may be over. Its node's driver then releases
+ * it; without it, a second node could open a volume that is still mounted.
+ */
+export type FoundMap = NewerMap & { readonly attachment?: MapAttachment };
+
 /** What happens to the map of one volume. */
 export type MapStep =
   | { readonly kind: "create"; readonly spec: RawstorMapSpec }
-  | { readonly kind: "correct"; readonly newer: NewerMap }
+  | { readonly kind: "correct"; readonly newer: FoundMap }
   | { readonly kind: "keep"; readonly why: string }
   /** A person has to do something first. */
   | { readonly kind: "refuse"; readonly why: string };
@@ -64,7 +72,9 @@ export function planMaps(
         if (without.has(target)) return [];
         return [{ target, state, ...(address === undefined ? {} : { address }) }];
       });
-      const newer = { epoch, sizeBytes: stored.sizeBytes, copies };
+      const attachment = storedAttachment(map);
+      const attached = attachment === undefined ? {} : { attachment };
+      const newer = { epoch, sizeBytes: stored.sizeBytes, copies, ...attached };
       const map_ = known.find(({ metadata }) => metadata.name === id);
       return { id, owner: stored.owner, newer, step: stepOf(newer, stored.policy, map_) };
     })
@@ -72,7 +82,7 @@ export function planMaps(
 }
 
 function stepOf(
-  newer: NewerMap,
+  newer: FoundMap,
   policy: MapPolicy | undefined,
   known: RawstorMap | undefined,
 ): MapStep {
@@ -92,9 +102,11 @@ function stepOf(
   const current = copies.filter(({ state }) => state === "Current").length;
   if (current === 0) return { kind: "refuse", why: "no current copy is left" };
   if (known !== undefined) return { kind: "correct", newer: { ...newer, copies } };
-  const { epoch, sizeBytes } = newer;
   const usual: MapPolicy = { copies: current, minCopies: 1, failureDomain: "Host" };
-  return { kind: "create", spec: { sizeBytes, policy: policy ?? usual, epoch: epoch + 1, copies } };
+  return {
+    kind: "create",
+    spec: { ...newer, policy: policy ?? usual, epoch: newer.epoch + 1, copies },
+  };
 }
 
 const STATES: readonly unknown[] = ["Current", "Syncing", "Out"] satisfies CopyState[];

@@ -1,9 +1,15 @@
 // The map of one volume behind rawstor.v1.Mds.
 import { readFile } from "node:fs/promises";
 
-import type { VolumeMap } from "#api/gen/rawstor-mds_pb.ts";
+import type { Attachment, VolumeMap } from "#api/gen/rawstor-mds_pb.ts";
 import { CopyState as State, Mds } from "#api/gen/rawstor-mds_pb.ts";
-import type { CopyState, FailureDomain, MapWork } from "#api/rawstor/v1alpha1/index.ts";
+import type {
+  CopyState,
+  FailureDomain,
+  MapAttachment,
+  MapWork,
+} from "#api/rawstor/v1alpha1/index.ts";
+import type { AttachRequest, NodeChange } from "#api/workload/volume-attachment.ts";
 import type { HolderChange, MapRefusal } from "#api/workload/volume-map.ts";
 import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/index.ts";
 import type { DialTarget } from "#workloads/platform/http2/index.ts";
@@ -34,7 +40,7 @@ export interface MdsClientOptions {
   readonly onClose?: () => void;
 }
 
-/** See the head of this file. */
+/** Calls mds about one volume. */
 export class MdsClient implements MapService {
   #client: GrpcClient<typeof Mds>;
   readonly #options: MdsClientOptions;
@@ -58,7 +64,7 @@ export class MdsClient implements MapService {
     }
   }
 
-  async change(change: HolderChange): Promise<ChangeAnswer> {
+  async change(change: HolderChange | NodeChange): Promise<ChangeAnswer> {
     try {
       return { kind: "ok", view: viewOf(await this.#send(change)) };
     } catch (cause: unknown) {
@@ -68,6 +74,13 @@ export class MdsClient implements MapService {
       const reason = cause.code as MapRefusal | "Missing";
       return { kind: "refused", reason, message: cause.message };
     }
+  }
+
+  /** The attachments of a node to any volume, by volume id. */
+  async attachments(node: string): Promise<ReadonlyMap<string, MapAttachment>> {
+    const options = await this.#call();
+    const { attachments } = await this.#ask((client) => client.listAttachments({ node }, options));
+    return new Map(Object.entries(attachments).map(([id, one]) => [id, attachmentIn(one)]));
   }
 
   async report(work: MapWork | undefined): Promise<void> {
@@ -102,16 +115,23 @@ export class MdsClient implements MapService {
     return { timeoutMs, headers: { authorization: `Bearer ${token}` } };
   }
 
-  async #send(change: HolderChange): Promise<VolumeMap> {
+  async #send(change: HolderChange | NodeChange): Promise<VolumeMap> {
     const options = await this.#call();
+    const seenEpoch = BigInt(("seenEpoch" in change ? change.seenEpoch : undefined) ?? 0);
     if (change.kind === "open") {
       const { node, isBackground: background = false } = change;
-      const wanted = { ...this.#ids, node, background };
+      const wanted = {
+        ...this.#ids,
+        node,
+        background,
+        seenEpoch,
+        attach: attachMessage(change.attach),
+      };
       const map = await this.#ask((client) => client.openVolume(wanted, options));
       this.key = map.key;
       return map;
     }
-    const wanted = { ...this.#ids, change: messageOf(change) };
+    const wanted = { ...this.#ids, seenEpoch, change: messageOf(change) };
     return await this.#ask((client) => client.changeVolume(wanted, options));
   }
 
@@ -153,8 +173,32 @@ function connectTo({ address, tls }: MdsClientOptions): GrpcClient<typeof Mds> {
   return createGrpcClient(Mds, tls === undefined ? { address } : { address, tls });
 }
 
-function messageOf(change: Exclude<HolderChange, { kind: "open" }>) {
+function attachMessage(attach: AttachRequest | undefined) {
+  if (attach === undefined) return { case: undefined } as const;
+  if (attach.kind === "new") return { case: "begin", value: { pod: attach.pod ?? "" } } as const;
+  return { case: "resume", value: BigInt(attach.number ?? 0) } as const;
+}
+
+function attachmentIn({ node, pod, number, failure }: Attachment): MapAttachment {
+  return {
+    node,
+    ...(pod === "" ? {} : { pod }),
+    number: Number(number),
+    ...(failure === "" ? {} : { failure }),
+  };
+}
+
+function messageOf(change: Exclude<HolderChange | NodeChange, { kind: "open" }>) {
   switch (change.kind) {
+    case "detach":
+      return {
+        case: "detach",
+        value: { node: change.node, number: BigInt(change.number), failure: "" },
+      } as const;
+    case "fail": {
+      const { node, number, message: failure } = change;
+      return { case: "fail", value: { node, number: BigInt(number), failure } } as const;
+    }
     case "close":
       return { case: "close", value: {} } as const;
     case "leave-out":
@@ -190,7 +234,7 @@ const NUMBERS: Readonly<Record<CopyState, State>> = {
 };
 
 function viewOf(map: VolumeMap): VolumeView {
-  const { lease, growToBytes, wantedCopies: copies, minCopies, owner } = map;
+  const { lease, growToBytes, wantedCopies: copies, minCopies, owner, attachment } = map;
   return {
     nodes: Object.fromEntries(map.copies.map(({ target, node }) => [target, node])),
     spec: {
@@ -210,6 +254,7 @@ function viewOf(map: VolumeMap): VolumeView {
       ...(owner === undefined
         ? {}
         : { volume: { namespace: owner.namespace, name: owner.name, uid: owner.uid } }),
+      ...(attachment === undefined ? {} : { attachment: attachmentIn(attachment) }),
       ...(lease === undefined
         ? {}
         : {

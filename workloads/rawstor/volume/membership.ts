@@ -1,6 +1,7 @@
 // The map of an open volume: changes of it, one after another, and telling every copy of each new
 // epoch before anything that rests on it is acknowledged.
-import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { MapAttachment, MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { AttachRequest } from "#api/workload/volume-attachment.ts";
 import type { HolderChange } from "#api/workload/volume-map.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
 import type { Incarnation, ObjectId, VolumeMapDocument } from "#workloads/core/ost/index.ts";
@@ -21,6 +22,8 @@ export interface MembershipOptions {
   readonly node: string;
   /** Only to repair copies; yields to a client. */
   readonly isBackground: boolean;
+  /** Absent: the client does not attach the volume, and the next client may take it. */
+  readonly attach?: AttachRequest;
   /** How long a target that does not answer is asked before the volume goes on without it. */
   readonly retryForMs: number;
 }
@@ -31,6 +34,7 @@ export interface StoredMap {
   readonly policy: RawstorMapSpec["policy"];
   readonly copies: readonly Pick<MapCopy, "target" | "state">[];
   readonly volume?: RawstorMapSpec["volume"];
+  readonly attachment?: MapAttachment;
   /** Of each target when its copy last had every answered write. */
   readonly incarnations: Readonly<Record<string, Incarnation>>;
 }
@@ -40,9 +44,11 @@ type OnFailed = (target: string, cause: CopyError) => void;
 const RETRY_MS = 250;
 const NOT_TOLD = "";
 
-/** See the head of this file. */
+/** The map and the connections of one open volume. */
 export class Membership {
   readonly options: MembershipOptions;
+  /** The attachment under which the volume was opened; a repair passes on that of the node. */
+  readonly attachment: MapAttachment | undefined;
   /** Connections to copies that take writes, and to those that are being brought in. */
   readonly links = new Map<string, CopyLink>();
   /** Copies that take every write. */
@@ -61,6 +67,7 @@ export class Membership {
 
   constructor(options: MembershipOptions, view: VolumeView) {
     this.options = options;
+    this.attachment = attachmentIn(view.spec, options);
     this.#view = view;
   }
 
@@ -172,7 +179,8 @@ export class Membership {
         return { kind: "refused", reason: "LastCopy", message };
       }
       try {
-        const answer = await maps.change(change);
+        const seen = change.kind === "synced" ? { seenEpoch: this.spec.epoch } : {};
+        const answer = await maps.change({ ...change, ...seen });
         this.isServiceAway = false;
         const isFenced = answer.kind === "refused" && answer.reason === "Fenced";
         if (isFenced && (await this.#retake(await maps.get(), onFailed))) continue;
@@ -190,11 +198,22 @@ export class Membership {
     }
   }
 
-  /** Takes a lease again that was ended because its node seemed lost, unless others have come. */
+  /**
+   * Takes a lease again that was ended because its node seemed lost. mds refuses that after any new
+   * epoch, such as a revocation's, and after a detach, however old `view` is.
+   */
   async #retake(view: VolumeView | undefined, onFailed: OnFailed): Promise<boolean> {
     if (view?.spec.lease !== undefined || view?.spec.epoch !== this.spec.epoch) return false;
     const { maps, holder, node, isBackground } = this.options;
-    const answer = await maps.change({ kind: "open", holder, node, isBackground });
+    const number = this.options.attach === undefined ? undefined : this.attachment?.number;
+    const answer = await maps.change({
+      kind: "open",
+      holder,
+      node,
+      isBackground,
+      seenEpoch: this.spec.epoch,
+      ...(number === undefined ? {} : { attach: { kind: "resume", number } }),
+    });
     if (answer.kind === "refused") return false;
     await this.#adopt(answer.view, onFailed);
     return true;
@@ -263,6 +282,7 @@ export class Membership {
       policy,
       copies: copies.map(({ target, state }) => ({ target, state })),
       ...(volume === undefined ? {} : { volume }),
+      ...(this.attachment === undefined ? {} : { attachment: this.attachment }),
       incarnations,
     };
     return { ...stored };
@@ -281,4 +301,17 @@ function isBehind(stored: RawstorMapSpec, known: RawstorMapSpec): boolean {
       .sort()
       .join();
   return namesOf(stored) !== namesOf(known);
+}
+
+function attachmentIn(
+  spec: RawstorMapSpec,
+  { node, attach }: MembershipOptions,
+): MapAttachment | undefined {
+  if (spec.attachment !== undefined) {
+    const { failure: _, ...attachment } = spec.attachment;
+    return attachment;
+  }
+  // An older mds does not send the attachment, but the targets must keep it.
+  const number = attach?.kind === "resume" ? attach.number : undefined;
+  return number === undefined ? undefined : { node, number };
 }

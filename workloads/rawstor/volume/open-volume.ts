@@ -1,6 +1,7 @@
 // Opens a volume by its id, with the address of mds and nothing else.
 import { randomUUID } from "node:crypto";
 
+import type { AttachRequest } from "#api/workload/volume-attachment.ts";
 import { parseObjectId } from "#workloads/core/ost/index.ts";
 
 import type { RemoteDevice } from "../block-device.ts";
@@ -36,8 +37,19 @@ export interface OpenVolumeOptions {
   readonly requestTimeoutMs?: number;
   /** Bytes per second that copies are filled with; 100 MB if not given. */
   readonly rebuildBytesPerSecond?: number;
+  /**
+   * Attaches the volume to the node, so that no other node can open it until
+   * `NodeAttachments.detach`; closing the device does not detach it. Absent: it is not attached.
+   */
+  readonly attach?: AttachRequest;
   /** Not if a client of another node has the volume: what is cached on this node is old then. */
   readonly isResumed?: boolean;
+}
+
+/** A volume that {@link openVolume} has opened. */
+export interface OpenedVolume extends RemoteDevice {
+  /** To resume or detach with; undefined without an attachment, as with an older mds. */
+  readonly attachmentNumber: number | undefined;
 }
 
 export { systemTime };
@@ -49,9 +61,10 @@ const TIMEOUTS = { connectMs: 2_000, requestMs: 5_000 };
 /**
  * Takes the volume: a client that has it gets RAWSTOR_FENCED from then on. Rejects with
  * RawstorError: RAWSTOR_NOT_FOUND if there is no such volume, RAWSTOR_UNREACHABLE if its last
- * current copy is away.
+ * current copy is away, RAWSTOR_BUSY if it is attached to another node, RAWSTOR_FENCED if the
+ * attachment to resume has ended.
  */
-export async function openVolume(options: OpenVolumeOptions): Promise<RemoteDevice> {
+export async function openVolume(options: OpenVolumeOptions): Promise<OpenedVolume> {
   const { mds, volumeId, node, timeoutMs = 60_000 } = options;
   const volume = parseObjectId(volumeId);
   if (volume === undefined) {
@@ -71,6 +84,7 @@ export async function openVolume(options: OpenVolumeOptions): Promise<RemoteDevi
       holder,
       node,
       isBackground: false,
+      ...(options.attach === undefined ? {} : { attach: options.attach }),
       retryForMs: RETRY_FOR_MS,
       timeoutMs,
       requestTimeoutMs: options.requestTimeoutMs ?? options.timeoutMs ?? Infinity,

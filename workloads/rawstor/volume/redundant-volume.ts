@@ -1,20 +1,18 @@
 // An open volume with copies on several targets: the machine of workloads/core/volume, the copies
 // it talks to, the map, and upkeep, put together as a block device.
-import type { MapRefusal } from "#api/workload/volume-map.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
 import { REGION_BYTES } from "#workloads/core/ost/index.ts";
 import type { VolumeRequest, VolumeState } from "#workloads/core/volume/index.ts";
 import { startVolume } from "#workloads/core/volume/index.ts";
 
 import type { DeviceHealth, RemoteDevice } from "../block-device.ts";
-import type { RawstorErrorCode } from "../errors.ts";
 import { RawstorError } from "../errors.ts";
 import { RunningCalls } from "../running-calls.ts";
 import { CopyError } from "./copy-link.ts";
+import { takeLease } from "./lease.ts";
 import type { MembershipOptions } from "./membership.ts";
 import { Membership } from "./membership.ts";
 import { Mending } from "./mending.ts";
-import type { VolumeView } from "./ports.ts";
 import { pause } from "./ports.ts";
 import { takeOver } from "./takeover.ts";
 import { Upkeep } from "./upkeep.ts";
@@ -54,32 +52,6 @@ export async function openRedundantVolume(
     for (const target of [...membership.links.keys()]) membership.unlink(target);
     await options.maps.change({ kind: "close", holder: options.holder }).catch(() => undefined);
     throw cause;
-  }
-}
-
-const OPEN_CODES: Partial<Record<MapRefusal | "Missing", RawstorErrorCode>> = {
-  Missing: "RAWSTOR_NOT_FOUND",
-  InUse: "RAWSTOR_BUSY",
-};
-
-async function takeLease(
-  options: RedundantVolumeOptions,
-  deadlineAtMs: number,
-): Promise<VolumeView> {
-  const { maps, holder, node, isBackground, time } = options;
-  for (;;) {
-    let why = "the map service does not answer";
-    try {
-      const answer = await maps.change({ kind: "open", holder, node, isBackground });
-      if (answer.kind === "ok") return answer.view;
-      const code = OPEN_CODES[answer.reason];
-      if (code !== undefined) throw new RawstorError(code, answer.message);
-      why = answer.message;
-    } catch (cause: unknown) {
-      if (cause instanceof RawstorError || time.nowMs() >= deadlineAtMs) throw cause;
-    }
-    if (time.nowMs() >= deadlineAtMs) throw new RawstorError("RAWSTOR_UNREACHABLE", why);
-    await pause(time, REVIVE_MS);
   }
 }
 
@@ -138,6 +110,11 @@ export class RedundantVolume implements RemoteDevice {
 
   get sizeBytes(): number {
     return this.#membership.spec.sizeBytes;
+  }
+
+  /** Undefined if the volume is not attached, or mds is too old to know attachments. */
+  get attachmentNumber(): number | undefined {
+    return this.#membership.attachment?.number;
   }
 
   /** Another client has the volume: nothing works any more. */

@@ -11,6 +11,7 @@ import { CopyError } from "./copy-link.ts";
 import { equalize } from "./equalize.ts";
 import type { Membership, StoredMap } from "./membership.ts";
 import { pause } from "./ports.ts";
+import { mayResume } from "./stored-attachment.ts";
 
 /** Regions that are compared side by side. */
 const REGIONS_AT_ONCE = 4;
@@ -46,6 +47,7 @@ async function consult(membership: Membership): Promise<void> {
   const links = membership.spec.copies.map((copy) => membership.linkTo(copy));
   const asked = Promise.allSettled(links.map((link) => link.greet()));
   await Promise.race([asked, pause(membership.options.time, CONSULT_MS)]);
+  assertResumable(membership, links);
   await correct(membership, links);
   const current = copiesIn(membership.spec, "Current").map(({ target }) => target);
   for (const target of [...membership.links.keys()]) {
@@ -64,6 +66,7 @@ async function reach(membership: Membership, deadlineAtMs: number): Promise<read
     const current = copiesIn(membership.spec, "Current");
     const links = current.map((copy) => membership.linkTo(copy));
     await Promise.allSettled(links.map((link) => link.greet()));
+    assertResumable(membership, links);
     for (const { target } of current) membership.admitted.add(target);
     if (await correct(membership, links)) continue;
     learn(links);
@@ -90,6 +93,23 @@ async function reach(membership: Membership, deadlineAtMs: number): Promise<read
     if (time.nowMs() >= deadlineAtMs) throw new RawstorError("RAWSTOR_UNREACHABLE", message);
     await pause(time, RETRY_MS);
   }
+}
+
+/**
+ * Throws if the client resumes an attachment that the targets have seen end: its node's caches
+ * would be older than the data. Stale copies count only if they know more than the map.
+ */
+function assertResumable({ options, spec }: Membership, links: readonly CopyLink[]): void {
+  const { attach, node } = options;
+  if (attach?.kind !== "resume") return;
+  const current = copiesIn(spec, "Current").map(({ target }) => target);
+  const witnesses = links.filter(
+    ({ target, before }) => current.includes(target) || (before?.epoch ?? 0) >= spec.epoch,
+  );
+  const newest = recordsOf(witnesses).findLast(({ map }) => "copies" in map);
+  if (newest === undefined || mayResume(newest.map, node, attach.number)) return;
+  const message = `the volume was opened without node ${node} at epoch ${String(newest.epoch)}`;
+  throw new RawstorError("RAWSTOR_FENCED", message);
 }
 
 /**

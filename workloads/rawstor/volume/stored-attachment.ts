@@ -1,0 +1,22 @@
+// The attachment as targets store it with each epoch. They are a second witness beside the map,
+// which may have been restored from a backup or changed by an older mds.
+import type { MapAttachment } from "#api/rawstor/v1alpha1/index.ts";
+import type { VolumeMapDocument } from "#workloads/core/ost/index.ts";
+import { isRecord } from "#workloads/core/ost/index.ts";
+
+/** Undefined if the document has none, or a malformed one. */
+export function storedAttachment({ attachment }: VolumeMapDocument): MapAttachment | undefined {
+  const { node, pod, number } = isRecord(attachment) ? attachment : {};
+  if (typeof node !== "string" || typeof number !== "number") return undefined;
+  return { node, ...(typeof pod === "string" ? { pod } : {}), number };
+}
+
+/**
+ * Whether a node may continue its attachment after the client that stored `document`. An attachment
+ * without a number began under a release that stored none.
+ */
+export function mayResume(document: VolumeMapDocument, node: string, number?: number): boolean {
+  const stored = storedAttachment(document);
+  if (number === undefined) return stored === undefined || stored.node === node;
+  return stored?.node === node && stored.number === number;
+}
