@@ -568,7 +568,8 @@ export type ChangeVolumeRequest = Message<"rawstor.v1.ChangeVolumeRequest"> & {
   } | { case: undefined; value?: undefined };
 
   /**
-   * For synced: refused with the reason Stale if the map has a newer epoch; 0: any epoch.
+   * The client's epoch; 0: not known. synced is refused with the reason Stale if the map has a newer
+   * one. If the map has an older one, only close and correct change it.
    *
    * @generated from field: uint64 seen_epoch = 10;
    */

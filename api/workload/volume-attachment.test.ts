@@ -130,3 +130,9 @@ it("a late `synced` does not count a copy that is being filled again", () => {
   expect(answer(after(first, synced), synced)).toBe("same");
   expect(answer(after(first, ...round), synced)).toBe("Stale");
 });
+
+it("a map from a backup takes no change of its copies from a client with a newer epoch", () => {
+  const leaveOut = { kind: "leave-out", holder: "h", target: "y" } as const;
+  expect(answer(attached, { ...leaveOut, seenEpoch: attached.epoch + 1 })).toBe("same");
+  expect(answer(attached, { ...leaveOut, seenEpoch: attached.epoch })).toBe("changed");
+});

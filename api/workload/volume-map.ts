@@ -53,7 +53,16 @@ export type WantedChange =
   | ({ readonly kind: "restore"; readonly attachment?: MapAttachment } & NewerMap);
 
 /** By a client that wants to write, and by the one that does. */
-export type HolderChange =
+export type HolderChange = LeaseChange & {
+  /**
+   * The epoch at which the client decided. `open` and `synced` are refused if the map has a newer
+   * one: they arrive late. A map with an older one is from a backup, and changes of its copies do
+   * nothing until the client has corrected it.
+   */
+  readonly seenEpoch?: number;
+};
+
+type LeaseChange =
   /**
    * Takes the lease, also from another client, which is fenced off by the new epoch. With
    * `isBackground` only if no client uses the volume; never from another node's attachment.
@@ -64,8 +73,6 @@ export type HolderChange =
       readonly node: string;
       readonly isBackground?: boolean;
       readonly attach?: AttachRequest;
-      /** The epoch that the client saw when it decided; refused if the map has a newer one. */
-      readonly seenEpoch?: number;
     }
   /** Gives the lease back. */
   | { readonly kind: "close"; readonly holder: string }
@@ -74,13 +81,7 @@ export type HolderChange =
   /** The copy takes every write from now on. */
   | { readonly kind: "join"; readonly holder: string; readonly target: string }
   /** The copy has everything. */
-  | {
-      readonly kind: "synced";
-      readonly holder: string;
-      readonly target: string;
-      /** As for `open`: the copy may have been left out and joined again since. */
-      readonly seenEpoch?: number;
-    }
+  | { readonly kind: "synced"; readonly holder: string; readonly target: string }
   /** Every copy that takes writes has this size. */
   | { readonly kind: "grown"; readonly holder: string; readonly sizeBytes: number }
   /** Begins another epoch, with which the targets store anew what they know of the copies. */
@@ -226,6 +227,8 @@ function changeHeld(spec: RawstorMapSpec, change: HolderChange): MapOutcome {
     const by = spec.lease === undefined ? "no client" : `a client on node ${spec.lease.node}`;
     return refused("Fenced", `the volume is held by ${by} since epoch ${String(spec.epoch)}`);
   }
+  const isBackup = spec.epoch < (change.seenEpoch ?? 0);
+  if (isBackup && change.kind !== "close" && change.kind !== "correct") return same;
   switch (change.kind) {
     case "close": {
       const { lease: _, attachment, ...rest } = spec;

@@ -126,7 +126,14 @@ function seenOf({ seenEpoch }: { readonly seenEpoch: bigint }): { readonly seenE
 
 /** The change that a request asks for; undefined if it names none. */
 export function changeOf(request: ChangeVolumeRequest): HolderChange | NodeChange | undefined {
-  const { holder, change } = request;
+  const change = bareChangeOf(request);
+  return change && { ...change, ...seenOf(request) };
+}
+
+function bareChangeOf({
+  holder,
+  change,
+}: ChangeVolumeRequest): HolderChange | NodeChange | undefined {
   switch (change.case) {
     case "detach":
       return { kind: "detach", node: change.value.node, number: Number(change.value.number) };
@@ -141,7 +148,7 @@ export function changeOf(request: ChangeVolumeRequest): HolderChange | NodeChang
     case "join":
       return { kind: "join", holder, target: change.value };
     case "synced":
-      return { kind: "synced", holder, target: change.value, ...seenOf(request) };
+      return { kind: "synced", holder, target: change.value };
     case "grownToBytes":
       return { kind: "grown", holder, sizeBytes: Number(change.value) };
     case "renew":

@@ -179,8 +179,7 @@ export class Membership {
         return { kind: "refused", reason: "LastCopy", message };
       }
       try {
-        const seen = change.kind === "synced" ? { seenEpoch: this.spec.epoch } : {};
-        const answer = await maps.change({ ...change, ...seen });
+        const answer = await maps.change({ ...change, seenEpoch: this.spec.epoch });
         this.isServiceAway = false;
         const isFenced = answer.kind === "refused" && answer.reason === "Fenced";
         if (isFenced && (await this.#retake(await maps.get(), onFailed))) continue;
