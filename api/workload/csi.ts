@@ -33,9 +33,6 @@ export const csiParameters = {
  */
 export const CSI_TOPOLOGY = { "topology.rawstor.io/volumes": "reachable" } as const;
 
-/** Longest time for one read or write of a mounted volume; it fails with an I/O error then. */
-export const CSI_REQUEST_SECONDS = 120;
-
 /**
  * How long reads and writes wait for a driver that is away, being replaced for example. After that
  * the keeper lets the volumes go, and they fail with I/O errors instead of hanging for ever.

@@ -5,6 +5,7 @@ import type { Logger } from "#api/base/index.ts";
 import { Controller, Identity, Node } from "#api/gen/csi_pb.ts";
 import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
 import { podKubeClient } from "#workloads/platform/kube/index.ts";
+import { NodeAttachments } from "#workloads/rawstor/index.ts";
 
 import { CallTracker } from "./call-tracker.ts";
 import { bothVolumes } from "./controller/both.ts";
@@ -20,7 +21,7 @@ import { startRegistration } from "./node/registration.ts";
 import { nodeService } from "./node/service.ts";
 import { NodeVolumes } from "./node/volumes.ts";
 import { addPart } from "./services.ts";
-import { openSource } from "./source.ts";
+import { mdsOfCluster, openSource } from "./source.ts";
 import { SerialCalls } from "./serial-calls.ts";
 
 const CALLS_END_MS = 5000;
@@ -43,11 +44,13 @@ export interface DriverOptions {
 
 /** A driver that answers. */
 export interface RunningDriver {
+  /** Why it is not ready: it has yet to adopt some volumes. Undefined if it is ready. */
+  readonly notReady: () => string | undefined;
   /** Ends its calls and leaves volumes to the next process. */
   close(): Promise<void>;
 }
 
-/** Takes over this node's volumes, then answers. Rejects without a keeper. */
+/** Begins to take over this node's volumes, and answers. Rejects without a keeper. */
 export async function startDriver(options: DriverOptions): Promise<RunningDriver> {
   const volumes = options.mode === "controller" ? undefined : await restoredVolumes(options);
   try {
@@ -89,12 +92,17 @@ async function serve(
     folder === undefined ? undefined : await startRegistration({ folder, endpoint, log });
   const unwatch = mode === "node" || kube === undefined ? undefined : watchShortages(kube, log);
   return {
+    notReady: () => {
+      const waiting = volumes?.adopting ?? [];
+      return waiting.length === 0 ? undefined : `adopting ${waiting.join(", ")}`;
+    },
     close: async () => {
       unwatch?.();
       await Promise.all([
         registration?.close(CALLS_END_MS),
         server.close(volumes === undefined ? CALLS_END_MS : MOUNTS_END_MS),
         calls.ended(MOUNTS_END_MS),
+        volumes?.writeBack(MOUNTS_END_MS),
       ]);
       abortGuarded(log);
       await calls.ended(ABORTED_END_MS);
@@ -103,11 +111,15 @@ async function serve(
   };
 }
 
-async function restoredVolumes({ keeperSocket, node, log }: DriverOptions): Promise<NodeVolumes> {
+async function restoredVolumes(options: DriverOptions): Promise<NodeVolumes> {
+  const { keeperSocket, log, env } = options;
+  const mds = mdsOfCluster(options.node);
   const keeper = new KeeperClient(keeperSocket);
   const volumes = new NodeVolumes({
     keeper,
-    open: (volumeId, context, isResumed) => openSource(volumeId, context, { node, isResumed }),
+    open: (volumeId, context, attach) => openSource(volumeId, context, { ...mds, attach }),
+    attachments:
+      env["KUBERNETES_SERVICE_HOST"] === undefined ? undefined : new NodeAttachments(mds),
     log,
   });
   const watchdog = new WatchdogClient(watchdogSocket(keeperSocket), log);

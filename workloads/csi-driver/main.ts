@@ -16,6 +16,7 @@ import {
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
 import { startWatchdog, watchdogSocket } from "./device/watchdog.ts";
+import type { RunningDriver } from "./driver.ts";
 import { startKeeper } from "./keeper/keeper.ts";
 import type { CsiOptions } from "./options.ts";
 import { parseCommandLine } from "./options.ts";
@@ -56,14 +57,13 @@ async function run(config: CsiOptions): Promise<void> {
   const inPod = process.env["KUBERNETES_SERVICE_HOST"] !== undefined;
   const service = config.mode === "keeper" ? "csi-keeper" : "csi-driver";
   const log = createLogger({ service, level: "info", format: inPod ? "json" : "plain" });
-  let isReady = false;
+  let notReady = (): string | undefined => "starting";
   try {
-    await serveHealth(config, log, () => (isReady ? undefined : "starting"));
+    await serveHealth(config, log, () => notReady());
     const starting = start(config, log);
     const steps = starting.then((running) => [{ name: service, run: () => running.close() }]);
     exitOnSignal({ steps, boundMs: END_MS, log });
-    await starting;
-    isReady = true;
+    ({ notReady } = await starting);
     if (servesDevices(config) && !isIoFlusher()) {
       log.warn("no CAP_SYS_RESOURCE: short of memory, mounted volumes and this process may block");
     }
@@ -75,7 +75,7 @@ async function run(config: CsiOptions): Promise<void> {
   }
 }
 
-async function start(config: CsiOptions, log: Logger): Promise<{ close(): Promise<void> }> {
+async function start(config: CsiOptions, log: Logger): Promise<RunningDriver> {
   const { mode, keeperSocket } = config;
   if (mode !== "controller") await checkKernel();
   if (mode !== "keeper") {
@@ -90,7 +90,7 @@ async function start(config: CsiOptions, log: Logger): Promise<{ close(): Promis
   const stopWatchdog = await startWatchdog(watchdogSocket(keeperSocket), log);
   const absenceMs = Number(config.absenceSeconds) * 1000;
   const keeper = await startKeeper({ socket: keeperSocket, absenceMs, log });
-  return { close: () => keeper.close().finally(stopWatchdog) };
+  return { notReady: () => undefined, close: () => keeper.close().finally(stopWatchdog) };
 }
 
 async function serveHealth(

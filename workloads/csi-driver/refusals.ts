@@ -20,6 +20,11 @@ export function notNow(message: string): GrpcFailure {
   return new GrpcFailure(status.FAILED_PRECONDITION, "NOT_NOW", message);
 }
 
+/** The storage does not answer now; the call may be repeated. */
+export function unavailable(message: string): GrpcFailure {
+  return new GrpcFailure(status.UNAVAILABLE, "UNAVAILABLE", message);
+}
+
 /** The value of a field; throws INVALID_ARGUMENT if it is empty. */
 export function required<T>(value: T | undefined, field: string): T & {} {
   if (value === undefined || value === null || value === "") throw invalid(`${field} is missing`);

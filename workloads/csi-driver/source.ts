@@ -1,16 +1,19 @@
 // Where the data of a volume is, from what CSI carries of it.
 import { MDS_ADDRESS, MDS_TLS_FOLDER, MDS_TOKEN_FILE } from "#api/workload/mds.ts";
+import type { AttachRequest } from "#api/workload/volume-attachment.ts";
 import type { ObjectId } from "#workloads/core/ost/index.ts";
 import { parseObjectId } from "#workloads/core/ost/index.ts";
-import type { BlockDevice, TargetAddress } from "#workloads/rawstor/index.ts";
+import type { NodeAttachmentsOptions, TargetAddress } from "#workloads/rawstor/index.ts";
 import { openTargetDevice, openVolume, RawstorError } from "#workloads/rawstor/index.ts";
+
+import type { VolumeDevice } from "./node/source-ports.ts";
 
 /** `ost://IP:PORT`, as upstream writes it. */
 const LOCATION = /^ost:\/\/([^/:\s]+|\[[0-9a-f:]+\]):(\d{1,5})$/;
-/** Outlast a restart of the target; the limit of a request ends it earlier. */
+/** Opening outlasts a restart of the target. Requests wait without a limit. */
 const RETRY = { attempts: 100, delayMinMs: 50, delayMaxMs: 2000 };
 
-/** Requests of a volume with copies, and its opening. The kubelet gives up after two minutes. */
+/** Opening a volume with copies. The kubelet gives up after two minutes. */
 const OPEN_MS = 60_000;
 /** Key of a volume's context with the name of its RawstorMap, the volume's id in mds. */
 export const VOLUME_ID_KEY = "volumeId";
@@ -38,39 +41,30 @@ export function parseTargetObject(volumeId: string): TargetObject | undefined {
   return address === undefined || id === undefined ? undefined : { location, address, id };
 }
 
-/** What the node adds to a volume's own id and context. */
-export interface SourceOptions {
-  /** Kubernetes' name of this node: copies there are read first. */
-  readonly node: string;
-  /** The volume was in use on this node, and still is. */
-  readonly isResumed?: boolean;
+/** How a node of a cluster reaches mds. */
+export function mdsOfCluster(node: string): NodeAttachmentsOptions {
+  return { mds: MDS_ADDRESS, node, tokenFile: MDS_TOKEN_FILE, tlsFolder: MDS_TLS_FOLDER };
 }
 
 /**
- * Opens a volume, and takes it from a client that has it elsewhere; undefined if there is none of
- * this id. Rejects with RawstorError.
+ * Opens a volume and attaches it to the node; undefined if there is none of this id. Its requests
+ * wait while a copy can return. Rejects with RawstorError.
  */
 export async function openSource(
   volumeId: string,
   context: Readonly<Record<string, string>>,
-  { node, isResumed = false }: SourceOptions,
-): Promise<BlockDevice | undefined> {
+  options: NodeAttachmentsOptions & { readonly attach: AttachRequest },
+): Promise<VolumeDevice | undefined> {
   const object = parseTargetObject(volumeId);
   const { [VOLUME_ID_KEY]: mapId } = context;
   try {
     if (object !== undefined) {
-      return await openTargetDevice({ address: object.address, id: object.id, retry: RETRY });
+      const { address, id } = object;
+      return await openTargetDevice({ address, id, retry: RETRY, requestAttempts: Infinity });
     }
     if (mapId === undefined) return undefined;
-    return await openVolume({
-      mds: MDS_ADDRESS,
-      volumeId: mapId,
-      node,
-      tokenFile: MDS_TOKEN_FILE,
-      tlsFolder: MDS_TLS_FOLDER,
-      timeoutMs: OPEN_MS,
-      isResumed,
-    });
+    const limits = { timeoutMs: OPEN_MS, requestTimeoutMs: Infinity };
+    return await openVolume({ ...options, ...limits, volumeId: mapId });
   } catch (cause: unknown) {
     if (cause instanceof RawstorError && cause.code === "RAWSTOR_NOT_FOUND") return undefined;
     throw cause;

@@ -167,12 +167,11 @@ export class Attachment {
   }
 
   /**
-   * Leaves the block device as it is, for the next process: answers what runs, takes nothing new.
-   * The descriptor stays open until this process ends.
+   * Leaves the block device to the next process: answers the running requests and takes no more.
+   * The descriptor stays open until this process ends, and the caller closes the device.
    */
-  async leave(): Promise<void> {
-    await this.#server.stop();
-    await this.#device.close();
+  stop(): Promise<void> {
+    return this.#server.stop();
   }
 
   /**

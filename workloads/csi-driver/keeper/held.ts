@@ -18,6 +18,8 @@ export interface Held {
   readonly volumeId: string;
   /** Of the volume, as CSI has it: where its data is. */
   readonly context: Readonly<Record<string, string>>;
+  /** Of the volume's attachment in its map. Absent: it has none, or an older driver staged it. */
+  readonly attachmentNumber?: number;
   /** The process had answered every request when it let the volume go. */
   readonly isIdle?: boolean;
 }

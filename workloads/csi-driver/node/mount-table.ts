@@ -11,13 +11,26 @@ export interface MountPoint {
   /** What of it is seen here: / or, of a bound file, its path there. */
   readonly root: string;
   readonly isReadOnly: boolean;
+  /** It was mounted for writing, and its file system has turned read-only or shut down. */
+  readonly hasStopped: boolean;
 }
+
+/** What ext4 shows among the options of its superblock after an error. */
+const STOPPED = new Set(["ro", "emergency_ro", "shutdown"]);
 
 /** The topmost mount at a path, if there is one. */
 export async function mountAt(path: string): Promise<MountPoint | undefined> {
-  return parseMounts(await readFile("/proc/self/mountinfo", "utf8")).findLast(
-    (mount) => mount.path === path,
-  );
+  return (await readMounts()).findLast((mount) => mount.path === path);
+}
+
+/** All mounts, the lowest first. */
+export async function readMounts(): Promise<readonly MountPoint[]> {
+  return parseMounts(await readFile("/proc/self/mountinfo", "utf8"));
+}
+
+/** The mounts of the file system on a block device, the first one first. */
+export async function mountsOf(device: string): Promise<readonly MountPoint[]> {
+  return (await readMounts()).filter(({ source }) => source === device);
 }
 
 /** Where else than at these paths a block device is mounted, or itself bound to. */
@@ -26,7 +39,7 @@ export async function otherMounts(
   paths: readonly string[],
 ): Promise<readonly string[]> {
   const node = device.slice("/dev".length);
-  return parseMounts(await readFile("/proc/self/mountinfo", "utf8"))
+  return (await readMounts())
     .filter(({ source, root, type }) => source === device || (type === "devtmpfs" && root === node))
     .map(({ path }) => path)
     .filter((path) => !paths.includes(path));
@@ -40,7 +53,9 @@ export function parseMounts(text: string): readonly MountPoint[] {
     const [type = "", source = "", superOptions = ""] = right.split(" ");
     if (path === undefined) return [];
     const isReadOnly = [options, superOptions].some((one) => one.split(",").includes("ro"));
-    return [{ path: unescape(path), type, source: unescape(source), root, isReadOnly }];
+    const hasStopped =
+      options.split(",").includes("rw") && superOptions.split(",").some((one) => STOPPED.has(one));
+    return [{ path: unescape(path), type, source: unescape(source), root, isReadOnly, hasStopped }];
   });
 }
 

@@ -59,9 +59,34 @@ it("a mount is found by its path, blanks included", () => {
     "",
   ].join("\n");
   expect(parseMounts(text)).toEqual([
-    { path: "/mnt", type: "ext4", source: "/dev/loop3", root: "/", isReadOnly: false },
-    { path: "/mnt two", type: "xfs", source: "/dev/loop4", root: "/a", isReadOnly: true },
+    {
+      path: "/mnt",
+      type: "ext4",
+      source: "/dev/loop3",
+      root: "/",
+      isReadOnly: false,
+      hasStopped: false,
+    },
+    {
+      path: "/mnt two",
+      type: "xfs",
+      source: "/dev/loop4",
+      root: "/a",
+      isReadOnly: true,
+      hasStopped: false,
+    },
   ]);
+});
+
+it.each([
+  ["rw", "ro,errors=remount-ro", true],
+  ["rw", "rw,emergency_ro", true],
+  ["rw", "rw,errors=remount-ro", false],
+  ["ro", "ro", false],
+  ["ro", "rw", false],
+])("a %s mount of a file system with %s has stopped: %s", (options, superOptions, want) => {
+  const line = `36 35 7:3 / /mnt ${options} shared:1 - ext4 /dev/loop3 ${superOptions}`;
+  expect(parseMounts(line)[0]?.hasStopped).toBe(want);
 });
 
 it("mount options are flags of the call or words of the file system", () => {

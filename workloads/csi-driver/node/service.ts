@@ -8,23 +8,25 @@ import { create } from "@bufbuild/protobuf";
 import type {
   Node,
   NodeExpandVolumeRequest,
+  NodeGetVolumeHealthResponse,
   NodeGetVolumeStatsRequest,
   NodeGetVolumeStatsResponse,
   NodePublishVolumeRequest,
   NodeStageVolumeRequest,
   NodeUnpublishVolumeRequest,
-  NodeUnstageVolumeRequest,
 } from "#api/gen/csi_pb.ts";
 import {
   NodeExpandVolumeResponseSchema,
   NodeGetCapabilitiesResponseSchema,
   NodeGetInfoResponseSchema,
+  NodeGetVolumeHealthResponseSchema,
   NodeGetVolumeStatsResponseSchema,
   NodePublishVolumeResponseSchema,
   NodeServiceCapability_RPC_Type as Capability,
   NodeStageVolumeResponseSchema,
   NodeUnpublishVolumeResponseSchema,
   NodeUnstageVolumeResponseSchema,
+  VolumeHealthErrorType as HealthError,
   VolumeUsage_Unit as Unit,
 } from "#api/gen/csi_pb.ts";
 import { CSI_TOPOLOGY } from "#api/workload/csi.ts";
@@ -37,7 +39,9 @@ import type { SerialCalls } from "../serial-calls.ts";
 import type { FileSystem } from "./file-system.ts";
 import { FILE_SYSTEMS } from "./file-system.ts";
 import { mountAt, otherMounts } from "./mount-table.ts";
-import { growFileSystem, mountVolume, unmountVolume } from "./mount-volume.ts";
+import { growFileSystem } from "./mount-volume.ts";
+import type { Staging } from "./staging.ts";
+import { stage, unstage } from "./staging.ts";
 import type { NodeVolumes } from "./volumes.ts";
 
 /** What the service needs. */
@@ -52,6 +56,7 @@ const CAPABILITIES = [
   Capability.STAGE_UNSTAGE_VOLUME,
   Capability.EXPAND_VOLUME,
   Capability.GET_VOLUME_STATS,
+  Capability.GET_VOLUME_HEALTH,
   Capability.SINGLE_NODE_MULTI_WRITER,
 ];
 
@@ -60,11 +65,15 @@ export function nodeService(options: NodeServiceOptions): Partial<ServiceHandler
   const { volumes, serial, nodeName } = options;
   return {
     nodeStageVolume: async (request) => {
-      await serial.take(required(request.volumeId, "volume_id"), () => stage(volumes, request));
+      await serial.take(required(request.volumeId, "volume_id"), () =>
+        stage(volumes, stagingOf(request)),
+      );
       return create(NodeStageVolumeResponseSchema);
     },
     nodeUnstageVolume: async (request) => {
-      await serial.take(required(request.volumeId, "volume_id"), () => unstage(volumes, request));
+      const id = required(request.volumeId, "volume_id");
+      const path = required(request.stagingTargetPath, "staging_target_path");
+      await serial.take(id, () => unstage(volumes, id, path));
       return create(NodeUnstageVolumeResponseSchema);
     },
     nodePublishVolume: async (request) => {
@@ -81,6 +90,7 @@ export function nodeService(options: NodeServiceOptions): Partial<ServiceHandler
       return create(NodeExpandVolumeResponseSchema, { capacityBytes: BigInt(size) });
     },
     nodeGetVolumeStats: (request) => stats(volumes, request),
+    nodeGetVolumeHealth: ({ volumeId }) => health(volumes, required(volumeId, "volume_id")),
     nodeGetCapabilities: () =>
       Promise.resolve(
         create(NodeGetCapabilitiesResponseSchema, {
@@ -99,39 +109,23 @@ export function nodeService(options: NodeServiceOptions): Partial<ServiceHandler
   };
 }
 
-async function stage(volumes: NodeVolumes, request: NodeStageVolumeRequest): Promise<void> {
-  const target = required(request.stagingTargetPath, "staging_target_path");
-  const usage = requiredUsage(request.volumeCapability);
-  const wasAttached = (await volumes.find(request.volumeId)) !== undefined;
-  const context = { ...request.volumeContext, ...request.publishContext };
-  const attachment = await volumes.attach(request.volumeId, context);
-  if (attachment === undefined) throw notFound(`there is no volume ${request.volumeId}`);
-  if (usage.kind === "block") return;
-  try {
-    await mountVolume(attachment, target, usage);
-  } catch (cause: unknown) {
-    if (!wasAttached) await volumes.detach(request.volumeId);
-    throw cause;
-  }
-}
-
-async function unstage(volumes: NodeVolumes, request: NodeUnstageVolumeRequest): Promise<void> {
-  const target = required(request.stagingTargetPath, "staging_target_path");
-  await unmountVolume(await volumes.find(request.volumeId), target);
-  await volumes.detach(request.volumeId);
+function stagingOf(request: NodeStageVolumeRequest | NodePublishVolumeRequest): Staging {
+  return {
+    volumeId: request.volumeId,
+    context: { ...request.volumeContext, ...request.publishContext },
+    path: required(request.stagingTargetPath, "staging_target_path"),
+    usage: requiredUsage(request.volumeCapability),
+  };
 }
 
 async function publish(volumes: NodeVolumes, request: NodePublishVolumeRequest): Promise<void> {
   const target = required(request.targetPath, "target_path");
-  const staged = required(request.stagingTargetPath, "staging_target_path");
-  const usage = requiredUsage(request.volumeCapability);
-  const attachment = await volumes.find(request.volumeId);
-  if (attachment === undefined) throw notNow(`${request.volumeId} is not staged on this node`);
+  const staging = stagingOf(request);
+  const { path: staged, usage } = staging;
+  // A pod that runs already would not see a new mount.
   if ((await mountAt(target)) !== undefined) return;
-  // Else the pod would write to the node's own disk.
-  if (usage.kind === "mount" && (await mountAt(staged))?.source !== attachment.path) {
-    throw notNow(`${request.volumeId} is not mounted at ${staged}`);
-  }
+  // The kubelet skips NodeStage while it believes the volume staged, even if that mount has failed.
+  const attachment = await stage(volumes, staging);
   const [other] = usage.isExclusive ? await otherMounts(attachment.path, [staged, target]) : [];
   if (other !== undefined) throw notNow(`another pod has the volume, at ${other}`);
   const source = usage.kind === "block" ? attachment.path : staged;
@@ -155,8 +149,10 @@ async function unpublish(request: NodeUnpublishVolumeRequest): Promise<void> {
 
 async function expand(volumes: NodeVolumes, request: NodeExpandVolumeRequest): Promise<number> {
   const path = required(request.volumePath, "volume_path");
-  const attachment = await volumes.find(request.volumeId);
-  if (attachment === undefined) throw notFound(`${request.volumeId} is not on this node`);
+  const known = await volumes.find(request.volumeId);
+  if (known === undefined) throw notFound(`${request.volumeId} is not on this node`);
+  if (known.kind === "lost") throw notNow(known.reason);
+  const { attachment } = known;
   const size = await attachment.grow();
   const wanted = Number(request.capacityRange?.requiredBytes ?? 0n);
   if (size < wanted) {
@@ -175,11 +171,12 @@ async function stats(
 ): Promise<NodeGetVolumeStatsResponse> {
   const id = required(request.volumeId, "volume_id");
   const path = required(request.volumePath, "volume_path");
-  const attachment = await volumes.find(id);
+  const known = await volumes.find(id);
+  if (known?.kind === "lost") throw notNow(known.reason);
   const found = await blockingCall(() => stat(path)).catch(ignoreMissing);
-  if (attachment === undefined || found === undefined) throw notFound(`${id} is not at ${path}`);
+  if (known === undefined || found === undefined) throw notFound(`${id} is not at ${path}`);
   if (!found.isDirectory()) {
-    const total = BigInt(attachment.sizeBytes);
+    const total = BigInt(known.attachment.sizeBytes);
     return create(NodeGetVolumeStatsResponseSchema, { usage: [{ total, unit: Unit.BYTES }] });
   }
   const { blocks, bfree, bavail, bsize, files, ffree } = await blockingCall(() =>
@@ -196,6 +193,27 @@ async function stats(
       { unit: Unit.INODES, total: files, available: ffree, used: files - ffree },
     ],
   });
+}
+
+async function health(
+  volumes: NodeVolumes,
+  volumeId: string,
+): Promise<NodeGetVolumeHealthResponse> {
+  const found = await volumes.health(volumeId);
+  if (found === undefined) throw notFound(`${volumeId} is not on this node`);
+  const healthStatuses = [];
+  if (found.kind !== "serving") {
+    const reason = found.kind === "failed" ? "MountFailed" : "WaitingForCopies";
+    healthStatuses.push({ status: HealthError.INACCESSIBLE, reason, message: found.reason });
+  }
+  if (found.kind === "failed" && found.hasLostWrites === true) {
+    healthStatuses.push({
+      status: HealthError.DATA_LOSS,
+      reason: "WritesLost",
+      message: found.reason,
+    });
+  }
+  return create(NodeGetVolumeHealthResponseSchema, { volumeHealth: { volumeId, healthStatuses } });
 }
 
 function ignoreMissing(cause: unknown): undefined {

@@ -1,187 +1,241 @@
-// The volumes that are block devices of this node: at most one device per volume, each held by the
-// keeper, all taken over from the process before.
+// The volumes that are block devices of this node: at most one device per volume, each attached to
+// the node in its map and held by the keeper, and all taken over from the previous process.
 import { createHash } from "node:crypto";
-import { closeSync } from "node:fs";
+import { setTimeout as delay } from "node:timers/promises";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import { CSI_ABSENCE_SECONDS, CSI_REQUEST_SECONDS } from "#api/workload/csi.ts";
 import {
+  isLinuxAtLeast,
   LOOP_NAME_BYTES_MAX,
   Readiness,
-  takeDescriptor,
 } from "#workloads/platform/kernel/index.ts";
-import type { BlockDevice } from "#workloads/rawstor/index.ts";
-import { RawstorError } from "#workloads/rawstor/index.ts";
 
+import type { AttachmentOptions } from "../device/attachment.ts";
 import { Attachment } from "../device/attachment.ts";
 import type { KeeperClient } from "../keeper/client.ts";
 import type { Held } from "../keeper/held.ts";
-
-/** Of a volume, as CSI has it. */
-export type VolumeContext = Readonly<Record<string, string>>;
-
-/** Opens the data of a volume; undefined if there is no such volume. */
-export type OpenVolume = (
-  volumeId: string,
-  context: VolumeContext,
-  /** It is a block device of this node already. */
-  isResumed: boolean,
-) => Promise<BlockDevice | undefined>;
+import { unavailable } from "../refusals.ts";
+import type { Lost, Served } from "./adoption.ts";
+import { adopt, numberOf } from "./adoption.ts";
+import type { MountHealth } from "./health.ts";
+import { observeHealth } from "./health.ts";
+import { MapRecords } from "./map-records.ts";
+import type { MountPoint } from "./mount-table.ts";
+import { readMounts } from "./mount-table.ts";
+import type { Attachments, OpenVolume, VolumeContext } from "./source-ports.ts";
+import { isDoneWithin } from "./within.ts";
+import { writeBackUnused } from "./write-back.ts";
 
 /** What the volumes of a node need. */
 export interface NodeVolumesOptions {
   readonly keeper: KeeperClient;
   readonly open: OpenVolume;
+  /** Absent: there is no mds. */
+  readonly attachments?: Attachments | undefined;
   readonly log: Logger;
+  /** Longest wait of a call for a volume whose copies do not answer. Default: ten seconds. */
+  readonly patienceMs?: number;
+  /** How often failures and attachments are compared with the maps. Default: five seconds. */
+  readonly lookMs?: number;
 }
 
 /** The keeper hears of us this often, and gets back what a new one lacks. */
 const KEEPER_MS = 20_000;
 const RETRY_MS = 1000;
 const KEEPER_START_MS = 120_000;
+/** Limit of each step of leaving that the next driver can make up for: all volumes stall meanwhile. */
+const LEAVE_STEP_MS = 2000;
 
-interface Attached {
+interface Adopting {
+  readonly kind: "adopting";
   readonly held: Held;
-  readonly attachment: Attachment;
+  readonly done: Promise<void>;
 }
 
-/** See the head of the file. Calls for one volume must not overlap. */
+/** The volumes of this node. Calls that change one volume must not overlap. */
 export class NodeVolumes {
   readonly #options: NodeVolumesOptions;
   readonly #readiness = new Readiness();
-  readonly #volumes = new Map<string, Promise<Attached | undefined>>();
-  readonly #timer: NodeJS.Timeout;
+  readonly #volumes = new Map<string, Served | Lost | Adopting>();
+  /** The contexts of volumes that are being opened. */
+  readonly #opening = new Set<{ readonly context: VolumeContext }>();
+  readonly #records: MapRecords | undefined;
+  readonly #timers: NodeJS.Timeout[];
+  #isLooking = false;
   #stopped = false;
 
   constructor(options: NodeVolumesOptions) {
     this.#options = options;
-    this.#timer = setInterval(() => void this.#remind(), KEEPER_MS).unref();
+    this.#records = options.attachments && new MapRecords(options.attachments, options.log);
+    this.#timers = [setInterval(() => void this.#remind(), KEEPER_MS).unref()];
+  }
+
+  /** As {@link NodeVolumesOptions.patienceMs}. */
+  get patienceMs(): number {
+    return this.#options.patienceMs ?? 10_000;
+  }
+
+  /** The ids of the volumes that wait to be taken over from the previous process. */
+  get adopting(): readonly string[] {
+    return [...this.#volumes].flatMap(([id, { kind }]) => (kind === "adopting" ? [id] : []));
   }
 
   /**
-   * Goes on with what the keeper holds. Resolves when it knows what that is; both start at the same
-   * time on a new node, so that it waits for a while.
+   * Begins to adopt what the keeper holds, and resolves when it knows what that is. It waits for
+   * the keeper for a while, because both start at the same time on a new node.
    */
   async restore(): Promise<void> {
-    const until = performance.now() + KEEPER_START_MS;
-    for (const held of await this.#firstList(until)) {
-      this.#volumes.set(held.volumeId, this.#adopt(held));
+    for (const held of await this.#firstList(performance.now() + KEEPER_START_MS)) {
+      this.#volumes.set(held.volumeId, { kind: "adopting", held, done: this.#adopt(held) });
+    }
+    // Not earlier: until now, every attachment of the node would look unused.
+    this.#timers.push(setInterval(() => void this.#look(), this.#options.lookMs ?? 5000).unref());
+    void this.#look();
+  }
+
+  /** Attaches a volume that has no block device here. Undefined: there is no such volume. */
+  async attach(volumeId: string, context: VolumeContext): Promise<Served | undefined> {
+    const opening = { context };
+    this.#opening.add(opening);
+    let number: Pick<Held, "attachmentNumber"> = {};
+    try {
+      const device = await this.#options.open(volumeId, context, { kind: "new" });
+      if (device === undefined) return undefined;
+      number = numberOf(device);
+      const name = nameOf(volumeId);
+      const attachment = await Attachment.create(device, name, this.#settings(volumeId));
+      const { fuse: fd, path } = attachment;
+      const held = { name, pid: process.pid, fd, path, volumeId, context, ...number };
+      await this.#options.keeper.hold(held).catch(async (cause: unknown) => {
+        await attachment.detach();
+        throw cause;
+      });
+      const served: Served = { kind: "served", held, device, attachment };
+      this.#volumes.set(volumeId, served);
+      this.#options.log.info("attached", { volumeId, path, ...number });
+      return served;
+    } catch (cause: unknown) {
+      await this.#records?.release({ context, ...number });
+      throw cause;
+    } finally {
+      this.#opening.delete(opening);
     }
   }
 
-  async #firstList(until: number): Promise<readonly Held[]> {
+  /** The volume, if this node has it. Throws UNAVAILABLE if its adoption takes long. */
+  async find(volumeId: string): Promise<Served | Lost | undefined> {
+    const first = this.#volumes.get(volumeId);
+    if (first?.kind === "adopting") await isDoneWithin(this.patienceMs, first.done);
+    const known = this.#volumes.get(volumeId);
+    if (known?.kind !== "adopting") return known;
+    throw unavailable(`the restarted driver waits for mds or the copies of ${volumeId}`);
+  }
+
+  /** Whether the volume's mount works; undefined if this node does not have the volume. */
+  async health(volumeId: string, mounts?: readonly MountPoint[]): Promise<MountHealth | undefined> {
+    const known = this.#volumes.get(volumeId);
+    switch (known?.kind) {
+      case undefined:
+        return undefined;
+      case "adopting":
+        return { kind: "waiting", reason: "the restarted driver waits for mds or the copies" };
+      case "lost":
+        return { kind: "failed", reason: known.reason };
+      case "served":
+        return await observeHealth(known, mounts ?? (await readMounts()));
+    }
+  }
+
+  /** Ends the block device of a volume, then its attachment. Its users get errors. */
+  async detach(volumeId: string): Promise<void> {
+    const known = await this.find(volumeId);
+    if (known === undefined) return;
+    if (known.kind === "served") {
+      // Ours is the last descriptor then, so that its end is the end of the file system.
+      await this.#options.keeper.drop(known.held.name);
+      await known.attachment.detach();
+    }
+    this.#volumes.delete(volumeId);
+    await this.#records?.release(known.held);
+    this.#options.log.info("detached", { volumeId, path: known.held.path });
+  }
+
+  /** Writes back the file systems that no pod uses: the node may be shutting down. */
+  async writeBack(limitMs: number): Promise<void> {
+    const all = this.#served().map((one) => writeBackUnused(one, this.#options.log));
+    await isDoneWithin(limitMs, Promise.all(all));
+  }
+
+  /** Leaves every volume to the next process. The attachments stay. */
+  async leave(): Promise<void> {
+    this.#stopped = true;
+    for (const timer of this.#timers) clearInterval(timer);
+    const adoptions = [...this.#volumes.values()].map(async (one) => {
+      if (one.kind === "adopting") await one.done;
+    });
+    await isDoneWithin(LEAVE_STEP_MS, Promise.all(adoptions));
+    const left = await Promise.allSettled(this.#served().map((one) => this.#leave(one)));
+    await this.#readiness.close();
+    const failed = left.find((one) => one.status === "rejected");
+    if (failed !== undefined) throw failed.reason;
+  }
+
+  /** Requests that wait for a copy stay unanswered; the kernel sends them to the next driver. */
+  async #leave({ held, device, attachment }: Served): Promise<void> {
+    const stopping = attachment.stop();
+    if (!isLinuxAtLeast(6, 9)) await stopping;
+    else if (!(await isDoneWithin(LEAVE_STEP_MS, stopping))) return;
+    // Before the close, which can take long: without it an older kernel's volume fails.
+    await this.#options.keeper.hold({ ...held, isIdle: true });
+    await isDoneWithin(LEAVE_STEP_MS, device.close());
+  }
+
+  #served(): readonly Served[] {
+    return [...this.#volumes.values()].filter((one) => one.kind === "served");
+  }
+
+  #settings(volumeId: string): AttachmentOptions {
+    return { readiness: this.#readiness, log: this.#options.log.child({ volumeId }) };
+  }
+
+  async #firstList(untilMs: number): Promise<readonly Held[]> {
     for (;;) {
       try {
         return await this.#options.keeper.list();
       } catch (cause: unknown) {
-        if (this.#stopped || performance.now() > until) throw cause;
-        await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+        if (this.#stopped || performance.now() > untilMs) throw cause;
+        await delay(RETRY_MS);
       }
     }
   }
 
-  /** The block device of a volume, made if there is none. Undefined: there is no such volume. */
-  async attach(volumeId: string, context: VolumeContext): Promise<Attachment | undefined> {
-    const known = await this.#volumes.get(volumeId);
-    if (known !== undefined) return known.attachment;
-    const device = await this.#options.open(volumeId, context, false);
-    if (device === undefined) return undefined;
-    const name = nameOf(volumeId);
-    const attachment = await Attachment.create(device, name, this.#settings(volumeId));
-    const { fuse, path } = attachment;
-    const held = { name, pid: process.pid, fd: fuse, path, volumeId, context };
+  async #adopt(held: Held): Promise<void> {
+    const { keeper, open } = this.#options;
+    const settings = this.#settings(held.volumeId);
+    const adopted = await adopt(held, { keeper, open, settings, isStopped: () => this.#stopped });
+    if (adopted !== undefined) this.#volumes.set(held.volumeId, adopted);
+  }
+
+  async #look(): Promise<void> {
+    if (this.#isLooking || this.#records === undefined) return;
+    this.#isLooking = true;
     try {
-      await this.#options.keeper.hold(held);
-    } catch (cause: unknown) {
-      await attachment.detach();
-      throw cause;
-    }
-    this.#volumes.set(volumeId, Promise.resolve({ held, attachment }));
-    this.#options.log.info("attached", { volumeId, path });
-    return attachment;
-  }
-
-  /** The block device of a volume, if it has one. */
-  async find(volumeId: string): Promise<Attachment | undefined> {
-    return (await this.#volumes.get(volumeId))?.attachment;
-  }
-
-  /** Ends the block device of a volume. Nothing may be mounted on it. */
-  async detach(volumeId: string): Promise<void> {
-    const known = await this.#volumes.get(volumeId);
-    if (known !== undefined) {
-      // Ours is the last descriptor then, so that its end is the end of the file system.
-      await this.#options.keeper.drop(known.held.name);
-      await known.attachment.detach();
-      this.#options.log.info("detached", { volumeId, path: known.held.path });
-    }
-    this.#volumes.delete(volumeId);
-  }
-
-  /** Leaves every volume to the next process: what was asked is answered, nothing new is taken. */
-  async leave(): Promise<void> {
-    this.#stopped = true;
-    clearInterval(this.#timer);
-    const all = await Promise.all(this.#volumes.values());
-    await Promise.all(all.map((one) => this.#leave(one)));
-    await this.#readiness.close();
-  }
-
-  async #leave(known: Attached | undefined): Promise<void> {
-    if (known === undefined) return;
-    await known.attachment.leave();
-    await this.#options.keeper.hold({ ...known.held, isIdle: true });
-  }
-
-  #settings(volumeId: string) {
-    return {
-      readiness: this.#readiness,
-      log: this.#options.log.child({ volumeId }),
-      requestMs: CSI_REQUEST_SECONDS * 1000,
-    };
-  }
-
-  /** Reads and writes wait meanwhile; if it cannot be, they fail. */
-  async #adopt(held: Held): Promise<Attached | undefined> {
-    const { log, keeper } = this.#options;
-    const { volumeId, name, path, isIdle = false } = held;
-    let fuse: number | undefined;
-    try {
-      fuse = takeDescriptor(held.pid, held.fd);
-      const mine = { ...held, pid: process.pid, fd: fuse, isIdle: false };
-      const device = await this.#reopen(held);
-      // One that is being replaced gets it later.
-      await keeper.hold(mine).catch(() => undefined);
-      const settings = this.#settings(volumeId);
-      const attachment =
-        device && (await Attachment.adopt(device, { fuse, path, name, isIdle }, settings));
-      if (attachment !== undefined) {
-        log.info("took over", { volumeId, path });
-        return { held: mine, attachment };
+      await this.#records.sweep(() => [
+        ...this.#opening,
+        ...[...this.#volumes.values()].map(({ held }) => held),
+      ]);
+      const all = [...this.#volumes];
+      const mounts = all.length === 0 ? [] : await readMounts();
+      for (const [volumeId, known] of all) {
+        const health = await this.health(volumeId, mounts);
+        if (health?.kind !== "failed" || this.#volumes.get(volumeId) !== known) continue;
+        await this.#records.report(known.held, health.reason);
       }
-      log.warn("a volume has gone meanwhile", { volumeId, path });
     } catch (cause: unknown) {
-      log.error("cannot take over", { volumeId, path, error: errorMessage(cause) });
-    }
-    // With the last descriptor the file system ends.
-    if (fuse !== undefined) closeSync(fuse);
-    await keeper.drop(name).catch(() => undefined); // It closes what it holds when we are gone.
-    return undefined;
-  }
-
-  async #reopen(held: Held): Promise<BlockDevice | undefined> {
-    const until = performance.now() + CSI_ABSENCE_SECONDS * 1000;
-    for (;;) {
-      try {
-        return await this.#options.open(held.volumeId, held.context, true);
-      } catch (cause: unknown) {
-        const isTaken = cause instanceof RawstorError && cause.code === "RAWSTOR_FENCED";
-        if (isTaken || this.#stopped || performance.now() > until) throw cause;
-        const error = errorMessage(cause);
-        this.#options.log.warn("cannot open yet", { volumeId: held.volumeId, error });
-        await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
-      }
+      this.#options.log.warn("cannot check the mounts", { error: errorMessage(cause) });
+    } finally {
+      this.#isLooking = false;
     }
   }
 
@@ -189,10 +243,8 @@ export class NodeVolumes {
   async #remind(): Promise<void> {
     try {
       const names = new Set((await this.#options.keeper.list()).map(({ name }) => name));
-      for (const known of await Promise.all(this.#volumes.values())) {
-        if (known !== undefined && !names.has(known.held.name)) {
-          await this.#options.keeper.hold(known.held);
-        }
+      for (const { held } of this.#served()) {
+        if (!names.has(held.name)) await this.#options.keeper.hold(held);
       }
     } catch (cause: unknown) {
       const effect = "a crash of this driver would fail the volumes of this node";

@@ -14,7 +14,7 @@ export {
   loopName,
   resizeLoop,
 } from "./loop-device.ts";
-export { bindMount, mountDevice, unmount } from "./mounts.ts";
+export { bindMount, mountDevice, syncFileSystem, unmount } from "./mounts.ts";
 export type { MountOptions } from "./mounts.ts";
 export {
   becomeIoFlusher,

@@ -31,6 +31,7 @@ type Async = { readonly async: (...args: readonly unknown[]) => void };
 const PROTOTYPES = {
   mount: "int mount(str source, str target, str type, uint64_t flags, str data)",
   umount2: "int umount2(str target, int flags)",
+  syncfs: "int syncfs(int fd)",
   ioctl: "int ioctl(int fd, uint64_t request, uint64_t argument)",
   ioctlBytes: "int ioctl(int fd, uint64_t request, void *argument)",
   read: "int64_t read(int fd, void *buffer, size_t count)",

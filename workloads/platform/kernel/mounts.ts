@@ -1,5 +1,8 @@
 // Mounting and unmounting without the programs of the same names. All of it waits in the thread
 // pool: the file system may be served by this process.
+import { open } from "node:fs/promises";
+
+import { blockingCall } from "./blocking-calls.ts";
 import { mustLater } from "./libc.ts";
 
 /** What a mount may be limited to. */
@@ -66,6 +69,16 @@ async function restrictionsOf(path: string): Promise<number> {
   await mustLater(`flags of ${path}`, "statvfs", path, status);
   const flags = status.readUInt32LE(STATVFS_FLAGS_AT);
   return (flags & NOSUID_NODEV_NOEXEC) | ((flags & ST_NOSYMFOLLOW) === 0 ? 0 : MS_NOSYMFOLLOW);
+}
+
+/** Writes back the file system that is mounted at a folder, and flushes its device. */
+export async function syncFileSystem(folder: string): Promise<void> {
+  const handle = await blockingCall(() => open(folder, "r"));
+  try {
+    await mustLater(`sync ${folder}`, "syncfs", handle.fd);
+  } finally {
+    await blockingCall(() => handle.close());
+  }
 }
 
 /** Unmounts; with `detach` at once, its end follows the last user. Throws KernelError. */

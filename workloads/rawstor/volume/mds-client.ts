@@ -1,7 +1,14 @@
 // The map of one volume behind rawstor.v1.Mds.
 import { readFile } from "node:fs/promises";
 
-import type { Attachment, VolumeMap } from "#api/gen/rawstor-mds_pb.ts";
+import type { MessageInitShape } from "@bufbuild/protobuf";
+
+import type {
+  Attachment,
+  ChangeVolumeRequest,
+  ChangeVolumeRequestSchema,
+  VolumeMap,
+} from "#api/gen/rawstor-mds_pb.ts";
 import { CopyState as State, Mds } from "#api/gen/rawstor-mds_pb.ts";
 import type {
   CopyState,
@@ -188,12 +195,16 @@ function attachmentIn({ node, pod, number, failure }: Attachment): MapAttachment
   };
 }
 
-function messageOf(change: Exclude<HolderChange | NodeChange, { kind: "open" }>) {
+type ChangeMessage = NonNullable<
+  Exclude<MessageInitShape<typeof ChangeVolumeRequestSchema>, ChangeVolumeRequest>["change"]
+>;
+
+function messageOf(change: Exclude<HolderChange | NodeChange, { kind: "open" }>): ChangeMessage {
   switch (change.kind) {
     case "detach":
       return {
         case: "detach",
-        value: { node: change.node, number: BigInt(change.number), failure: "" },
+        value: { node: change.node, number: BigInt(change.number) },
       } as const;
     case "fail": {
       const { node, number, message: failure } = change;

@@ -1,0 +1,112 @@
+// One volume on real targets behind the real mds, with its worker; all in this process, on loopback.
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { parseOstSettings } from "#api/workload/ost.ts";
+import { attachmentOf } from "#api/workload/volume-attachment.ts";
+import { newMap } from "#api/workload/volume-map.ts";
+import { OneMapStore } from "#test/support/one-map-store.ts";
+import { waitUntil } from "#test/support/wait.ts";
+import { Repair } from "#workloads/mds/repair.ts";
+import { addMds } from "#workloads/mds/services.ts";
+import { targetObjects } from "#workloads/mds/target-objects.ts";
+import { Worker } from "#workloads/mds/worker.ts";
+import type { RunningOst } from "#workloads/ost/ost.ts";
+import { startOst } from "#workloads/ost/ost.ts";
+import type { GrpcServer } from "#workloads/platform/grpc/index.ts";
+import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
+import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
+import { silentLogger } from "#workloads/platform/log/index.ts";
+
+/** The id of the volume. */
+export const ID = "0195f6c2-7a1e-7c3d-9b40-5e2f10a4c6d8";
+const KEY = Buffer.from("k".repeat(32));
+/** The key of a volume on the bed's targets. */
+export const keyOf = (volumeId: string): Uint8Array => volumeKeyOf(KEY, volumeId);
+
+/** A target that can be stopped and started again at the same address. */
+class Target {
+  port = 0;
+  readonly #folder: string;
+  #running: RunningOst | undefined;
+
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  async start(): Promise<void> {
+    const dataDir = join(this.#folder, "data");
+    const keyFile = join(this.#folder, "key");
+    await mkdir(dataDir, { recursive: true });
+    await writeFile(keyFile, KEY);
+    const listen = `127.0.0.1:${this.port}`;
+    const settings = parseOstSettings({ listen, dataDir, keyFile, format: "IfBlank" });
+    if (settings.kind !== "ok") throw new Error(JSON.stringify(settings));
+    this.#running ??= await startOst(settings.config, silentLogger);
+    this.port = this.#running.port;
+  }
+
+  async stop(): Promise<void> {
+    await this.#running?.close();
+    this.#running = undefined;
+  }
+}
+
+/** What {@link startVolumeBed} has started. */
+export interface VolumeBed {
+  /** Empty but for the targets' disks. */
+  readonly folder: string;
+  readonly targets: readonly Target[];
+  readonly store: OneMapStore;
+  /** host:port */
+  readonly mds: string;
+  spec(): RawstorMapSpec;
+  /** Revokes the attachment as the operator does, and waits until mds has fenced its node. */
+  revoke(): Promise<void>;
+  stop(): Promise<void>;
+}
+
+/** Resolves when the volume is made. */
+export async function startVolumeBed(copies: number, sizeBytes: number): Promise<VolumeBed> {
+  const folder = await mkdtemp(join(tmpdir(), "volume-bed-"));
+  const targets = Array.from({ length: copies }, (_, at) => new Target(join(folder, `t${at}`)));
+  await Promise.all(targets.map((target) => target.start()));
+  const places = targets.map(({ port }, at) => ({
+    target: `t${at}`,
+    address: `127.0.0.1:${port}`,
+  }));
+  const policy = { copies, minCopies: 1, failureDomain: "Host" } as const;
+  const nodes = Object.fromEntries(places.map(({ target }) => [target, target]));
+  const store = new OneMapStore(ID, newMap({ sizeBytes, policy, copies: places }), nodes);
+  const repair = new Repair(store, { keyOf, node: "mds", log: silentLogger });
+  const worker = new Worker(store, targetObjects(keyOf), repair, silentLogger);
+  worker.start();
+  const listen = { host: "127.0.0.1", port: 0 };
+  const server: GrpcServer = await startGrpcServer({ listen }, (services) =>
+    addMds(services, { maps: store, keyOf }),
+  );
+  const spec = (): RawstorMapSpec => store.map.spec;
+  await waitUntil(() => spec().epoch > 0, { what: "the volume to be made", deadlineMs: 30_000 });
+  return {
+    folder,
+    targets,
+    store,
+    spec,
+    mds: `127.0.0.1:${server.port}`,
+    revoke: async () => {
+      const { node = "", number = 0 } = attachmentOf(spec()) ?? {};
+      await store.change(ID, { kind: "revoke", node, number });
+      const isFenced = () => spec().revocation?.fenced === true && spec().lease === undefined;
+      await waitUntil(isFenced, { what: "the fence", deadlineMs: 60_000 });
+    },
+    stop: async () => {
+      worker.stop();
+      repair.isStopped = true;
+      await server.close(100);
+      await Promise.all(targets.map((target) => target.stop()));
+      await rm(folder, { recursive: true });
+    },
+  };
+}

@@ -1,0 +1,231 @@
+// A volume moves between the drivers of two nodes, over a real mds and target and with real mounts.
+// The tests play the kubelet and the operator. Needs root, /dev/fuse and loop devices.
+import { execFile } from "node:child_process";
+import { closeSync } from "node:fs";
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
+import { promisify } from "node:util";
+
+import { create } from "@bufbuild/protobuf";
+import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
+
+import * as csi from "#api/gen/csi_pb.ts";
+import type { VolumeBed } from "#test/conformance/mds/volume-bed.ts";
+import { ID, startVolumeBed } from "#test/conformance/mds/volume-bed.ts";
+import { waitUntil } from "#test/support/wait.ts";
+import { KeeperClient } from "#workloads/csi-driver/keeper/client.ts";
+import type { RunningKeeper } from "#workloads/csi-driver/keeper/keeper.ts";
+import { startKeeper } from "#workloads/csi-driver/keeper/keeper.ts";
+import { nodeService } from "#workloads/csi-driver/node/service.ts";
+import { NodeVolumes } from "#workloads/csi-driver/node/volumes.ts";
+import { SerialCalls } from "#workloads/csi-driver/serial-calls.ts";
+import { openSource } from "#workloads/csi-driver/source.ts";
+import type { ServerContext } from "#workloads/platform/grpc/index.ts";
+import { status } from "#workloads/platform/grpc/index.ts";
+import { silentLogger } from "#workloads/platform/log/index.ts";
+import { NodeAttachments, openVolume } from "#workloads/rawstor/index.ts";
+
+jest.setTimeout(120_000);
+
+const volumeId = "shop/data";
+const context = {} as ServerContext;
+const run = promisify(execFile);
+const until = <T>(what: string, look: () => T | Promise<T>) =>
+  waitUntil(look, { what, deadlineMs: 60_000 });
+
+/** The driver and the keeper of one node. */
+class TestNode {
+  volumes!: NodeVolumes;
+  readonly #name: string;
+  readonly #folder: string;
+  readonly #pods = new Set<string>();
+  #service: ReturnType<typeof nodeService> = {};
+  #keeper: RunningKeeper | undefined;
+
+  constructor(name: string) {
+    this.#name = name;
+    this.#folder = join(bed.folder, name);
+  }
+
+  get staged(): string {
+    return join(this.#folder, "staged");
+  }
+
+  async startDriver(): Promise<void> {
+    await mkdir(this.#folder, { recursive: true });
+    const socket = join(this.#folder, "keeper.sock");
+    this.#keeper ??= await startKeeper({ socket, absenceMs: 600_000, log: silentLogger });
+    const mds = { mds: bed.mds, node: this.#name };
+    this.volumes = new NodeVolumes({
+      keeper: new KeeperClient(socket),
+      open: (id, given, attach) => openSource(id, given, { ...mds, attach }),
+      attachments: new NodeAttachments(mds),
+      log: silentLogger,
+      patienceMs: 3000,
+      lookMs: 100,
+    });
+    const { volumes } = this;
+    this.#service = nodeService({ nodeName: this.#name, volumes, serial: new SerialCalls() });
+    await volumes.restore();
+  }
+
+  async stopDriver(): Promise<void> {
+    const known = await this.volumes.find(volumeId);
+    await this.volumes.leave();
+    if (known?.kind === "served") closeSync(known.attachment.fuse);
+  }
+
+  async stage(fsType = "ext4"): Promise<void> {
+    const request = create(csi.NodeStageVolumeRequestSchema, this.#request(fsType));
+    await this.#service.nodeStageVolume?.(request, context);
+  }
+
+  /** The path at which the pod has the volume. */
+  async publish(pod: string): Promise<string> {
+    const targetPath = join(this.#folder, pod);
+    const wanted = { ...this.#request("ext4"), targetPath };
+    await this.#service.nodePublishVolume?.(
+      create(csi.NodePublishVolumeRequestSchema, wanted),
+      context,
+    );
+    this.#pods.add(targetPath);
+    return targetPath;
+  }
+
+  /** Ends all pods, then unstages. */
+  async unstage(): Promise<void> {
+    for (const targetPath of this.#pods) {
+      const request = create(csi.NodeUnpublishVolumeRequestSchema, { volumeId, targetPath });
+      await this.#service.nodeUnpublishVolume?.(request, context);
+    }
+    const wanted = { volumeId, stagingTargetPath: this.staged };
+    await this.#service.nodeUnstageVolume?.(
+      create(csi.NodeUnstageVolumeRequestSchema, wanted),
+      context,
+    );
+  }
+
+  async healthReasons(): Promise<readonly string[]> {
+    const request = create(csi.NodeGetVolumeHealthRequestSchema, { volumeId });
+    const answer = await this.#service.nodeGetVolumeHealth?.(request, context);
+    return answer?.volumeHealth?.healthStatuses.map(({ reason }) => reason) ?? ["no answer"];
+  }
+
+  async clear(): Promise<void> {
+    await until("the unstage", () => this.unstage().then(() => true));
+    await this.volumes.leave();
+    await this.#keeper?.close();
+  }
+
+  #request(fsType: string) {
+    const volumeCapability = {
+      accessMode: { mode: csi.VolumeCapability_AccessMode_Mode.SINGLE_NODE_WRITER },
+      accessType: { case: "mount" as const, value: { fsType } },
+    };
+    const volumeContext = { volumeId: ID };
+    return { volumeId, stagingTargetPath: this.staged, volumeCapability, volumeContext };
+  }
+}
+
+let bed: VolumeBed;
+let a: TestNode;
+let b: TestNode;
+
+beforeEach(async () => {
+  bed = await startVolumeBed(1, 32 << 20);
+  [a, b] = [new TestNode("a"), new TestNode("b")];
+  await Promise.all([a.startDriver(), b.startDriver()]);
+});
+
+afterEach(async () => {
+  await bed.targets[0]?.start();
+  await Promise.all([a.clear(), b.clear()]);
+  await bed.stop();
+});
+
+// Other processes do the I/O: this one serves it.
+async function write(pod: string, text: string, how: "cached" | "synced"): Promise<void> {
+  const script = `printf %s "$1" > "$0/file"${how === "synced" ? ' && sync "$0/file"' : ""}`;
+  await run("sh", ["-c", script, pod, text]);
+}
+
+async function read(pod: string): Promise<string> {
+  return (await run("cat", [join(pod, "file")])).stdout;
+}
+
+it("a second node waits, also through a restart of the driver, and then reads every byte", async () => {
+  await a.stage();
+  const pod = await a.publish("old");
+  const refusal = {
+    status: status.FAILED_PRECONDITION,
+    message: expect.stringMatching(/in use on node a\b.*strategy: Recreate/),
+  };
+  await expect(b.stage()).rejects.toMatchObject(refusal);
+  const { attachment } = bed.spec();
+  await a.stopDriver();
+  await expect(b.stage()).rejects.toMatchObject(refusal);
+  await a.startDriver();
+  expect(a.volumes.adopting).toEqual([volumeId]);
+  await write(pod, "first", "synced");
+  expect(a.volumes.adopting).toEqual([]);
+  expect(bed.spec().attachment).toEqual(attachment);
+  await write(pod, "never synced", "cached");
+  await a.unstage();
+  await b.stage();
+  expect(await read(await b.publish("new"))).toBe("never synced");
+});
+
+it("a restarted driver does not resume a volume that another node has written", async () => {
+  await a.stage();
+  const pod = await a.publish("old");
+  await write(pod, "by a", "synced");
+  await a.stopDriver();
+  await bed.revoke();
+  await b.stage();
+  await write(await b.publish("other"), "by b", "synced");
+  await b.unstage();
+  await a.startDriver();
+  await until("the failure", async () => (await a.healthReasons()).includes("MountFailed"));
+  await expect(write(pod, "stale", "synced")).rejects.toThrow();
+  // The kubelet believes the volume staged.
+  expect(await read(await a.publish("replacement"))).toBe("by b");
+  expect(await a.healthReasons()).toEqual([]);
+});
+
+it("a failed mount shows in the map until a new pod gets a working one", async () => {
+  await a.stage();
+  const pod = await a.publish("old");
+  await write(pod, "kept", "synced");
+  await (await openVolume({ mds: bed.mds, volumeId: ID, node: "a" })).close();
+  await until("the failure in the map", () => bed.spec().attachment?.failure);
+  await expect(write(pod, "lost", "synced")).rejects.toThrow();
+  const replacement = await a.publish("replacement");
+  expect(await read(replacement)).toBe("kept");
+  await write(replacement, "new", "synced");
+  expect(bed.spec().attachment).toEqual({ node: "a", number: bed.spec().lease?.epoch });
+});
+
+it("an unstage answers while the copy is away, and writes the cached data when it is back", async () => {
+  await a.stage();
+  await write(await a.publish("old"), "cached", "cached");
+  await bed.targets[0]?.stop();
+  await expect(a.unstage()).rejects.toMatchObject({ status: status.UNAVAILABLE });
+  expect(await a.healthReasons()).toEqual(["WaitingForCopies"]);
+  expect(bed.spec().attachment?.node).toBe("a");
+  await bed.targets[0]?.start();
+  await until("the unstage", () => a.unstage().then(() => true));
+  expect(await read(await b.publish("new"))).toBe("cached");
+});
+
+it("a failed stage and a reboot leave no attachment behind", async () => {
+  await a.stage();
+  await a.unstage();
+  await expect(a.stage("xfs")).rejects.toThrow(/holds ext4/);
+  expect(bed.spec().attachment).toBeUndefined();
+
+  await a.stopDriver();
+  await bed.store.change(ID, { kind: "open", holder: "gone", node: "a", attach: { kind: "new" } });
+  await a.startDriver();
+  await until("the release", () => bed.spec().attachment === undefined);
+  expect(bed.spec().lease).toBeUndefined();
+});

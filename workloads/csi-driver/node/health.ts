@@ -1,0 +1,55 @@
+// Whether the mount of a volume works. It can fail in the client library, in the block device, and
+// in the file system, which gives up after errors that the layers below survive.
+import { stat } from "node:fs/promises";
+
+import { blockingCall } from "#workloads/platform/kernel/index.ts";
+
+import type { Attachment } from "../device/attachment.ts";
+import type { MountPoint } from "./mount-table.ts";
+import type { VolumeDevice } from "./source-ports.ts";
+
+/** `failed` lasts until the volume is staged again. */
+export type MountHealth =
+  | { readonly kind: "serving" }
+  | { readonly kind: "waiting"; readonly reason: string }
+  | { readonly kind: "failed"; readonly reason: string; readonly hasLostWrites?: boolean };
+
+/** Looks without any I/O on the volume. */
+export async function observeHealth(
+  parts: {
+    readonly device: VolumeDevice;
+    readonly attachment: Attachment;
+  },
+  mounts: readonly MountPoint[],
+): Promise<MountHealth> {
+  const { device, attachment } = parts;
+  const { health } = device;
+  if (health?.kind === "failed") {
+    const hasLostWrites = health.code === "RAWSTOR_IN_DOUBT";
+    return { kind: "failed", reason: health.reason, hasLostWrites };
+  }
+  const own = mounts.filter(({ source }) => source === attachment.path);
+  const reason = attachment.failure ?? (await fileSystemFailure(own));
+  if (reason !== undefined) return { kind: "failed", reason };
+  return health?.kind === "waiting"
+    ? { kind: "waiting", reason: health.reason }
+    : { kind: "serving" };
+}
+
+async function fileSystemFailure(mounts: readonly MountPoint[]): Promise<string | undefined> {
+  if (mounts.some(({ hasStopped }) => hasStopped)) {
+    return "the file system has stopped writing after an error";
+  }
+  // XFS does not show a shutdown in the mount table.
+  const xfs = mounts.find(({ type }) => type === "xfs");
+  if (xfs === undefined) return undefined;
+  try {
+    await blockingCall(() => stat(xfs.path));
+  } catch (cause: unknown) {
+    const { code } = cause as NodeJS.ErrnoException;
+    if (code === "EIO") return "the file system has shut down after an error";
+    // It was unmounted meanwhile.
+    if (code !== "ENOENT") throw cause;
+  }
+  return undefined;
+}

@@ -1,0 +1,77 @@
+// Keeps the maps true to this node: releases attachments that have no device here, and records
+// failed mounts. What mds does not take now is tried again, so no CSI call depends on it.
+import type { Logger } from "#api/base/index.ts";
+import { errorMessage } from "#api/base/index.ts";
+
+import type { Held } from "../keeper/held.ts";
+import { VOLUME_ID_KEY } from "../source.ts";
+import type { Attachments } from "./source-ports.ts";
+
+/** Finds attachments of a restored map, and those whose request arrived after its caller gave up. */
+const SWEEP_MS = 60_000;
+
+/** A volume of this node, as far as the map knows it. */
+export type Recorded = Pick<Held, "context" | "attachmentNumber">;
+
+/** No method rejects. */
+export class MapRecords {
+  readonly #attachments: Attachments;
+  readonly #log: Logger;
+  readonly #reported = new WeakSet<Recorded>();
+  #sweepAtMs = 0;
+  #lastError: string | undefined;
+
+  constructor(attachments: Attachments, log: Logger) {
+    this.#attachments = attachments;
+    this.#log = log;
+  }
+
+  /** The node has no device of the volume any more. */
+  async release({ context, attachmentNumber }: Recorded): Promise<void> {
+    const { [VOLUME_ID_KEY]: id } = context;
+    if (id === undefined) return;
+    const isDone = await this.#tell(() => this.#attachments.detach(id, attachmentNumber));
+    // Without a number, mds may have answered from a cache that lacked the attachment.
+    if (!isDone || attachmentNumber === undefined) this.#sweepAtMs = 0;
+  }
+
+  /** Records the failure, unless that has been done for this `volume` object. */
+  async report(volume: Recorded, reason: string): Promise<void> {
+    const { [VOLUME_ID_KEY]: id } = volume.context;
+    if (id === undefined || this.#reported.has(volume)) return;
+    const isDone = await this.#tell(() =>
+      this.#attachments.fail(id, volume.attachmentNumber, reason),
+    );
+    if (isDone) this.#reported.add(volume);
+  }
+
+  /**
+   * Releases every attachment that is not among `inUse`, if that is due. `inUse` must include the
+   * volumes that are being adopted or opened; one that is opened later gets another number.
+   */
+  async sweep(inUse: () => readonly Recorded[]): Promise<void> {
+    if (performance.now() < this.#sweepAtMs) return;
+    this.#sweepAtMs = performance.now() + SWEEP_MS;
+    const isDone = await this.#tell(async () => {
+      for (const [id, number] of await this.#attachments.list()) {
+        if (inUse().some(({ context }) => context[VOLUME_ID_KEY] === id)) continue;
+        await this.#attachments.detach(id, number);
+        this.#log.info("released an attachment without a device", { volume: id, number });
+      }
+    });
+    if (!isDone) this.#sweepAtMs = 0;
+  }
+
+  async #tell(call: () => Promise<void>): Promise<boolean> {
+    try {
+      await call();
+      this.#lastError = undefined;
+      return true;
+    } catch (cause: unknown) {
+      const error = errorMessage(cause);
+      if (error !== this.#lastError) this.#log.warn("cannot update attachments yet", { error });
+      this.#lastError = error;
+      return false;
+    }
+  }
+}

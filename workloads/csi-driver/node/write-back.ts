@@ -1,0 +1,43 @@
+// Brings what the kernel has cached of a volume to its copies. A sync or an unmount cannot be
+// interrupted, so both start only after the copies have answered.
+import type { Logger } from "#api/base/index.ts";
+import { errorMessage } from "#api/base/index.ts";
+import { syncFileSystem } from "#workloads/platform/kernel/index.ts";
+
+import type { Served } from "./adoption.ts";
+import { mountsOf } from "./mount-table.ts";
+import { isDoneWithin } from "./within.ts";
+
+const PROBE_BYTES = 4096;
+const PROBE_MS = 1000;
+
+/** False if requests to the volume wait. An error is an answer too: nothing is left to wait for. */
+export async function isAnswering({ device }: Served, limitMs: number): Promise<boolean> {
+  // An earlier probe may still wait.
+  if (device.health?.kind === "waiting") return false;
+  const probe = Promise.allSettled([device.read(0, PROBE_BYTES), device.flush()]);
+  return await isDoneWithin(limitMs, probe);
+}
+
+/**
+ * Makes the volume's file system durable. An unmount alone does not, if the mount namespace of
+ * another container has a copy of the mount.
+ */
+export async function writeBack({ attachment, device }: Served): Promise<void> {
+  const [mount] = await mountsOf(attachment.path);
+  if (mount !== undefined) await attachment.guarded(() => syncFileSystem(mount.path));
+  await device.flush();
+}
+
+/**
+ * {@link writeBack} for a file system that is staged only. One that pods write to is left alone:
+ * its sync might not end before the driver has to, which would fail the volume. Never rejects.
+ */
+export async function writeBackUnused(volume: Served, log: Logger): Promise<void> {
+  try {
+    const isUnused = (await mountsOf(volume.attachment.path)).length === 1;
+    if (isUnused && (await isAnswering(volume, PROBE_MS))) await writeBack(volume);
+  } catch (cause: unknown) {
+    log.error("cannot write back", { volumeId: volume.held.volumeId, error: errorMessage(cause) });
+  }
+}
