@@ -6,7 +6,7 @@ export { Circuit } from "./circuit.ts";
 export type { Admission } from "./circuit.ts";
 export { errorMessage, PlatformError } from "./errors.ts";
 export type { Retry } from "./errors.ts";
-export { errorReasons, lineFields } from "./log-line.ts";
+export { errorReasons, fieldText, lineFields } from "./log-line.ts";
 export { nearestName } from "./nearest.ts";
 export type { Clock, Hasher, LogFields, Logger, Rng } from "./ports.ts";
 export type { Rope } from "./rope.ts";

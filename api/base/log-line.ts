@@ -16,6 +16,11 @@ export function lineFields(bound: LogFields, fields: LogFields = {}): LogFields 
   );
 }
 
+/** A field's value in a plain line. Text with control characters is quoted. */
+export function fieldText(value: unknown): string {
+  return typeof value === "string" && !/\p{Cc}/u.test(value) ? value : JSON.stringify(value);
+}
+
 /** Causes that are told; one may be its own. */
 const CAUSES_MAX = 8;
 

@@ -6,7 +6,7 @@ import type { Logger as PinoLogger } from "pino";
 import { pino } from "pino";
 
 import type { LogFields, Logger } from "#api/base/index.ts";
-import { lineFields } from "#api/base/index.ts";
+import { fieldText, lineFields } from "#api/base/index.ts";
 
 /** How to log. `write` gets whole lines; the default is a synchronous write to stderr. */
 export interface LogOptions {
@@ -65,10 +65,9 @@ function serializeError(error: unknown): unknown {
 
 function toPlain(line: string): string {
   const { time, level, message, service, ...rest } = JSON.parse(line) as Record<string, unknown>;
-  const fields = Object.entries(rest as LogFields).map(([key, value]) => {
-    const text = typeof value === "string" ? value : JSON.stringify(value);
-    return ` ${key}=${text}`;
-  });
+  const fields = Object.entries(rest as LogFields).map(
+    ([key, value]) => ` ${key}=${fieldText(value)}`,
+  );
   const head = `${String(time)} ${String(level).toUpperCase()} ${String(service)}`;
   return `${head} ${String(message)}${fields.join("")}\n`;
 }

@@ -27,3 +27,9 @@ test("plain lines tell the same", () => {
   log.warn("damaged block", { message: "block 7" });
   expect(lines[0]).toContain("WARN ost damaged block field.message=block 7\n");
 });
+
+test("a line break in a field does not begin another plain line", () => {
+  const { lines, log } = written("plain");
+  log.warn("refused", { object: "a\nERROR b" });
+  expect(lines[0]).toContain('refused object="a\\nERROR b"\n');
+});
