@@ -15,7 +15,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file oaas-backup.proto.
  */
 export const file_oaas_backup: GenFile = /*@__PURE__*/
-  fileDesc("ChFvYWFzLWJhY2t1cC5wcm90bxIEb2FhcyIqChRHZXRDb2xsZWN0aW9uUmVxdWVzdBISCgpjb2xsZWN0aW9uGAEgASgJIjsKFUdldENvbGxlY3Rpb25SZXNwb25zZRIiCgRzcGVjGAEgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyI2Cg1FeHBvcnRSZXF1ZXN0EhIKCmNvbGxlY3Rpb24YASABKAkSEQoJcGFydGl0aW9uGAIgASgNIjgKDEJhY2t1cFJlY29yZBILCgNrZXkYASABKAwSDQoFdmFsdWUYAiABKAwSDAoEbW9yZRgDIAEoCCJPCgpFeHBvcnRQYXJ0EiMKB3JlY29yZHMYASADKAsyEi5vYWFzLkJhY2t1cFJlY29yZBIcCgNlbmQYAiABKAsyDy5vYWFzLkV4cG9ydEVuZCItCglFeHBvcnRFbmQSDwoHcmVjb3JkcxgBIAEoBBIPCgdvYmplY3RzGAIgASgEIl0KEkJlZ2luSW1wb3J0UmVxdWVzdBISCgpjb2xsZWN0aW9uGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIPCgdyZXN0b3JlGAMgASgEEg8KB2F0dGVtcHQYBCABKAQiMgoTQmVnaW5JbXBvcnRSZXNwb25zZRIMCgRkb25lGAEgASgIEg0KBXBhcnRzGAIgASgNIpkBCg1JbXBvcnRSZXF1ZXN0EhIKCmNvbGxlY3Rpb24YASABKAkSEQoJcGFydGl0aW9uGAIgASgNEg8KB3Jlc3RvcmUYAyABKAQSDwoHYXR0ZW1wdBgEIAEoBBIMCgRwYXJ0GAUgASgNEiMKB3JlY29yZHMYBiADKAsyEi5vYWFzLkJhY2t1cFJlY29yZBIMCgRsYXN0GAcgASgIIhAKDkltcG9ydFJlc3BvbnNlMv4BCgZCYWNrdXASSAoNR2V0Q29sbGVjdGlvbhIaLm9hYXMuR2V0Q29sbGVjdGlvblJlcXVlc3QaGy5vYWFzLkdldENvbGxlY3Rpb25SZXNwb25zZRIxCgZFeHBvcnQSEy5vYWFzLkV4cG9ydFJlcXVlc3QaEC5vYWFzLkV4cG9ydFBhcnQwARJCCgtCZWdpbkltcG9ydBIYLm9hYXMuQmVnaW5JbXBvcnRSZXF1ZXN0Ghkub2Fhcy5CZWdpbkltcG9ydFJlc3BvbnNlEjMKBkltcG9ydBITLm9hYXMuSW1wb3J0UmVxdWVzdBoULm9hYXMuSW1wb3J0UmVzcG9uc2ViBnByb3RvMw", [file_oaas_admin]);
+  fileDesc("ChFvYWFzLWJhY2t1cC5wcm90bxIEb2FhcyIqChRHZXRDb2xsZWN0aW9uUmVxdWVzdBISCgpjb2xsZWN0aW9uGAEgASgJIjsKFUdldENvbGxlY3Rpb25SZXNwb25zZRIiCgRzcGVjGAEgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyJKCg1FeHBvcnRSZXF1ZXN0EhIKCmNvbGxlY3Rpb24YASABKAkSEQoJcGFydGl0aW9uGAIgASgNEhIKCndpdGhfY2FsbHMYAyABKAgiOAoMQmFja3VwUmVjb3JkEgsKA2tleRgBIAEoDBINCgV2YWx1ZRgCIAEoDBIMCgRtb3JlGAMgASgIIk8KCkV4cG9ydFBhcnQSIwoHcmVjb3JkcxgBIAMoCzISLm9hYXMuQmFja3VwUmVjb3JkEhwKA2VuZBgCIAEoCzIPLm9hYXMuRXhwb3J0RW5kIm4KCUV4cG9ydEVuZBIPCgdyZWNvcmRzGAEgASgEEg8KB29iamVjdHMYAiABKAQSEgoKd2l0aF9jYWxscxgDIAEoCBIUCgxjYWxsX3JlY29yZHMYBCABKAQSFQoNcGVuZGluZ19jYWxscxgFIAEoBCKCAQoSQmVnaW5JbXBvcnRSZXF1ZXN0EhIKCmNvbGxlY3Rpb24YASABKAkSEQoJcGFydGl0aW9uGAIgASgNEg8KB3Jlc3RvcmUYAyABKAQSDwoHYXR0ZW1wdBgEIAEoBBIPCgdyZXBsYWNlGAUgASgIEhIKCndpdGhfY2FsbHMYBiABKAgiFQoTQ2hlY2tJbXBvcnRSZXNwb25zZSIyChNCZWdpbkltcG9ydFJlc3BvbnNlEgwKBGRvbmUYASABKAgSDQoFcGFydHMYAiABKA0imQEKDUltcG9ydFJlcXVlc3QSEgoKY29sbGVjdGlvbhgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SDwoHcmVzdG9yZRgDIAEoBBIPCgdhdHRlbXB0GAQgASgEEgwKBHBhcnQYBSABKA0SIwoHcmVjb3JkcxgGIAMoCzISLm9hYXMuQmFja3VwUmVjb3JkEgwKBGxhc3QYByABKAgiEAoOSW1wb3J0UmVzcG9uc2UywgIKBkJhY2t1cBJICg1HZXRDb2xsZWN0aW9uEhoub2Fhcy5HZXRDb2xsZWN0aW9uUmVxdWVzdBobLm9hYXMuR2V0Q29sbGVjdGlvblJlc3BvbnNlEjEKBkV4cG9ydBITLm9hYXMuRXhwb3J0UmVxdWVzdBoQLm9hYXMuRXhwb3J0UGFydDABEkIKC0NoZWNrSW1wb3J0Ehgub2Fhcy5CZWdpbkltcG9ydFJlcXVlc3QaGS5vYWFzLkNoZWNrSW1wb3J0UmVzcG9uc2USQgoLQmVnaW5JbXBvcnQSGC5vYWFzLkJlZ2luSW1wb3J0UmVxdWVzdBoZLm9hYXMuQmVnaW5JbXBvcnRSZXNwb25zZRIzCgZJbXBvcnQSEy5vYWFzLkltcG9ydFJlcXVlc3QaFC5vYWFzLkltcG9ydFJlc3BvbnNlYgZwcm90bzM", [file_oaas_admin]);
 
 /**
  * @generated from message oaas.GetCollectionRequest
@@ -64,6 +64,13 @@ export type ExportRequest = Message<"oaas.ExportRequest"> & {
    * @generated from field: uint32 partition = 2;
    */
   partition: number;
+
+  /**
+   * Also the records of invocations and of waiting events. Their keys begin with a zero byte.
+   *
+   * @generated from field: bool with_calls = 3;
+   */
+  withCalls: boolean;
 };
 
 /**
@@ -74,8 +81,8 @@ export const ExportRequestSchema: GenMessage<ExportRequest> = /*@__PURE__*/
   messageDesc(file_oaas_backup, 2);
 
 /**
- * A record of an object as the members store it and send it to each other, the same in partitions of
- * Basic and Raft. Those of Mst have others and are not served yet.
+ * A record as the members store it and send it to each other, the same in partitions of Basic and
+ * Raft. An Mst partition has one record per object, in its canonical form.
  *
  * @generated from message oaas.BackupRecord
  */
@@ -148,6 +155,27 @@ export type ExportEnd = Message<"oaas.ExportEnd"> & {
    * @generated from field: uint64 objects = 2;
    */
   objects: bigint;
+
+  /**
+   * ExportRequest.with_calls was honoured; older members do not know it.
+   *
+   * @generated from field: bool with_calls = 3;
+   */
+  withCalls: boolean;
+
+  /**
+   * Records of invocations and events among `records`.
+   *
+   * @generated from field: uint64 call_records = 4;
+   */
+  callRecords: bigint;
+
+  /**
+   * Calls that have yet to be made: alarms, sends, asynchronous calls and events.
+   *
+   * @generated from field: uint64 pending_calls = 5;
+   */
+  pendingCalls: bigint;
 };
 
 /**
@@ -184,6 +212,20 @@ export type BeginImportRequest = Message<"oaas.BeginImportRequest"> & {
    * @generated from field: uint64 attempt = 4;
    */
   attempt: bigint;
+
+  /**
+   * Existing objects are discarded.
+   *
+   * @generated from field: bool replace = 5;
+   */
+  replace: boolean;
+
+  /**
+   * Records of invocations or events will be sent.
+   *
+   * @generated from field: bool with_calls = 6;
+   */
+  withCalls: boolean;
 };
 
 /**
@@ -192,6 +234,19 @@ export type BeginImportRequest = Message<"oaas.BeginImportRequest"> & {
  */
 export const BeginImportRequestSchema: GenMessage<BeginImportRequest> = /*@__PURE__*/
   messageDesc(file_oaas_backup, 6);
+
+/**
+ * @generated from message oaas.CheckImportResponse
+ */
+export type CheckImportResponse = Message<"oaas.CheckImportResponse"> & {
+};
+
+/**
+ * Describes the message oaas.CheckImportResponse.
+ * Use `create(CheckImportResponseSchema)` to create a new message.
+ */
+export const CheckImportResponseSchema: GenMessage<CheckImportResponse> = /*@__PURE__*/
+  messageDesc(file_oaas_backup, 7);
 
 /**
  * @generated from message oaas.BeginImportResponse
@@ -217,7 +272,7 @@ export type BeginImportResponse = Message<"oaas.BeginImportResponse"> & {
  * Use `create(BeginImportResponseSchema)` to create a new message.
  */
 export const BeginImportResponseSchema: GenMessage<BeginImportResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_backup, 7);
+  messageDesc(file_oaas_backup, 8);
 
 /**
  * @generated from message oaas.ImportRequest
@@ -268,7 +323,7 @@ export type ImportRequest = Message<"oaas.ImportRequest"> & {
  * Use `create(ImportRequestSchema)` to create a new message.
  */
 export const ImportRequestSchema: GenMessage<ImportRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_backup, 8);
+  messageDesc(file_oaas_backup, 9);
 
 /**
  * @generated from message oaas.ImportResponse
@@ -281,7 +336,7 @@ export type ImportResponse = Message<"oaas.ImportResponse"> & {
  * Use `create(ImportResponseSchema)` to create a new message.
  */
 export const ImportResponseSchema: GenMessage<ImportResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_backup, 9);
+  messageDesc(file_oaas_backup, 10);
 
 /**
  * @generated from service oaas.Backup
@@ -310,8 +365,19 @@ export const Backup: GenService<{
     output: typeof ExportPartSchema;
   },
   /**
-   * Takes the partition out of service until everything has come. NOT_EMPTY if it has objects that
-   * this restore did not bring. What an earlier attempt left is removed first.
+   * Refuses what BeginImport would refuse, and changes no data.
+   *
+   * @generated from rpc oaas.Backup.CheckImport
+   */
+  checkImport: {
+    methodKind: "unary";
+    input: typeof BeginImportRequestSchema;
+    output: typeof CheckImportResponseSchema;
+  },
+  /**
+   * Takes the partition out of service until everything has come (an Mst partition keeps serving).
+   * NOT_EMPTY if it has objects that this restore did not bring, unless `replace` is set. Removes
+   * its objects and pending calls.
    *
    * @generated from rpc oaas.Backup.BeginImport
    */

@@ -17,6 +17,8 @@ export const BACKUP_PATHS = {
   target: "/backup",
   /** A folder per collection, by its name. */
   tls: "/tls",
+  /** The folder with the CA bundle of an S3 server. */
+  ca: "/s3-ca",
 } as const;
 
 /** Names of the credentials for S3 in the environment, those of all tools for S3. */
@@ -25,12 +27,33 @@ export const S3_ENV = {
   secretAccessKey: "AWS_SECRET_ACCESS_KEY",
 } as const;
 
+/** Name of the optional third credential, which temporary keys have. */
+export const S3_SESSION_TOKEN_ENV = "AWS_SESSION_TOKEN";
+
+/** Exit code after a refusal. The Job starts no further pod. */
+export const BACKUP_REFUSED_CODE = 5;
+
+const REFUSALS = ["AmbiguousHistory", "NotEmpty", "NotFound", "Invalid"] as const;
+
+/** Why a restore was refused; the reason of its condition Stalled. */
+export type JobRefusal = (typeof REFUSALS)[number];
+
+/** The OdgmBackup that a run belongs to. */
+export interface BackupOwner {
+  /** UID of the cluster. */
+  readonly cluster: string;
+  readonly namespace: string;
+  readonly name: string;
+}
+
 /** A collection and how its members are reached. */
 export interface JobCollection {
   /** Of the OdgmCollection. */
   readonly name: string;
   /** Wire name, "package.Class". */
   readonly collection: string;
+  /** Tells several collections of one class apart. */
+  readonly environment?: string;
   /** host:port of links of members; one that answers names all others. */
   readonly members: readonly string[];
   /** Certificates; absent: plaintext, for tests on loopback. */
@@ -48,6 +71,10 @@ export type JobTarget =
       /** Absent: AWS. */
       readonly endpoint?: string;
       readonly region: string;
+      /** The bucket is part of the host name, not of the path. */
+      readonly isVirtualHosted?: boolean;
+      /** PEM file with authorities to trust beside the public ones. */
+      readonly caFile?: string;
     };
 
 /** One run. */
@@ -58,6 +85,8 @@ export type BackupJob =
       readonly target: JobTarget;
       /** Good backups that stay; older ones go after this one has become good. */
       readonly keep: number;
+      /** Absent in Jobs of older operators: no history is recorded and nothing is pruned. */
+      readonly owner?: BackupOwner;
     }
   | {
       readonly kind: "restore";
@@ -67,6 +96,10 @@ export type BackupJob =
       readonly restore: number;
       /** RFC 3339: the newest backup that was begun by then. Absent: the newest. */
       readonly at?: string;
+      /** Only backups of this history. Absent: the target must have a single one. */
+      readonly history?: string;
+      /** Existing objects are discarded. */
+      readonly replace?: boolean;
     };
 
 /** How a run went. */
@@ -80,15 +113,26 @@ export type JobReport =
       readonly objects: number;
       /** Bytes of its files. */
       readonly bytes: number;
+      readonly pendingCalls?: number;
+      readonly history?: string;
+      /** What went wrong although the backup is good. */
+      readonly warning?: string;
     }
-  | { readonly kind: "failed"; readonly message: string };
+  | {
+      readonly kind: "failed";
+      readonly message: string;
+      /** Set if the run must not be retried. */
+      readonly refusal?: JobRefusal;
+    };
 
 /** The kubelet keeps 4 KiB of a report. */
 const MESSAGE_MAX = 2_000;
 
 /** The text of a report. */
 export function renderReport(report: JobReport): string {
-  if (report.kind === "done") return JSON.stringify(report);
+  if (report.kind === "done") {
+    return JSON.stringify({ ...report, warning: report.warning?.slice(0, MESSAGE_MAX) });
+  }
   const message = report.message.slice(0, MESSAGE_MAX);
   return JSON.stringify({ ...report, message });
 }
@@ -97,16 +141,27 @@ export function renderReport(report: JobReport): string {
 export function parseReport(text: string): JobReport | undefined {
   const value = parseObject(text);
   if (value?.["kind"] === "failed" && typeof value["message"] === "string") {
-    return { kind: "failed", message: value["message"] };
+    const refusal = REFUSALS.find((one) => one === value["refusal"]);
+    return { kind: "failed", message: value["message"], ...(refusal && { refusal }) };
   }
-  const { kind, backup, at, objects, bytes } = value ?? {};
+  const { kind, backup, at, objects, bytes, pendingCalls, history, warning } = value ?? {};
   const isDone =
     kind === "done" &&
     typeof backup === "string" &&
     typeof at === "string" &&
     typeof objects === "number" &&
     typeof bytes === "number";
-  return isDone ? { kind, backup, at, objects, bytes } : undefined;
+  if (!isDone) return undefined;
+  return {
+    kind,
+    backup,
+    at,
+    objects,
+    bytes,
+    ...(typeof pendingCalls === "number" ? { pendingCalls } : {}),
+    ...(typeof history === "string" ? { history } : {}),
+    ...(typeof warning === "string" ? { warning } : {}),
+  };
 }
 
 /** Reads a job. A problem names the variable and what is wrong. */

@@ -1,10 +1,11 @@
 // The odgm program: command line, signals, exit codes. 0 = ended on a signal, 2 = wrong usage,
-// 3 = the data folder cannot be used, 4 = the store failed while running.
+// 3 = the data folder cannot be used, 4 = the store failed while running, 5 = a restore was
+// refused.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { errorMessage, errorReasons } from "#api/base/index.ts";
-import { renderReport } from "#api/workload/backup.ts";
+import { BACKUP_REFUSED_CODE, renderReport } from "#api/workload/backup.ts";
 import { createLogger, exitOnSignal, silentLogger } from "#workloads/platform/index.ts";
 
 import { leaveReport, runJob } from "./archive/job.ts";
@@ -45,7 +46,8 @@ if (commandLine.kind === "exit") {
   });
   process.stdout.write(`${renderReport(report)}\n`);
   leaveReport(report, log);
-  process.exit(report.kind === "done" ? 0 : 1);
+  if (report.kind === "done") process.exit(0);
+  process.exit(report.refusal === undefined ? 1 : BACKUP_REFUSED_CODE);
 } else {
   const { config } = commandLine;
   const log = createLogger({

@@ -31,9 +31,15 @@ export interface BedShape {
 }
 
 /** What differs from job to job. */
-export type RunOf = { readonly keep: number } | { readonly restore: number; readonly at?: string };
+export type RunOf =
+  | Omit<Extract<BackupJob, { kind: "backup" }>, Common>
+  | Omit<Extract<BackupJob, { kind: "restore" }>, Common>;
+type Common = "kind" | "collections" | "target";
 
-/** See the top of the file. */
+/** The OdgmBackup of the runs. */
+export const OWNER = { cluster: "c", namespace: "shop", name: "nightly" };
+
+/** The members of one collection, and runs against them. */
 export class BackupBed {
   readonly grid: Grid;
   readonly data: DataClient;
@@ -102,7 +108,7 @@ export class BackupBed {
     };
     const parts = { collections: [collection], target };
     return "keep" in job
-      ? { kind: "backup", ...parts, ...job }
+      ? { kind: "backup", owner: OWNER, ...parts, ...job }
       : { kind: "restore", ...parts, ...job };
   }
   /** Every object as readers see it, by id, with its version. */

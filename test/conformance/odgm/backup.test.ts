@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { Backup } from "#api/gen/oaas-backup_pb.ts";
 import type { JobReport } from "#api/workload/backup.ts";
+import { BACKUP_REFUSED_CODE } from "#api/workload/backup.ts";
 import { slotOf } from "#workloads/core/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
@@ -109,7 +110,7 @@ describe("a backup", () => {
     expect((await other.objects()).size).toBe(after.size + 1);
 
     const refused = await other.runProgram(target, { restore: 8 });
-    expect(refused.code).toBe(1);
+    expect(refused.code).toBe(BACKUP_REFUSED_CODE);
     expect(refused.report).toMatchObject({
       kind: "failed",
       message: expect.stringMatching(/partition \d of shop\.Cart: it has \d+ objects: .*empty/),

@@ -1,8 +1,18 @@
 // Public face: what a backup consists of.
+export { callRanges, isPendingCall, slotOfCall, storeKeyOf } from "./calls.ts";
+export {
+  byHistory,
+  describeHistories,
+  historyOf,
+  ownerKey,
+  sizeOf,
+  UNRECORDED_HISTORY,
+} from "./history.ts";
 export {
   BACKUP_FORMAT,
   chooseBackup,
   encodeManifest,
+  formatOf,
   idOf,
   MANIFEST_NAME,
   outdatedBackups,

@@ -40,7 +40,8 @@ describe("a manifest", () => {
   });
 
   it.each([
-    [{ format: 2 }, "format 2 is of a newer release; this one reads up to 1"],
+    [{ format: 3 }, "format 3 is of a newer release; this one reads up to 2"],
+    [{ history: { name: "a" } }, "history is incomplete"],
     [{ format: undefined }, "it has no format"],
     [{ id: "../other" }, "id is no name"],
     [{ startedAt: "yesterday" }, "startedAt is no time"],

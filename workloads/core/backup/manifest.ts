@@ -1,7 +1,11 @@
 // The manifest of a backup: what is in it, and by which checksums its files are known.
+import type { BackupOwner } from "#api/workload/backup.ts";
 
-/** Version of the layout and of the files. A newer one is refused, an older one is read. */
-export const BACKUP_FORMAT = 1;
+/**
+ * Newest version of the layout and of the files. A newer one is refused, an older one is read.
+ * Format 2 added records of calls and Mst partitions; see {@link formatOf}.
+ */
+export const BACKUP_FORMAT = 2;
 
 /** Name of the manifest in the folder of a backup. */
 export const MANIFEST_NAME = "manifest.json";
@@ -17,6 +21,10 @@ export interface BackupFile {
   readonly records: number;
   /** Objects that exist. */
   readonly objects: number;
+  /** Records of invocations and events. Absent: the file was written without them. */
+  readonly callRecords?: number;
+  /** Calls among them that have yet to be made. */
+  readonly pendingCalls?: number;
   /** RFC 3339: every write that was answered before is in it. */
   readonly at: string;
 }
@@ -27,13 +35,23 @@ export interface BackupCollection {
   readonly name: string;
   /** Wire name. */
   readonly collection: string;
+  /** Tells several collections of one class apart. */
+  readonly environment?: string;
   readonly shardType: string;
   readonly partitioning: string;
   readonly partitions: number;
+  /** By partition, the incarnations of the stores that its data goes back to. */
+  readonly stores?: readonly (readonly string[])[];
   readonly files: readonly BackupFile[];
 }
 
-/** See the top of the file. */
+/** The series of backups that one OdgmBackup has made of the same data. */
+export interface BackupHistory {
+  readonly name: string;
+  readonly owner: BackupOwner;
+}
+
+/** The content of `manifest.json`. */
 export interface BackupManifest {
   readonly format: number;
   readonly id: string;
@@ -42,6 +60,8 @@ export interface BackupManifest {
   readonly finishedAt: string;
   /** Version of the program that wrote it. */
   readonly program: string;
+  /** Absent in backups of releases that did not record it. */
+  readonly history?: BackupHistory;
   readonly collections: readonly BackupCollection[];
 }
 
@@ -49,6 +69,13 @@ export interface BackupManifest {
 export type ManifestResult =
   | { readonly kind: "ok"; readonly manifest: BackupManifest }
   | { readonly kind: "invalid"; readonly problem: string };
+
+/** The oldest format whose readers restore everything that these collections hold. */
+export function formatOf(collections: readonly BackupCollection[]): number {
+  const needsSecond = ({ shardType, files }: BackupCollection): boolean =>
+    shardType === "Mst" || files.some(({ callRecords = 0 }) => callRecords > 0);
+  return collections.some(needsSecond) ? 2 : 1;
+}
 
 /** Text for people and programs. */
 export function encodeManifest(manifest: BackupManifest): string {
@@ -64,7 +91,7 @@ export function parseManifest(text: string): ManifestResult {
     return invalid("it is no JSON");
   }
   if (!isRecord(value)) return invalid("it is no JSON object");
-  const { format, id, startedAt, collections } = value;
+  const { format, id, startedAt, collections, history } = value;
   if (typeof format !== "number") return invalid("it has no format");
   if (format > BACKUP_FORMAT) {
     return invalid(`format ${format} is of a newer release; this one reads up to ${BACKUP_FORMAT}`);
@@ -76,6 +103,7 @@ export function parseManifest(text: string): ManifestResult {
   if (!Array.isArray(collections) || !collections.every(isCollection)) {
     return invalid("collections is incomplete");
   }
+  if (history !== undefined && !isHistory(history)) return invalid("history is incomplete");
   return { kind: "ok", manifest: value as unknown as BackupManifest };
 }
 
@@ -111,12 +139,27 @@ export function outdatedBackups(ids: readonly string[], keep: number): readonly 
   return ids.toSorted().slice(0, -Math.max(1, keep));
 }
 
+function isHistory(value: unknown): boolean {
+  if (!isRecord(value) || typeof value["name"] !== "string") return false;
+  const { owner } = value;
+  return isRecord(owner) && ["cluster", "namespace", "name"].every((key) => isText(owner[key]));
+}
+
+function isStores(value: unknown): boolean {
+  return Array.isArray(value) && value.every((one) => Array.isArray(one) && one.every(isText));
+}
+
+function isText(value: unknown): boolean {
+  return typeof value === "string";
+}
+
 function isCollection(value: unknown): boolean {
   if (!isRecord(value) || !Array.isArray(value["files"])) return false;
   const texts = ["name", "collection", "shardType", "partitioning"];
   return (
     texts.every((key) => typeof value[key] === "string") &&
     typeof value["partitions"] === "number" &&
+    isStores(value["stores"] ?? []) &&
     value["files"].every(isFile)
   );
 }

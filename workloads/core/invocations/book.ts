@@ -25,6 +25,8 @@ import {
 const INVOCATION = 16;
 const ENDING = 17;
 const WAITING = 18;
+/** The kinds of these records are `first` to `waiting`. */
+export const INVOCATION_KINDS = { first: INVOCATION, waiting: WAITING } as const;
 const TIME_DIGITS = 12;
 /** Forgotten by one command at most. */
 const SWEPT_MAX = 32;

@@ -3,6 +3,7 @@ export {
   findInvocation,
   forgetMoved,
   hasExpired,
+  INVOCATION_KINDS,
   isCurrentAttempt,
   isInvocationRecord,
   runInvocation,

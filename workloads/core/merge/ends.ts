@@ -38,6 +38,12 @@ function endsOf(state: ObjectState): readonly End[] {
   return ends;
 }
 
+/** When entries end, by their key, in milliseconds since the epoch. The empty key is the object. */
+export function endTimes(state: ObjectState): ReadonlyMap<string, number> {
+  const ends = endsOf(state).filter((end) => end.hasValue);
+  return new Map(ends.map(({ entryKey, atMs }) => [entryKey, atMs]));
+}
+
 function hasValue(state: ObjectState, entryKey: string): boolean {
   if (entryKey === "") return objectExists(state);
   return cellsOf(state, entryKey).some(([key, cell]) => !isEndKey(key) && isLive(cell));

@@ -13,7 +13,7 @@ export type {
 } from "./cells.ts";
 export { COUNT_MAX, countOf, isLive, mergeCells, purgeCell } from "./cells.ts";
 export { decodeObject, digestInput, encodeObject } from "./codec.ts";
-export { objectAsOf } from "./ends.ts";
+export { endTimes, objectAsOf } from "./ends.ts";
 export { mergeObjects } from "./join.ts";
 export type { ObjectState } from "./object.ts";
 export { cellKey, entryKeyOf, normalise, objectExists, objectVersion } from "./object.ts";

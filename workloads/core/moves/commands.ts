@@ -13,7 +13,9 @@ export type PartChange =
   | { readonly kind: "wipe"; readonly id: string }
   | { readonly kind: "put"; readonly key: Uint8Array; readonly value: Uint8Array }
   /** More bytes of a value that was too large for one part. */
-  | { readonly kind: "append"; readonly key: Uint8Array; readonly value: Uint8Array };
+  | { readonly kind: "append"; readonly key: Uint8Array; readonly value: Uint8Array }
+  /** Removes a record of the shard itself. Only restores send it; feature level 7. */
+  | { readonly kind: "remove"; readonly key: Uint8Array };
 
 /** What is asked. */
 export type MoveCommand =
@@ -62,11 +64,18 @@ const OUTCOMES = [
   "superseded",
   "arrived",
 ] as const satisfies readonly MoveOutcome["kind"][];
-const CHANGES = ["wipe", "put", "append"] as const satisfies readonly PartChange["kind"][];
+const CHANGES = [
+  "wipe",
+  "put",
+  "append",
+  "remove",
+] as const satisfies readonly PartChange["kind"][];
 const STATES: readonly OutgoingState[] = ["copying", "cut-over", "activated", "cleaned"];
 
 /** Whether slots may be served by another partition after the command, or be on their way. */
-export function changesPlaces({ kind }: MoveCommand): boolean {
+export function changesPlaces(command: MoveCommand): boolean {
+  const { kind } = command;
+  if (kind === "take") return command.part === 1;
   return kind === "cut-over" || kind === "arrive" || kind === "activated";
 }
 
@@ -113,7 +122,7 @@ function writeChange(writer: ByteWriter, change: PartChange): void {
     return;
   }
   writer.bytes(change.key);
-  writer.bytes(change.value);
+  if (change.kind !== "remove") writer.bytes(change.value);
 }
 
 /** The command, its values views into the bytes; undefined if the bytes are none. */
@@ -160,6 +169,7 @@ function readChange(reader: ByteReader): PartChange {
     return { kind: "wipe", id: reader.text(reader.remaining) };
   }
   const key = reader.bytes(reader.remaining);
+  if (kind === "remove") return { kind, key };
   return { kind, key, value: reader.bytes(reader.remaining) };
 }
 

@@ -126,8 +126,11 @@ export class SlotMoves {
       case "next": {
         let objects = 0;
         for (const change of command.changes) objects += this.change(change, writer);
-        this.kept.counted(command.id, objects);
-        return this.done(writer, { kind: "done" });
+        // A restore also wipes objects that it did not bring. Those were counted as served.
+        const brought = this.kept.incoming.find(({ id }) => id === command.id)?.objects ?? 0;
+        const served = Math.min(0, brought + objects);
+        this.kept.counted(command.id, objects - served);
+        return this.done(writer, { kind: "done" }, served);
       }
       default:
         return assertNever(verdict);
@@ -143,6 +146,10 @@ export class SlotMoves {
       return -existed;
     }
     const key = joined(number, change.key);
+    if (change.kind === "remove") {
+      writer.set(key, undefined);
+      return 0;
+    }
     if (change.kind === "append") {
       const before = writer.get(key)?.value ?? new Uint8Array(0);
       writer.set(key, concat(before, change.value));

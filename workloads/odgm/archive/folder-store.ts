@@ -1,4 +1,5 @@
 // Backups in a folder: a PersistentVolumeClaim, as a pod sees it.
+import type { Dirent } from "node:fs";
 import { createReadStream } from "node:fs";
 import { mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -16,13 +17,13 @@ export class FolderStore implements BackupStore {
   }
 
   async folders(): Promise<readonly string[]> {
-    try {
-      const entries = await readdir(this.place, { withFileTypes: true });
-      return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
-    } catch (cause: unknown) {
-      if (isMissing(cause)) return [];
-      throw cause;
-    }
+    const entries = await entriesOf(this.place);
+    return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
+  }
+
+  async files(folder: string): Promise<readonly string[]> {
+    const entries = await entriesOf(this.#at(folder));
+    return entries.filter((entry) => entry.isFile()).map(({ name }) => name);
   }
 
   async readText(path: string): Promise<string | undefined> {
@@ -57,13 +58,26 @@ export class FolderStore implements BackupStore {
     }
   }
 
+  async removeFile(path: string): Promise<void> {
+    await rm(this.#at(path), { force: true });
+  }
+
   async remove(folder: string): Promise<void> {
-    await rm(this.#at(`${folder}/${MANIFEST_NAME}`), { force: true });
+    await this.removeFile(`${folder}/${MANIFEST_NAME}`);
     await rm(this.#at(folder), { recursive: true, force: true });
   }
 
   #at(path: string): string {
     return join(this.place, ...path.split("/"));
+  }
+}
+
+async function entriesOf(folder: string): Promise<readonly Dirent[]> {
+  try {
+    return await readdir(folder, { withFileTypes: true });
+  } catch (cause: unknown) {
+    if (isMissing(cause)) return [];
+    throw cause;
   }
 }
 

@@ -5,15 +5,17 @@ import { writeFileSync } from "node:fs";
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage, errorReasons } from "#api/base/index.ts";
 import type { BackupJob, JobCollection, JobReport, JobTarget } from "#api/workload/backup.ts";
-import { BACKUP_REPORT_PATH, renderReport, S3_ENV } from "#api/workload/backup.ts";
+import { BACKUP_REPORT_PATH, renderReport } from "#api/workload/backup.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import type { TlsFolder } from "#workloads/platform/index.ts";
 import { openTlsFolder } from "#workloads/platform/index.ts";
 
+import { RefusedError } from "./choice.ts";
 import { FolderStore } from "./folder-store.ts";
 import { Members } from "./members.ts";
 import { runBackup } from "./run-backup.ts";
 import { runRestore } from "./run-restore.ts";
+import { credentialsOf } from "./s3-client.ts";
 import { S3Store } from "./s3-store.ts";
 import type { BackupStore } from "./store.ts";
 
@@ -22,7 +24,7 @@ export interface JobOptions {
   readonly job: BackupJob;
   readonly version: string;
   readonly log: Logger;
-  /** Variables of the process: keys of S3. */
+  /** Variables of the process: credentials for S3. */
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
@@ -43,13 +45,20 @@ export async function runJob(options: JobOptions): Promise<JobReport> {
     const parts = { store: openStore(job.target, options.env), collections, nowMs, log };
     const report =
       job.kind === "backup"
-        ? await runBackup({ ...parts, keep: job.keep, version })
-        : await runRestore({ ...parts, restore: job.restore, at: job.at });
+        ? await runBackup({ ...parts, keep: job.keep, owner: job.owner, version })
+        : await runRestore({
+            ...parts,
+            restore: job.restore,
+            at: job.at,
+            history: job.history,
+            replace: job.replace === true,
+          });
     log.info(`${job.kind} done`, { ...report });
     return report;
   } catch (cause: unknown) {
     log.error(`${job.kind} failed`, { error: errorReasons(cause) });
-    return { kind: "failed", message: errorMessage(cause) };
+    const refused = cause instanceof RefusedError ? { refusal: cause.refusal } : {};
+    return { kind: "failed", message: errorMessage(cause), ...refused };
   } finally {
     for (const one of opened) one.close();
   }
@@ -73,9 +82,5 @@ async function tlsOf({ tls }: JobCollection, log: Logger): Promise<TlsFolder | u
 
 function openStore(target: JobTarget, env: JobOptions["env"]): BackupStore {
   if (target.kind === "folder") return new FolderStore(target.path);
-  const { [S3_ENV.accessKeyId]: accessKeyId, [S3_ENV.secretAccessKey]: secretAccessKey } = env;
-  if (!accessKeyId || !secretAccessKey) {
-    throw new Error(`${S3_ENV.accessKeyId} and ${S3_ENV.secretAccessKey} are needed for S3`);
-  }
-  return new S3Store(target, { accessKeyId, secretAccessKey });
+  return new S3Store(target, credentialsOf(target, env));
 }

@@ -17,10 +17,11 @@ export const CALL = { timeoutMs: 30_000 };
 const RETRY_FOR_MS = 120_000;
 const PAUSE_MS = 500;
 
-/** See the top of the file. */
+/** The members of one collection. */
 export class Members {
   readonly name: string;
   readonly collection: string;
+  readonly environment: string | undefined;
   readonly #job: JobCollection;
   readonly #tls: TlsFolder | undefined;
   readonly #log: Logger;
@@ -31,6 +32,7 @@ export class Members {
   constructor(job: JobCollection, tls: TlsFolder | undefined, log: Logger) {
     this.name = job.name;
     this.collection = job.collection;
+    this.environment = job.environment;
     this.#job = job;
     this.#tls = tls;
     this.#log = log.child({ collection: job.name });

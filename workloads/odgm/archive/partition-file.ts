@@ -17,7 +17,7 @@ import type { BackupStore } from "./store.ts";
 const GZIP_LEVEL = 3;
 
 /** What is known of a file when it has been written. */
-export type WrittenFile = Pick<BackupFile, "bytes" | "sha256" | "records" | "objects">;
+export type WrittenFile = Omit<BackupFile, "partition" | "path" | "at">;
 
 /** A file whose content is not what its manifest says, or a stream that ended too early. */
 export class DamagedBackupError extends Error {
@@ -44,9 +44,13 @@ export async function writePartition(
   );
   const { bytes, sha256 } = sum.result();
   const file = {
-    ...{ bytes, sha256 },
+    bytes,
+    sha256,
     records: Number(end?.records ?? 0n),
     objects: Number(end?.objects ?? 0n),
+    ...(end?.withCalls === true
+      ? { callRecords: Number(end.callRecords), pendingCalls: Number(end.pendingCalls) }
+      : {}),
   };
   await checkFile(store, path, file);
   return file;

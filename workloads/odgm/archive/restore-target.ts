@@ -3,9 +3,11 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { BackupRecord } from "#api/gen/oaas-backup_pb.ts";
 import { utf8Decode } from "#api/base/index.ts";
+import { slotOfCall, storeKeyOf } from "#workloads/core/backup/index.ts";
 import type { SlotTable } from "#workloads/core/slots/index.ts";
 import { makeSlotTable, slotOf } from "#workloads/core/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
+import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
 import type { Members } from "./members.ts";
 import { CALL } from "./members.ts";
@@ -13,13 +15,15 @@ import { CALL } from "./members.ts";
 /** A part is one command in the log of a partition, which takes 1 MiB. */
 const PART_BYTES = 256 * 1024;
 const PIECE_BYTES = 512 * 1024;
+/** Longest time to empty one partition. */
+const BEGIN_MS = 3_600_000;
 
 type Piece = Pick<BackupRecord, "key" | "value" | "more">;
 
 interface Partition {
   readonly number: number;
-  /** This restore has brought everything before. */
-  isDone: boolean;
+  /** The import has begun and is not finished. False too if an earlier attempt finished it. */
+  isOpen: boolean;
   parts: number;
   gathered: Piece[];
   bytes: number;
@@ -33,9 +37,12 @@ export interface RestoreTargetOptions {
   readonly spec: CollectionSpec;
   readonly restore: number;
   readonly attempt: number;
+  /** See `oaas.BeginImportRequest`. */
+  readonly replace: boolean;
+  readonly withCalls: boolean;
 }
 
-/** See the top of the file. */
+/** One collection during one attempt of a restore. */
 export class RestoreTarget {
   readonly #options: RestoreTargetOptions;
   readonly #slots: SlotTable | undefined;
@@ -49,45 +56,69 @@ export class RestoreTarget {
     this.#partitions = spec.partitions
       .toSorted((a, b) => a.partition - b.partition)
       .map(({ partition: number }) => {
-        const nothing = { isDone: false, parts: 0, gathered: [], bytes: 0 };
+        const nothing = { isOpen: false, parts: 0, gathered: [], bytes: 0 };
         return { number, ...nothing, sending: Promise.resolve() };
       });
   }
 
-  /** Takes every partition out of service. Throws if one has objects. */
-  async begin(): Promise<void> {
-    const { members, spec } = this.#options;
+  /** Throws what {@link begin} would be refused for, without changing anything. */
+  async check(): Promise<void> {
+    const { members, spec, replace, withCalls } = this.#options;
     for (const partition of this.#partitions) {
-      const request = this.#at(partition);
+      const request = { ...this.#at(partition), replace, withCalls };
+      try {
+        await members.lead(spec, partition.number, (client) => client.checkImport(request, CALL));
+      } catch (cause: unknown) {
+        if (!(cause instanceof GrpcFailure) || cause.status !== status.UNIMPLEMENTED) throw cause;
+        // A member of an older release restores objects into an empty partition, and no more.
+        if (!replace && !withCalls) continue;
+        throw new Error(`collection ${members.name}: upgrade its data pods first`, { cause });
+      }
+    }
+  }
+
+  /** Takes every partition out of service and empties it. */
+  async begin(): Promise<void> {
+    const { members, spec, replace, withCalls } = this.#options;
+    for (const partition of this.#partitions) {
+      const request = { ...this.#at(partition), replace, withCalls };
       const answer = await members.lead(spec, partition.number, (client) =>
-        client.beginImport(request, CALL),
+        client.beginImport(request, { timeoutMs: BEGIN_MS }),
       );
-      partition.isDone = answer.done;
+      partition.isOpen = !answer.done;
       partition.parts = answer.parts;
     }
   }
 
-  /** `from`: the partition in which the backup has it. */
-  async add(record: BackupRecord, from: number): Promise<void> {
-    const partition = this.#partitions[this.#slots?.[slotOf(xxh3, idOf(record))] ?? from];
-    if (partition === undefined) throw new Error(`there is no partition ${from} any more`);
-    if (partition.isDone) return;
+  /** `from`: the partition in which the backup has the records. */
+  async add(records: readonly BackupRecord[], from: number): Promise<void> {
+    for (const record of records) {
+      const partition = this.#partitions[this.#slots?.[slotOfRecord(record)] ?? from];
+      if (partition === undefined) throw new Error(`there is no partition ${from} any more`);
+      if (partition.isOpen) await this.#gather(partition, record);
+    }
+  }
+
+  /** Resolves when the partitions have everything that was added. */
+  async flush(): Promise<void> {
+    for (const partition of this.#partitions) await this.#flush(partition);
+    for (const partition of this.#partitions) await partition.sending;
+  }
+
+  /** Lets the partitions serve again. */
+  async finish(): Promise<void> {
+    for (const partition of this.#partitions) {
+      if (partition.isOpen) await this.#send(partition, [], true);
+      partition.isOpen = false;
+    }
+  }
+
+  async #gather(partition: Partition, record: BackupRecord): Promise<void> {
     for (const piece of piecesOf(record)) {
       const bytes = piece.key.byteLength + piece.value.byteLength;
       if (partition.bytes > 0 && partition.bytes + bytes > PART_BYTES) await this.#flush(partition);
       partition.gathered.push(piece);
       partition.bytes += bytes;
-    }
-  }
-
-  /** Sends the rest and has the partitions serve. */
-  async finish(): Promise<void> {
-    for (const partition of this.#partitions) {
-      if (!partition.isDone) await this.#flush(partition);
-    }
-    for (const partition of this.#partitions) await partition.sending;
-    for (const partition of this.#partitions) {
-      if (!partition.isDone) await this.#send(partition, [], true);
     }
   }
 
@@ -118,10 +149,12 @@ export class RestoreTarget {
   }
 }
 
-function idOf({ key }: BackupRecord): string {
+function slotOfRecord({ key, value }: BackupRecord): number {
+  const ofCall = key[0] === 0 ? slotOfCall(xxh3, storeKeyOf(key), value) : undefined;
+  if (ofCall !== undefined) return ofCall;
   const id = utf8Decode(key.subarray(0, key.indexOf(0)));
   if (id === undefined || id === "") throw new Error("a record of the backup belongs to no object");
-  return id;
+  return slotOf(xxh3, id);
 }
 
 function piecesOf({ key, value }: BackupRecord): readonly Piece[] {

@@ -1,32 +1,29 @@
 // One backup: a file for each partition, as it was at one moment while it served, and at the end
-// the manifest that makes a backup of them. Then the oldest ones go.
-import type { Logger } from "#api/base/index.ts";
+// the manifest that makes a backup of them. Then the oldest backups of its history are removed.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { JobReport } from "#api/workload/backup.ts";
 import type { BackupCollection, BackupFile, BackupManifest } from "#workloads/core/backup/index.ts";
 import {
-  BACKUP_FORMAT,
   encodeManifest,
+  formatOf,
+  historyOf,
   idOf,
   MANIFEST_NAME,
-  outdatedBackups,
   partitionPath,
-  timeOfId,
+  sizeOf,
 } from "#workloads/core/backup/index.ts";
 
+import type { FolderUser } from "./folders.ts";
+import { prune, readFolders, reserveFolder } from "./folders.ts";
 import type { Members } from "./members.ts";
 import { writePartition } from "./partition-file.ts";
-import type { BackupStore } from "./store.ts";
 import { textChunks } from "./store.ts";
 
 /** What a run needs. */
-export interface BackupRun {
-  readonly store: BackupStore;
+export interface BackupRun extends FolderUser {
   readonly collections: readonly Members[];
   readonly keep: number;
-  readonly nowMs: () => number;
   readonly version: string;
-  readonly log: Logger;
 }
 
 /** Longest time for one partition. */
@@ -35,17 +32,13 @@ const EXPORT_MS = 24 * 3_600_000;
 const AT_ONCE = 2;
 /** Slots that moved meanwhile: the collection is copied anew so often. */
 const ATTEMPTS_MAX = 3;
-/** What a run left that did not end is removed after so long: until then another may be at work. */
-const UNFINISHED_MS = 24 * 3_600_000;
+const WITHOUT_CALLS = "pending calls are missing: a data pod of an older release served the backup";
 
-/** See the top of the file. Throws what stood in the way; then there is no new backup. */
+/** Makes one backup. If it throws, there is no new backup and no old one was removed. */
 export async function runBackup(run: BackupRun): Promise<JobReport & { readonly kind: "done" }> {
-  const { store, log, nowMs, version } = run;
-  const startedMs = nowMs();
+  const { store, log, nowMs, owner, keep } = run;
+  const startedMs = await reserveFolder(run);
   const id = idOf(startedMs);
-  if ((await store.folders()).includes(id)) {
-    throw new Error(`${store.place} has a backup ${id} already: two runs began in one second`);
-  }
   const collections: BackupCollection[] = [];
   for (const members of run.collections) {
     const copied = await copyCollection(run, id, members);
@@ -53,25 +46,30 @@ export async function runBackup(run: BackupRun): Promise<JobReport & { readonly 
     log.info("collection copied", { collection: members.name, objects });
     collections.push(copied);
   }
-  const startedAt = new Date(startedMs).toISOString();
-  const finishedAt = new Date(nowMs()).toISOString();
+  const folders = await readFolders(store);
+  const history = owner && historyOf(owner, collections, folders.backups);
   const manifest: BackupManifest = {
-    ...{ format: BACKUP_FORMAT, id, startedAt, finishedAt, program: version, collections },
+    format: formatOf(collections),
+    id,
+    startedAt: new Date(startedMs).toISOString(),
+    finishedAt: new Date(nowMs()).toISOString(),
+    program: run.version,
+    ...(history && { history }),
+    collections,
   };
   await store.write(`${id}/${MANIFEST_NAME}`, textChunks(encodeManifest(manifest)));
-  await prune(run, id);
-  return { kind: "done", backup: id, at: startedAt, ...sizeOf(manifest) };
+  const notPruned = await prune(run, { folders, newest: manifest, keep });
+  const files = collections.flatMap((collection) => collection.files);
+  const lacksCalls = files.some(({ callRecords }) => callRecords === undefined);
+  const warning = [lacksCalls && WITHOUT_CALLS, notPruned].filter(Boolean).join("; ");
+  return { ...reportOf(manifest), ...(warning === "" ? {} : { warning }) };
 }
 
-/** Objects and bytes of a backup. */
-export function sizeOf({ collections }: Pick<BackupManifest, "collections">): {
-  readonly objects: number;
-  readonly bytes: number;
-} {
-  const files = collections.flatMap((collection) => collection.files);
-  const sum = (of: (file: BackupFile) => number): number =>
-    files.reduce((total, file) => total + of(file), 0);
-  return { objects: sum(({ objects }) => objects), bytes: sum(({ bytes }) => bytes) };
+/** What a run tells about the backup that it has made or restored. */
+export function reportOf(manifest: BackupManifest): JobReport & { readonly kind: "done" } {
+  const { id, startedAt, history } = manifest;
+  const recorded = history === undefined ? {} : { history: history.name };
+  return { kind: "done", backup: id, at: startedAt, ...sizeOf(manifest), ...recorded };
 }
 
 async function copyCollection(
@@ -89,7 +87,9 @@ async function copyCollection(
     }
     const { collection, shardType, partitioning, partitions } = spec;
     const shape = { collection, shardType, partitioning, partitions: partitions.length };
-    return { name: members.name, ...shape, files };
+    const { name, environment } = members;
+    const place = environment === undefined ? { name } : { name, environment };
+    return { ...place, ...shape, stores: storesOf(spec), files };
   }
 }
 
@@ -106,7 +106,7 @@ async function copyPartitions(
       const path = partitionPath(members.name, partition);
       const file = await members.lead(spec, partition, async (client) => {
         const at = new Date(nowMs()).toISOString();
-        const request = { collection: members.collection, partition };
+        const request = { collection: members.collection, partition, withCalls: true };
         const parts = client.export(request, { timeoutMs: EXPORT_MS });
         return { at, ...(await writePartition(store, `${id}/${path}`, parts)) };
       });
@@ -124,21 +124,12 @@ function placesOf({ partitions, slots }: CollectionSpec): string {
   return `${partitions.length} ${spans.join()}`;
 }
 
-/** There is a new good one: the oldest beyond those that stay go, and what was never finished. */
-async function prune(run: BackupRun, newest: string): Promise<void> {
-  const { store, keep, log, nowMs } = run;
-  const good: string[] = [];
-  const unfinished: string[] = [];
-  for (const id of await store.folders()) {
-    const startedMs = timeOfId(id);
-    if (startedMs === undefined) continue;
-    const isGood = (await store.readText(`${id}/${MANIFEST_NAME}`)) !== undefined;
-    if (isGood) good.push(id);
-    else if (startedMs < nowMs() - UNFINISHED_MS) unfinished.push(id);
-  }
-  for (const id of [...outdatedBackups(good, keep), ...unfinished]) {
-    if (id === newest) continue;
-    await store.remove(id);
-    log.info("backup removed", { backup: id });
-  }
+/** A Raft group keeps its founders while members are replaced; other partitions have no such mark. */
+function storesOf({ shardType, partitions, members }: CollectionSpec): readonly string[][] {
+  return partitions
+    .toSorted((a, b) => a.partition - b.partition)
+    .map(({ founders, members: ids }) => {
+      if (shardType === "Raft" && founders.length > 0) return founders;
+      return members.filter(({ id }) => ids.includes(id)).map(({ incarnation }) => incarnation);
+    });
 }

@@ -1,95 +1,84 @@
-// One restore: the objects of a backup into collections that have none. Every file is checked
-// before the first object is written. The partitions need not be as many as they were: an object
-// goes to the one that owns it now.
+// One restore. Every file and every partition is checked before anything is changed. Then all
+// collections go out of service, are filled, and serve again, so that a restored call never meets
+// a collection that is still to be restored. The number of partitions may differ from the backup's.
 import type { Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { JobReport } from "#api/workload/backup.ts";
-import type { BackupCollection, BackupManifest } from "#workloads/core/backup/index.ts";
-import {
-  chooseBackup,
-  MANIFEST_NAME,
-  parseManifest,
-  timeOfId,
-} from "#workloads/core/backup/index.ts";
+import type { BackupCollection } from "#workloads/core/backup/index.ts";
+import { describeHistories } from "#workloads/core/backup/index.ts";
+import { GrpcFailure } from "#workloads/platform/index.ts";
 
+import { chooseCollection, chooseManifest, RefusedError } from "./choice.ts";
+import { readFolders } from "./folders.ts";
 import type { Members } from "./members.ts";
 import { checkFile, readPartition } from "./partition-file.ts";
 import { RestoreTarget } from "./restore-target.ts";
-import { sizeOf } from "./run-backup.ts";
+import { reportOf } from "./run-backup.ts";
 import type { BackupStore } from "./store.ts";
 
-/** What a run needs. */
+/** What a run needs; see `BackupJob`. */
 export interface RestoreRun {
   readonly store: BackupStore;
   readonly collections: readonly Members[];
-  /** See `BackupJob`. */
   readonly restore: number;
   readonly at: string | undefined;
+  readonly history: string | undefined;
+  readonly replace: boolean;
   readonly nowMs: () => number;
   readonly log: Logger;
 }
 
-/** See the top of the file. Throws what stood in the way; it can be run again. */
+/** Restores one backup. After any error but {@link RefusedError} it can be run again. */
 export async function runRestore(run: RestoreRun): Promise<JobReport & { readonly kind: "done" }> {
   const { store, log } = run;
-  const manifest = await findBackup(run);
-  const pairs = run.collections.map((members) => {
-    const found = manifest.collections.find(({ name }) => name === members.name);
-    if (found !== undefined) return { members, found };
-    const names = manifest.collections.map(({ name }) => name).join(", ");
-    throw new Error(`backup ${manifest.id} has no collection ${members.name}; it has ${names}`);
-  });
-  const chosen = pairs.map(({ found }) => found);
-  for (const { files } of chosen) {
-    for (const file of files) await checkFile(store, `${manifest.id}/${file.path}`, file);
+  const folders = await readFolders(store);
+  log.info("backups found", { histories: describeHistories(folders.backups, Infinity) });
+  const manifest = chooseManifest(folders, { ...run, place: store.place });
+  const steps: { readonly found: BackupCollection; readonly target: RestoreTarget }[] = [];
+  for (const members of run.collections) {
+    const found = chooseCollection(manifest, members);
+    for (const file of found.files) await checkFile(store, `${manifest.id}/${file.path}`, file);
+    steps.push({ found, target: await targetOf(run, members, found) });
   }
-  for (const { members, found } of pairs) {
-    await restoreCollection(run, { id: manifest.id, members, found });
-    log.info("collection restored", { collection: members.name, backup: manifest.id });
+  await beginAll(steps.map(({ target }) => target));
+  for (const { found, target } of steps) {
+    for (const { path, partition } of found.files) {
+      for await (const { records } of readPartition(store, `${manifest.id}/${path}`)) {
+        await target.add(records, partition);
+      }
+    }
+    await target.flush();
+    log.info("collection loaded", { class: found.collection, backup: manifest.id });
   }
-  const size = sizeOf({ collections: chosen });
-  return { kind: "done", backup: manifest.id, at: manifest.startedAt, ...size };
+  for (const { target } of steps) await target.finish();
+  return reportOf({ ...manifest, collections: steps.map(({ found }) => found) });
 }
 
-async function findBackup({ store, at }: RestoreRun): Promise<BackupManifest> {
-  const manifests = new Map<string, string>();
-  for (const id of await store.folders()) {
-    if (timeOfId(id) === undefined) continue;
-    const text = await store.readText(`${id}/${MANIFEST_NAME}`);
-    if (text !== undefined) manifests.set(id, text);
-  }
-  const ids = [...manifests.keys()].toSorted();
-  const id = chooseBackup(ids, at === undefined ? undefined : Date.parse(at));
-  if (id === undefined) {
-    const first = ids[0];
-    const has = first === undefined ? "it has none at all" : `the oldest is ${first}`;
-    const by = at === undefined ? "" : ` that was begun by ${at}`;
-    throw new Error(`${store.place} has no finished backup${by}: ${has}`);
-  }
-  const parsed = parseManifest(manifests.get(id) ?? "");
-  if (parsed.kind === "ok") return parsed.manifest;
-  throw new Error(
-    `${store.place}: ${MANIFEST_NAME} of backup ${id} cannot be used: ${parsed.problem}`,
-  );
-}
-
-async function restoreCollection(
-  run: RestoreRun,
-  of: { readonly id: string; readonly members: Members; readonly found: BackupCollection },
-): Promise<void> {
-  const { id, members, found } = of;
+async function targetOf(
+  { restore, replace, nowMs }: RestoreRun,
+  members: Members,
+  found: BackupCollection,
+): Promise<RestoreTarget> {
   const spec = await members.settled();
   const problem = mismatchOf(found, spec);
-  if (problem !== undefined) throw new Error(`collection ${members.name}: ${problem}`);
-  const attempt = Math.floor(run.nowMs() / 1000);
-  const target = new RestoreTarget({ members, spec, restore: run.restore, attempt });
-  await target.begin();
-  for (const { path, partition } of found.files) {
-    for await (const { records } of readPartition(run.store, `${id}/${path}`)) {
-      for (const record of records) await target.add(record, partition);
-    }
+  if (problem !== undefined) {
+    throw new RefusedError("Invalid", `collection ${members.name}: ${problem}`);
   }
-  await target.finish();
+  const attempt = Math.floor(nowMs() / 1000);
+  const withCalls = found.files.some(({ callRecords = 0 }) => callRecords > 0);
+  return new RestoreTarget({ members, spec, restore, attempt, replace, withCalls });
+}
+
+async function beginAll(targets: readonly RestoreTarget[]): Promise<void> {
+  try {
+    for (const target of targets) await target.check();
+    for (const target of targets) await target.begin();
+  } catch (cause: unknown) {
+    if (!(cause instanceof GrpcFailure) || cause.code !== "NOT_EMPTY") throw cause;
+    // If a client wrote after the check, the partitions that have begun serve again, still empty.
+    for (const target of targets) await target.finish();
+    throw new RefusedError("NotEmpty", cause.message);
+  }
 }
 
 /** Why the collection cannot take what is in the backup; undefined: it can. */

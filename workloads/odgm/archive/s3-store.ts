@@ -1,33 +1,24 @@
 // Backups in a bucket of S3, or of a server that speaks its protocol.
 import { Readable } from "node:stream";
 
+import type { S3Client } from "@aws-sdk/client-s3";
 import {
   DeleteObjectCommand,
   GetObjectCommand,
   paginateListObjectsV2,
-  S3Client,
   S3ServiceException,
 } from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { JobTarget } from "#api/workload/backup.ts";
 import { MANIFEST_NAME } from "#workloads/core/backup/index.ts";
 
+import type { S3Credentials, S3Place } from "./s3-client.ts";
+import { createS3Client } from "./s3-client.ts";
 import type { BackupStore } from "./store.ts";
 
 /** Parts of an upload; S3 takes 10,000 of one file, which makes 160 GB. */
 const PART_BYTES = 16 * 1024 * 1024;
-const ATTEMPTS_MAX = 5;
-const CONNECT_MS = 10_000;
-/** Without a byte from the server. */
-const SILENCE_MS = 120_000;
-
-/** A key pair. */
-export interface S3Credentials {
-  readonly accessKeyId: string;
-  readonly secretAccessKey: string;
-}
 
 /** See {@link BackupStore}. */
 export class S3Store implements BackupStore {
@@ -36,20 +27,10 @@ export class S3Store implements BackupStore {
   readonly #bucket: string;
   readonly #prefix: string;
 
-  constructor(target: Extract<JobTarget, { kind: "s3" }>, credentials: S3Credentials) {
-    const { bucket, prefix, region, endpoint } = target;
+  constructor(target: S3Place, credentials: S3Credentials) {
+    const { bucket, prefix } = target;
     this.place = `s3://${bucket}/${prefix}`;
-    this.#client = new S3Client({
-      region,
-      ...(endpoint === undefined ? {} : { endpoint }),
-      credentials,
-      // Servers of others rarely have a host name for each bucket, or the newer checksums.
-      forcePathStyle: true,
-      requestChecksumCalculation: "WHEN_REQUIRED",
-      responseChecksumValidation: "WHEN_REQUIRED",
-      maxAttempts: ATTEMPTS_MAX,
-      requestHandler: { connectionTimeout: CONNECT_MS, socketTimeout: SILENCE_MS },
-    });
+    this.#client = createS3Client(target, credentials);
     this.#bucket = bucket;
     this.#prefix = `${prefix}/`;
   }
@@ -59,6 +40,17 @@ export class S3Store implements BackupStore {
       const found: string[] = [];
       for await (const { CommonPrefixes: folders = [] } of this.#pages(this.#prefix, "/")) {
         found.push(...folders.map(({ Prefix = "" }) => Prefix.slice(this.#prefix.length, -1)));
+      }
+      return found;
+    });
+  }
+
+  async files(folder: string): Promise<readonly string[]> {
+    return await this.#told(async () => {
+      const prefix = `${this.#prefix}${folder}/`;
+      const found: string[] = [];
+      for await (const { Contents: files = [] } of this.#pages(prefix, "/")) {
+        found.push(...files.map(({ Key = "" }) => Key.slice(prefix.length)));
       }
       return found;
     });
@@ -97,14 +89,20 @@ export class S3Store implements BackupStore {
     });
   }
 
+  async removeFile(path: string): Promise<void> {
+    await this.#told(() => this.#client.send(new DeleteObjectCommand(this.#at(path))));
+  }
+
   async remove(folder: string): Promise<void> {
+    await this.removeFile(`${folder}/${MANIFEST_NAME}`);
     await this.#told(async () => {
-      await this.#client.send(new DeleteObjectCommand(this.#at(`${folder}/${MANIFEST_NAME}`)));
       const keys: string[] = [];
       for await (const { Contents: files = [] } of this.#pages(`${this.#prefix}${folder}/`)) {
         keys.push(...files.flatMap(({ Key }) => Key ?? []));
       }
-      for (const Key of keys) {
+      // The run's marker goes last: it lets a later run finish an interrupted removal.
+      const depth = (key: string): number => key.split("/").length;
+      for (const Key of keys.toSorted((a, b) => depth(b) - depth(a))) {
         await this.#client.send(new DeleteObjectCommand({ Bucket: this.#bucket, Key }));
       }
     });

@@ -6,12 +6,16 @@ export interface BackupStore {
   readonly place: string;
   /** Names of the folders. */
   folders(): Promise<readonly string[]>;
+  /** Names of the files directly in a folder. */
+  files(folder: string): Promise<readonly string[]>;
   /** The text of a small file; undefined if there is none. */
   readText(path: string): Promise<string | undefined>;
   read(path: string): AsyncIterable<Uint8Array>;
   /** Durable when it resolves. The file is there whole or not at all. */
   write(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void>;
-  /** Removes the folder; of a backup the manifest goes first. */
+  /** Removes one file, if it exists. */
+  removeFile(path: string): Promise<void>;
+  /** Removes the folder. The manifest goes first, so that a partly removed backup is not used. */
   remove(folder: string): Promise<void>;
 }
 

@@ -1,9 +1,13 @@
 // A partition as it is at one moment, for a backup: the store copies the range to a file of its
 // own, and what is sent is read from there. So nothing waits for the reader, however slow it is.
+import { setTimeout as delay } from "node:timers/promises";
+
 import { create } from "@bufbuild/protobuf";
 
-import type { ExportPart } from "#api/gen/oaas-backup_pb.ts";
+import type { ExportPart, ExportRequest } from "#api/gen/oaas-backup_pb.ts";
 import { BackupRecordSchema, ExportPartSchema } from "#api/gen/oaas-backup_pb.ts";
+import { callRanges, isPendingCall, slotOfCall } from "#workloads/core/backup/index.ts";
+import { decodeObject, objectExists } from "#workloads/core/merge/index.ts";
 import type { StoreSnapshot, StoreWrite } from "#workloads/core/store/index.ts";
 import {
   afterShard,
@@ -12,6 +16,7 @@ import {
   parseKey,
   RECORD_KIND,
 } from "#workloads/core/store/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { refuse } from "../base/errors.ts";
 import type { ServedCollection } from "../member/collection.ts";
@@ -21,6 +26,7 @@ import type { Shard } from "../shards/shard.ts";
 
 /** How long the partition may take until everything that was answered before can be read. */
 const READABLE_MS = 10_000;
+const PULL_LOOK_MS = 50;
 /** Bytes of one part, about; a larger value is a part of its own. */
 const PART_BYTES = 256 * 1024;
 /** The shard's number before every key. */
@@ -29,27 +35,40 @@ const NUMBER_BYTES = 4;
 /** See `oaas.Backup/Export`. Throws the refusal. */
 export async function* exportPartition(
   member: Member,
-  asked: { readonly collection: string; readonly partition: number },
+  asked: Pick<ExportRequest, "collection" | "partition" | "withCalls">,
 ): AsyncGenerator<ExportPart> {
+  const { withCalls } = asked;
   const collection = member.collection(asked.collection);
   const shard = leadingShard(collection, asked.partition);
-  if (shard instanceof MstShard) {
-    throw refuse("UNSUPPORTED", `${asked.collection}: backups of shardType Mst are not served yet`);
-  }
-  await everythingAnswered(shard);
-  const snapshot = await copyOf(member, collection, shard);
+  const isMst = shard instanceof MstShard;
+  await (isMst ? pulledFromAll(shard) : everythingAnswered(shard));
+  // Each Mst replica has its own events, and Mst partitions have no invocations.
+  const snapshot = await copyOf(member, { collection, shard, withCalls: withCalls && !isMst });
   try {
-    let records = 0;
-    let objects = 0;
-    for await (const part of partsOf(snapshot)) {
-      records += part.length;
-      objects += part.filter(isObject).length;
+    const end = { withCalls, records: 0n, objects: 0n, callRecords: 0n, pendingCalls: 0n };
+    for await (const part of partsOf(snapshot, (item) => belongsTo(shard, item))) {
+      const calls = part.filter(isOwnRecord);
+      end.records += BigInt(part.length);
+      end.objects += BigInt(part.filter((item) => isObject(item, isMst)).length);
+      end.callRecords += BigInt(calls.length);
+      end.pendingCalls += BigInt(calls.filter(({ key }) => isPendingCall(key)).length);
       yield create(ExportPartSchema, { records: part.map(recordOf) });
     }
-    const end = { records: BigInt(records), objects: BigInt(objects) };
     yield create(ExportPartSchema, { end });
   } finally {
     await snapshot.discard();
+  }
+}
+
+/** Resolves once this Mst replica has every write that any replica answered before the call. */
+export async function pulledFromAll(shard: Shard): Promise<void> {
+  const beganMs = performance.now();
+  // `lagMs` is the age of the oldest among the last completed pulls, rounded.
+  while (shard.lagMs > 0 && shard.lagMs + 1 >= performance.now() - beganMs) {
+    if (performance.now() - beganMs > READABLE_MS) {
+      throw refuse("STALE", `partition ${shard.partition}: another replica does not answer`);
+    }
+    await delay(PULL_LOOK_MS);
   }
 }
 
@@ -79,13 +98,14 @@ function everythingAnswered(shard: Shard): Promise<void> {
 
 async function copyOf(
   member: Member,
-  collection: ServedCollection,
-  shard: Shard,
+  of: { readonly collection: ServedCollection; readonly shard: Shard; readonly withCalls: boolean },
 ): Promise<StoreSnapshot> {
+  const { collection, shard, withCalls } = of;
   const number = (): number => shard.slots?.reader.number ?? shard.number;
   const before = number();
   let isRight = false;
-  const range = { start: firstObject(before, ""), end: afterShard(before) };
+  const start = withCalls ? callRanges(before)[0].start : firstObject(before, "");
+  const range = { start, end: afterShard(before) };
   const snapshot = await member.snapshot(range, () => {
     const isServed = collection.shards.includes(shard) && shard.lead.kind === "here";
     isRight = isServed && number() === before;
@@ -99,11 +119,14 @@ async function copyOf(
     : refuse("NOT_LEADER", `partition ${partition} has another leader since`);
 }
 
-async function* partsOf(snapshot: StoreSnapshot): AsyncGenerator<readonly StoreWrite[]> {
+async function* partsOf(
+  snapshot: StoreSnapshot,
+  isWanted: (item: StoreWrite) => boolean,
+): AsyncGenerator<readonly StoreWrite[]> {
   let part: StoreWrite[] = [];
   let bytes = 0;
   for await (const items of snapshot.items()) {
-    for (const item of items) {
+    for (const item of items.filter(isWanted)) {
       const size = item.key.byteLength + valueOf(item).byteLength;
       if (part.length > 0 && bytes + size > PART_BYTES) {
         yield part;
@@ -117,8 +140,26 @@ async function* partsOf(snapshot: StoreSnapshot): AsyncGenerator<readonly StoreW
   if (part.length > 0) yield part;
 }
 
-function isObject(item: StoreWrite): boolean {
-  return parseKey(item.key).kind === RECORD_KIND.object && !decodeRecord(valueOf(item)).tombstone;
+/** Objects and calls of the partition's slots. A move leaves records of other slots behind. */
+function belongsTo(shard: Shard, item: StoreWrite): boolean {
+  const places = shard.slots ?? shard.places;
+  if (!isOwnRecord(item)) {
+    return places?.ledger.isPlain !== false || places.markOf(parseKey(item.key).id).kind !== "gone";
+  }
+  const slot = slotOfCall(xxh3, item.key, valueOf(item));
+  return slot !== undefined && places?.ledger.markOf(slot).kind !== "gone";
+}
+
+/** Records of the partition itself have the empty id. */
+function isOwnRecord({ key }: StoreWrite): boolean {
+  return key[NUMBER_BYTES] === 0;
+}
+
+function isObject(item: StoreWrite, isMst: boolean): boolean {
+  if (isOwnRecord(item) || parseKey(item.key).kind !== RECORD_KIND.object) return false;
+  if (!isMst) return !decodeRecord(valueOf(item)).tombstone;
+  const state = decodeObject(valueOf(item));
+  return state !== undefined && objectExists(state);
 }
 
 function recordOf(item: StoreWrite) {

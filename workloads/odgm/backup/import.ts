@@ -1,4 +1,4 @@
-// The objects of a backup on their way into a partition. They come as slots do that another
+// A backup on its way into a partition. They come as slots do that another
 // partition gives away: in counted parts, each logged by the group, and nothing of them is served
 // until the last one is there. So a restore that was cut short is begun anew, and readers never see
 // half of it.
@@ -12,6 +12,9 @@ import type {
 } from "#api/gen/oaas-backup_pb.ts";
 import { BeginImportResponseSchema } from "#api/gen/oaas-backup_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
+import { callRanges, slotOfCall, storeKeyOf } from "#workloads/core/backup/index.ts";
+import { isWaitingEvent } from "#workloads/core/events/index.ts";
+import { isInvocationRecord } from "#workloads/core/invocations/index.ts";
 import type {
   IncomingMove,
   MoveCommand,
@@ -20,6 +23,7 @@ import type {
   SlotSpan,
 } from "#workloads/core/moves/index.ts";
 import { afterShard, firstObject, parseKey, RECORD_KIND } from "#workloads/core/store/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";
@@ -28,88 +32,125 @@ import type { Member } from "../member/member.ts";
 import type { Shard } from "../shards/shard.ts";
 import type { ShardSlots } from "../shards/slots.ts";
 import { leadingShard } from "./export.ts";
+import { MstImports } from "./import-mst.ts";
+import { refuseAt, requireEmpty } from "./refusals.ts";
 
 /** Restores are moves with numbers that the operator never comes to. */
 const FIRST_ID = 2 ** 52;
 const RESTORE_MAX = 2n ** 48n;
 const ALL_SLOTS: readonly SlotSpan[] = [{ first: 0, last: ODGM_SLOTS.count - 1 }];
-/** Objects that are removed by one command. */
+/** Objects or calls that are removed by one command. */
 const WIPE_MAX = 1_000;
 
-/** See `oaas.Backup/BeginImport`. Throws the refusal. */
-export async function beginImport(
-  member: Member,
-  request: BeginImportRequest,
-): Promise<BeginImportResponse> {
-  const target = new Target(member, request);
-  return create(BeginImportResponseSchema, await target.begin());
-}
+/** The imports of one member. Every method throws the refusal. */
+export class Imports {
+  readonly #member: Member;
+  readonly #mst = new MstImports();
 
-/** See `oaas.Backup/Import`. Throws the refusal. */
-export async function importPart(member: Member, request: ImportRequest): Promise<void> {
-  const target = new Target(member, request);
-  const { part, records, last } = request;
-  if (records.length > 0) {
-    if (!member.mayGrow) throw target.refusal("STORAGE_FULL", "the disk is full");
-    await target.take(part, records.flatMap(changesOf));
+  constructor(member: Member) {
+    this.#member = member;
   }
-  if (last) await target.arrive(records.length > 0 ? part : part - 1);
+
+  /** See `oaas.Backup/CheckImport`. */
+  async check(request: BeginImportRequest): Promise<void> {
+    const { shard, target } = this.#find(request);
+    if (target === undefined) await this.#mst.check(shard, request);
+    else target.check(request);
+  }
+
+  /** See `oaas.Backup/BeginImport`. */
+  async begin(request: BeginImportRequest): Promise<BeginImportResponse> {
+    const { shard, target } = this.#find(request);
+    const begun = await (target?.begin(request) ?? this.#mst.begin(shard, request));
+    return create(BeginImportResponseSchema, begun);
+  }
+
+  /** See `oaas.Backup/Import`. */
+  async take(request: ImportRequest): Promise<void> {
+    const { shard, target } = this.#find(request);
+    const { part, records, last } = request;
+    if (records.length > 0 && !this.#member.mayGrow) {
+      throw refuseAt(request, "STORAGE_FULL", "the disk is full");
+    }
+    if (target === undefined) {
+      await this.#mst.take(shard, request);
+      return;
+    }
+    if (records.length > 0) await target.take(part, records.flatMap(changesOf));
+    if (last) await target.arrive(records.length > 0 ? part : part - 1);
+  }
+
+  /** An Mst partition has no `target`. */
+  #find(place: Place): { readonly shard: Shard; readonly target: Target | undefined } {
+    const { restore, attempt } = place;
+    if (restore === 0n || restore >= RESTORE_MAX || attempt >= RESTORE_MAX) {
+      throw refuse("INVALID_REQUEST", "restore and attempt are numbers below 2^48, restore not 0");
+    }
+    const collection = this.#member.collection(place.collection);
+    const shard = leadingShard(collection, place.partition);
+    const { slots } = shard;
+    return { shard, target: slots && new Target({ collection, shard, slots }, place) };
+  }
 }
 
 type Place = Pick<BeginImportRequest, "collection" | "partition" | "restore" | "attempt">;
 
-/** The partition, as one attempt of a restore sees it. */
+/** A Basic or Raft partition, as one attempt of a restore sees it. */
 class Target {
+  readonly #place: Place;
   readonly #collection: ServedCollection;
   readonly #shard: Shard;
   readonly #slots: ShardSlots;
   readonly #id: number;
   readonly #chain: number;
 
-  constructor(member: Member, { collection, partition, restore, attempt }: Place) {
-    if (restore === 0n || restore >= RESTORE_MAX || attempt >= RESTORE_MAX) {
-      throw refuse("INVALID_REQUEST", "restore and attempt are numbers below 2^48, restore not 0");
-    }
-    this.#collection = member.collection(collection);
-    this.#shard = leadingShard(this.#collection, partition);
-    const { slots } = this.#shard;
-    if (slots === undefined) {
-      throw this.refusal("UNSUPPORTED", "a backup is not restored into this type of partition");
-    }
-    this.#slots = slots;
-    this.#id = FIRST_ID + Number(restore);
-    this.#chain = Number(attempt);
+  constructor(
+    of: {
+      readonly collection: ServedCollection;
+      readonly shard: Shard;
+      readonly slots: ShardSlots;
+    },
+    place: Place,
+  ) {
+    this.#place = place;
+    this.#collection = of.collection;
+    this.#shard = of.shard;
+    this.#slots = of.slots;
+    this.#id = FIRST_ID + Number(place.restore);
+    this.#chain = Number(place.attempt);
   }
 
-  refusal(reason: Parameters<typeof refuse>[0], why: string): GrpcFailure {
-    return refuse(reason, `partition ${this.#shard.partition} of ${this.#collection.name}: ${why}`);
+  check({ replace, withCalls }: BeginImportRequest): void {
+    const { ledger } = this.#slots;
+    if (ledger.hasArrived(this.#id)) return;
+    const isMoving =
+      ledger.incoming.some(({ id }) => id < FIRST_ID) ||
+      ledger.outgoing.some(({ state }) => state !== "cleaned");
+    if (isMoving) throw refuseAt(this.#place, "SLOT_MOVING", "its slots are moving");
+    if (!replace) requireEmpty(this.#place, this.#shard.objects);
+    if (replace || withCalls || this.#someCalls().length > 0) this.#requireLevel();
   }
 
-  async begin(): Promise<{ readonly done: boolean; readonly parts: number }> {
+  async begin(
+    request: BeginImportRequest,
+  ): Promise<{ readonly done: boolean; readonly parts: number }> {
+    this.check(request);
     const { ledger } = this.#slots;
     if (ledger.hasArrived(this.#id)) return { done: true, parts: 0 };
-    const unfinished = ledger.incoming;
-    const isMoving =
-      unfinished.some(({ id }) => id < FIRST_ID) ||
-      ledger.outgoing.some(({ state }) => state !== "cleaned");
-    if (isMoving) throw this.refusal("SLOT_MOVING", "its slots are moving");
-    for (const move of unfinished) {
-      if (move.id === this.#id) continue;
-      const parts = await this.#clear(move, Math.max(this.#chain, move.chain + 1));
-      await this.#arrive({ ...move, chain: Math.max(this.#chain, move.chain + 1), parts });
+    for (const move of ledger.incoming.filter(({ id }) => id !== this.#id)) {
+      const abandoned = { ...move, chain: Math.max(this.#chain, move.chain + 1) };
+      await this.#take(abandoned, 1, []);
+      await this.#arrive({ ...abandoned, parts: await this.#clear(abandoned) });
     }
-    this.#checkEmpty();
-    const mine = unfinished.find(({ id }) => id === this.#id);
-    if (mine !== undefined) return { done: false, parts: await this.#clear(mine, this.#chain) };
     await this.take(1, []);
-    try {
-      // Something may have been written until the partition was out of service.
-      this.#checkEmpty();
-    } catch (cause: unknown) {
+    // A client may have written before the partition was out of service.
+    const { objects } = this.#shard;
+    if (!request.replace && objects > 0) {
       await this.arrive(1);
-      throw cause;
+      requireEmpty(this.#place, objects);
     }
-    return { done: false, parts: 1 };
+    const move = { id: this.#id, chain: this.#chain, spans: this.#spans() };
+    return { done: false, parts: await this.#clear(move) };
   }
 
   async take(part: number, changes: readonly PartChange[]): Promise<void> {
@@ -120,34 +161,49 @@ class Target {
     await this.#arrive({ id: this.#id, chain: this.#chain, parts });
   }
 
-  #checkEmpty(): void {
-    const { objects } = this.#shard;
-    if (objects === 0) return;
-    const has = objects === 1 ? "it has 1 object" : `it has ${objects} objects`;
-    const mend = "delete its objects, or restore into a new one";
-    throw this.refusal(
-      "NOT_EMPTY",
-      `${has}: a backup is restored into an empty collection; ${mend}`,
-    );
+  #requireLevel(): void {
+    if (this.#slots.mayReplace()) return;
+    throw refuseAt(this.#place, "SHARD_NOT_READY", "this restore needs all replicas upgraded");
   }
 
-  /** Removes what an attempt has left; answers the number of parts that this took. */
-  async #clear(move: IncomingMove, chain: number): Promise<number> {
-    const { reader } = this.#slots;
-    let part = 1;
-    await this.#take({ ...move, chain }, part, []);
+  /** Removes all objects and calls. Returns the number of the last part that the partition has. */
+  async #clear(move: Pick<IncomingMove, "id" | "chain" | "spans">): Promise<number> {
     for (;;) {
-      const range = { start: firstObject(reader.number, ""), end: afterShard(reader.number) };
-      const ids = new Set<string>();
-      for (const { key } of reader.scan(range)) {
-        if (ids.size === WIPE_MAX) break;
-        ids.add(parseKey(key).id);
-      }
-      if (ids.size === 0) return part;
-      part += 1;
-      const changes = [...ids].map((id) => ({ kind: "wipe" as const, id }));
-      await this.#take({ ...move, chain }, part, changes);
+      // A repeated request continues after the parts of the first one.
+      const parts = this.#slots.ledger.incoming.find(({ id }) => id === move.id)?.parts;
+      if (parts === undefined) throw this.#superseded();
+      const calls = this.#someCalls();
+      if (calls.length > 0) this.#requireLevel();
+      const changes = calls.length > 0 ? calls : this.#someObjects();
+      if (changes.length === 0) return parts;
+      await this.#take(move, parts + 1, changes);
     }
+  }
+
+  /** The changes that remove the next calls. */
+  #someCalls(): readonly PartChange[] {
+    const { reader } = this.#slots;
+    const changes: PartChange[] = [];
+    for (const range of callRanges(reader.number)) {
+      for (const { key, value } of reader.scan(range)) {
+        if (changes.length === WIPE_MAX) return changes;
+        if (slotOfCall(xxh3, key, value) === undefined) continue;
+        changes.push({ kind: "remove", key: Uint8Array.from(key.subarray(4)) });
+      }
+    }
+    return changes;
+  }
+
+  /** The changes that remove the next objects. */
+  #someObjects(): readonly PartChange[] {
+    const { reader } = this.#slots;
+    const range = { start: firstObject(reader.number, ""), end: afterShard(reader.number) };
+    const ids = new Set<string>();
+    for (const { key } of reader.scan(range)) {
+      if (ids.size === WIPE_MAX) break;
+      ids.add(parseKey(key).id);
+    }
+    return [...ids].map((id) => ({ kind: "wipe", id }));
   }
 
   async #take(
@@ -177,7 +233,7 @@ class Target {
   }
 
   #superseded(): GrpcFailure {
-    return this.refusal("GENERATION_CONFLICT", "another attempt of the restore has begun");
+    return refuseAt(this.#place, "GENERATION_CONFLICT", "another attempt of the restore has begun");
   }
 
   /** Of a collection whose callers choose partitions, any object may be here. */
@@ -188,8 +244,10 @@ class Target {
 
 function changesOf({ key, value, more }: BackupRecord): readonly PartChange[] {
   if (more) return [{ kind: "append", key, value }];
-  const id = objectOf(key);
   const put = { kind: "put" as const, key, value };
+  const whole = storeKeyOf(key);
+  if (isInvocationRecord(whole) || isWaitingEvent(whole)) return [put];
+  const id = objectOf(key);
   return id === undefined ? [put] : [{ kind: "wipe", id }, put];
 }
 
@@ -200,8 +258,6 @@ function objectOf(key: Uint8Array): string | undefined {
   if (end < 1 || end + 1 >= key.byteLength) {
     throw refuse("INVALID_REQUEST", "a record belongs to no object");
   }
-  const whole = new Uint8Array(4 + key.byteLength);
-  whole.set(key, 4);
-  const { id, kind } = parseKey(whole);
+  const { id, kind } = parseKey(storeKeyOf(key));
   return kind === RECORD_KIND.object ? id : undefined;
 }

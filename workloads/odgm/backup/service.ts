@@ -3,6 +3,7 @@ import { create } from "@bufbuild/protobuf";
 
 import {
   Backup,
+  CheckImportResponseSchema,
   GetCollectionResponseSchema,
   ImportResponseSchema,
 } from "#api/gen/oaas-backup_pb.ts";
@@ -12,10 +13,11 @@ import { addService } from "#workloads/platform/index.ts";
 import { toFailure } from "../base/errors.ts";
 import type { Member } from "../member/member.ts";
 import { exportPartition } from "./export.ts";
-import { beginImport, importPart } from "./import.ts";
+import { Imports } from "./import.ts";
 
 /** Adds the service. */
 export function addBackup(services: GrpcServices, member: Member): void {
+  const imports = new Imports(member);
   addService(services, Backup, {
     getCollection: async ({ collection }) =>
       answer(() => {
@@ -23,10 +25,15 @@ export function addBackup(services: GrpcServices, member: Member): void {
         return Promise.resolve(create(GetCollectionResponseSchema, { spec }));
       }),
     export: (request) => exportPartition(member, request),
-    beginImport: (request) => answer(() => beginImport(member, request)),
+    checkImport: (request) =>
+      answer(async () => {
+        await imports.check(request);
+        return create(CheckImportResponseSchema);
+      }),
+    beginImport: (request) => answer(() => imports.begin(request)),
     import: (request) =>
       answer(async () => {
-        await importPart(member, request);
+        await imports.take(request);
         return create(ImportResponseSchema);
       }),
   });

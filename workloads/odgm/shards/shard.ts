@@ -44,6 +44,8 @@ export interface WriteOptions {
   readonly token?: ExclusiveToken | undefined;
   /** Of the event on whose behalf it is written; none: a client writes. */
   readonly depth?: number;
+  /** Mst only: a restore writes, which fires no triggers. */
+  readonly isRestore?: boolean;
 }
 
 /** What a read has to see, and how long it may wait for it. */

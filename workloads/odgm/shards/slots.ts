@@ -47,6 +47,11 @@ export interface ShardSlots extends SlotPlaces {
    * SHARD_NOT_READY while slots may not move.
    */
   run(command: MoveCommand, done: (outcome: MoveOutcome | GrpcFailure) => void): void;
+  /**
+   * Whether every replica can apply a restore that discards served objects, or that brings or
+   * removes calls. Asking raises the group's feature level.
+   */
+  mayReplace(): boolean;
   /** Sets the listener for changes. */
   watch(watcher: SlotWatcher | undefined): void;
   /** Calls back once everything that watchers have heard of can be read. */

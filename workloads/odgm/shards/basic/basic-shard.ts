@@ -204,6 +204,8 @@ export class BasicShard implements Shard, CommitMember {
   }
 
   sweep(): boolean {
+    // Incoming objects are not counted yet, so they must not be subtracted.
+    if (this.slots.ledger.incoming.length > 0) return false;
     const { nowMs } = this.#source;
     const due = dueObjects(this.#source, nowMs, EXPIRED_MAX);
     for (const { key, id } of due) {

@@ -68,6 +68,10 @@ export class BasicSlots implements ShardSlots {
     return isInvocationRecord(key) ? slotOfInvocationRecord(key, value) : undefined;
   };
 
+  mayReplace(): boolean {
+    return true;
+  }
+
   markOf(id: string): SlotMark {
     return this.#moves.markOf(id);
   }

@@ -331,7 +331,7 @@ export class MstShard implements Shard {
           id: write.id,
           state: outcome.state,
           stamp,
-          cause: { write, depth },
+          ...(work.isRestore === true ? {} : { cause: { write, depth } }),
         });
         break;
       case "unchanged":

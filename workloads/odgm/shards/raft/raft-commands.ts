@@ -92,6 +92,9 @@ const TERMS_LEVEL = 4;
 /** As {@link COMMAND_LEVELS}, for a write that queues calls. */
 const LATER_LEVEL = 6;
 
+/** As {@link COMMAND_LEVELS}, for the parts of a restore that discard objects or carry calls. */
+export const REPLACE_LEVEL = 7;
+
 /** As {@link COMMAND_LEVELS}, for this write. */
 export function levelOf(write: ObjectWrite): number {
   const terms = termsOf(write);

@@ -36,7 +36,13 @@ import type { ShardSlots } from "../slots.ts";
 import { hasHere, refusalOfMark, stillMoving } from "../slots.ts";
 import { damageReportingReader, reportingDamage } from "./damage-reports.ts";
 import type { PartitionOutcome } from "./raft-commands.ts";
-import { COMMAND_LEVELS, decodeOutcome, encodeCommand, levelOf } from "./raft-commands.ts";
+import {
+  COMMAND_LEVELS,
+  decodeOutcome,
+  encodeCommand,
+  levelOf,
+  REPLACE_LEVEL,
+} from "./raft-commands.ts";
 import { RaftEvents } from "./raft-events.ts";
 import { RaftMachine } from "./raft-machine.ts";
 import { slotOfRecord } from "./raft-records.ts";
@@ -149,6 +155,7 @@ export class RaftShard implements Shard {
       get mayMove() {
         return group.level >= COMMAND_LEVELS.move;
       },
+      mayReplace: () => group.reaches(REPLACE_LEVEL),
       slotOfRecord,
       tokenTerm: 0,
       markOf: (id) => machine.moves.markOf(id),
@@ -448,7 +455,8 @@ export class RaftShard implements Shard {
   /** The leader lets time go on when something is due: by the log, for all replicas at once. */
   sweep(nowMs: number): boolean {
     const isAble = this.lead.kind === "here" && this.group.level >= COMMAND_LEVELS.expire;
-    if (!isAble || this.isSweeping) return false;
+    // Incoming objects are not counted yet, so they must not be subtracted.
+    if (!isAble || this.isSweeping || this.slots.ledger.incoming.length > 0) return false;
     if (reportingDamage(this.group, () => dueObjects(this.source, nowMs, 1)).length === 0)
       return false;
     this.isSweeping = true;

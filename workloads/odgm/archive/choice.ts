@@ -1,0 +1,109 @@
+// Which backup a restore takes, and which of its collections goes where. What is unclear is
+// refused, because a wrong guess would restore other data and report success.
+import type { JobRefusal } from "#api/workload/backup.ts";
+import type { BackupCollection, BackupManifest } from "#workloads/core/backup/index.ts";
+import {
+  byHistory,
+  chooseBackup,
+  describeHistories,
+  MANIFEST_NAME,
+  UNRECORDED_HISTORY,
+} from "#workloads/core/backup/index.ts";
+
+import type { Folders } from "./folders.ts";
+import type { Members } from "./members.ts";
+
+/** A restore that must not be retried: a later attempt could do what the user did not ask for. */
+export class RefusedError extends Error {
+  override readonly name = "RefusedError";
+  readonly refusal: JobRefusal;
+
+  constructor(refusal: JobRefusal, message: string) {
+    super(message);
+    this.refusal = refusal;
+  }
+}
+
+/** A collection that is restored. */
+export type Wanted = Pick<Members, "name" | "collection" | "environment">;
+
+/** What a restore asks for. */
+export interface Wish {
+  /** The target, for messages. */
+  readonly place: string;
+  readonly collections: readonly Wanted[];
+  readonly at: string | undefined;
+  readonly history: string | undefined;
+}
+
+/** The backup to restore. Throws {@link RefusedError}. */
+export function chooseManifest({ backups, unreadable }: Folders, wish: Wish): BackupManifest {
+  const { place, at } = wish;
+  const newestOf = (all: readonly { readonly id: string }[]): string | undefined =>
+    chooseBackup(
+      all.map(({ id }) => id),
+      at === undefined ? undefined : Date.parse(at),
+    );
+  const candidates = candidatesOf(backups, wish);
+  const begun = candidates.filter((backup) => newestOf([backup]) !== undefined);
+  const histories = byHistory(begun).size;
+  if (histories > 1) {
+    const text = `${place} has backups of ${histories} histories; set spec.history to one of`;
+    throw new RefusedError("AmbiguousHistory", `${text}: ${describeHistories(begun)}`);
+  }
+  const id = newestOf([...begun, ...unreadable]);
+  const chosen = begun.find((backup) => backup.id === id);
+  if (chosen !== undefined) return chosen;
+  const problem = unreadable.find((one) => one.id === id)?.problem;
+  if (problem !== undefined) {
+    const text = `${place}: ${MANIFEST_NAME} of backup ${id} cannot be used: ${problem}`;
+    throw new RefusedError("Invalid", `${text}; spec.at chooses an older backup`);
+  }
+  const [oldest] = candidates.map((backup) => backup.id).toSorted();
+  const has = oldest === undefined ? "it has none at all" : `the oldest is ${oldest}`;
+  const by = at === undefined ? "" : ` that was begun by ${at}`;
+  throw new RefusedError("NotFound", `${place} has no finished backup${by}: ${has}`);
+}
+
+/** The collection of the backup that goes into this one. Throws {@link RefusedError}. */
+export function chooseCollection(manifest: BackupManifest, wanted: Wanted): BackupCollection {
+  const [found, ...others] = matchesOf(manifest, wanted);
+  if (found !== undefined && others.length === 0) return found;
+  const all = manifest.collections.map(({ collection, name }) => `${collection} (${name})`);
+  const count = found === undefined ? "no collection" : "several collections";
+  const text = `backup ${manifest.id} has ${count} of class ${wanted.collection}`;
+  throw new RefusedError(found ? "Invalid" : "NotFound", `${text}; it has ${all.join(", ")}`);
+}
+
+/** The backups of the chosen history, or of all histories that have one of the collections. */
+function candidatesOf(backups: readonly BackupManifest[], wish: Wish): readonly BackupManifest[] {
+  const histories = byHistory(backups);
+  if (wish.history === undefined) {
+    const relevant = [...histories.values()].filter((all) =>
+      all.some((backup) => wish.collections.some((one) => matchesOf(backup, one).length > 0)),
+    );
+    // Without any, the newest backup tells which classes there are.
+    return relevant.length > 0 ? relevant.flat() : ([...histories.values()][0] ?? []);
+  }
+  const chosen = histories.get(wish.history);
+  if (chosen !== undefined) return chosen;
+  const what = wish.history === UNRECORDED_HISTORY ? "without a history" : `of ${wish.history}`;
+  const has = backups.length === 0 ? "none at all" : describeHistories(backups);
+  throw new RefusedError(
+    "NotFound",
+    `spec.history: ${wish.place} has no backup ${what}; it has ${has}`,
+  );
+}
+
+/** By class, because the name of a package's collection differs from namespace to namespace. */
+function matchesOf({ collections }: BackupManifest, wanted: Wanted): readonly BackupCollection[] {
+  const ofClass = collections.filter(({ collection }) => collection === wanted.collection);
+  const named = (one: BackupCollection): boolean => one.name === wanted.name;
+  const choices = [
+    ofClass.filter(named),
+    ofClass.filter(({ environment }) => environment === wanted.environment),
+    ofClass,
+    collections.filter(named),
+  ];
+  return choices.find((choice) => choice.length > 0) ?? [];
+}

@@ -1,0 +1,118 @@
+// Restores into an Mst partition. Objects are written as new local writes of one replica, from
+// which the others pull them. Their old stamps cannot be kept: those would lose against the
+// deletions of the discarded state, and could lie below the cut up to which tombstones are purged.
+// Mst partitions have no order of writes in which to stop serving, so readers see the restore
+// progress.
+import type { BackupRecord, BeginImportRequest, ImportRequest } from "#api/gen/oaas-backup_pb.ts";
+import { storeKeyOf } from "#workloads/core/backup/index.ts";
+import { decodeObject, endTimes, objectAsOf } from "#workloads/core/merge/index.ts";
+import type { ObjectWrite } from "#workloads/core/store/index.ts";
+import { parseKey } from "#workloads/core/store/index.ts";
+import { systemClock } from "#workloads/platform/clock/index.ts";
+
+import { refuse } from "../base/errors.ts";
+import { storedView } from "../shards/mst/mst-records.ts";
+import type { Shard } from "../shards/shard.ts";
+import { pulledFromAll } from "./export.ts";
+import { refuseAt, requireEmpty } from "./refusals.ts";
+
+/** Objects that are deleted in one commit. */
+const DELETE_MAX = 500;
+
+/** The restore that has begun at a replica. */
+interface Progress {
+  readonly restore: bigint;
+  readonly attempt: bigint;
+  parts: number;
+  /** Pieces of the last object so far. The next part may continue it. */
+  pieces: readonly BackupRecord[];
+  isDone: boolean;
+}
+
+/** The restores into the Mst replicas of one member. They are remembered in memory only. */
+export class MstImports {
+  readonly #progress = new WeakMap<Shard, Progress>();
+
+  /** See `oaas.Backup/CheckImport`. Throws the refusal. */
+  async check(shard: Shard, request: BeginImportRequest): Promise<void> {
+    await pulledFromAll(shard);
+    const isRetry = this.#progress.get(shard)?.restore === request.restore;
+    if (!request.replace && !isRetry) requireEmpty(request, shard.objects);
+  }
+
+  /** See `oaas.Backup/BeginImport`. Throws the refusal. */
+  async begin(
+    shard: Shard,
+    request: BeginImportRequest,
+  ): Promise<{ readonly done: boolean; readonly parts: number }> {
+    const { restore, attempt } = request;
+    const known = this.#progress.get(shard);
+    if (known?.restore === restore && known.isDone) return { done: true, parts: 0 };
+    await this.check(shard, request);
+    this.#progress.set(shard, { restore, attempt, parts: 0, pieces: [], isDone: false });
+    for (let after: string | undefined; ;) {
+      const page = shard.listObjects({ prefix: "", after, limit: DELETE_MAX });
+      if (page.length === 0) return { done: false, parts: 0 };
+      await Promise.all(page.map(({ id }) => write(shard, { kind: "delete", id })));
+      after = page.at(-1)?.id;
+    }
+  }
+
+  /** See `oaas.Backup/Import`. Throws the refusal. */
+  async take(shard: Shard, request: ImportRequest): Promise<void> {
+    const progress = this.#progress.get(shard);
+    // Counters that two replicas set would add up, so all parts go to the same replica.
+    if (progress?.restore !== request.restore) {
+      throw refuseAt(request, "NOT_LEADER", "the restore has not begun at this replica");
+    }
+    if (progress.attempt !== request.attempt || request.part > progress.parts + 1) {
+      throw refuseAt(request, "GENERATION_CONFLICT", "another attempt of the restore has begun");
+    }
+    if (request.part <= progress.parts) return;
+    const objects = progress.pieces.length === 0 ? [] : [[...progress.pieces]];
+    for (const record of request.records) {
+      if (record.more) objects.at(-1)?.push(record);
+      else objects.push([record]);
+    }
+    const open = request.last ? [] : (objects.pop() ?? []);
+    const writes = objects.flatMap((pieces) => writeOf(pieces, systemClock.nowMs()) ?? []);
+    await Promise.all(writes.map((one) => write(shard, one)));
+    progress.parts = request.part;
+    progress.pieces = open;
+    progress.isDone = request.last;
+  }
+}
+
+/** The write that creates the object; undefined if it was deleted or has expired. */
+function writeOf(pieces: readonly BackupRecord[], nowMs: number): ObjectWrite | undefined {
+  const [first] = pieces;
+  const stored = decodeObject(Buffer.concat(pieces.map(({ value }) => value)));
+  if (first === undefined || stored === undefined) {
+    throw refuse("INVALID_REQUEST", "a record is not an object of an Mst partition");
+  }
+  const state = objectAsOf(stored, nowMs);
+  const view = storedView(state);
+  if (view === undefined) return undefined;
+  const ttls = [...endTimes(state)].map(([key, atMs]) => ({ key, ttlMs: atMs - nowMs }));
+  const ttlMs = ttls.find(({ key }) => key === "")?.ttlMs;
+  const entryTtls = ttls.filter(({ key }) => key !== "");
+  return {
+    kind: "mutate",
+    id: parseKey(storeKeyOf(first.key)).id,
+    sets: view.entries,
+    deletes: [],
+    event: view.event,
+    create: true,
+    terms: ttlMs === undefined ? { entryTtls } : { ttlMs, entryTtls },
+  };
+}
+
+function write(shard: Shard, what: ObjectWrite): Promise<void> {
+  return new Promise((resolve, reject) => {
+    shard.write(what, { mayGrow: true, view: false, isRestore: true }, (outcome) => {
+      if (outcome.kind === "done") resolve();
+      else if (outcome.kind === "refused") reject(outcome.failure);
+      else reject(refuse("INVALID_REQUEST", `object "${what.id}" is refused: ${outcome.kind}`));
+    });
+  });
+}
