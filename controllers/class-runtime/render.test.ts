@@ -268,3 +268,42 @@ describe("pods of a class's code", () => {
     expect((pods as Deployment).spec?.template.spec?.containers[0]?.resources).toEqual(want);
   });
 });
+
+describe("the timeout of a method", () => {
+  const timeoutsOf = (source: string, constraints = {}) => {
+    const runtime: ClassRuntime = {
+      apiVersion: "oaas.io/v1alpha1",
+      kind: "ClassRuntime",
+      metadata: { name: "cart", namespace: "team-a" },
+      spec: {
+        class: "shop.Cart",
+        constraints,
+        functions: [{ name: "Cart.code", provision: { code: { source } } }],
+      },
+      status: {
+        methods: [
+          { name: "add" },
+          { name: "ask", timeoutMs: 120_000 },
+          { name: "ping", timeoutMs: 5 },
+        ],
+      },
+    };
+    const objects = renderAll(observe(runtime));
+    const collection = objects.find(({ kind }) => kind === "OdgmCollection") as OdgmCollection;
+    const deployment = objects.find(({ kind }) => kind === "Deployment") as Deployment;
+    return {
+      routes: collection.spec.routes?.map(({ timeoutMs }) => timeoutMs),
+      grace: deployment.spec?.template.spec?.terminationGracePeriodSeconds,
+    };
+  };
+
+  it("extends its own route, within a hard latency limit", () => {
+    expect(timeoutsOf("x").routes).toEqual([30_000, 125_000, 30_000]);
+    expect(timeoutsOf("x", { hardLatencyMs: 60_000 }).routes).toEqual([30_000, 60_000, 30_000]);
+  });
+
+  it("extends the grace period of the pods", () => {
+    const sources = ["setTimeout(f)", "@method({ timeout: 120_000 })"];
+    expect(sources.map((source) => timeoutsOf(source).grace)).toEqual([40, 915]);
+  });
+});

@@ -48,6 +48,14 @@ describe("methods of a class's code", () => {
     expect(found.map(({ name }) => name)).toEqual(names);
   });
 
+  it("have the longest timeout that a pod reports", () => {
+    const pods = [pod("methods add ask:r:60000"), pod("methods add ask:r:90000")];
+    expect(methodsOf(runtime(), pods)).toEqual([
+      { name: "add" },
+      { name: "ask", readonly: true, timeoutMs: 90_000 },
+    ]);
+  });
+
   it("stay what they were while no pod serves, whatever a broken version says", () => {
     const before = [{ name: "add" }];
     expect(methodsOf(runtime(before), [])).toEqual(before);

@@ -140,21 +140,21 @@ async function attempt(what: MethodCall, seen: Seen): Promise<Answer> {
     Object.freeze(object);
   });
   if (seen.conflict !== undefined) throw seen.conflict;
+  const changes = later.isDestroyed ? undefined : fields.changes(warn);
   // A result that cannot be sent fails the call before anything is written.
   const answer = encodeResult(result, name, warn);
   if (options.readonly === true) {
-    assertUnchanged(name, fields.changes(warn).changed, later);
+    assertUnchanged(name, changes?.changed ?? [], later);
     return answer;
   }
-  const entries = later.isDestroyed ? undefined : fields.changes(warn).entries;
   const commit = { world, ref, ...own };
   await assertTargets(commit, what.methods);
-  if (entries === undefined) {
+  if (changes === undefined) {
     await commitDeletion(commit);
     return answer;
   }
-  await commitState(commit, entries);
-  for (const line of largeFields(entries, what.told)) world.log("warn", line, ref);
+  await commitState(commit, changes.entries);
+  for (const line of largeFields(changes.entries, what.told)) world.log("warn", line, ref);
   return answer;
 }
 
