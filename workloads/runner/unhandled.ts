@@ -17,7 +17,7 @@ export function classLogger(): Logger {
   return createLogger({ service: "class", level: "info", format: "json" });
 }
 
-/** Logs unhandled rejections and exceptions instead of exiting. Call once, before loading a class. */
+/** Logs unhandled rejections and exceptions instead of exiting. Call once, before loading code. */
 export function logUnhandledErrors(): void {
   const log = classLogger();
   process.on("unhandledRejection", (error) => {

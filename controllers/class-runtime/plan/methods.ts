@@ -67,8 +67,8 @@ export function withMethods(
 }
 
 /**
- * The timeouts of a route: those of its function, extended for a method with a longer timeout of its
- * own. A hard latency limit bounds their sum.
+ * The timeouts of a route: those of its function, extended for a method with a longer timeout of
+ * its own. A hard latency limit bounds their sum.
  */
 export function routeTimeouts(
   runtime: ClassRuntime,

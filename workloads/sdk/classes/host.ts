@@ -25,8 +25,8 @@ export type ObjectClass = new () => object;
 /** Another writer may be faster this often; calls on one object run in turn, so it is rare. */
 const TRIES = 5;
 /**
- * A method is given up this long before the deadline of its call, or a twentieth of the time if that
- * is less. The failure is then recorded under the idempotency key, and a retry does not run it again.
+ * A method is given up this long before the deadline of its call, or a twentieth of the time if
+ * that is less. The failure is then recorded under the idempotency key, so a retry runs nothing.
  */
 const ANSWER_MS = 1_000;
 const ANSWER_SHARE = 1 / 20;

@@ -118,8 +118,8 @@ export class TestWorld implements World {
   }
 
   /**
-   * Lets time pass, also for `Date` in methods. Makes the sent calls and alarms that are due by then,
-   * the earliest first, and those that they cause. A call that fails is not retried: it throws.
+   * Lets time pass, also for `Date` in methods. Makes the sent calls and alarms that are due by
+   * then, the earliest first, and those that they cause. A failed call throws and is not retried.
    */
   async pass(ms = 0): Promise<void> {
     const untilMs = this.#passedMs + ms;
@@ -240,7 +240,7 @@ function changed(found: ObjectState | undefined, batch: Batch): Omit<ObjectState
   return { entries, notes };
 }
 
-/** A method's own write, which expects a version, has the limits of a call with an idempotency key. */
+/** A method's own write, which expects a version, is limited as under an idempotency key. */
 function assertWithinLimits({ set = {}, notes, later = [], expectedVersion }: Batch): void {
   if (later.length > LATER_MAX) {
     throw new ObjectError("INVALID_ARGUMENT", `one write queues at most ${LATER_MAX} calls`, {});

@@ -1,5 +1,5 @@
-// Lets methods in a TestWorld see the time that the test has let pass. `Date` is replaced only while
-// such a method runs, and code outside of it, such as the test or another world, sees no shift.
+// Lets methods in a TestWorld see the time that the test has let pass. `Date` is replaced only
+// while such a method runs; code outside of it, such as the test or another world, sees no shift.
 import { AsyncLocalStorage } from "node:async_hooks";
 
 const shift = new AsyncLocalStorage<() => number>();

@@ -117,7 +117,7 @@ function hasNaN(initial: unknown): boolean {
   return isFound;
 }
 
-/** A deep copy. Instances of other classes are kept, since a copy would lack their private state. */
+/** A deep copy. Instances of other classes are kept, since a copy would lack private state. */
 function copyOf(value: unknown, copies: Map<object, unknown>): unknown {
   if (typeof value !== "object" || value === null) return value;
   if (copies.has(value)) return copies.get(value);
