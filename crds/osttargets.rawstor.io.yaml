@@ -191,7 +191,8 @@ spec:
                   message: "volumeClaimTemplate.storageClassName is immutable: drain this target and make another"
                   fieldPath: .volumeClaimTemplate.storageClassName
             status:
-              description: "Observed state. Conditions: Ready, DiskHealthy, Registered, Drained, LastCopy."
+              description: "Observed state. Conditions: Ready, DiskHealthy, Registered, Drained, LastCopy,
+                Vacated, DiskFull."
               type: object
               properties:
                 acceptedGeneration:
@@ -209,7 +210,13 @@ spec:
                   type: object
                   properties:
                     availableBytes:
-                      description: Bytes left.
+                      description: Bytes left for new objects.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    diskFreeBytes:
+                      description: Bytes that the file system has left, including those promised to objects.
                       type: integer
                       format: int64
                       minimum: 0
@@ -395,6 +402,9 @@ spec:
         - name: Used
           type: integer
           jsonPath: .status.capacity.usedBytes
+        - name: Free
+          type: integer
+          jsonPath: .status.capacity.availableBytes
         - name: Maintenance
           type: string
           jsonPath: .spec.maintenance

@@ -41,7 +41,8 @@ spec:
               type: object
               properties:
                 deletionPolicy:
-                  description: Whether the data is kept when this object is deleted. Default Retain.
+                  description: Whether the data is kept when this object is deleted. For the volume of a claim, the
+                    reclaim policy of the PersistentVolume decides instead. Default Retain.
                   type: string
                   enum:
                     - Retain
@@ -355,7 +356,8 @@ spec:
                   message: "size cannot shrink: copy the data into a smaller volume"
                   fieldPath: .size
             status:
-              description: "Observed state. Conditions: Ready, Allocated, Redundant, Exported."
+              description: "Observed state. Conditions: Ready, Allocated, Redundant, Exported, DiskFull,
+                MountFailed."
               type: object
               properties:
                 acceptedGeneration:
@@ -447,12 +449,17 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - target
+                diskFree:
+                  description: Least free space among the file systems that hold its copies, rounded down, such as
+                    1.8Gi.
+                  type: string
+                  maxLength: 16
                 endpoint:
                   description: Where the export answers, host:port.
                   type: string
                   maxLength: 260
                 node:
-                  description: Node that uses it.
+                  description: Node that it is attached to.
                   type: string
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                   minLength: 1
@@ -551,6 +558,9 @@ spec:
         - name: Node
           type: string
           jsonPath: .status.node
+        - name: Disk-Free
+          type: string
+          jsonPath: .status.diskFree
         - name: Endpoint
           type: string
           priority: 1
@@ -567,6 +577,14 @@ spec:
           type: integer
           priority: 1
           jsonPath: .status.redundancy.degraded
+        - name: Redundancy
+          type: string
+          priority: 1
+          jsonPath: .status.conditions[?(@.type=="Redundant")].reason
+        - name: Copies
+          type: string
+          priority: 1
+          jsonPath: .status.conditions[?(@.type=="Redundant")].message
         - name: Message
           type: string
           priority: 1

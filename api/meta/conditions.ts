@@ -43,10 +43,16 @@ export const REGISTERED = "Registered";
 export const DRAINED = "Drained";
 /** OstTarget, only while true: a degraded volume needs it, so its pod is not evicted. */
 export const LAST_COPY = "LastCopy";
+/** OstTarget, only while true: it is down and no volume needs it, so it holds up no drain. */
+export const VACATED = "Vacated";
+/** OstTarget and RawstorVolume, only while true: a disk has no room for writes. */
+export const DISK_FULL = "DiskFull";
 
 /** RawstorVolume: its chunks exist. */
 export const ALLOCATED = "Allocated";
 /** RawstorVolume: every chunk has all its copies. */
 export const REDUNDANT = "Redundant";
+/** RawstorVolume, only while true: its mount on the attached node returns I/O errors. */
+export const MOUNT_FAILED = "MountFailed";
 /** RawstorVolume: its exports answer. */
 export const EXPORTED = "Exported";

@@ -46,6 +46,8 @@ export {
   RAWSTOR_SYSTEM_NAMESPACE,
   CERTIFICATE_ANNOTATIONS,
 } from "./names.ts";
+export { canonicalQuantity, parseQuantity, sumQuantities } from "./quantity.ts";
+export type { ParsedQuantity } from "./quantity.ts";
 export { REASONS } from "./reasons.ts";
 export type { Reason } from "./reasons.ts";
 export { sha256, sha256Hex } from "./sha256.ts";

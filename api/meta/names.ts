@@ -30,6 +30,8 @@ export const LABELS = {
   volume: "rawstor.io/volume",
   /** "true" on the pod of a target that a degraded volume cannot do without. */
   lastCopy: "rawstor.io/last-copy",
+  /** "true" on the pod of a target that is down and that no volume needs. */
+  vacated: "rawstor.io/vacated",
   /** The inventory: uid of the object of ours that renders this one. */
   oaasOwnerUid: "oaas.io/owner-uid",
   rawstorOwnerUid: "rawstor.io/owner-uid",
@@ -57,6 +59,12 @@ export const ANNOTATIONS = {
   abandonRawstor: "rawstor.io/abandon",
   /** Names the stale copy that may become the current one of a lost volume. */
   promoteCopy: "rawstor.io/promote-copy",
+  /** On an OstTarget, with the incarnation of its disk: it may be deleted with objects on it. */
+  acceptDataLoss: "rawstor.io/accept-data-loss",
+  /** On a RawstorVolume that the CSI driver provisioned: the name of its claim. */
+  claim: "rawstor.io/claim",
+  /** On such a RawstorVolume, with its uid as the value: the driver has deleted the volume. */
+  deleteData: "rawstor.io/delete-data",
   /** RFC 3339 end of the certificate in such a Secret. */
   certificateExpiry: "oaas.io/certificate-expiry",
   /** On an OdgmCollection: the object ids of a backup, which it takes if it is empty. */

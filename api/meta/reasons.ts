@@ -53,8 +53,10 @@ export const REASONS = {
   EmptyDisk: "EmptyDisk",
   DiskLocked: "DiskLocked",
   DiskFailed: "DiskFailed",
+  MountFailed: "MountFailed",
   // Elsewhere.
   Unreachable: "Unreachable",
+  NodeNotReady: "NodeNotReady",
   Forbidden: "Forbidden",
   NotFound: "NotFound",
   OperatorMissing: "OperatorMissing",
@@ -73,6 +75,10 @@ export const REASONS = {
   NfrApplied: "NfrApplied",
   DataRetained: "DataRetained",
   DataDeleted: "DataDeleted",
+  Restored: "Restored",
+  AttachmentRevoked: "AttachmentRevoked",
+  ForceDeleted: "ForceDeleted",
+  NotForceDeleted: "NotForceDeleted",
 } as const;
 
 /** Any reason. */

@@ -21,6 +21,10 @@ rules:
   - apiGroups: [rawstor.io]
     resources: [rawstorvolumes]
     verbs: [get, list, watch, create, patch, delete]
+  # DeleteVolume removes the data also when the RawstorVolume went with its namespace.
+  - apiGroups: [rawstor.io]
+    resources: [rawstormaps]
+    verbs: [get, delete]
   - apiGroups: [rawstor.io]
     resources: [osttargets]
     verbs: [get, list]

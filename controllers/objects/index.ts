@@ -36,8 +36,8 @@ export {
   keyProblems,
 } from "./problems.ts";
 export type { Problem } from "./problems.ts";
-export { canonicalQuantity, parseQuantity, sumQuantities } from "./quantity.ts";
-export type { ParsedQuantity } from "./quantity.ts";
+export { canonicalQuantity, parseQuantity, sumQuantities } from "#api/meta/index.ts";
+export type { ParsedQuantity } from "#api/meta/index.ts";
 export { haltAt, metadataOf, renderHalt, sortObjects } from "./rendered.ts";
 export type { Halt, MetadataInput, Rendered, RenderedHalt, RenderResult } from "./rendered.ts";
 export { NONROOT_ID, restrictedContainerSecurity, restrictedPodSecurity } from "./security.ts";
@@ -46,3 +46,5 @@ export { spreadOverNodes } from "./spread.ts";
 export type { SpreadInput } from "./spread.ts";
 export { deployment, PROGRESS_DEADLINE_SECONDS, statefulSet } from "./workloads.ts";
 export type { DeploymentInput, StatefulSetInput } from "./workloads.ts";
+export { warningsOf } from "./warnings.ts";
+export type { Warning } from "./warnings.ts";

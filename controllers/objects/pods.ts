@@ -62,6 +62,7 @@ export interface PodInput {
   readonly terminationGracePeriodSeconds?: number | undefined;
   /** The pods' group owns what it mounts (needed to write to a PersistentVolumeClaim). */
   readonly ownsVolumes?: boolean | undefined;
+  readonly priorityClassName?: string | undefined;
 }
 
 /** A complete container. The pull policy is always written: see {@link pullPolicyOf}. */
@@ -121,6 +122,7 @@ export function podTemplate(input: PodInput): PodTemplateSpec {
       ),
       initContainers: nonEmpty(input.initContainers),
       nodeSelector: nonEmptyMap(input.nodeSelector),
+      priorityClassName: input.priorityClassName,
       securityContext: restrictedPodSecurity({ ownsVolumes: input.ownsVolumes ?? false }),
       serviceAccountName: input.serviceAccountName,
       terminationGracePeriodSeconds: input.terminationGracePeriodSeconds ?? 30,

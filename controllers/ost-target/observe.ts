@@ -1,5 +1,10 @@
 // Reads everything that the plan needs, from caches and from the program's last words.
-import type { PersistentVolume, PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
+import type {
+  Node,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+} from "kubernetes-types/core/v1.js";
 
 import { LABELS, labelValue, REASONS } from "#api/meta/index.ts";
 import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
@@ -9,7 +14,7 @@ import { lastingCrash } from "#controllers/objects/index.ts";
 import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
-import { lastCopyOf } from "./last-copies.ts";
+import { deletionsWaitingFor, isNeeded, lastCopyOf } from "./dependents.ts";
 import type { Observed, TargetDefaults, TargetPod } from "./plan/plan.ts";
 import { HOSTNAME_LABEL, TEMPLATE_ANNOTATION } from "./plan/plan.ts";
 import { parseRecord } from "./plan/record.ts";
@@ -43,6 +48,8 @@ export async function observe(
   const claim = reader.get(KINDS.PersistentVolumeClaim, { namespace, name: names.claim });
   const volume = reader.get(KINDS.PersistentVolume, { namespace: "", name: names.volume });
   const volumeHostname = hostnameOf(volume);
+  const pod = live === undefined ? undefined : observePod(live, port);
+  const isVacated = isDownForLong(pod, node) && !isNeeded(key.name, reader);
   return {
     target,
     claim: claimState(claim),
@@ -53,10 +60,23 @@ export async function observe(
     othersDown: othersDown(key.name, reader, port, namespace),
     lastCopyOf: lastCopyOf(key.name, reader),
     ...(node === undefined ? {} : { nodeLabels: node.metadata.labels ?? {} }),
-    ...(live === undefined ? {} : { pod: observePod(live, port) }),
+    ...(pod === undefined ? {} : { pod }),
+    ...(isVacated ? { vacated: { deletions: deletionsWaitingFor(key.name, reader) } } : {}),
     ...(identity === undefined ? {} : { record: parseRecord(identity.data) }),
     ...(clusterIp === undefined || clusterIp === "" ? {} : { clusterIp }),
   };
+}
+
+/** Not a restart: the node is lost, the disk is refused, or the program keeps crashing. */
+function isDownForLong(pod: TargetPod | undefined, node: Node | undefined): boolean {
+  if (pod === undefined || pod.ready) return false;
+  return isLost(node) || pod.refusal !== undefined || pod.trouble?.isLasting === true;
+}
+
+function isLost(node: Node | undefined): boolean {
+  if (node === undefined) return true;
+  const ready = node.status?.conditions?.find(({ type }) => type === "Ready");
+  return ready !== undefined && ready.status !== "True";
 }
 
 function claimState(claim: Live<PersistentVolumeClaim> | undefined): Observed["claim"] {
@@ -76,21 +96,26 @@ function podOf(name: string, reader: Reader, namespace: string): Live<Pod> | und
   return pod;
 }
 
-/** A target without a claim was never made: it is refused, or new. */
+/**
+ * A target without a claim was never made: it is refused, or new. One on a lost node counts only
+ * while a volume needs it; one that crashes always counts, because it may have the new image.
+ */
 function othersDown(
   name: string,
   reader: Reader,
   port: TargetPort,
   namespace: string,
 ): readonly string[] {
-  const others = reader.list(TARGET).map((target) => target.metadata.name);
-  return others.filter((other) => {
+  const down = reader.list(TARGET).filter(({ metadata: { name: other }, spec }) => {
     if (other === name) return false;
+    const node = reader.get(KINDS.Node, { namespace: "", name: spec.nodeName });
+    if (isLost(node) && !isNeeded(other, reader)) return false;
     const claim = { namespace, name: targetNames(other).claim };
     if (reader.get(KINDS.PersistentVolumeClaim, claim) === undefined) return false;
     const pod = podOf(other, reader, namespace);
     return pod === undefined || isGoing(pod, port) || !isTrue(pod, "Ready");
   });
+  return down.map(({ metadata }) => metadata.name);
 }
 
 /** A restart that was asked for counts at once, not only when the watch tells of it. */
@@ -132,6 +157,7 @@ function observePod(pod: Live<Pod>, port: TargetPort): TargetPod {
     template: pod.metadata.annotations?.[TEMPLATE_ANNOTATION] ?? "",
     mayFormat: mayFormat(pod),
     isProtected: pod.metadata.labels?.[LABELS.lastCopy] === "true",
+    ...(pod.metadata.labels?.[LABELS.vacated] === "true" ? { isVacated: true } : {}),
     ...(refusal === undefined ? {} : { refusal }),
     ...(trouble === undefined ? {} : { trouble }),
   };

@@ -20,7 +20,7 @@ export interface TargetPort {
   restarted(pod: { readonly name: string; readonly uid: string }): boolean;
   /** Deletes a pod if it still is this one. Whether it went is seen, or it is asked again. */
   restartPod(pod: Omit<RestartPod, "kind">): Promise<void>;
-  /** Sets the label that the disruption budgets select by. A pod that is gone is no failure. */
+  /** Sets the labels that the disruption budgets select by. A pod that is gone is no failure. */
   protectPod(pod: ProtectPod): Promise<void>;
   /**
    * Durably has the program take no new objects, or take them again. What it says afterwards is

@@ -84,8 +84,11 @@ class FakePort implements TargetPort {
     return Promise.resolve();
   }
 
-  protectPod({ namespace, name, isProtected }: ProtectPod): Promise<void> {
-    const labels = { "rawstor.io/last-copy": String(isProtected) };
+  protectPod({ namespace, name, isProtected, isVacated }: ProtectPod): Promise<void> {
+    const labels = {
+      "rawstor.io/last-copy": String(isProtected),
+      "rawstor.io/vacated": String(isVacated),
+    };
     world.server.userPatch(KINDS.Pod, { namespace, name }, { metadata: { labels } });
     return Promise.resolve();
   }
@@ -253,6 +256,56 @@ describe("a target with the last current copy of a volume", () => {
     await otherCopiesAre();
     expect([label(), conditionOf("LastCopy")]).toEqual([undefined, undefined]);
   });
+});
+
+describe("a target on a lost node", () => {
+  const POD = inSystem(`${names.statefulSet}-0`);
+  const label = () => world.server.read(KINDS.Pod, POD)?.metadata.labels?.["rawstor.io/vacated"];
+  async function currentCopiesAreOn(...targets: readonly string[]): Promise<void> {
+    const current = targets.map((name) => ({ target: name, state: "Current" }));
+    const copies = [{ target: KEY.name, state: "Out" }, ...current];
+    world.server.userApply(RAWSTOR_MAP, {
+      apiVersion: "rawstor.io/v1alpha1",
+      kind: "RawstorMap",
+      metadata: { name: "id" },
+      spec: { epoch: 2, policy: { copies: 2, minCopies: 1 }, copies },
+    } as KubeObject);
+    await world.settled();
+  }
+  function readinessIs(ready: string): void {
+    const status = { conditions: [{ type: "Ready", status: ready }] };
+    world.server.userPatch(KINDS.Node, { namespace: "", name: "node-1" }, { status }, "status");
+    world.server.userPatch(KINDS.Pod, POD, { status }, "status", "kubelet");
+  }
+
+  it("leaves the disruption budget once its volumes have healed, though Terminating", async () => {
+    await becomeReady();
+    await currentCopiesAreOn("b");
+    readinessIs("Unknown");
+    world.server.userPatch(KINDS.Pod, POD, { metadata: { finalizers: ["test/kubelet"] } });
+    world.server.userDelete(KINDS.Pod, POD);
+    await world.settled();
+    expect([label(), conditionOf("Vacated")]).toEqual([undefined, undefined]);
+    await currentCopiesAreOn("b", "c");
+    expect([label(), conditionOf("Vacated")?.status]).toEqual(["true", "True"]);
+    readinessIs("True");
+    await world.settled();
+    expect([label(), conditionOf("Vacated")]).toEqual(["false", undefined]);
+  });
+});
+
+it("a full disk is a condition and a warning, and the target goes on serving", async () => {
+  await becomeReady();
+  const status = { ...observed.seen.status, target: target().metadata.uid };
+  world.port.say({ ...status, availableBytes: 0 });
+  await world.settled();
+  expect(conditionOf("DiskFull")?.status).toBe("True");
+  expect(conditionOf("Ready")).toMatchObject({ status: "True", reason: "StorageFull" });
+  const warnings = world.server.readAll(KINDS.Event).filter(({ type }) => type === "Warning");
+  expect(warnings.map(({ reason }) => reason)).toContain("StorageFull");
+  world.port.say({ ...status, usedBytes: status.capacityBytes });
+  await world.settled();
+  expect(conditionOf("DiskFull")).toBeUndefined();
 });
 
 describe("a target that is refused", () => {

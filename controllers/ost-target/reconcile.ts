@@ -6,8 +6,8 @@ import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
 import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
 
+import { dependentsWatch } from "./dependents.ts";
 import { served, unserved } from "./fields.ts";
-import { lastCopiesWatch } from "./last-copies.ts";
 import { finalize } from "./plan/finalize.ts";
 import { observe, TARGET, targetsOf } from "./observe.ts";
 import { permissions } from "./permissions.ts";
@@ -60,7 +60,7 @@ export function ostTargetController(defaults: TargetDefaults, port: TargetPort):
         labelSelector: `${LABELS.component}=${COMPONENT}`,
         wakes: targetsOf,
       }),
-      lastCopiesWatch,
+      dependentsWatch,
       watch<Node>({
         kind: KINDS.Node,
         wakes: (node, reader) =>

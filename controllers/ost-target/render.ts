@@ -293,6 +293,7 @@ function renderStatefulSet(context: Context): Rendered {
       ],
       serviceAccountName: names.serviceAccount,
       imagePullSecrets: defaults.imagePullSecrets?.map((secret) => ({ name: secret })),
+      priorityClassName: defaults.priorityClassName === "" ? undefined : defaults.priorityClassName,
       affinity: onNode(spec.nodeName),
       tolerations: [{ operator: "Exists", effect: "NoSchedule" }],
       terminationGracePeriodSeconds: ostTerminationGraceSeconds,

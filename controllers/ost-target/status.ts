@@ -6,10 +6,12 @@ import type { OstTargetStatus } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveOstTarget, effectiveTopology } from "#api/rawstor/v1alpha1/index.ts";
 import type { OstStatus } from "#api/workload/ost.ts";
 import { ostPorts } from "#api/workload/ost.ts";
-import { present } from "#controllers/objects/index.ts";
+import type { Warning } from "#controllers/objects/index.ts";
+import { present, warningsOf } from "#controllers/objects/index.ts";
 
 import type { Observed, TargetPlan } from "./plan/plan.ts";
-import { HOSTNAME_LABEL } from "./plan/plan.ts";
+import { ACCEPT_DATA_LOSS, UNKNOWN } from "./plan/finalize.ts";
+import { HOSTNAME_LABEL, isDiskFull } from "./plan/plan.ts";
 import { targetNames } from "./render.ts";
 
 /** Everything in status but what the framework adds. */
@@ -81,7 +83,27 @@ function ready(observed: Observed, disk: ConditionDraft): ConditionDraft {
       pod === undefined ? "its pod does not exist yet" : `pod ${pod.name} is not ready`;
     return { type, status: "False", reason: REASONS.WaitingForPods, message };
   }
+  // It stays Ready: reads go on, and its copies may be the last ones.
+  const [full] = diskFull(observed);
+  if (full !== undefined) return { ...full, type, message: `serving; ${full.message}` };
   return { type, status: "True", reason: REASONS.Available, message: "serving" };
+}
+
+function diskFull({ seen }: Observed): readonly ConditionDraft[] {
+  if (seen.kind !== "known" || !isDiskFull(seen.status)) return [];
+  const message =
+    "its file system is full, so writes to new blocks fail: remove other files from it, or grow it";
+  return [{ type: conditions.DISK_FULL, status: "True", reason: REASONS.StorageFull, message }];
+}
+
+function vacated(observed: Observed, { record }: TargetPlan): readonly ConditionDraft[] {
+  if (observed.vacated === undefined) return [];
+  const { deletions } = observed.vacated;
+  const waiting = deletions === 0 ? "" : `; deleted volumes that wait for it: ${deletions}`;
+  const message =
+    `it is down and holds up no drain${waiting}; if its disk is lost, annotate it with ` +
+    `${ACCEPT_DATA_LOSS}=${record.incarnation ?? UNKNOWN} and delete it`;
+  return [{ type: conditions.VACATED, status: "True", reason: REASONS.Unreachable, message }];
 }
 
 /** The node has got another hostname label since its volume was made. */
@@ -127,6 +149,7 @@ function fieldsOf(observed: Observed, { record }: TargetPlan): TargetFields {
             totalBytes: status.capacityBytes,
             usedBytes: status.usedBytes,
             availableBytes: availableBytes(status),
+            diskFreeBytes: status.availableBytes,
           },
     objects: status?.objects,
     lastErrors: status?.lastErrors.map(({ time, code, message }) => ({
@@ -182,7 +205,12 @@ export function computeStatus(
   observed: Observed,
   plan: TargetPlan,
   isOutdated: boolean,
-): { readonly fields: TargetFields; readonly conditions: readonly ConditionDraft[] } {
+): {
+  readonly fields: TargetFields;
+  readonly conditions: readonly ConditionDraft[];
+  readonly events: readonly Warning[];
+} {
+  const full = diskFull(observed);
   const disk = diskHealthy(observed, plan);
   const summary = ready(observed, disk);
   // A bad disk, image or program needs a person; any other trouble may pass by itself.
@@ -198,8 +226,11 @@ export function computeStatus(
       registered(plan),
       drained(observed),
       ...lastCopy(observed),
+      ...vacated(observed, plan),
+      ...full,
       progress(summary, { isStuck, isOutdated }),
     ],
+    events: warningsOf(full, observed.target.status?.conditions),
   };
 }
 

@@ -1,4 +1,6 @@
 // Reads everything that the plan needs, from caches.
+import type { Node } from "kubernetes-types/core/v1.js";
+
 import { conditions } from "#api/meta/index.ts";
 import type { OstTarget, RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import {
@@ -7,9 +9,12 @@ import {
   RAWSTOR_MAP,
   RAWSTOR_VOLUME,
 } from "#api/rawstor/v1alpha1/index.ts";
+import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
-import { defineKind, keyOf } from "#controllers/runtime/index.ts";
+import { defineKind, keyOf, KINDS } from "#controllers/runtime/index.ts";
 
+import { diskFreeText } from "./plan/full-disks.ts";
+import { nodeStateOf } from "./plan/handover.ts";
 import type { Place } from "./plan/placement.ts";
 import type { Observed } from "./plan/plan.ts";
 import { volumeIdOf } from "./plan/plan.ts";
@@ -34,7 +39,15 @@ export function observe(key: ObjectKey, reader: Reader): Observed | undefined {
           isGoing: map.metadata.deletionTimestamp !== undefined,
           ...(map.status === undefined ? {} : { status: map.status }),
         };
-  return { volume, places: placesOf(reader), ...(seen === undefined ? {} : { map: seen }) };
+  const name = map && attachmentOf(map.spec)?.node;
+  return {
+    volume,
+    places: placesOf(reader),
+    ...(seen === undefined ? {} : { map: seen }),
+    ...(name === undefined
+      ? {}
+      : { node: nodeStateOf(reader.get(KINDS.Node, { namespace: "", name })) }),
+  };
 }
 
 /** Every target as a place for data. */
@@ -69,10 +82,16 @@ function placeOf(target: Live<OstTarget>, promised: ReadonlyMap<string, number>)
     weight,
     totalBytes,
     freeBytes: Math.max(0, availableBytes - (promised.get(metadata.name) ?? 0)),
+    diskFreeBytes: status?.capacity?.diskFreeBytes,
+    isFull: isFull(target),
     ...(closed === undefined ? {} : { closed }),
     isLeaving: isGoing || maintenance === "Drain",
     ...(isDown && ready !== undefined ? { downSinceMs: Date.parse(ready.lastTransitionTime) } : {}),
   };
+}
+
+function isFull({ status }: Live<OstTarget>): boolean {
+  return status?.conditions?.some(({ type }) => type === conditions.DISK_FULL) ?? false;
 }
 
 function closedBy(
@@ -94,6 +113,19 @@ export function volumesOfMap(map: Live<RawstorMap>, reader: Reader): readonly Ob
     .map(keyOf);
 }
 
+/** Volumes that are attached to the node. */
+export function volumesOfNode(node: Live<Node>, reader: Reader): readonly ObjectKey[] {
+  return reader
+    .list(MAP)
+    .filter(({ spec }) => attachmentOf(spec)?.node === node.metadata.name)
+    .flatMap((map) => volumesOfMap(map, reader));
+}
+
+/** Volumes need to know only whether their node is lost. */
+export function nodeMatters(node: Live<Node>, before: Live<Node>): boolean {
+  return nodeStateOf(node).kind !== nodeStateOf(before).kind;
+}
+
 /** Volumes with a copy on the target, and those that may wait for a place. */
 export function volumesOfTarget(target: Live<OstTarget>, reader: Reader): readonly ObjectKey[] {
   const { name } = target.metadata;
@@ -113,9 +145,10 @@ export function volumesOfTarget(target: Live<OstTarget>, reader: Reader): readon
     .map(keyOf);
 }
 
-/** Whether volumes have to know: what is used changes with every write, and concerns no volume. */
+/** Whether volumes have to know: free space changes with every write, and they show it rounded. */
 export function targetMatters(target: Live<OstTarget>, before: Live<OstTarget>): boolean {
-  const essence = ({ metadata, spec, status }: Live<OstTarget>): string => {
+  const essence = (one: Live<OstTarget>): string => {
+    const { metadata, spec, status } = one;
     const ready = status?.conditions?.find(({ type }) => type === "Ready")?.status;
     const { labels, deletionTimestamp } = metadata;
     return JSON.stringify([
@@ -127,6 +160,8 @@ export function targetMatters(target: Live<OstTarget>, before: Live<OstTarget>):
       status?.topology,
       status?.damage,
       ready,
+      isFull(one),
+      diskFreeText(status?.capacity?.diskFreeBytes ?? 0),
     ]);
   };
   const room = (one: Live<OstTarget>): number => one.status?.capacity?.availableBytes ?? 0;

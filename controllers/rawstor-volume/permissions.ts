@@ -7,7 +7,7 @@ export const permissions: readonly {
   readonly resources: readonly string[];
   readonly resourceNames?: readonly string[];
   readonly verbs: readonly string[];
-  readonly scope: "Cluster";
+  readonly scope: "Cluster" | "Namespace";
   readonly reason: string;
 }[] = [
   {
@@ -24,5 +24,33 @@ export const permissions: readonly {
     verbs: ["list", "watch"],
     scope: "Cluster",
     reason: "nodes that use volumes get their certificate once the driver is installed",
+  },
+  {
+    apiGroups: [""],
+    resources: ["persistentvolumes"],
+    verbs: ["list", "watch"],
+    scope: "Cluster",
+    reason: "they tell which claim uses which map",
+  },
+  {
+    apiGroups: [""],
+    resources: ["nodes"],
+    verbs: ["get"],
+    scope: "Cluster",
+    reason: "a node is read anew before it loses a volume",
+  },
+  {
+    apiGroups: [""],
+    resources: ["pods"],
+    verbs: ["delete", "list"],
+    scope: "Namespace",
+    reason: "terminating pods of a lost node are removed once their volumes are fenced",
+  },
+  {
+    apiGroups: ["rawstor.io"],
+    resources: ["rawstorvolumes"],
+    verbs: ["create"],
+    scope: "Namespace",
+    reason: "the deleted RawstorVolume of a bound claim is created again",
   },
 ];

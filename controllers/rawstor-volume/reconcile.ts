@@ -1,17 +1,21 @@
 // Declaration of the RawstorVolume controller for the framework.
+import type { Node } from "kubernetes-types/core/v1.js";
+
 import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS } from "#api/meta/index.ts";
 import type { OstTarget, RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
-import { defineController, watch } from "#controllers/runtime/index.ts";
+import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
 
 import { served } from "./fields.ts";
 import {
   MAP,
+  nodeMatters,
   observe,
   TARGET,
   targetMatters,
   VOLUME,
   volumesOfMap,
+  volumesOfNode,
   volumesOfTarget,
 } from "./observe.ts";
 import { permissions } from "./permissions.ts";
@@ -46,6 +50,7 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
     watches: [
       watch<RawstorMap>({ kind: MAP, wakes: volumesOfMap }),
       watch<OstTarget>({ kind: TARGET, wakes: volumesOfTarget, matters: targetMatters }),
+      watch<Node>({ kind: KINDS.Node, wakes: volumesOfNode, matters: nodeMatters }),
     ],
     permissions,
     served,

@@ -2,9 +2,12 @@
 import { ANNOTATIONS, conditions, REASONS } from "#api/meta/index.ts";
 import type { ConditionDraft } from "#api/meta/index.ts";
 import type { MapCopy, RawstorMapSpec, RawstorVolumeStatus } from "#api/rawstor/v1alpha1/index.ts";
+import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
-import { present } from "#controllers/objects/index.ts";
+import type { Warning } from "#controllers/objects/index.ts";
+import { present, warningsOf } from "#controllers/objects/index.ts";
 
+import { fullTargets, leastDiskFree } from "./plan/full-disks.ts";
 import type { Observed, ObservedMap, VolumePlan } from "./plan/plan.ts";
 import { servedCopies, volumeIdOf } from "./plan/plan.ts";
 
@@ -17,25 +20,48 @@ type Word = Omit<ConditionDraft, "type">;
 export function computeStatus(
   observed: Observed,
   plan: VolumePlan,
-): { readonly fields: VolumeFields; readonly conditions: readonly ConditionDraft[] } {
+): {
+  readonly fields: VolumeFields;
+  readonly conditions: readonly ConditionDraft[];
+  readonly events: readonly Warning[];
+} {
   const { map } = observed;
   const allocated = allocatedWord(map, plan);
   const redundant = redundantWord(observed, plan.shortage);
   const ready = readyWord(observed, allocated);
+  const troubles = [...diskFull(observed), ...mountFailed(map)];
   return {
     fields: fieldsOf(observed),
     conditions: [
       { type: conditions.READY, ...ready },
       { type: conditions.ALLOCATED, ...allocated },
       { type: conditions.REDUNDANT, ...redundant },
+      ...troubles,
       ...progress(map, ready, redundant, plan.shortage),
     ],
+    events: warningsOf(troubles, observed.volume.status?.conditions),
   };
+}
+
+function diskFull({ map, places }: Observed): readonly ConditionDraft[] {
+  const full = fullTargets(map?.spec.copies ?? [], places);
+  if (full.length === 0) return [];
+  const message = `the disk of OstTarget ${full.join(", ")} is full: free space there, or drain it`;
+  return [{ type: conditions.DISK_FULL, status: "True", reason: REASONS.StorageFull, message }];
+}
+
+function mountFailed(map: ObservedMap | undefined): readonly ConditionDraft[] {
+  const attachment = map && attachmentOf(map.spec);
+  if (attachment?.failure === undefined) return [];
+  const message =
+    `its mount on node ${attachment.node} has failed; delete the pods that use it, and their ` +
+    `replacements get a new mount: ${attachment.failure}`;
+  return [{ type: conditions.MOUNT_FAILED, status: "True", reason: REASONS.MountFailed, message }];
 }
 
 function fieldsOf({ volume, map, places }: Observed): VolumeFields {
   if (map === undefined) return {};
-  const { copies, sizeBytes, lease, policy, epoch } = map.spec;
+  const { copies, sizeBytes, policy, epoch } = map.spec;
   const { totalBytes, doneBytes } = map.status?.work ?? {};
   const current = epoch === 0 ? 0 : servedCopies({ places }, map).length;
   const isWhole = current >= policy.copies;
@@ -50,7 +76,8 @@ function fieldsOf({ volume, map, places }: Observed): VolumeFields {
       degraded: !isWhole && current > 0 ? 1 : 0,
       lost: current === 0 && epoch > 0 ? 1 : 0,
     },
-    node: lease?.background === true ? undefined : lease?.node,
+    node: attachmentOf(map.spec)?.node,
+    diskFree: leastDiskFree(copies, places),
     rebuild:
       totalBytes === undefined || copiesIn(map.spec, "Syncing").length === 0
         ? undefined
@@ -104,6 +131,12 @@ function redundantWord(observed: Observed, shortage: string | undefined): Word {
       ? { status: "True", reason: REASONS.Available, message }
       : { status: "False", reason: REASONS.Degraded, message: `damaged blocks: ${damage}` };
   }
+  const stale = spec.copies.filter((copy) => !served.includes(copy));
+  const full = fullTargets(stale, places).join(", ");
+  if (full !== "") {
+    const text = `${message}; the disk of ${full} is full`;
+    return { status: "False", reason: REASONS.StorageFull, message: text };
+  }
   const isSyncing = copiesIn(spec, "Syncing").length > 0;
   const why = shortage ?? status?.work?.trouble ?? staleText(spec, served);
   return {
@@ -136,27 +169,53 @@ function staleText({ copies }: RawstorMapSpec, served: readonly MapCopy[]): stri
 function readyWord(observed: Observed, allocated: Word): Word {
   const { map } = observed;
   if (map === undefined || allocated.status !== "True") return allocated;
-  const { lease, policy, copies } = map.spec;
+  const { policy, copies } = map.spec;
+  const [failed] = mountFailed(map);
+  const node = attachmentOf(map.spec)?.node;
+  const waits = node === undefined || failed !== undefined ? "" : `; I/O on node ${node} waits`;
   const served = servedCopies(observed, map);
   if (served.length === 0) {
     const away = copiesIn(map.spec, "Current").map(({ target }) => target);
     const stale = copies.filter(({ state }) => state !== "Current").map(({ target }) => target);
     const way = `annotation ${ANNOTATIONS.promoteCopy} takes a stale copy (${stale.join(", ")})`;
-    const message = `its current copies do not serve: ${away.join(", ")}`;
+    const message = `its current copies do not serve: ${away.join(", ")}${waits}`;
     return {
       status: "False",
       reason: stale.length === 0 ? REASONS.Unreachable : REASONS.Lost,
       message: stale.length === 0 ? message : `${message}; if they are lost, ${way}`,
     };
   }
-  const count = copiesIn(map.spec, "Current").length;
+  if (failed !== undefined) {
+    return { status: "False", reason: failed.reason, message: failed.message };
+  }
+  const count = served.length;
   if (count < policy.minCopies) {
-    const message = `${count} copies are current, ${policy.minCopies} are needed to write`;
+    const message = `${count} copies are current, ${policy.minCopies} are needed to write${waits}`;
     return { status: "False", reason: REASONS.Degraded, message };
   }
+  const full = fullTargets(served, observed.places);
+  if (count - full.length < policy.minCopies) {
+    const message = `new blocks cannot be written: the disk of ${full.join(", ")} is full`;
+    return { status: "False", reason: REASONS.StorageFull, message };
+  }
+  return useWord(node, observed);
+}
+
+/** Of a volume whose copies serve. */
+function useWord(node: string | undefined, observed: Observed): Word {
+  if (node === undefined) {
+    return { status: "True", reason: REASONS.Available, message: "not in use" };
+  }
+  // The lease of a program that uses the library may name a host that is no Node.
+  const isForeign =
+    observed.node?.kind === "deleted" && observed.map?.spec.attachment === undefined;
+  if (observed.node === undefined || observed.node.kind === "ready" || isForeign) {
+    return { status: "True", reason: REASONS.Available, message: `node ${node} uses it` };
+  }
   const message =
-    lease === undefined || lease.background === true ? "not in use" : `node ${lease.node} uses it`;
-  return { status: "True", reason: REASONS.Available, message };
+    `it is attached to node ${node}, which is not Ready; it is released once its pods there are ` +
+    "evicted or deleted, or the node is tainted out-of-service";
+  return { status: "False", reason: REASONS.NodeNotReady, message };
 }
 
 /** Everything that is not as it shall be mends itself, sooner or later. */

@@ -115,6 +115,7 @@ export type {
   PlannedWait,
   PlanResult,
 } from "./plan/types.ts";
+export type { EventInput } from "./lifecycle/events.ts";
 export { Manager } from "./lifecycle/operator-process.ts";
 export type { CacheView, Runnable } from "./lifecycle/operator-process.ts";
 export { Cluster, Clusters } from "./lifecycle/cluster.ts";

@@ -103,6 +103,7 @@ it("the rawstor operator writes workloads in its own namespace only", () => {
     "osttargets/finalizers",
     "osttargets/status",
     "persistentvolumes",
+    "pods",
     "rawstormaps",
     "rawstorvolumes",
     "rawstorvolumes/status",

@@ -8,6 +8,7 @@ import type { CollectionPort, MemberView } from "#controllers/odgm-collection/po
 import { odgmCollectionController } from "#controllers/odgm-collection/reconcile.ts";
 import { opackageController } from "#controllers/opackage/reconcile.ts";
 import type { TargetPort } from "#controllers/ost-target/port.ts";
+import { DEFAULT_PRIORITY_CLASS } from "#controllers/ost-target/plan/plan.ts";
 import { ostTargetController } from "#controllers/ost-target/reconcile.ts";
 import { rawstorVolumeController } from "#controllers/rawstor-volume/reconcile.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
@@ -48,7 +49,9 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
     ostTargetController(
       {
         ...{ image: settings.ostImage, namespace: RAWSTOR_SYSTEM_NAMESPACE, clusterUid },
-        ...{ allowedPathPrefixes, imagePullSecrets },
+        allowedPathPrefixes,
+        imagePullSecrets,
+        priorityClassName: DEFAULT_PRIORITY_CLASS,
       },
       targetPort(),
     ),

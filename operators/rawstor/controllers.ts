@@ -13,7 +13,9 @@ import {
   withUserIds,
 } from "#controllers/runtime/index.ts";
 
+import { keepAttachments } from "./attachments.ts";
 import { addCertificates } from "./certificates.ts";
+import { restoreClaimVolumes } from "./claim-volumes.ts";
 import type { OperatorOptions } from "./options.ts";
 import { ensureKey } from "./key.ts";
 import { OperatorVolumePort } from "./map-port.ts";
@@ -26,6 +28,7 @@ export interface ControllerSettings extends Pick<
   "namespace" | "allowedPathPrefixes" | "replaceAfterSeconds" | "imagePullSecrets"
 > {
   readonly ostImage: string;
+  readonly targetPriorityClass?: string;
 }
 
 /** The controllers of this operator; RBAC is generated from what they declare. */
@@ -35,10 +38,10 @@ export function controllersOf(
   ports: { readonly target: TargetPort; readonly volume: VolumePort },
 ): readonly AnyController[] {
   const { ostImage: image, namespace, allowedPathPrefixes, replaceAfterSeconds } = settings;
-  const { imagePullSecrets } = settings;
+  const { imagePullSecrets, targetPriorityClass: priorityClassName } = settings;
   return [
     ostTargetController(
-      { image, namespace, clusterUid, allowedPathPrefixes, imagePullSecrets },
+      { image, namespace, clusterUid, allowedPathPrefixes, imagePullSecrets, priorityClassName },
       ports.target,
     ),
     rawstorVolumeController({ replaceAfterMs: replaceAfterSeconds * 1_000 }, ports.volume),
@@ -69,13 +72,11 @@ export async function start(parts: OperatorParts<OperatorOptions>): Promise<void
     manager.add(withUserIds(controller, options.userIds));
   }
   const replaceAfterMs = options.replaceAfterSeconds * 1_000;
-  keepRetainedVolumes(manager, {
-    replaceAfterMs,
-    port: ports.volume,
-    log,
-    clock: systemClock,
-    timers: systemTimers,
-  });
+  const { watchNamespaces, forceDeletePods } = options;
+  const common = { port: ports.volume, log, clock: systemClock, timers: systemTimers };
+  keepRetainedVolumes(manager, { ...common, replaceAfterMs });
+  keepAttachments(manager, { ...common, watchNamespaces, forceDeletePods });
+  restoreClaimVolumes(manager, { ...common, watchNamespaces });
   await manager.run(signal);
   log.info("stopped");
 }

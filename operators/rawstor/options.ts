@@ -1,6 +1,7 @@
 // Flags and environment of the rawstor operator: the only place of this program that reads them.
 import { Command, InvalidArgumentError } from "commander";
 
+import { DEFAULT_PRIORITY_CLASS } from "#controllers/ost-target/plan/plan.ts";
 import type {
   CommonOptions,
   Environment,
@@ -29,6 +30,10 @@ export interface OperatorOptions extends CommonOptions {
   readonly allowedPathPrefixes: readonly string[];
   /** A target that does not serve for so long is replaced. */
   readonly replaceAfterSeconds: number;
+  /** Whether terminating pods of a lost node are removed once their volumes are fenced. */
+  readonly forceDeletePods: boolean;
+  /** PriorityClass of the targets' pods; empty for none. */
+  readonly targetPriorityClass: string;
   /** The cluster that the disks name; absent: this one. */
   readonly disksOfCluster?: string;
   readonly userIds: UserIds;
@@ -41,6 +46,8 @@ interface Flags extends OperatorFlags {
   readonly imagePullSecrets: readonly string[];
   readonly allowedPathPrefixes: readonly string[];
   readonly replaceAfterSeconds: number;
+  readonly forceDeletePods: boolean;
+  readonly targetPriorityClass: string;
   readonly disksOfCluster?: string;
 }
 
@@ -48,6 +55,16 @@ function parseSeconds(text: string): number {
   const value = Number(text);
   if (Number.isInteger(value) && value >= 0 && value <= 604_800) return value;
   throw new InvalidArgumentError("a whole number from 0 to 604800 is wanted");
+}
+
+function parseBoolean(text: string): boolean {
+  if (text === "true" || text === "false") return text === "true";
+  throw new InvalidArgumentError("use true or false");
+}
+
+function parseClassName(text: string): string {
+  if (text.length <= 253 && /^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$/.test(text)) return text;
+  throw new InvalidArgumentError("use the name of a PriorityClass, or an empty value for none");
 }
 
 function parseUid(text: string): string {
@@ -90,6 +107,18 @@ function command(env: Environment): Command {
       "copies on a target that is unavailable for so long are replaced",
       parseSeconds,
       300,
+    )
+    .option(
+      "--force-delete-pods <true|false>",
+      "remove terminating pods of a lost node once all their volumes are fenced",
+      parseBoolean,
+      true,
+    )
+    .option(
+      "--target-priority-class <name>",
+      "PriorityClass of the targets' pods; empty for none",
+      parseClassName,
+      DEFAULT_PRIORITY_CLASS,
     )
     .option(
       "--disks-of-cluster <uid>",

@@ -12,6 +12,7 @@ import type {
   OstSeen,
   ProtectPod,
 } from "#controllers/ost-target/plan/plan.ts";
+import { isDiskFull } from "#controllers/ost-target/plan/plan.ts";
 import type { TargetPort } from "#controllers/ost-target/port.ts";
 import type { CancelTimer, Client, ExactObject, Timers } from "#controllers/runtime/index.ts";
 import {
@@ -131,8 +132,9 @@ export class OperatorTargetPort implements TargetPort {
     this.#restarted.set(pod.name, { uid: pod.uid, atMs: this.#world.clock.monotonicMs() });
   }
 
-  async protectPod({ namespace, name, uid, isProtected }: ProtectPod): Promise<void> {
-    const metadata = { namespace, name, labels: { [LABELS.lastCopy]: String(isProtected) } };
+  async protectPod({ namespace, name, uid, isProtected, isVacated }: ProtectPod): Promise<void> {
+    const labels = { [LABELS.lastCopy]: String(isProtected), [LABELS.vacated]: String(isVacated) };
+    const metadata = { namespace, name, labels };
     const pod = { apiVersion: "v1", kind: "Pod", metadata };
     try {
       await this.#client.apply(KINDS.Pod, pod, {
@@ -243,6 +245,7 @@ export function changeBetween(before: OstSeen, after: OstSeen): "none" | "counts
   const bare = (status: OstStatus): string =>
     JSON.stringify({ ...status, usedBytes: 0, availableBytes: 0, objects: status.objects === 0 });
   if (bare(before.status) !== bare(after.status)) return "much";
+  if (isDiskFull(before.status) !== isDiskFull(after.status)) return "much";
   const { usedBytes, objects, availableBytes, capacityBytes } = after.status;
   const moved = Math.abs(availableBytes - before.status.availableBytes);
   const same = usedBytes === before.status.usedBytes && objects === before.status.objects;

@@ -30,6 +30,7 @@ import type {
  *   {name: "Reason", condition: "Ready", field: "reason"},
  *   {name: "Total", type: "integer", jsonPath: ".status.capacity.totalBytes"},
  *   {name: "Used", type: "integer", jsonPath: ".status.capacity.usedBytes"},
+ *   {name: "Free", type: "integer", jsonPath: ".status.capacity.availableBytes"},
  *   {name: "Maintenance", type: "string", jsonPath: ".spec.maintenance"},
  *   {name: "Address", type: "string", jsonPath: ".status.address", priority: 1},
  *   {name: "Objects", type: "integer", jsonPath: ".status.objects", priority: 1},
@@ -162,7 +163,9 @@ export interface TargetTopology {
   readonly zone?: LabelValue;
 }
 
-/** Observed state. Conditions: Ready, DiskHealthy, Registered, Drained, LastCopy. */
+/**
+ * Observed state. Conditions: Ready, DiskHealthy, Registered, Drained, LastCopy, Vacated, DiskFull.
+ */
 export interface OstTargetStatus extends StatusBase {
   /**
    * Numeric IPv4 and port of its Service, the location that clients use.
@@ -220,8 +223,10 @@ export interface TargetCapacity {
   readonly totalBytes: Int64;
   /** Bytes in use. */
   readonly usedBytes: Int64;
-  /** Bytes left. */
+  /** Bytes left for new objects. */
   readonly availableBytes: Int64;
+  /** Bytes that the file system has left, including those promised to objects. */
+  readonly diskFreeBytes?: Int64;
 }
 
 /** An error of a disk. */

@@ -31,10 +31,13 @@ import type { CopyState } from "./rawstor-map.ts";
  *   {name: "Reason", condition: "Ready", field: "reason"},
  *   {name: "Redundant", condition: "Redundant"},
  *   {name: "Node", type: "string", jsonPath: ".status.node"},
+ *   {name: "Disk-Free", type: "string", jsonPath: ".status.diskFree"},
  *   {name: "Endpoint", type: "string", jsonPath: ".status.endpoint", priority: 1},
  *   {name: "Mode", type: "string", jsonPath: ".spec.mode", priority: 1},
  *   {name: "Volume", type: "string", jsonPath: ".status.volumeId", priority: 1},
  *   {name: "Degraded", type: "integer", jsonPath: ".status.redundancy.degraded", priority: 1},
+ *   {name: "Redundancy", condition: "Redundant", field: "reason", priority: 1},
+ *   {name: "Copies", condition: "Redundant", field: "message", priority: 1},
  *   {name: "Message", condition: "Ready", field: "message", priority: 1},
  *   {name: "Age", type: "date", jsonPath: ".metadata.creationTimestamp"}
  * ]
@@ -110,7 +113,10 @@ export interface RawstorVolumeSpec {
   readonly source?: VolumeSource;
   /** How it is offered to clients that do not speak Rawstor. Default: not at all. */
   readonly export?: VolumeExport;
-  /** Whether the data is kept when this object is deleted. Default Retain. */
+  /**
+   * Whether the data is kept when this object is deleted. For the volume of a claim, the reclaim
+   * policy of the PersistentVolume decides instead. Default Retain.
+   */
   readonly deletionPolicy?: VolumeDeletionPolicy;
 }
 
@@ -173,7 +179,7 @@ export interface NbdExport {
   readonly port?: Int32;
 }
 
-/** Observed state. Conditions: Ready, Allocated, Redundant, Exported. */
+/** Observed state. Conditions: Ready, Allocated, Redundant, Exported, DiskFull, MountFailed. */
 export interface RawstorVolumeStatus extends StatusBase {
   /**
    * Id of the volume in mds.
@@ -187,8 +193,14 @@ export interface RawstorVolumeStatus extends StatusBase {
   readonly targets?: Int32;
   /** Size that clients see, in bytes. */
   readonly sizeBytes?: Int64;
-  /** Node that uses it. */
+  /** Node that it is attached to. */
   readonly node?: DnsName;
+  /**
+   * Least free space among the file systems that hold its copies, rounded down, such as 1.8Gi.
+   *
+   * @maxLength 16
+   */
+  readonly diskFree?: string;
   /**
    * Its copies, if each is on one target as a whole.
    *

@@ -13,6 +13,8 @@ spec:
     # The API server refuses to judge a pod that two budgets select.
     matchExpressions:
       - { key: rawstor.io/last-copy, operator: NotIn, values: ["true"] }
+      # A target that is down, and that no volume needs any more, holds up no other.
+      - { key: rawstor.io/vacated, operator: NotIn, values: ["true"] }
 ---
 # The operator labels the pod of a target that a degraded volume cannot do without.
 apiVersion: policy/v1

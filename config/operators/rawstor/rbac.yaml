@@ -27,6 +27,7 @@ rules:
     resources:
       - nodes
     verbs:
+      - get
       - list
       - watch
   - apiGroups:
@@ -92,6 +93,13 @@ metadata:
   name: rawstor-operator
 rules:
   - apiGroups:
+      - ""
+    resources:
+      - pods
+    verbs:
+      - delete
+      - list
+  - apiGroups:
       - events.k8s.io
     resources:
       - events
@@ -103,6 +111,7 @@ rules:
     resources:
       - rawstorvolumes
     verbs:
+      - create
       - get
       - list
       - patch

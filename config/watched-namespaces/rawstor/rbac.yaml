@@ -6,6 +6,13 @@ metadata:
   name: rawstor-operator-served
 rules:
   - apiGroups:
+      - ""
+    resources:
+      - pods
+    verbs:
+      - delete
+      - list
+  - apiGroups:
       - events.k8s.io
     resources:
       - events
@@ -17,6 +24,7 @@ rules:
     resources:
       - rawstorvolumes
     verbs:
+      - create
       - get
       - list
       - patch

@@ -3,7 +3,7 @@
 // Its program is told first to take no new objects; only a count from after that is the last word.
 // The refusal is on the disk, so that neither a restarted program nor a restarted operator undoes
 // it.
-import { REASONS } from "#api/meta/index.ts";
+import { ANNOTATIONS, REASONS } from "#api/meta/index.ts";
 
 import type { Observed, ObservedTarget, TargetCall } from "./plan.ts";
 
@@ -11,7 +11,7 @@ import type { Observed, ObservedTarget, TargetCall } from "./plan.ts";
  * Annotation whose value is the incarnation of the disk, or {@link UNKNOWN}: the target goes with
  * its children although objects are on it, or may be. The disk itself is never wiped.
  */
-export const ACCEPT_DATA_LOSS = "rawstor.io/accept-data-loss";
+export const ACCEPT_DATA_LOSS = ANNOTATIONS.acceptDataLoss;
 
 /** Stands for the incarnation where neither the record nor the program tells it. */
 export const UNKNOWN = "unknown";

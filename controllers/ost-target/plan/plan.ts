@@ -31,6 +31,8 @@ export interface TargetPod {
   readonly mayFormat: boolean;
   /** It has the label by which a disruption budget refuses its eviction. */
   readonly isProtected?: boolean;
+  /** It has the label by which the disruption budgets ignore it. */
+  readonly isVacated?: boolean;
   /** The program's own reason for refusing the disk, until a later run is ready. */
   readonly refusal?: OstRefusal;
   /** Why it does not run otherwise, in the kubelet's or scheduler's words. */
@@ -74,7 +76,12 @@ export interface Observed {
   readonly othersDown: readonly string[];
   /** Degraded volumes that would stop without this target, sorted. */
   readonly lastCopyOf?: readonly string[];
+  /** It is down for more than a restart, and no volume needs it but deleted ones, which wait. */
+  readonly vacated?: { readonly deletions: number };
 }
+
+/** Pods of this class stop last at node shutdown and are not preempted. */
+export const DEFAULT_PRIORITY_CLASS = "system-node-critical";
 
 /** Settings of the operator. */
 export interface TargetDefaults {
@@ -85,6 +92,8 @@ export interface TargetDefaults {
   readonly allowedPathPrefixes: readonly string[];
   /** Names of Secrets for the image, in `namespace`. */
   readonly imagePullSecrets?: readonly string[] | undefined;
+  /** Of the pods; none if empty or not given. */
+  readonly priorityClassName?: string | undefined;
 }
 
 /** Deletes the pod if it still is this one. */
@@ -95,10 +104,11 @@ export interface RestartPod {
   readonly uid: string;
 }
 
-/** Refuses or allows the eviction of the pod, if it still is this one. */
+/** Sets the labels by which the disruption budgets select the pod, if it still is this one. */
 export interface ProtectPod extends Omit<RestartPod, "kind"> {
   readonly kind: "protect-pod";
   readonly isProtected: boolean;
+  readonly isVacated: boolean;
 }
 
 /** The program of `target` shall take no new objects, for the end that `holder` names. */
@@ -127,6 +137,14 @@ export interface TargetPlan {
   readonly serve: boolean;
   /** The disk is another one than on record. */
   readonly trouble?: { readonly reason: string; readonly message: string };
+}
+
+/** A target keeps at least this much free beside what it has promised to volumes. */
+const FULL_BELOW_BYTES = 4 << 20;
+
+/** Whether its file system has no room for writes, as opposed to no room for further volumes. */
+export function isDiskFull({ availableBytes, capacityBytes }: OstStatus): boolean {
+  return availableBytes < Math.min(FULL_BELOW_BYTES, capacityBytes / 100);
 }
 
 /** Label by which a local volume finds its node; its value may differ from the node's name. */
@@ -211,11 +229,15 @@ export function calls(
   return [...open(observed, next), ...protect(observed), ...restart(observed, next, template)];
 }
 
-function protect({ pod, lastCopyOf = [] }: Observed): readonly TargetCall[] {
+function protect({ pod, lastCopyOf = [], vacated }: Observed): readonly TargetCall[] {
+  if (pod === undefined) return [];
   const isProtected = lastCopyOf.length > 0;
-  if (pod === undefined || pod.deleting || isProtected === (pod.isProtected ?? false)) return [];
+  const isVacated = vacated !== undefined;
+  const isProtectionRight = pod.deleting || isProtected === (pod.isProtected ?? false);
+  // On a lost node the pod stays Terminating, and a budget goes on counting it.
+  if (isProtectionRight && isVacated === (pod.isVacated ?? false)) return [];
   const { namespace, name, uid } = pod;
-  return [{ kind: "protect-pod", namespace, name, uid, isProtected }];
+  return [{ kind: "protect-pod", namespace, name, uid, isProtected, isVacated }];
 }
 
 function open({ seen, target }: Observed, next: TargetPlan): readonly TargetCall[] {

@@ -1,8 +1,11 @@
 // When a RawstorVolume that is being deleted may go. Pure.
-import { REASONS } from "#api/meta/index.ts";
+import { ANNOTATIONS, REASONS } from "#api/meta/index.ts";
 import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
+import { isClaimVolume, isDataDeleted } from "#api/workload/claim-volume.ts";
+import { attachmentOf } from "#api/workload/volume-attachment.ts";
 
-import type { Observed, VolumeCall } from "./plan.ts";
+import type { Place } from "./placement.ts";
+import type { Observed, ObservedMap, ObservedVolume, VolumeCall } from "./plan.ts";
 import { volumeIdOf } from "./plan.ts";
 
 /** What the framework is told; see its type Finalization. */
@@ -16,11 +19,11 @@ export type VolumeFinalization =
     };
 
 /** With Retain once the map stands alone; with Delete once the data is gone from all targets. */
-export function finalize({ volume, map }: Observed): VolumeFinalization {
+export function finalize({ volume, map, places }: Observed): VolumeFinalization {
   const { uid } = volume.metadata;
   if (map?.spec.volume?.uid !== uid) return { kind: "done" };
   const id = volumeIdOf(volume);
-  if (effectiveRawstorVolume(volume.spec).deletionPolicy === "Retain") {
+  if (!deletesData(volume)) {
     const { selector } = volume.spec.policy ?? {};
     const calls: VolumeCall[] = [
       { kind: "change-map", id, change: { kind: "disown", uid, selector } },
@@ -28,18 +31,47 @@ export function finalize({ volume, map }: Observed): VolumeFinalization {
     const message = `its data is kept as RawstorMap ${id}`;
     return { kind: "waiting", reason: REASONS.Deleting, message, calls };
   }
-  const { lease } = map.spec;
-  if (lease !== undefined && lease.background !== true && !map.isGoing) {
-    const message = `node ${lease.node} uses it: end the pods that mount it`;
+  const attachment = attachmentOf(map.spec);
+  if (attachment !== undefined && !map.isGoing) {
+    const message = `node ${attachment.node} uses it: end the pods that mount it`;
     return { kind: "waiting", reason: REASONS.InUse, message };
   }
-  const targets = map.spec.copies.map(({ target }) => target).join(", ");
-  const trouble = map.status?.work?.trouble;
-  const message = `its data is being deleted from ${targets}`;
   return {
     kind: "waiting",
-    reason: REASONS.Deleting,
-    message: trouble === undefined ? message : `${message}: ${trouble}`,
+    ...releaseProgress(map, places),
     ...(map.isGoing ? {} : { calls: [{ kind: "delete-map", id }] }),
   };
+}
+
+/** The data of a claim goes only by DeleteVolume, whatever its RawstorVolume's policy says. */
+function deletesData({ metadata, spec }: ObservedVolume): boolean {
+  if (isClaimVolume(metadata)) return isDataDeleted(metadata);
+  return effectiveRawstorVolume(spec).deletionPolicy === "Delete";
+}
+
+function releaseProgress(
+  { spec, status }: ObservedMap,
+  places: readonly Place[],
+): { readonly reason: string; readonly message: string } {
+  const targets = spec.copies.map(({ target }) => target);
+  const down = places.filter(
+    (one) => targets.includes(one.target) && one.downSinceMs !== undefined,
+  );
+  if (down.length > 0) {
+    return { reason: REASONS.Unreachable, message: down.map(removalAdvice).join("; ") };
+  }
+  const trouble = status?.work?.trouble;
+  const message = `its data is being deleted from ${targets.join(", ")}`;
+  return {
+    reason: REASONS.Deleting,
+    message: trouble === undefined ? message : `${message}: ${trouble}`,
+  };
+}
+
+function removalAdvice({ target, disk = "unknown" }: Place): string {
+  return (
+    `its copy on OstTarget ${target} is deleted when that target is back; if its disk is lost, run ` +
+    `"kubectl annotate osttarget ${target} ${ANNOTATIONS.acceptDataLoss}=${disk}" and ` +
+    `"kubectl delete osttarget ${target}"`
+  );
 }

@@ -25,6 +25,10 @@ export interface Place {
   readonly totalBytes: number;
   /** What is left, less what has been promised to volumes that are being made. */
   readonly freeBytes: number;
+  /** What its file system has left; undefined if it does not report. */
+  readonly diskFreeBytes?: number | undefined;
+  /** Its file system has no room for writes. */
+  readonly isFull?: boolean;
   /** Why nothing new may go there, such as `is cordoned`. */
   readonly closed?: string;
   /** Its data is to be moved away. */

@@ -13,11 +13,13 @@ import type {
   RawstorVolume,
 } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
+import type { AttachmentChange } from "#api/workload/volume-attachment.ts";
 import type { MakingChange, WantedChange } from "#api/workload/volume-map.ts";
 import { copiesIn, newMap } from "#api/workload/volume-map.ts";
 import { parseQuantity } from "#controllers/objects/index.ts";
 
 import { planCopies } from "./copies.ts";
+import type { NodeState } from "./handover.ts";
 import type { Place } from "./placement.ts";
 import { place, sizeText } from "./placement.ts";
 
@@ -46,6 +48,8 @@ export interface Observed {
   readonly map?: ObservedMap;
   /** Every target. */
   readonly places: readonly Place[];
+  /** The node that the volume is attached to; undefined if there is no attachment. */
+  readonly node?: NodeState;
 }
 
 /** One call outside of server-side apply. */
@@ -54,7 +58,7 @@ export type VolumeCall =
   | {
       readonly kind: "change-map";
       readonly id: string;
-      readonly change: WantedChange | MakingChange;
+      readonly change: WantedChange | MakingChange | Extract<AttachmentChange, { kind: "revoke" }>;
     }
   /** Its objects are released on all targets. */
   | { readonly kind: "delete-map"; readonly id: string };

@@ -50,6 +50,8 @@ export interface DeleteOptions extends CallOptions {
   readonly uid?: string;
   readonly resourceVersion?: string;
   readonly propagation?: "Background" | "Foreground" | "Orphan";
+  /** 0 removes a pod without waiting for its kubelet. */
+  readonly gracePeriodSeconds?: number;
   readonly dryRun?: boolean;
 }
 
@@ -335,6 +337,9 @@ export class Client {
           apiVersion: "v1",
           kind: "DeleteOptions",
           propagationPolicy: options.propagation ?? "Background",
+          ...(options.gracePeriodSeconds === undefined
+            ? {}
+            : { gracePeriodSeconds: options.gracePeriodSeconds }),
           ...(Object.keys(preconditions).length === 0 ? {} : { preconditions }),
           ...(options.dryRun === true ? { dryRun: ["All"] } : {}),
         },

@@ -18,6 +18,7 @@ import type { Live } from "../kinds/kind.ts";
 import { kindId } from "../kinds/kind.ts";
 import type { ClusterDefaults } from "./cluster.ts";
 import { Cluster, Clusters } from "./cluster.ts";
+import type { EventInput } from "./events.ts";
 import { EventRecorder } from "./events.ts";
 import { LeaseFence, openFence } from "./fence.ts";
 import type { HealthServer } from "./health.ts";
@@ -154,6 +155,11 @@ export class Manager {
     assert(this.#startedAtMs === undefined, "runnables are added before run");
     this.#runnables.push(runnable);
     return this;
+  }
+
+  /** Queues an Event for code that is no controller; never fails and never waits. */
+  recordEvent(event: EventInput): void {
+    this.#events.record(event);
   }
 
   /** Has these kinds cached and gives a window on them; `group` is that of `Reader.owned`. */

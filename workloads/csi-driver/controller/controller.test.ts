@@ -13,6 +13,7 @@ import { parseLocation, parseTargetObject } from "../source.ts";
 import { SerialCalls } from "../serial-calls.ts";
 import { missingRoom, roomFor } from "./capacity.ts";
 import { parsePolicy } from "./parameters.ts";
+import { bytesOf } from "./quantity.ts";
 import { rawstorVolumes } from "./rawstor-volumes.ts";
 import { controllerService } from "./service.ts";
 import type { KnownVolume, Volumes } from "./volumes.ts";
@@ -98,6 +99,17 @@ it("ListVolumes gives pages that end", async () => {
   await expect(list("z")).rejects.toMatchObject({ code: "NO_TOKEN" });
 });
 
+it.each([
+  ["1288490188800m", 1_288_490_189],
+  ["1.2Gi", 1_288_490_189],
+  ["1e9", 1e9],
+  ["1P", 1e15],
+  ["64Mi", 64 * MIB],
+  ["large", 0],
+])("the quantity %s is %d bytes", (text, want) => {
+  expect(bytesOf(text)).toBe(want);
+});
+
 describe("parameters of a StorageClass", () => {
   it.each([
     [{ copies: "9" }, "parameters.copies"],
@@ -171,6 +183,7 @@ it("a claim becomes a RawstorVolume in its namespace, known when it is allocated
       stored = { metadata: { ...metadata, namespace: "shop" }, spec };
       return Promise.resolve(stored);
     }
+    if (stored === undefined) return Promise.reject(new KubeError("KUBE_REFUSED", "none", 404));
     const conditions = [{ type: "Allocated", status: "True" }];
     return Promise.resolve({ ...stored, status: { volumeId: "0190-id", conditions } });
   };
@@ -188,7 +201,7 @@ it("a claim becomes a RawstorVolume in its namespace, known when it is allocated
   };
   expect(await volumes.create(wanted)).toEqual(want);
   expect(await volumes.create(wanted)).toEqual(want);
-  expect(asked[0]).toMatchObject({
+  expect(asked.find(({ method }) => method === "POST")).toMatchObject({
     path: "/apis/rawstor.io/v1alpha1/namespaces/shop/rawstorvolumes",
     body: { spec: { size: "64Mi", policy: { redundancy: { copies: 2 } } } },
   });

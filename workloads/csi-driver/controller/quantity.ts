@@ -1,28 +1,17 @@
 // Sizes as Kubernetes writes them.
-const MIB = 1 << 20;
+import { parseQuantity } from "#api/meta/index.ts";
 
-const UNITS: Readonly<Record<string, number>> = {
-  "": 1,
-  k: 1e3,
-  M: 1e6,
-  G: 1e9,
-  T: 1e12,
-  Ki: 2 ** 10,
-  Mi: 2 ** 20,
-  Gi: 2 ** 30,
-  Ti: 2 ** 40,
-  Pi: 2 ** 50,
-};
+const MIB = 1 << 20;
+const NANO = 1_000_000_000n;
 
 /** Whole MiB. */
 export function quantityOf(sizeBytes: number): string {
   return `${String(sizeBytes / MIB)}Mi`;
 }
 
-/** 0 for what is no quantity; the API server refuses that. */
+/** Rounded up to whole bytes; 0 for text that is no quantity, which the API server refuses. */
 export function bytesOf(quantity: string): number {
-  const [, digits = "", unit = ""] = /^(\d+(?:\.\d+)?)([A-Za-z]*)$/.exec(quantity) ?? [];
-  return Math.ceil(Number(digits) * (UNITS[unit] ?? 0));
+  return Number(((parseQuantity(quantity)?.nano ?? 0n) + NANO - 1n) / NANO);
 }
 
 /** For people, such as `1.5Gi`, rounded down. */

@@ -2,8 +2,9 @@
 // is. The operator places them; this side makes them, and waits.
 import { setTimeout as delay } from "node:timers/promises";
 
-import { conditions } from "#api/meta/index.ts";
+import { conditions, LABELS, REASONS } from "#api/meta/index.ts";
 import type { OstTarget, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
+import { claimVolumeMetadata, isDataDeleted } from "#api/workload/claim-volume.ts";
 import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
@@ -12,51 +13,37 @@ import { KubeError } from "#workloads/platform/kube/index.ts";
 import { invalid, notFound } from "../refusals.ts";
 import { VOLUME_ID_KEY } from "../source.ts";
 import { roomFor } from "./capacity.ts";
+import { answered, failureOf, GROUP, volumePath } from "./kube-objects.ts";
+import { findVolume, locate } from "./locate.ts";
 import { CLAIM_NAME, CLAIM_NAMESPACE, parsePolicy } from "./parameters.ts";
 import { bytesOf, quantityOf } from "./quantity.ts";
+import { discard, removeVolume } from "./removal.ts";
 import type { KnownVolume, Volumes, WantedVolume } from "./volumes.ts";
 
-const GROUP = "/apis/rawstor.io/v1alpha1";
-const MANAGED_BY = "app.kubernetes.io/managed-by";
 const POLL_MS = 500;
 /** The provisioner asks again after its own timeout, which is longer. */
 const ALLOCATED_MS = 60_000;
 /** Volumes that no pod uses are left alone for up to a minute before mds grows them. */
 const GROWN_MS = 100_000;
+/** For a discarded RawstorVolume to disappear. */
+const GONE_MS = 30_000;
 
 /** Volumes of the cluster behind `kube`. */
 export function rawstorVolumes(kube: KubeClient): Volumes {
-  const read = async (volumeId: string): Promise<RawstorVolume | undefined> => {
-    const path = pathOf(volumeId);
-    if (path === undefined) return undefined;
-    return (await orMissing(kube({ method: "GET", path }))) as RawstorVolume | undefined;
-  };
   return {
     canGrow: true,
-    create: async (wanted) => {
-      const volumeId = await make(kube, wanted);
-      return await allocated(volumeId, () => read(volumeId));
-    },
-    remove: async (volumeId) => {
-      const path = pathOf(volumeId);
-      if (path !== undefined) await orMissing(kube({ method: "DELETE", path }));
-    },
+    create: async (wanted) => await allocated(kube, await make(kube, wanted)),
+    remove: (volumeId) => removeVolume(kube, volumeId),
     get: async (volumeId) => {
-      const volume = await read(volumeId);
-      return volume && knownOf(volume);
+      const { volume, map } = await locate(kube, volumeId);
+      if (volume !== undefined) return { ...knownOf(volume), volumeId };
+      if (map === undefined) return undefined;
+      const context = { [VOLUME_ID_KEY]: map.metadata.name };
+      return { volumeId, sizeBytes: map.spec.sizeBytes, context };
     },
-    grow: async (volumeId, sizeBytes) => {
-      const volume = await read(volumeId);
-      const path = pathOf(volumeId);
-      if (volume === undefined || path === undefined) throw notFound(`no volume ${volumeId}`);
-      if (knownOf(volume).sizeBytes < sizeBytes) {
-        const body = { spec: { size: quantityOf(sizeBytes) } };
-        await answered(kube({ method: "PATCH", path, body }));
-      }
-      return (await grown(volumeId, () => read(volumeId), sizeBytes)).sizeBytes;
-    },
+    grow: (volumeId, sizeBytes) => grow(kube, volumeId, sizeBytes),
     list: async () => {
-      const path = `${GROUP}/rawstorvolumes?labelSelector=${MANAGED_BY}%3D${CSI_DRIVER_NAME}`;
+      const path = `${GROUP}/rawstorvolumes?labelSelector=${LABELS.managedBy}%3D${CSI_DRIVER_NAME}`;
       const { items } = (await answered(kube({ method: "GET", path }))) as {
         readonly items: readonly RawstorVolume[];
       };
@@ -87,13 +74,11 @@ async function make(kube: KubeClient, wanted: WantedVolume): Promise<string> {
   const body = {
     apiVersion: "rawstor.io/v1alpha1",
     kind: "RawstorVolume",
-    metadata: {
-      name,
-      labels: { [MANAGED_BY]: CSI_DRIVER_NAME },
-      annotations: { "rawstor.io/claim": claim },
-    },
-    spec: { size: quantityOf(sizeBytes), policy, deletionPolicy: "Delete" },
+    metadata: { name, ...claimVolumeMetadata(claim) },
+    // The reclaim policy of the PersistentVolume decides, through DeleteVolume.
+    spec: { size: quantityOf(sizeBytes), policy, deletionPolicy: "Retain" },
   };
+  await finishDiscarding(kube, `${namespace}/${name}`);
   const path = `${GROUP}/namespaces/${namespace}/rawstorvolumes`;
   try {
     await kube({ method: "POST", path, body });
@@ -109,13 +94,57 @@ async function make(kube: KubeClient, wanted: WantedVolume): Promise<string> {
   return `${namespace}/${name}`;
 }
 
-/** Waits until its copies exist; rejects with what keeps the operator from it. */
-async function allocated(volumeId: string, read: Read): Promise<KnownVolume> {
-  return await waitFor(volumeId, read, ALLOCATED_MS, ({ status: seen }) => {
-    const found = seen?.conditions?.find(({ type }) => type === conditions.ALLOCATED);
+/** An earlier call may have given up a RawstorVolume of this name, which must not be handed out. */
+async function finishDiscarding(kube: KubeClient, volumeId: string): Promise<void> {
+  const until = performance.now() + GONE_MS;
+  for (;;) {
+    const volume = await findVolume(kube, volumeId);
+    if (volume === undefined) return;
+    if (volume.metadata.deletionTimestamp === undefined) {
+      if (!isDataDeleted(volume.metadata)) return;
+      await discard(kube, volume);
+    } else if (performance.now() > until) {
+      const text = `RawstorVolume ${volumeId} is still being deleted`;
+      throw new GrpcFailure(status.UNAVAILABLE, "NOT_READY", text);
+    } else await delay(POLL_MS);
+  }
+}
+
+/**
+ * Waits until its copies exist. Without room it is discarded: RESOURCE_EXHAUSTED is final for the
+ * provisioner, which never calls DeleteVolume for it.
+ */
+async function allocated(kube: KubeClient, volumeId: string): Promise<KnownVolume> {
+  const allocation = ({ status: seen }: RawstorVolume) =>
+    seen?.conditions?.find(({ type }) => type === conditions.ALLOCATED);
+  const read: Read = async () => {
+    const volume = await findVolume(kube, volumeId);
+    const found = volume && allocation(volume);
+    if (volume === undefined || found?.reason !== REASONS.Unschedulable) return volume;
+    await discard(kube, volume);
+    throw new GrpcFailure(status.RESOURCE_EXHAUSTED, "NO_ROOM", `no room: ${found.message}`);
+  };
+  return await waitFor(volumeId, read, ALLOCATED_MS, (volume) => {
+    const found = allocation(volume);
     if (found?.status === "True") return undefined;
     return `is not allocated: ${found?.message ?? "the rawstor operator has not seen it"}`;
   });
+}
+
+async function grow(kube: KubeClient, volumeId: string, sizeBytes: number): Promise<number> {
+  const { volume, map } = await locate(kube, volumeId);
+  if (volume === undefined) {
+    if (map === undefined) throw notFound(`no volume ${volumeId}`);
+    const text = `RawstorMap ${map.metadata.name} cannot grow until a RawstorVolume adopts it`;
+    throw new GrpcFailure(status.UNAVAILABLE, "NOT_READY", text);
+  }
+  const known = knownOf(volume);
+  if (known.sizeBytes < sizeBytes) {
+    const body = { spec: { size: quantityOf(sizeBytes) } };
+    await answered(kube({ method: "PATCH", path: volumePath(volume.metadata), body }));
+  }
+  const read: Read = () => findVolume(kube, known.volumeId);
+  return (await grown(known.volumeId, read, sizeBytes)).sizeBytes;
 }
 
 /** Waits until every copy has the size; until then nothing may count on it. */
@@ -158,35 +187,4 @@ function knownOf({ metadata, spec, status: seen }: RawstorVolume): KnownVolume {
     sizeBytes: bytesOf(String(spec.size)),
     context: id === undefined ? {} : { [VOLUME_ID_KEY]: id },
   };
-}
-
-/** Undefined for what is no name of a namespace and a volume. */
-function pathOf(volumeId: string): string | undefined {
-  const [, namespace, name] = /^([a-z0-9-]+)\/([a-z0-9.-]+)$/.exec(volumeId) ?? [];
-  if (namespace === undefined || name === undefined) return undefined;
-  return `${GROUP}/namespaces/${namespace}/rawstorvolumes/${name}`;
-}
-
-async function orMissing(answer: Promise<unknown>): Promise<unknown> {
-  try {
-    return await answer;
-  } catch (cause: unknown) {
-    if (cause instanceof KubeError && cause.status === 404) return undefined;
-    throw failureOf(cause);
-  }
-}
-
-async function answered(answer: Promise<unknown>): Promise<unknown> {
-  try {
-    return await answer;
-  } catch (cause: unknown) {
-    throw failureOf(cause);
-  }
-}
-
-function failureOf(cause: unknown): unknown {
-  if (!(cause instanceof KubeError)) return cause;
-  const isBad = cause.status === 422 || cause.status === 400;
-  const code = isBad ? status.INVALID_ARGUMENT : status.UNAVAILABLE;
-  return new GrpcFailure(code, cause.code, cause.message, { cause });
 }

@@ -81,7 +81,10 @@ function ask(
     asked.on("error", (cause) => {
       reject(new KubeError("KUBE_AWAY", `${what}: ${cause.message}`, 0, cause));
     });
-    asked.end(body === undefined ? undefined : JSON.stringify(body));
+    const text = body === undefined ? undefined : JSON.stringify(body);
+    // Node sets no length for DELETE, and the server would then ignore its preconditions.
+    if (text !== undefined) asked.setHeader("content-length", Buffer.byteLength(text));
+    asked.end(text);
   });
 }
 

@@ -1,0 +1,97 @@
+// Creates the RawstorVolume of a Bound claim again after it was deleted, from its retained map, so
+// that the claim keeps its status and can grow.
+import { errorMessage } from "#api/base/index.ts";
+import { FIELD_MANAGERS, REASONS } from "#api/meta/index.ts";
+import type { RawstorMapSpec, RawstorVolumeSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { claimVolumeMetadata, parseVolumeHandle } from "#api/workload/claim-volume.ts";
+import { canonicalQuantity } from "#controllers/objects/index.ts";
+import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
+import type { Manager, ObjectKey, Reader } from "#controllers/runtime/index.ts";
+import { isStatus, keyText } from "#controllers/runtime/index.ts";
+
+import { bindingsOf, PERSISTENT_VOLUMES } from "./persistent-volumes.ts";
+import type { Sweep, SweepParts } from "./sweeper.ts";
+import { addSweeper, isWatched } from "./sweeper.ts";
+
+const RETRY_MS = 10_000;
+const KIB = 1024;
+
+interface Missing {
+  readonly key: ObjectKey;
+  readonly claim: string;
+  readonly spec: RawstorVolumeSpec;
+}
+
+/** Restores them while this replica leads. */
+export function restoreClaimVolumes(manager: Manager, parts: SweepParts): void {
+  const view = manager.view([{ kind: MAP }, { kind: VOLUME }, PERSISTENT_VOLUMES]);
+  const begin = (): Sweep => {
+    let retryAtMs = new Map<string, number>();
+    return async (signal) => {
+      const next = new Map<string, number>();
+      for (const missing of missingVolumes(view.reader, parts)) {
+        const text = keyText(missing.key);
+        const atMs = retryAtMs.get(text) ?? 0;
+        const nowMs = parts.clock.nowMs();
+        if (atMs <= nowMs) await restore(manager, missing, parts, signal);
+        next.set(text, atMs <= nowMs ? nowMs + RETRY_MS : atMs);
+      }
+      retryAtMs = next;
+      return Math.min(...next.values());
+    };
+  };
+  addSweeper(manager, { name: "claim-volumes", view, begin }, parts);
+}
+
+function missingVolumes(reader: Reader, parts: SweepParts): readonly Missing[] {
+  return bindingsOf(reader).flatMap(({ mapId, handle, claim, isBound, isProvisioned }) => {
+    const name = parseVolumeHandle(handle)?.name;
+    if (name === undefined || !isBound || !isProvisioned) return [];
+    const key = { namespace: claim.namespace, name };
+    if (!isWatched(parts, key.namespace) || reader.get(VOLUME, key) !== undefined) return [];
+    const map = reader.get(MAP, { namespace: "", name: mapId });
+    if (map === undefined || map.metadata.deletionTimestamp !== undefined) return [];
+    if (map.spec.volume !== undefined) return [];
+    return { key, claim: claim.name, spec: specOf(mapId, map.spec) };
+  });
+}
+
+function specOf(volumeId: string, map: RawstorMapSpec): RawstorVolumeSpec {
+  const { copies, minCopies, failureDomain } = map.policy;
+  const { selector } = map;
+  return {
+    size: canonicalQuantity(`${(map.growToBytes ?? map.sizeBytes) / KIB}Ki`),
+    volumeId,
+    policy: {
+      redundancy: { copies, minCopies },
+      failureDomain,
+      ...(selector === undefined ? {} : { selector }),
+    },
+    deletionPolicy: "Retain",
+  };
+}
+
+async function restore(
+  manager: Manager,
+  { key, claim, spec }: Missing,
+  { log }: SweepParts,
+  signal: AbortSignal,
+): Promise<void> {
+  const metadata = { ...key, ...claimVolumeMetadata(claim) };
+  const volume = { apiVersion: "rawstor.io/v1alpha1", kind: "RawstorVolume", metadata, spec };
+  try {
+    const fieldManager = FIELD_MANAGERS.rawstorVolume;
+    const regarding = await manager.client.create(VOLUME, volume, { fieldManager, signal });
+    const note =
+      `claim ${claim} is bound to this volume, so it was created again with its data; ` +
+      "to remove the volume, delete the claim";
+    const reason = REASONS.Restored;
+    manager.recordEvent({ regarding, type: "Warning", reason, action: "Restore", note });
+  } catch (cause: unknown) {
+    if (isStatus(cause, 409) || signal.aborted) return;
+    // Expected while its namespace is being deleted: the claim goes next.
+    const level = isStatus(cause, 403) || isStatus(cause, 404) ? "info" : "warn";
+    const fields = { volume: keyText(key), error: errorMessage(cause) };
+    log[level]("the RawstorVolume of a bound claim was not restored", fields);
+  }
+}

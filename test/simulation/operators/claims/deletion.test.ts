@@ -1,0 +1,123 @@
+// Only DeleteVolume removes the data of a claim.
+import { setTimeout as delay } from "node:timers/promises";
+
+import { afterEach, beforeEach, expect, it } from "@jest/globals";
+
+import { RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
+import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
+import type { KubeObject } from "#controllers/runtime/index.ts";
+import { status } from "#workloads/platform/grpc/index.ts";
+
+import { ClaimWorld, GIB, SHOP } from "./world.ts";
+
+const HANDLE = `${SHOP}/pvc-data`;
+const KEY = { namespace: SHOP, name: "pvc-data" };
+let world: ClaimWorld;
+let id: string;
+
+beforeEach(async () => {
+  world = new ClaimWorld();
+  id = await world.claim("data");
+});
+
+afterEach(async () => {
+  await world.end();
+});
+
+const isDeleted = (): boolean => world.map(id)?.metadata.deletionTimestamp !== undefined;
+
+/** The driver polls in real time while the operator runs on the simulated clock. */
+async function whileOperatorWorks<T>(
+  call: Promise<T>,
+  meanwhile?: () => Promise<void>,
+): Promise<T> {
+  const ended = call.then(
+    () => true,
+    () => true,
+  );
+  while (!(await Promise.race([ended, delay(20, false)]))) {
+    await world.wait(1);
+    await meanwhile?.();
+  }
+  return await call;
+}
+
+it("the deletion of a namespace keeps the data, and DeleteVolume removes it later", async () => {
+  await world.deleteWithNamespace("data");
+  expect(world.volume("data")).toBeUndefined();
+  expect(world.map(id)?.spec).toMatchObject({ epoch: 1 });
+  expect([world.map(id)?.spec.volume, isDeleted()]).toEqual([undefined, false]);
+  await world.csi.remove(HANDLE);
+  expect(isDeleted()).toBe(true);
+  await world.csi.remove(HANDLE);
+});
+
+it("the deleted RawstorVolume of a bound claim comes back, grows and is deleted", async () => {
+  world.server.userDelete(RAWSTOR_VOLUME, KEY);
+  await world.wait(20);
+  expect(isDeleted()).toBe(false);
+  expect(world.volume("data")?.spec).toMatchObject({ volumeId: id, size: "1Gi" });
+  expect(world.said("data", "Ready")).toMatch(/^True/);
+  expect(world.warned("Restored")).toEqual(["RawstorVolume"]);
+
+  await world.attach(id);
+  const size = await whileOperatorWorks(world.csi.grow(HANDLE, 2 * GIB), async () => {
+    const sizeBytes = world.map(id)?.spec.growToBytes;
+    if (sizeBytes !== undefined) await world.change(id, { kind: "grown", holder: "h", sizeBytes });
+  });
+  expect(size).toBe(2 * GIB);
+
+  world.phase("pvc-data", "Released");
+  await expect(world.csi.remove(HANDLE)).rejects.toThrow("still attached to node n1");
+  expect(isDeleted()).toBe(false);
+  await world.change(id, { kind: "detach", node: "n1", number: 2 });
+  await world.csi.remove(HANDLE);
+  expect(isDeleted()).toBe(true);
+  world.server.userPatch(MAP, { namespace: "", name: id }, { metadata: { finalizers: null } });
+  await world.wait(20);
+  expect([world.volume("data"), world.server.readAll(MAP)]).toEqual([undefined, []]);
+});
+
+it("a volume that is bound in another namespace gets its RawstorVolume there", async () => {
+  await world.deleteWithNamespace("data");
+  world.bind("pvc-data", id, { claim: "again", namespace: "new", isProvisioned: true });
+  await world.wait();
+  expect(world.map(id)?.spec.volume).toMatchObject({ namespace: "new", name: "pvc-data" });
+  world.phase("pvc-data", "Released");
+  await world.csi.remove(HANDLE);
+  expect(isDeleted()).toBe(true);
+});
+
+it("DeleteVolume leaves data that another RawstorVolume has adopted", async () => {
+  await world.deleteWithNamespace("data");
+  world.server.userApply(RAWSTOR_VOLUME, {
+    apiVersion: "rawstor.io/v1alpha1",
+    kind: "RawstorVolume",
+    metadata: { namespace: "vault", name: "archive" },
+    spec: { size: "1Gi", volumeId: id },
+  } as KubeObject);
+  await world.wait();
+  await expect(world.csi.remove(HANDLE)).rejects.toThrow("vault/archive has adopted");
+  expect(isDeleted()).toBe(false);
+});
+
+it("a deleted volume names the target that it waits for, and how to remove that", async () => {
+  world.target("b", { isDown: true });
+  world.phase("pvc-data", "Released");
+  await world.csi.remove(HANDLE);
+  await world.wait();
+  expect(world.said("data", "Ready")).toMatch(/accept-data-loss=disk-b.*delete osttarget b/);
+});
+
+it("a claim without room is refused for good and leaves no RawstorVolume", async () => {
+  const parameters = { "csi.storage.k8s.io/pvc/namespace": SHOP };
+  const wanted = { name: "pvc-large", sizeBytes: 100 * GIB, parameters };
+  for (let attempt = 0; attempt < 2; attempt += 1) {
+    await expect(whileOperatorWorks(world.csi.create(wanted))).rejects.toMatchObject({
+      status: status.RESOURCE_EXHAUSTED,
+      message: expect.stringContaining("2 hosts with 100Gi free wanted"),
+    });
+  }
+  await world.wait(20);
+  expect(world.server.readAll(VOLUME).map(({ metadata }) => metadata.name)).toEqual(["pvc-data"]);
+});

@@ -1,0 +1,57 @@
+// What status and Events say about failed mounts, waiting I/O and full disks.
+import { afterEach, beforeEach, expect, it } from "@jest/globals";
+
+import { ClaimWorld, GIB } from "./world.ts";
+
+let world: ClaimWorld;
+let id: string;
+
+beforeEach(async () => {
+  world = new ClaimWorld();
+  id = await world.claim("data");
+  await world.attach(id);
+});
+
+afterEach(async () => {
+  await world.end();
+});
+
+it("the attached node is shown while its driver restarts", async () => {
+  await world.change(id, { kind: "close", holder: "h" });
+  expect(world.volume("data")?.status?.node).toBe("n1");
+});
+
+it("a failed mount is a condition and an Event on the pod, until the node detaches", async () => {
+  world.pod("app", ["data"]);
+  await world.change(id, { kind: "fail", node: "n1", number: 2, message: "writes were lost" });
+  expect(world.said("data", "Ready")).toMatch(/^False MountFailed: .*n1.*writes were lost/);
+  expect(world.said("data", "MountFailed")).toMatch(/^True/);
+  expect(world.warned("MountFailed")).toEqual(["Pod", "RawstorVolume"]);
+  await world.change(id, { kind: "detach", node: "n1", number: 2 });
+  expect(world.said("data", "MountFailed")).toBeUndefined();
+  expect(world.said("data", "Ready")).toMatch(/^True/);
+});
+
+it("a volume without a reachable copy says that its I/O waits", async () => {
+  for (const name of ["a", "b"]) world.target(name, { isDown: true });
+  await world.wait();
+  expect(world.said("data", "Ready")).toMatch(/^False Unreachable: .*I\/O on node n1 waits/);
+});
+
+it("full disks show in conditions, an Event and the free space", async () => {
+  world.target("a", { diskFreeBytes: 1.85 * GIB });
+  await world.wait();
+  expect(world.volume("data")?.status?.diskFree).toBe("1.8Gi");
+  world.target("a", { diskFreeBytes: 0 });
+  await world.change(id, { kind: "leave-out", holder: "h", target: "a" });
+  expect(world.said("data", "DiskFull")).toMatch(/^True StorageFull: .*OstTarget a /);
+  expect(world.said("data", "Redundant")).toMatch(/^False StorageFull/);
+  expect(world.said("data", "Ready")).toMatch(/^True/);
+  expect(world.warned("StorageFull")).toEqual(["RawstorVolume"]);
+  world.target("b", { diskFreeBytes: 0 });
+  await world.wait();
+  expect(world.said("data", "Ready")).toMatch(/^False StorageFull/);
+  for (const name of ["a", "b"]) world.target(name);
+  await world.wait();
+  expect(world.said("data", "DiskFull")).toBeUndefined();
+});

@@ -1,0 +1,66 @@
+// Finds the objects behind a CSI volume id. The id names a RawstorVolume, which may have been
+// deleted with its namespace; the PersistentVolume then still names the RawstorMap.
+import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
+import { MAP_ATTRIBUTE, parseVolumeHandle } from "#api/workload/claim-volume.ts";
+import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
+import type { KubeClient } from "#workloads/platform/kube/index.ts";
+
+import type { Stored } from "./kube-objects.ts";
+import { answered, mapPath, orMissing, volumePath } from "./kube-objects.ts";
+
+const PERSISTENT_VOLUMES = "/api/v1/persistentvolumes";
+
+interface PersistentVolume {
+  readonly spec: {
+    readonly csi?: {
+      readonly driver: string;
+      readonly volumeHandle: string;
+      readonly volumeAttributes?: Readonly<Record<string, string>>;
+    };
+  };
+}
+
+/** Both are undefined if there is no such volume. */
+export interface Located {
+  /** The RawstorVolume that the id names, else the one that has adopted the map. */
+  readonly volume: Stored<RawstorVolume> | undefined;
+  readonly map: Stored<RawstorMap> | undefined;
+}
+
+/** The RawstorVolume that the id names. Rejects with GrpcFailure. */
+export async function findVolume(
+  kube: KubeClient,
+  volumeId: string,
+): Promise<Stored<RawstorVolume> | undefined> {
+  const key = parseVolumeHandle(volumeId);
+  if (key === undefined) return undefined;
+  const found = await orMissing(kube({ method: "GET", path: volumePath(key) }));
+  return found as Stored<RawstorVolume> | undefined;
+}
+
+/** The RawstorVolume and the map of an id. Rejects with GrpcFailure. */
+export async function locate(kube: KubeClient, volumeId: string): Promise<Located> {
+  const named = await findVolume(kube, volumeId);
+  const id = named?.spec.volumeId ?? named?.metadata.uid ?? (await mapIdOf(kube, volumeId));
+  if (id === undefined) return { volume: undefined, map: undefined };
+  const found = await orMissing(kube({ method: "GET", path: mapPath(id) }));
+  const map = found as Stored<RawstorMap> | undefined;
+  const owner = map?.spec.volume;
+  if (named !== undefined || owner === undefined) return { volume: named, map };
+  return { volume: await findVolume(kube, `${owner.namespace}/${owner.name}`), map };
+}
+
+async function mapIdOf(kube: KubeClient, volumeId: string): Promise<string | undefined> {
+  const key = parseVolumeHandle(volumeId);
+  if (key === undefined) return undefined;
+  const matches = (one: PersistentVolume | undefined): boolean =>
+    one?.spec.csi?.driver === CSI_DRIVER_NAME && one.spec.csi.volumeHandle === volumeId;
+  // A provisioned PersistentVolume has the name of its RawstorVolume, so the list is rarely needed.
+  const path = `${PERSISTENT_VOLUMES}/${key.name}`;
+  let found = (await orMissing(kube({ method: "GET", path }))) as PersistentVolume | undefined;
+  if (!matches(found)) {
+    const all = await answered(kube({ method: "GET", path: PERSISTENT_VOLUMES }));
+    found = (all as { readonly items: readonly PersistentVolume[] }).items.find(matches);
+  }
+  return found?.spec.csi?.volumeAttributes?.[MAP_ATTRIBUTE];
+}

@@ -1,0 +1,75 @@
+// DeleteVolume, the only way by which the data of a claim is removed. It deletes the map itself and
+// does not rely on the RawstorVolume, which may be gone or just be letting go of its map.
+import { ANNOTATIONS } from "#api/meta/index.ts";
+import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
+import { isClaimVolume, parseVolumeHandle } from "#api/workload/claim-volume.ts";
+import { attachmentOf } from "#api/workload/volume-attachment.ts";
+import type { KubeClient } from "#workloads/platform/kube/index.ts";
+
+import { notNow } from "../refusals.ts";
+import type { Stored } from "./kube-objects.ts";
+import { mapPath, orMissing, volumePath } from "./kube-objects.ts";
+import { locate } from "./locate.ts";
+
+/**
+ * Deletes the volume with its data; one that is gone is fine. Rejects with FAILED_PRECONDITION
+ * while a node has it or another RawstorVolume has adopted it.
+ */
+export async function removeVolume(kube: KubeClient, volumeId: string): Promise<void> {
+  const { volume, map } = await locate(kube, volumeId);
+  const named = volume?.metadata;
+  if (named !== undefined && !isClaimVolume(named) && handleOf(named) === volumeId) {
+    // Written by hand: its own deletionPolicy decides.
+    await orMissing(kube({ method: "DELETE", path: volumePath(named) }));
+    return;
+  }
+  if (map !== undefined) assertUnused(volumeId, map, volume);
+  if (volume !== undefined) await mark(kube, volume);
+  if (map !== undefined) {
+    // A node that attaches meanwhile makes this fail, and the provisioner calls again.
+    const body = { preconditions: { resourceVersion: map.metadata.resourceVersion } };
+    await orMissing(kube({ method: "DELETE", path: mapPath(map.metadata.name), body }));
+  }
+  if (volume !== undefined) await remove(kube, volume);
+}
+
+/** Deletes a RawstorVolume that was never handed out, with any data that it may get meanwhile. */
+export async function discard(kube: KubeClient, volume: Stored<RawstorVolume>): Promise<void> {
+  await mark(kube, volume);
+  await remove(kube, volume);
+}
+
+function handleOf(key: { readonly namespace?: string; readonly name: string }): string {
+  return `${key.namespace ?? ""}/${key.name}`;
+}
+
+function assertUnused(
+  volumeId: string,
+  { spec }: RawstorMap,
+  volume: Stored<RawstorVolume> | undefined,
+): void {
+  const node = attachmentOf(spec)?.node;
+  if (node !== undefined) throw notNow(`volume ${volumeId} is still attached to node ${node}`);
+  const owner = spec.volume;
+  if (owner === undefined || volume === undefined) return;
+  // The claim's RawstorVolume keeps its name when the volume is bound in another namespace.
+  const isOwn = owner.name === parseVolumeHandle(volumeId)?.name && isClaimVolume(volume.metadata);
+  if (isOwn && handleOf(owner) === handleOf(volume.metadata)) return;
+  throw notNow(
+    `RawstorVolume ${handleOf(owner)} has adopted the data of ${volumeId}: ` +
+      "delete it, or set the reclaim policy of this PersistentVolume to Retain",
+  );
+}
+
+async function mark(kube: KubeClient, { metadata }: Stored<RawstorVolume>): Promise<void> {
+  const body = {
+    metadata: { uid: metadata.uid, annotations: { [ANNOTATIONS.deleteData]: metadata.uid } },
+    spec: { deletionPolicy: "Delete" },
+  };
+  await orMissing(kube({ method: "PATCH", path: volumePath(metadata), body }));
+}
+
+async function remove(kube: KubeClient, { metadata }: Stored<RawstorVolume>): Promise<void> {
+  const body = { preconditions: { uid: metadata.uid } };
+  await orMissing(kube({ method: "DELETE", path: volumePath(metadata), body }));
+}
