@@ -192,13 +192,17 @@ export const FAULTS: readonly Fault[] = [
     },
   },
   {
-    // With or without a reboot of the node; the target has flushed, so nothing is lost.
+    // The target has flushed, so a reboot of its node loses nothing. The next client cannot know
+    // that, so no other copy may lose its disk meanwhile.
     name: "planned-stop",
     weight: 2,
-    strike({ targets }, dice) {
-      const target = dice.pick(targets);
+    strike(world, dice) {
+      const target = dice.pick(world.targets);
       if (target.isDown || target.failsSync) return false;
-      target.stop(dice.int(100, 15_000), dice.chance(0.5));
+      const { nowMs } = world.time;
+      const reboots = dice.chance(0.3) && nowMs >= world.fragileUntilMs;
+      if (reboots) world.fragileUntilMs = nowMs + 60_000;
+      target.stop(dice.int(100, 15_000), reboots);
       return true;
     },
   },
