@@ -6,6 +6,7 @@ const ROOT_MANIFEST = {
   name: "oaas-operator",
   version: "1.2.3",
   license: "Apache-2.0",
+  engines: { node: ">=20" },
   bin: { oaas: "bin/oaas.mjs" },
   exports: { "./runtime": "./controllers/runtime/index.ts" },
   dependencies: { undici: "8.0.0", "@scope/thing": "1.0.0", unused: "9.9.9" },

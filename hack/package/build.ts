@@ -13,6 +13,8 @@ export interface RootManifest {
   readonly name: string;
   readonly version: string;
   readonly license: string;
+  /** The commands start under this Node and install the newer one that they need. */
+  readonly engines: Readonly<Record<string, string>>;
   /** Entry to TypeScript file, both beginning with `./`. */
   readonly exports: Readonly<Record<string, string>>;
   /** Command to the file that starts it. */
@@ -187,7 +189,7 @@ export function packedManifest(manifest: RootManifest, specifiers: readonly stri
     description: "Classes in TypeScript whose fields are durable state, and the command oaas",
     license: manifest.license,
     type: "module",
-    engines: { node: ">=24" },
+    engines: manifest.engines,
     exports: Object.fromEntries(exported),
     imports: Object.fromEntries(
       ["api", "controllers", "workloads"].map((unit) => [`#${unit}/*.ts`, `./${unit}/*.js`]),

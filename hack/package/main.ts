@@ -1,7 +1,8 @@
 // `npm run package`: this project as one file that npm installs.
 
 import { execFile } from "node:child_process";
-import { rm } from "node:fs/promises";
+import { mkdir, mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs, promisify } from "node:util";
 
@@ -20,7 +21,7 @@ Builds what authors of classes and of operators use as JavaScript with declarati
 "oaas", the commands oaas and kubectl-oaas, runtime, simulator, @dot-i/k8s-operator's surface and
 the CRD compiler. Prints the path of the file, for "npm install oaas@file:FILE".
 
-  --files FOLDER  writes the files of the package there and packs nothing; types are not checked
+  --files FOLDER  writes the files into this empty folder and packs nothing; types are not checked
   --out FOLDER    where the file goes; .build/package if not given
 `;
 
@@ -46,14 +47,19 @@ async function main(args: readonly string[]): Promise<number> {
   return 0;
 }
 
+/** Adds one file to `out` and leaves the rest of that folder alone. */
 async function pack(out: string): Promise<string> {
-  const folder = join(out, "files");
-  await rm(folder, { recursive: true, force: true });
-  await writePackage(ROOT, folder);
-  const { stdout } = await run("npm", ["pack", "--silent", "--pack-destination", out, folder], {
-    cwd: out,
-  });
-  return join(out, stdout.trim());
+  const scratch = await mkdtemp(join(tmpdir(), "oaas-package-"));
+  try {
+    await writePackage(ROOT, scratch);
+    await mkdir(out, { recursive: true });
+    const { stdout } = await run("npm", ["pack", "--silent", "--pack-destination", out], {
+      cwd: scratch,
+    });
+    return join(out, stdout.trim());
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+  }
 }
 
 try {

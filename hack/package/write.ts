@@ -3,18 +3,22 @@
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
-import { buildPackage } from "./build.ts";
+import { buildPackage, PackageError } from "./build.ts";
 import type { BuildOptions, RootManifest } from "./build.ts";
 
 const COPIED = { "README.md": "hack/package/front-page.md", LICENSE: "LICENSE" } as const;
 const STARTERS = "bin";
 
-/** Writes the package of the repository in `root` into the folder. Throws PackageError. */
+/** Writes the package of the repository in `root` into an empty folder. Throws PackageError. */
 export async function writePackage(
   root: string,
   folder: string,
   options: BuildOptions = {},
 ): Promise<void> {
+  await mkdir(folder, { recursive: true });
+  if ((await readdir(folder)).length > 0) {
+    throw new PackageError(`${folder} is not empty; name a new or empty folder`);
+  }
   // JSON without a type; our own package.json.
   const manifest = JSON.parse(await readFile(join(root, "package.json"), "utf8")) as RootManifest;
   const { files } = await buildPackage(root, manifest, options);

@@ -2,7 +2,7 @@
 // project whose compiler also checks our declarations.
 
 import { execFile } from "node:child_process";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
@@ -21,6 +21,8 @@ let folder: string;
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "oaas-package-"));
+  await mkdir(join(folder, "files"));
+  await writeFile(join(folder, "files/notes.txt"), "mine");
   await installPackage(folder, "oaas-operator");
   const guide = await readFile(join(ROOT, "docs/guides/first-operator.md"), "utf8");
   for (const [name, text] of filesOf(readBlocks(guide))) {
@@ -46,6 +48,17 @@ async function node(...args: readonly string[]): Promise<string> {
 }
 
 describe("the package", () => {
+  it("is built without removing or overwriting the user's files", async () => {
+    const script = join(ROOT, "hack/package/main.ts");
+    await expect(node(script, "--files", "files")).rejects.toThrow("files is not empty");
+    expect(await readFile(join(folder, "files/notes.txt"), "utf8")).toBe("mine");
+  });
+
+  it("declares the oldest Node that the guide allows", async () => {
+    const manifest = await readFile(join(folder, "node_modules/oaas-operator/package.json"), "utf8");
+    expect(JSON.parse(manifest)).toMatchObject({ engines: { node: ">=20" } });
+  });
+
   it("has no TypeScript but declarations, which check without skipLibCheck", async () => {
     const { stdout } = await run("find", [
       join(folder, "node_modules/oaas-operator"),

@@ -35,7 +35,7 @@ import {
 } from "./nodes.ts";
 import { writePki } from "./pki.ts";
 import { endProcesses, isAlive, processRecords } from "./processes.ts";
-import { allocateSlot, forget, readState, slotOf, stateBase, writeState } from "./state.ts";
+import { allocateSlot, forget, readState, removeUnrecorded, slotOf, stateBase, writeState } from "./state.ts";
 import type { ClusterState } from "./state.ts";
 
 /** Without these there is nothing to keep. */
@@ -167,10 +167,7 @@ async function clear(context: LocalContext, name: string): Promise<void> {
   const { base } = context;
   const slot = readState(base, name)?.slot ?? slotOf(base, name);
   if (slot === undefined) {
-    rmSync(clusterLayout({ name, slot: 0, nodeCount: 0, base }).folder, {
-      recursive: true,
-      force: true,
-    });
+    removeUnrecorded(base, name);
     return;
   }
   const nodeCount = readState(base, name)?.nodeCount ?? 0;

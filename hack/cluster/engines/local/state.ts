@@ -101,6 +101,20 @@ export function slotOf(base: string, name: string): number | undefined {
   return entry === undefined ? undefined : Number(entry[0]);
 }
 
+/**
+ * Removes the folder of a cluster that has neither a state nor a slot. In a base that the user has
+ * named, such a folder may be the user's own: throws unless it is empty.
+ */
+export function removeUnrecorded(base: string, name: string): void {
+  const folder = join(base, name);
+  if (!existsSync(folder)) return;
+  if (base === process.env["OAAS_STATE_DIR"] && readdirSync(folder).length > 0) {
+    const advice = "remove it yourself, or choose another name or OAAS_STATE_DIR";
+    throw new ClusterError("CLUSTER_STATE", `${folder} does not belong to a cluster; ${advice}`);
+  }
+  rmSync(folder, { recursive: true, force: true });
+}
+
 /** Gives the slot of `name` back and removes the folder; the last act of `down`. */
 export async function forget(base: string, name: string): Promise<void> {
   await withLock("slots", { deadlineMs: 30_000 }, async () => {
