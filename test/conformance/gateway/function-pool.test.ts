@@ -135,6 +135,15 @@ describe("FunctionPool", () => {
     expect(await Promise.all(calls)).toEqual(Array.from({ length: 9 }, () => "done"));
   });
 
+  it("gives each concurrent slow call a connection, so that many pods get calls", async () => {
+    start({});
+    const calls = Array.from({ length: 40 }, () => call());
+    await arrived(40);
+    expect(accepted).toBe(40);
+    for (const gate of gates) gate();
+    await Promise.all(calls);
+  });
+
   it("keeps to one connection while one call at a time is made", async () => {
     start({});
     for (let count = 1; count <= 3; count += 1) {

@@ -1,6 +1,5 @@
 // Calls of functions that speak plain HTTP. A connection is kept for a second between calls, less
 // than any server keeps it, and takes new ones for a bounded time, so that new replicas get load.
-import { lookup } from "node:dns";
 import { Agent, request as startRequest } from "node:http";
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { Agent as TlsAgent, request as startTlsRequest } from "node:https";
@@ -9,8 +8,8 @@ import { errorMessage } from "#api/base/index.ts";
 import { httpFunctionAnswer, httpFunctionRequest } from "#workloads/core/rest/index.ts";
 
 import { GrpcFailure, inflateInTurn, status } from "../grpc/index.ts";
+import { LOOKUP } from "../http2/shared-lookup.ts";
 import { CONNECT_MS, CONNECT_MS_MAX } from "./connect-time.ts";
-import { sharedLookup } from "./shared-lookup.ts";
 
 /** One call. */
 export interface HttpFunctionCall {
@@ -25,7 +24,6 @@ export interface HttpFunctionCall {
 /** As `FunctionDone`. */
 type Done = (result: Uint8Array | GrpcFailure, maybeSent: boolean) => void;
 
-const LOOKUP = sharedLookup(lookup);
 const IDLE_MS_MAX = 1_000;
 /** Largest response, also after it was inflated. */
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;

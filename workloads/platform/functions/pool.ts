@@ -1,6 +1,7 @@
 // Calls of functions at their Service. Kubernetes balances connections, not calls, so each URL gets
-// a few connections that live for a bounded time: new replicas get load within that time, and no
-// call is ever cut for it. No retries: only the caller knows what is safe to repeat, and is told
+// up to one connection per concurrent call; fast calls share a few, which batches their writes.
+// Connections live for a bounded time: new replicas get load within that time, and no call is
+// ever cut for it. No retries: only the caller knows what is safe to repeat, and is told
 // whether the call may have left. Only a call that waits for a first pod is sent again here.
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { HTTP_CONNECTION_SECONDS } from "#api/workload/function.ts";
@@ -52,9 +53,9 @@ export interface FunctionPoolLimits {
   readonly callsMax: number;
 }
 
-/** Four connections, a minute, five minutes, 4,096 calls. */
+/** 256 connections, a minute, five minutes, 4,096 calls. */
 export const FUNCTION_POOL_LIMITS: FunctionPoolLimits = {
-  connectionsMax: 4,
+  connectionsMax: 256,
   ageMaxMs: 60_000,
   idleMaxMs: 300_000,
   callsMax: 4096,
@@ -76,6 +77,8 @@ interface Upstream {
   usedAtMs: number;
   /** Time that the next connection gets. */
   connectMs: number;
+  /** Moving average of the duration of calls. */
+  callMs: number;
 }
 
 const PATHS = {
@@ -85,6 +88,11 @@ const PATHS = {
 
 const NOTHING = Buffer.alloc(0);
 const SWEEP_MS = 10_000;
+/** Calls faster than this share a few connections. Overloaded pods make calls slower. */
+const FAST_CALL_MS = 5;
+const FAST_CONNECTIONS_MAX = 4;
+/** Weight of the latest call in the moving average. */
+const LATEST_WEIGHT = 1 / 16;
 
 const HTTP_URL = /^https?:\/\/[^\s/?#@]+(\/\S*)?$/;
 
@@ -95,7 +103,7 @@ function addressOfUrl({ url, protocol }: FunctionCall): string | undefined {
   return match?.[1] === undefined ? undefined : `${match[1]}:${match[2] ?? "80"}`;
 }
 
-/** See the head of the file. */
+/** Calls functions over pooled connections, with a circuit breaker for each URL. */
 export class FunctionPool {
   /** When each function was last called. */
   readonly use = new FunctionUse();
@@ -241,11 +249,13 @@ export class FunctionPool {
     const path = PATHS[call.method];
     const { request, headers = {} } = call;
     const message = call.method === "invokeObj" ? invocationWithNumber(request) : request;
-    const endsAtMs = performance.now() + call.timeoutMs;
+    const startedAtMs = performance.now();
+    const endsAtMs = startedAtMs + call.timeoutMs;
     let cancel = (): void => undefined;
     const send = (): void => {
       const connection = this.#pick(upstream);
       const answer = new UnaryAnswer((end, response = NOTHING) => {
+        upstream.callMs += (performance.now() - startedAtMs - upstream.callMs) * LATEST_WEIGHT;
         const isMissed = connection.isLate && !end.maybeSent && end.code === status.UNAVAILABLE;
         if (isMissed && performance.now() < endsAtMs && !this.#isClosed) send();
         else done(end.code === status.OK ? response : functionFailure(end), end.maybeSent);
@@ -277,6 +287,8 @@ export class FunctionPool {
       inflight: 0,
       usedAtMs: performance.now(),
       connectMs: CONNECT_MS,
+      // Calls count as slow until some have ended quickly.
+      callMs: FAST_CALL_MS,
     };
     this.#upstreams.set(name, made);
     return made;
@@ -291,7 +303,9 @@ export class FunctionPool {
     for (const { connection } of upstream.places) {
       if (best === undefined || connection.inflight < best.inflight) best = connection;
     }
-    const mayGrow = upstream.places.length < upstream.limits.connectionsMax;
+    const { places, limits, callMs } = upstream;
+    const isFast = callMs < FAST_CALL_MS && places.length >= FAST_CONNECTIONS_MAX;
+    const mayGrow = places.length < limits.connectionsMax && !isFast;
     if (best !== undefined && (best.inflight === 0 || !mayGrow)) return best;
     const { address, connectMs } = upstream;
     const connection = new ClientConnection({ address }, undefined, connectMs);

@@ -1,9 +1,10 @@
-// Connections to where a name points now: it is looked up for each.
+// Connections to where a name points now: no address is cached.
 import { connect, Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 
 import type { TlsFolder } from "../tls/index.ts";
 import { serverCheck } from "../tls/index.ts";
+import { LOOKUP } from "./shared-lookup.ts";
 
 /** The peer to connect to. */
 export interface DialTarget {
@@ -29,7 +30,7 @@ export function dial({ address, tls }: DialTarget): Socket {
   if (!Number.isInteger(port) || port < 0 || port > PORT_MAX) {
     return new Socket().destroy(new Error(`"${address}" has no port`));
   }
-  if (tls === undefined) return connect({ host, port });
+  if (tls === undefined) return connect({ host, port, lookup: LOOKUP });
   const { ca, certificate, privateKey } = tls.folder.current();
   return connectTls({
     host,

@@ -1,6 +1,7 @@
 // One DNS lookup at a time per name. Node runs lookups on a few threads and cannot cancel them:
 // with one for each new connection, a burst of calls builds a queue in which every connection times
 // out and is retried, so that the queue never drains and no name of the process resolves.
+import { lookup as systemLookup } from "node:dns";
 import type { LookupFunction } from "node:net";
 
 type Callback = Parameters<LookupFunction>[2];
@@ -20,3 +21,6 @@ export function sharedLookup(lookup: LookupFunction): LookupFunction {
     running.set(key, waiting);
   };
 }
+
+/** The shared lookup of this process. */
+export const LOOKUP = sharedLookup(systemLookup);
