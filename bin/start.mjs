@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import nodeModule from "node:module";
 import { constants } from "node:os";
-import { dirname, join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { caches, ensureNode } from "./node.mjs";
@@ -29,9 +29,10 @@ function fileOf(program) {
 }
 
 function runUnder(node) {
-  const env = { ...process.env, PATH: `${dirname(node)}:${process.env.PATH ?? ""}` };
+  // Assigned, because Windows spells the name in its own way.
+  process.env.PATH = [dirname(node), process.env.PATH ?? ""].join(delimiter);
   const args = [...process.argv.slice(1)];
-  const child = spawn(node, args, { stdio: "inherit", env });
+  const child = spawn(node, args, { stdio: "inherit" });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
     process.on(signal, () => child.kill(signal));
   }

@@ -17,6 +17,7 @@ import { dirname } from "node:path";
 import { promisify } from "node:util";
 
 import { toFilesError } from "./errors.ts";
+import { canSyncDirectories } from "./system.ts";
 
 const openFile = promisify(open);
 const fsyncFd = promisify(fsync);
@@ -36,6 +37,7 @@ export async function syncData(fd: number): Promise<void> {
 
 /** Returns once names made, renamed or removed in this folder before the call are durable. */
 export async function syncDirectory(path: string): Promise<void> {
+  if (!canSyncDirectories()) return;
   try {
     const fd = await openFile(path, "r");
     try {

@@ -11,5 +11,12 @@ export {
 export { FilesError, isNoSuchFile, toFilesError } from "./errors.ts";
 export type { FilesErrorCode } from "./errors.ts";
 export { GroupSync } from "./group-sync.ts";
-export { lockExclusive, punchHole, readCached, releaseMapped, reserveSpace } from "./libc.ts";
-export { networkFileSystem } from "./network.ts";
+export { punchHole } from "./libc.ts";
+export {
+  initialMapBytes,
+  lockExclusive,
+  networkFileSystem,
+  readCached,
+  releaseMapped,
+  reserveSpace,
+} from "./system.ts";

@@ -1,5 +1,5 @@
 // The few system calls that Node does not offer, through koffi: flock, fallocate, preadv2, madvise.
-// Linux only; bound at first use, so that importing this on another system is harmless.
+// Bound at first use. Only flock exists on macOS, too; system.ts decides what is called where.
 import { readFileSync, realpathSync } from "node:fs";
 
 import koffi from "koffi";
@@ -8,7 +8,6 @@ import type { FilesErrorCode } from "./errors.ts";
 import { FilesError } from "./errors.ts";
 
 interface Libc {
-  readonly flock: (fd: number, operation: number) => number;
   readonly fallocate: (fd: number, mode: number, offset: number, length: number) => number;
   readonly preadv2: (fd: number, iov: Buffer, count: number, at: number, flags: number) => number;
   readonly madvise: (start: number, length: number, advice: number) => number;
@@ -22,18 +21,18 @@ const RWF_NOWAIT = 8;
 const MADV_DONTNEED = 4;
 
 let bound: Libc | undefined;
+let flock: ((fd: number, operation: number) => number) | undefined;
 
 function libc(): Libc {
   if (bound !== undefined) return bound;
   if (process.platform !== "linux") {
     throw new FilesError(
       "FILES_UNSUPPORTED",
-      `flock and fallocate need Linux, not ${process.platform}`,
+      `fallocate needs Linux, not ${process.platform}`,
     );
   }
   const self = koffi.load(null);
   bound = {
-    flock: self.func("int flock(int fd, int operation)"),
     fallocate: self.func("int fallocate(int fd, int mode, int64_t offset, int64_t length)"),
     preadv2: self.func(
       "int64_t preadv2(int fd, const void *iov, int count, int64_t offset, int flags)",
@@ -63,7 +62,7 @@ function failure(call: string): FilesError {
  * process leaves none. Throws FILES_IO, FILES_UNSUPPORTED.
  */
 export function lockExclusive(fd: number): boolean {
-  const { flock } = libc();
+  flock ??= koffi.load(null).func("int flock(int fd, int operation)");
   for (;;) {
     if (flock(fd, LOCK_EX | LOCK_NB) === 0) return true;
     const errno = koffi.errno();

@@ -19,7 +19,7 @@ import type {
 import { StoreError } from "#workloads/core/store/index.ts";
 
 import { bufferOf } from "../bytes/index.ts";
-import { FilesError, releaseMapped } from "../files/index.ts";
+import { FilesError, initialMapBytes, releaseMapped } from "../files/index.ts";
 
 /** A file of sealed values. */
 export class LmdbFile implements Checkpoint {
@@ -46,7 +46,7 @@ export class LmdbFile implements Checkpoint {
         encoding: "binary",
         keyEncoding: "binary",
         overlappingSync: false,
-        mapSize: MAP_BYTES,
+        mapSize: initialMapBytes(MAP_BYTES),
         // Batches are ours; see `commit`.
         eventTurnBatching: false,
       });

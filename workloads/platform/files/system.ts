@@ -1,0 +1,78 @@
+// What differs between Linux, where the servers run, and macOS and Windows, where `oaas dev` runs a
+// store. There the lock is kept, but space is not reserved and the optimizations are left out.
+import { fstatSync, ftruncateSync } from "node:fs";
+
+import koffi from "koffi";
+
+import { FilesError, toFilesError } from "./errors.ts";
+import * as libc from "./libc.ts";
+import * as network from "./network.ts";
+
+const ERROR_LOCK_VIOLATION = 33;
+const WINDOWS_MAP_BYTES = 16 * 2 ** 20;
+
+const isLinux = (): boolean => process.platform === "linux";
+const isWindows = (): boolean => process.platform === "win32";
+
+/**
+ * Locks the open file without waiting; false if another holds the lock. The lock ends when the
+ * file is closed or the process ends. Throws FILES_IO, FILES_UNSUPPORTED.
+ */
+export function lockExclusive(fd: number): boolean {
+  return isWindows() ? lockOnWindows(fd) : libc.lockExclusive(fd);
+}
+
+function lockOnWindows(fd: number): boolean {
+  const handleOf = koffi.load(null).func("intptr_t uv_get_osfhandle(int fd)");
+  const kernel = koffi.load("kernel32.dll");
+  const lastError = kernel.func("uint32_t __stdcall GetLastError()");
+  const lockFile = kernel.func(
+    "int __stdcall LockFile(intptr_t, uint32_t, uint32_t, uint32_t, uint32_t)",
+  );
+  // The first byte stands for the file.
+  if (lockFile(handleOf(fd), 0, 0, 1, 0) !== 0) return true;
+  const code = Number(lastError());
+  if (code === ERROR_LOCK_VIOLATION) return false;
+  throw new FilesError("FILES_IO", `LockFile: error ${code}`);
+}
+
+/**
+ * Grows the file to hold the range. On Linux the range gets its blocks, so that later writes there
+ * cannot fail for lack of space. Throws FILES_NO_SPACE, FILES_IO, FILES_UNSUPPORTED.
+ */
+export function reserveSpace(fd: number, offset: number, length: number): void {
+  if (isLinux()) {
+    libc.reserveSpace(fd, offset, length);
+    return;
+  }
+  try {
+    if (fstatSync(fd).size < offset + length) ftruncateSync(fd, offset + length);
+  } catch (cause: unknown) {
+    throw toFilesError("reserve", cause);
+  }
+}
+
+/** Bytes read from the page cache without waiting; undefined if none are, or off Linux. */
+export function readCached(fd: number, buffer: Uint8Array, position: number): number | undefined {
+  return isLinux() ? libc.readCached(fd, buffer, position) : undefined;
+}
+
+/** On Linux, takes the pages of a file out of this process's read-only maps of it. */
+export function releaseMapped(path: string): void {
+  if (isLinux()) libc.releaseMapped(path);
+}
+
+/** The type of a network file system under this path; undefined for a disk, or off Linux. */
+export function networkFileSystem(path: string): string | undefined {
+  return isLinux() ? network.networkFileSystem(path) : undefined;
+}
+
+/** Windows has no fsync for folders. */
+export function canSyncDirectories(): boolean {
+  return !isWindows();
+}
+
+/** The first size of a map that can grow. Windows makes a file as large as its map. */
+export function initialMapBytes(wanted: number): number {
+  return isWindows() ? Math.min(wanted, WINDOWS_MAP_BYTES) : wanted;
+}
