@@ -65,7 +65,7 @@ export async function initClass(folder: string, name: string): Promise<readonly 
   }
   const others = {
     "tsconfig.json": `${JSON.stringify({ compilerOptions: COMPILER_OPTIONS }, undefined, 2)}\n`,
-    ".gitignore": "node_modules/\n.oaas/\n",
+    ".gitignore": "node_modules/\n.oaas/\n.env\n",
   };
   for (const [path, text] of Object.entries(others)) {
     if (await exists(join(folder, path))) continue;

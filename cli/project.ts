@@ -1,6 +1,6 @@
 // A project is a folder: package.json names the package, and each TypeScript file whose default
 // export is a class is a class of it. Nothing else has to be written down.
-import { readdir, readFile, stat } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { errorMessage } from "#api/base/index.ts";
@@ -21,7 +21,7 @@ export interface Project {
 
 /** A file with a class. */
 export interface ClassFile {
-  /** Name in the folder. */
+  /** Path in the folder, with "/". */
   readonly file: string;
   readonly source: string;
 }
@@ -68,26 +68,6 @@ export async function openProject(folder: string): Promise<Project> {
     );
   }
   return { folder, packageName };
-}
-
-/** The files of a folder that have a class, by name. */
-export async function classFiles(folder: string): Promise<readonly ClassFile[]> {
-  const names = (await readdir(folder)).filter(
-    (name) => name.endsWith(".ts") && !/\.(d|test|spec|config)\.ts$/.test(name),
-  );
-  const files = await Promise.all(
-    names.sort().map(async (file) => ({ file, source: await readSource(join(folder, file)) })),
-  );
-  return files.filter(({ source }) =>
-    /^\s*export\s+(default\b|\{[^}]*\bas\s+default\b)/m.test(source),
-  );
-}
-
-async function readSource(path: string): Promise<string> {
-  const found = await stat(path).catch(() => undefined);
-  // A folder, or a file that an editor is just replacing.
-  if (found?.isFile() !== true) return "";
-  return await readFile(path, "utf8").catch(() => "");
 }
 
 /** What is wrong with the length of a source; undefined if nothing is. */

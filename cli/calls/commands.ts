@@ -1,11 +1,11 @@
-// The commands that call a gateway: invoke, and object get, set and list.
+// The commands that call a gateway: invoke, and object get, set, list and delete.
 import type { Command } from "commander";
 
 import { packageNameOf } from "../project.ts";
 import type { ObjectName } from "./object-name.ts";
 import { parseObjectName, requireObject } from "./object-name.ts";
-import { getObject, listObjects, parseFields, setFields } from "./objects.ts";
-import type { TargetOptions } from "./target.ts";
+import { deleteObject, getObject, listObjects, parseFields, setFields } from "./objects.ts";
+import type { GatewayUse, TargetOptions } from "./target.ts";
 import { withGateway } from "./target.ts";
 
 const OBJECT = "CLASS/ID, as in shop.Cart/anna; without the package in the folder of the project";
@@ -17,7 +17,7 @@ function withTarget(command: Command): Command {
       "use the cluster of the kubeconfig, also while oaas dev serves this folder",
     )
     .option("--context <name>", "context of the kubeconfig")
-    .option("-n, --namespace <name>", "namespace of the class, if several have it")
+    .option("-n, --namespace <name>", "namespace of the class; default: that of the context")
     .option("--gateway <url>", "address of the gateway; replaces the options above");
 }
 
@@ -27,6 +27,14 @@ async function nameOf(text: string): Promise<ObjectName> {
 
 function print(text: string): void {
   process.stdout.write(text.endsWith("\n") ? text : `${text}\n`);
+}
+
+function reading(options: TargetOptions, run: GatewayUse["run"]): Promise<void> {
+  return withGateway(process.cwd(), options, { isWrite: false, run });
+}
+
+function writing(options: TargetOptions, run: GatewayUse["run"]): Promise<void> {
+  return withGateway(process.cwd(), options, { isWrite: true, run });
 }
 
 /** Adds the commands to the program. */
@@ -46,17 +54,20 @@ export function addCallCommands(program: Command): void {
         options: TargetOptions & { readonly key?: string },
       ) => {
         const name = await nameOf(object);
-        await withGateway(process.cwd(), options, async (gateway) => {
+        await writing(options, async (gateway) => {
           print(await gateway.invoke(name, method, payload ?? "", options.key));
         });
       },
     );
-  const objects = program.command("object").description("reads and writes the fields of objects");
+  addObjectCommands(program.command("object").description("reads, writes and deletes objects"));
+}
+
+function addObjectCommands(objects: Command): void {
   withTarget(objects.command("get <object>").description("prints the fields as JSON"))
     .addHelpText("after", `\nobject: ${OBJECT}`)
     .action(async (object: string, options: TargetOptions) => {
       const name = requireObject(await nameOf(object));
-      await withGateway(process.cwd(), options, async (gateway) => {
+      await reading(options, async (gateway) => {
         print(JSON.stringify(await getObject(gateway, name), undefined, 2));
       });
     });
@@ -71,13 +82,19 @@ export function addCallCommands(program: Command): void {
     .action(async (object: string, fields: readonly string[], options: TargetOptions) => {
       const name = requireObject(await nameOf(object));
       const values = parseFields(fields);
-      await withGateway(process.cwd(), options, (gateway) => setFields(gateway, name, values));
+      await writing(options, (gateway) => setFields(gateway, name, values));
+    });
+  withTarget(objects.command("delete <object>").description("deletes an object"))
+    .addHelpText("after", `\nobject: ${OBJECT}`)
+    .action(async (object: string, options: TargetOptions) => {
+      const name = requireObject(await nameOf(object));
+      await writing(options, (gateway) => deleteObject(gateway, name));
     });
   withTarget(objects.command("list <class>").description("prints the ids of the objects"))
     .option("--prefix <text>", "list only ids with this prefix", "")
     .action(async (cls: string, options: TargetOptions & { readonly prefix: string }) => {
       const name = await nameOf(cls);
-      await withGateway(process.cwd(), options, async (gateway) => {
+      await reading(options, async (gateway) => {
         for await (const id of listObjects(gateway, name, options.prefix)) print(id);
       });
     });

@@ -1,11 +1,16 @@
 // Calls of the gateway's REST API. A call that can be sent again without a second effect is, while
 // the gateway or the class is not there for a moment.
 import { randomUUID } from "node:crypto";
+import type { IncomingMessage } from "node:http";
+import { request as httpRequest } from "node:http";
+import { request as httpsRequest } from "node:https";
+import { text as readText } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 
 import { errorMessage } from "#api/base/index.ts";
 import { NAMESPACE_HEADER } from "#api/workload/class-address.ts";
 import { IDEMPOTENCY_HEADER } from "#workloads/core/demand/index.ts";
+import { STATUS_HEADER } from "#workloads/core/rest/headers.ts";
 
 import { command } from "../command.ts";
 import { Problem } from "../problem.ts";
@@ -16,6 +21,7 @@ const PASSING: ReadonlySet<number> = new Set([502, 503, 504]);
 const TRIES = 4;
 const PAUSE_MS = 250;
 const NOT_SERVED = 501;
+const TIMED_OUT = 504;
 
 /** What is asked of the gateway. */
 export interface GatewayRequest {
@@ -25,12 +31,22 @@ export interface GatewayRequest {
   readonly headers?: Readonly<Record<string, string>>;
   /** It may be sent again. */
   readonly isRepeatable: boolean;
+  /** It runs a method, which may still be running after a timeout. */
+  readonly isInvocation?: boolean;
 }
 
 /** An answer, whatever its status. */
 export interface GatewayAnswer {
   readonly status: number;
   readonly text: string;
+}
+
+/** The gateway does not serve the class in the namespace that was asked for; nothing was done. */
+export class NoClass extends Problem {
+  /** Namespaces that have the class, as far as the gateway's message lists them. */
+  get namespaces(): readonly string[] {
+    return this.message.match(/(?<=\/api\/namespaces\/)[^/]+/g) ?? [];
+  }
 }
 
 /** A gateway at an address. */
@@ -47,17 +63,17 @@ export class GatewayClient {
   /** Sends a request. Throws Problem if the gateway cannot be reached or refuses. */
   async ask(request: GatewayRequest): Promise<string> {
     const { status, text } = await this.#send(request);
-    if (status < 400) return text;
+    if (status < 300) return text;
     throw problemOf(status, text);
   }
 
   /** Calls a method, once however often it has to be sent; answers its JSON. */
   async invoke(object: ObjectName, method: string, payload: string, key?: string): Promise<string> {
     const path = `${pathOf(object)}/invokes/${encodeURIComponent(method)}`;
-    const request = { method: "POST", path, body: payload } as const;
+    const request = { method: "POST", path, body: payload, isInvocation: true } as const;
     const headers = { [IDEMPOTENCY_HEADER]: key ?? randomUUID() };
     const answer = await this.#send({ ...request, headers, isRepeatable: true });
-    if (answer.status < 400) return answer.text;
+    if (answer.status < 300) return answer.text;
     // The class remembers no calls and has done nothing.
     if (answer.status === NOT_SERVED && key === undefined) {
       return await this.ask({ ...request, isRepeatable: false });
@@ -66,23 +82,40 @@ export class GatewayClient {
   }
 
   async #send(request: GatewayRequest): Promise<GatewayAnswer> {
-    const { method, path, body, isRepeatable } = request;
-    const headers = { accept: "application/json", ...this.#headers, ...request.headers };
+    const { path, isRepeatable, isInvocation = false } = request;
+    const headers = {
+      accept: "application/json",
+      ...(request.body === undefined ? {} : { "content-type": "text/plain;charset=UTF-8" }),
+      ...this.#headers,
+      ...request.headers,
+    };
     for (let tries = 1; ; tries += 1) {
       const isLast = !isRepeatable || tries === TRIES;
       try {
-        const response = await fetch(this.#url + path, {
-          ...{ method, headers },
-          ...(body === undefined ? {} : { body }),
-        });
-        const answer = { status: response.status, text: await response.text() };
-        if (isLast || !PASSING.has(answer.status)) return answer;
+        const response = await exchange(this.#url + path, request, headers);
+        const { statusCode: status = 0 } = response;
+        const text = await readText(response);
+        const mayHaveRun = status === TIMED_OUT || STATUS_HEADER in response.headers;
+        const isFinal = !PASSING.has(status) || (isInvocation && mayHaveRun);
+        if (isLast || isFinal) return { status, text };
       } catch (cause: unknown) {
         if (isLast) throw unreachable(this.#url, cause);
       }
       await delay(PAUSE_MS * tries);
     }
   }
+}
+
+/** Has no time limit of its own, unlike fetch: a method may run for a quarter of an hour. */
+function exchange(
+  url: string,
+  { method, body }: GatewayRequest,
+  headers: Readonly<Record<string, string>>,
+): Promise<IncomingMessage> {
+  const start = url.startsWith("https:") ? httpsRequest : httpRequest;
+  return new Promise((resolve, reject) => {
+    start(url, { method, headers }, resolve).on("error", reject).end(body);
+  });
 }
 
 /** Path of an object, or of a class if it has no id. */
@@ -100,6 +133,7 @@ function unreachable(url: string, cause: unknown): Problem {
 
 function problemOf(status: number, text: string): Problem {
   const { code, message } = faultOf(text);
+  if (code === "NO_CLASS") return new NoClass(message, adviceOn(status, code));
   return new Problem(message === "" ? `status ${status}` : message, adviceOn(status, code));
 }
 
@@ -122,7 +156,9 @@ function adviceOn(status: number, code: string): string {
   }
   if (code === "NO_FUNCTION") return "only methods with @method() can be called";
   if (code === "NO_OBJECT") return `list the objects: ${command("object list CLASS")}`;
+  if (status < 400) return "the address redirects; name the final one with --gateway";
   if (status === 422) return "the method refused the call; nothing was changed";
+  if (status === TIMED_OUT) return "the method may still finish; read the object before you retry";
   if (status >= 500) return `read the log of the class: ${command("logs CLASS")}`;
   return "correct the request and send it again";
 }

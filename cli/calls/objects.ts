@@ -46,6 +46,11 @@ export async function setFields(
   });
 }
 
+/** Deletes an object with all its fields. */
+export async function deleteObject(gateway: GatewayClient, name: ObjectName): Promise<void> {
+  await gateway.ask({ method: "DELETE", path: pathOf(name), isRepeatable: true });
+}
+
 /** The ids of a class that begin with `prefix`, page by page. */
 export async function* listObjects(
   gateway: GatewayClient,

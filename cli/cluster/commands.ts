@@ -7,13 +7,16 @@ import type { Command } from "commander";
 import { InvalidArgumentError } from "commander";
 
 import { parseObjectName } from "../calls/object-name.ts";
+import { findClasses } from "../class-files.ts";
+import { EnvFile } from "../env-file.ts";
 import { Problem } from "../problem.ts";
-import { classFiles, openProject, packageNameOf } from "../project.ts";
-import type { Project } from "../project.ts";
+import { openProject, packageNameOf } from "../project.ts";
+import type { ClassFile, Project } from "../project.ts";
 import { command } from "../command.ts";
 import type { ProgramOf } from "../command.ts";
 import { nameClass } from "../dev/class-name.ts";
 import type { PackagedClass } from "./deploy.ts";
+import type { Cluster } from "./kubeconfig.ts";
 
 const DEPLOY_SECONDS = 180;
 const LINES = 100;
@@ -32,22 +35,34 @@ async function packagedClasses(
   project: Project,
   programOf: ProgramOf,
 ): Promise<readonly PackagedClass[]> {
-  const files = await classFiles(project.folder);
+  const { files, warnings } = await findClasses(project.folder);
+  for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`);
   if (files.length === 0) {
     throw new Problem("there is no class in this folder", `write one: ${command("init NAME")}`);
   }
+  await new EnvFile(project.folder).load();
   const scratch = await mkdtemp(join(tmpdir(), "oaas-"));
-  try {
-    return await Promise.all(
-      files.map(async (file) => {
-        const named = await nameClass(file, { scratch, program: programOf("cli/dev/class/main") });
-        if (named.kind === "named") return { name: named.name, source: file.source };
-        throw new Problem(named.problem, "correct it and deploy again");
-      }),
-    );
-  } finally {
-    await rm(scratch, { recursive: true, force: true });
+  const program = programOf("cli/dev/class/main");
+  // Every process must have ended before the folder that it writes to is removed.
+  const loading = files.map(async (file) => ({
+    file,
+    named: await nameClass(file, { scratch, program }),
+  }));
+  await Promise.allSettled(loading);
+  await rm(scratch, { recursive: true, force: true, maxRetries: 5 });
+  const classes = new Map<string, ClassFile>();
+  const problems: string[] = [];
+  for (const { file, named } of await Promise.all(loading)) {
+    if (named.kind === "refused") {
+      problems.push(named.problem);
+      continue;
+    }
+    const other = classes.get(named.name)?.file;
+    if (other !== undefined) problems.push(`${file.file}: ${other} has a class ${named.name}, too`);
+    classes.set(named.name, file);
   }
+  if (problems.length > 0) throw new Problem(problems.join("\n"), "correct it and deploy again");
+  return [...classes].map(([name, { source }]) => ({ name, source }));
 }
 
 /** Adds the commands to the program. */
@@ -77,13 +92,16 @@ export function addClusterCommands(program: Command, programOf: ProgramOf): void
           process.stdout.write(packageText(packageOf(name, options.namespace, classes)));
           return;
         }
-        const { config, namespace } = target;
+        const { config, context, namespace } = target;
+        say(`deploying ${project.packageName} to context "${context}", namespace ${namespace}`);
         await deploy(config, packageOf(project.packageName, namespace, classes), {
-          ...{ classes, force: options.force, timeoutMs: options.timeout * 1000 },
+          classes,
+          force: options.force,
+          timeoutMs: options.timeout * 1000,
           tell: (line) => say(`waiting: ${line}`),
         });
         const names = classes.map(({ name }) => `${project.packageName}.${name}`);
-        for (const line of afterDeploy(names)) say(line);
+        for (const line of afterDeploy(names, options)) say(line);
       },
     );
   program
@@ -106,11 +124,10 @@ export function addClusterCommands(program: Command, programOf: ProgramOf): void
     );
 }
 
-async function clusterOf({ context, namespace }: ClusterFlags) {
-  const { openKubeConfig } = await import("./connection.ts");
-  const config = openKubeConfig(context === undefined ? {} : { context });
-  const current = config.getContextObject(config.getCurrentContext());
-  return { config, namespace: namespace ?? current?.namespace ?? "default" };
+async function clusterOf(flags: ClusterFlags): Promise<Cluster & { readonly namespace: string }> {
+  const { openCluster } = await import("./kubeconfig.ts");
+  const cluster = openCluster(flags.context);
+  return { ...cluster, namespace: flags.namespace ?? cluster.namespace ?? "default" };
 }
 
 function secondsOf(text: string): number {

@@ -3,56 +3,28 @@
 import { createServer } from "node:net";
 import type { AddressInfo, Socket } from "node:net";
 
-import { ApiException, CoreV1Api, KubeConfig, PortForward } from "@kubernetes/client-node";
+import type { KubeConfig } from "@kubernetes/client-node";
+import { ApiException, CoreV1Api, PortForward } from "@kubernetes/client-node";
 
 import { errorMessage } from "#api/base/index.ts";
 import { LABELS, OAAS_SYSTEM_NAMESPACE } from "#api/meta/index.ts";
 import { GATEWAY_PORTS } from "#api/workload/gateway.ts";
 
-import { command } from "../command.ts";
 import { Problem } from "../problem.ts";
 
 /** Selects its pods, as its Service does. */
 const GATEWAY = `${LABELS.name}=gateway`;
 
-/** Where a cluster is looked for. */
-export interface ClusterOptions {
-  /** Context of the kubeconfig; the current one if absent. */
-  readonly context?: string;
-}
-
-/** The kubeconfig as kubectl reads it. Throws Problem without a cluster in it. */
-export function openKubeConfig({ context }: ClusterOptions): KubeConfig {
-  const config = new KubeConfig();
-  const advice = `set KUBECONFIG, or serve the classes on this machine: ${command("dev")}`;
-  try {
-    config.loadFromDefault();
-  } catch (cause: unknown) {
-    const text = `the kubeconfig cannot be read: ${errorMessage(cause)}`;
-    throw new Problem(text, advice, { cause });
-  }
-  if (context !== undefined) {
-    const known = config.getContexts().map(({ name }) => name);
-    if (!known.includes(context)) {
-      const names = known.length === 0 ? "none" : known.join(", ");
-      throw new Problem(`the kubeconfig has no context "${context}"`, `there is ${names}`);
-    }
-    config.setCurrentContext(context);
-  }
-  // Without a kubeconfig the library makes up a cluster on this machine.
-  const isMadeUp = config.getCurrentContext() === "loaded-context" && config.getUsers().length <= 1;
-  if (isMadeUp && config.getCurrentCluster()?.server === "http://localhost:8080") {
-    throw new Problem("there is no kubeconfig", advice);
-  }
-  if (config.getCurrentCluster() === null) {
-    throw new Problem("the kubeconfig names no cluster", advice);
-  }
-  return config;
-}
+/** Names the Role that grants what a tunnel needs. */
+const ROLE_ADVICE =
+  `ask an administrator for the Role oaas-caller: kubectl -n ${OAAS_SYSTEM_NAMESPACE} ` +
+  "create rolebinding NAME --role oaas-caller --user USER";
 
 /** An address of this machine that leads to the gateway, until it is closed. */
 export interface Tunnel {
   readonly url: string;
+  /** Why the latest connection could not be forwarded; undefined if it was. */
+  problem(): Problem | undefined;
   close(): void;
 }
 
@@ -61,6 +33,7 @@ export async function openTunnel(config: KubeConfig): Promise<Tunnel> {
   const pod = await gatewayPod(config);
   const forward = new PortForward(config);
   const sockets = new Set<Socket>();
+  let problem: Problem | undefined;
   const server = createServer((socket) => {
     sockets.add(socket);
     socket.on("close", () => sockets.delete(socket));
@@ -68,6 +41,7 @@ export async function openTunnel(config: KubeConfig): Promise<Tunnel> {
     forward
       .portForward(OAAS_SYSTEM_NAMESPACE, pod, [GATEWAY_PORTS.api], socket, null, socket)
       .then((link) => {
+        problem = undefined;
         // Never a function, which is for links that are opened again.
         if (typeof link === "function") return;
         link.onclose = () => socket.end();
@@ -75,7 +49,10 @@ export async function openTunnel(config: KubeConfig): Promise<Tunnel> {
         if (socket.destroyed) link.close();
       })
       // The caller sees the end of its connection, and may try again.
-      .catch(() => socket.destroy());
+      .catch((cause: unknown) => {
+        problem = forwardProblem(config, cause);
+        socket.destroy();
+      });
   });
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
@@ -84,6 +61,7 @@ export async function openTunnel(config: KubeConfig): Promise<Tunnel> {
   const { port } = server.address() as AddressInfo;
   return {
     url: `http://127.0.0.1:${port}`,
+    problem: () => problem,
     close: () => {
       server.close();
       for (const socket of sockets) socket.destroy();
@@ -91,12 +69,27 @@ export async function openTunnel(config: KubeConfig): Promise<Tunnel> {
   };
 }
 
+function forwardProblem(config: KubeConfig, cause: unknown): Problem {
+  if (cause instanceof Problem) return cause;
+  // The WebSocket library rejects with an event, whose message holds the status.
+  const reason = messageOf(cause) ?? errorMessage(cause);
+  const context = `context "${config.getCurrentContext()}"`;
+  if (reason.endsWith(": 403")) {
+    const right = `get and create on pods/portforward in namespace ${OAAS_SYSTEM_NAMESPACE}`;
+    return new Problem(`${context} may not reach the gateway: it needs ${right}`, ROLE_ADVICE);
+  }
+  const advice = "try again, or name an address of the gateway with --gateway";
+  return new Problem(`port forwarding to the gateway of ${context} failed: ${reason}`, advice);
+}
+
 async function gatewayPod(config: KubeConfig): Promise<string> {
   const pods = await config
     .makeApiClient(CoreV1Api)
     .listNamespacedPod({ namespace: OAAS_SYSTEM_NAMESPACE, labelSelector: GATEWAY })
     .catch((cause: unknown) => {
-      throw clusterProblem(config, cause);
+      const problem = clusterProblem(config, cause);
+      const isForbidden = cause instanceof ApiException && cause.code === 403;
+      throw isForbidden ? new Problem(problem.message, ROLE_ADVICE, { cause }) : problem;
     });
   const ready = pods.items.find(
     ({ metadata, status }) =>
@@ -117,6 +110,7 @@ async function gatewayPod(config: KubeConfig): Promise<string> {
 
 /** What the API server refused, or why it did not answer. */
 export function clusterProblem(config: KubeConfig, cause: unknown): Problem {
+  if (cause instanceof Problem) return cause;
   const context = config.getCurrentContext();
   if (!(cause instanceof ApiException)) {
     const reason = cause instanceof Error && cause.cause !== undefined ? cause.cause : cause;

@@ -99,7 +99,8 @@ export async function deploy(
       throw new Problem(stalled.message ?? message, "correct it and deploy again");
     }
     if (performance.now() > endMs) {
-      const advice = `see its status: kubectl describe opackage ${header.metadata.name}`;
+      const { name, namespace = "default" } = header.metadata;
+      const advice = `see its status: kubectl -n ${namespace} describe opackage ${name}`;
       throw new Problem(`not ready after ${options.timeoutMs / 1000} s: ${message}`, advice);
     }
     if (message !== told) options.tell(message);
@@ -133,7 +134,14 @@ async function isOldCodeCalled(
   });
 }
 
-/** What to do after a deployment. */
-export function afterDeploy(names: readonly string[]): readonly string[] {
-  return names.map((name) => `${name} is served: ${command(`invoke --cluster ${name}/ID METHOD`)}`);
+/** How to call the classes, with the options that chose where they were deployed. */
+export function afterDeploy(
+  names: readonly string[],
+  { context, namespace }: { readonly context?: string; readonly namespace?: string },
+): readonly string[] {
+  const flags = [
+    context === undefined ? "--cluster" : `--context ${context}`,
+    ...(namespace === undefined ? [] : [`-n ${namespace}`]),
+  ].join(" ");
+  return names.map((name) => `${name} is served: ${command(`invoke ${flags} ${name}/ID METHOD`)}`);
 }

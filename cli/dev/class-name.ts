@@ -1,7 +1,8 @@
 // The name of the class in a file, told by the class itself: it is loaded once, in a process of its
 // own.
-import { writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { once } from "node:events";
+import { mkdir, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
 
 import { compileClass } from "#workloads/runner/compile.ts";
 
@@ -17,7 +18,7 @@ export type NamedClass =
   | { readonly kind: "named"; readonly name: string }
   | { readonly kind: "refused"; readonly problem: string };
 
-/** Compiles and loads a class as a pod would. `scratch` is a folder for what is compiled. */
+/** Compiles and loads a class as a pod would. Nothing writes to `scratch` after it returns. */
 export async function nameClass(
   file: ClassFile,
   { scratch, program }: { readonly scratch: string; readonly program: string },
@@ -29,16 +30,27 @@ export async function nameClass(
     return { kind: "refused", problem: compiled.problems.join("\n") };
   }
   const module = join(scratch, `${file.file.slice(0, -3)}.mjs`);
+  await mkdir(dirname(module), { recursive: true });
   await writeFile(module, compiled.code);
   const host = startHost({
-    ...{ program, compileCache: scratch, dataService: NOWHERE, gateway: NOWHERE },
+    program,
+    compileCache: scratch,
+    dataService: NOWHERE,
+    gateway: NOWHERE,
   });
+  const ended = once(host, "exit");
   const started = await startClass(host, {
-    ...{ module, file: file.file, packageName: "none" },
+    module,
+    file: file.file,
+    packageName: "none",
     print: () => undefined,
     signal: new AbortController().signal,
   });
-  if (started.kind === "refused") return started;
+  if (started.kind === "refused") {
+    host.kill("SIGKILL");
+    await ended;
+    return started;
+  }
   await started.process.stop();
   return { kind: "named", name: started.process.name.slice("none.".length) };
 }

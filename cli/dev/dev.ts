@@ -1,7 +1,6 @@
 // `oaas dev`: the classes of a folder at the addresses that they have in a cluster, served anew
 // when a file is saved.
 import type { ChildProcess } from "node:child_process";
-import { watch } from "node:fs";
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -9,11 +8,13 @@ import { errorMessage, errorReasons } from "#api/base/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
+import { findClasses } from "../class-files.ts";
 import { command } from "../command.ts";
+import { EnvFile } from "../env-file.ts";
 import type { Project } from "../project.ts";
-import { classFiles } from "../project.ts";
 import type { ClassHostOptions } from "./class-process.ts";
 import { startHost } from "./class-process.ts";
+import { FolderWatch } from "./folder-watch.ts";
 import { shownLine } from "./output.ts";
 import { startPlatform } from "./platform.ts";
 import type { FileHost } from "./served-file.ts";
@@ -59,8 +60,10 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
     dataService: platform.dataService,
     gateway: `127.0.0.1:${platform.port}`,
   });
-  const files = new Files(options.inspectPort, {
-    ...{ folder, packageName, modules },
+  const files = new Files(options.inspectPort, hosts, {
+    folder,
+    packageName,
+    modules,
     takeHost: () => hosts.take(),
     prepareHost: () => hosts.prepare(),
     serve: (served) => platform.serve(served),
@@ -69,9 +72,7 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
     print: (name, line) => tell(`[${name}] ${shownLine(line, folder)}`),
     restart: (file) => files.restart(file),
   });
-  const watcher = watch(folder, () => files.look());
   const ending = [
-    { name: "watching", run: () => watcher.close() },
     { name: "classes", run: () => files.stop() },
     { name: "spare process", run: () => hosts.close() },
     { name: "address", run: () => rm(stateFile(folder), { force: true }) },
@@ -116,9 +117,15 @@ class SpareHost {
     if (!this.#isClosed) this.#spare ??= startHost(this.#options);
   }
 
+  /** Ends the waiting process, whose environment is out of date. */
+  discard(): void {
+    this.#spare?.kill("SIGKILL");
+    this.#spare = undefined;
+  }
+
   close(): void {
     this.#isClosed = true;
-    this.#spare?.kill("SIGKILL");
+    this.discard();
   }
 }
 
@@ -128,10 +135,16 @@ class Files {
   readonly #inspectPort: number | undefined;
   readonly #served = new Map<string, ServedFile>();
   readonly #sources = new Map<string, string>();
+  readonly #spare: SpareHost;
+  readonly #env: EnvFile;
+  readonly #watch = new FolderWatch(() => this.look());
+  #warnings: readonly string[] = [];
   #timer: NodeJS.Timeout | undefined;
   #count = 0;
 
-  constructor(inspectPort: number | undefined, host: FileHost) {
+  constructor(inspectPort: number | undefined, spare: SpareHost, host: FileHost) {
+    this.#spare = spare;
+    this.#env = new EnvFile(host.folder);
     this.#host = host;
     this.#inspectPort = inspectPort;
   }
@@ -154,9 +167,23 @@ class Files {
 
   /** Serves what has changed. */
   async update(): Promise<void> {
-    const found = new Map(
-      (await classFiles(this.#host.folder)).map(({ file, source }) => [file, source]),
-    );
+    const { files, folders, warnings } = await findClasses(this.#host.folder);
+    // A file may have been written to a new folder before it was watched.
+    if (this.#watch.follow(folders)) {
+      await this.update();
+      return;
+    }
+    for (const warning of warnings) {
+      if (!this.#warnings.includes(warning)) tell(`warning: ${warning}`);
+    }
+    this.#warnings = warnings;
+    const names = await this.#env.load();
+    if (names !== undefined) {
+      tell(`.env: ${names.length === 0 ? "no variables" : names.join(", ")}`);
+      this.#spare.discard();
+      this.#sources.clear();
+    }
+    const found = new Map(files.map(({ file, source }) => [file, source]));
     const gone = [...this.#served].filter(([file]) => !found.has(file));
     const changed = [...found].filter(([file, source]) => this.#sources.get(file) !== source);
     await Promise.all([
@@ -178,6 +205,7 @@ class Files {
   }
 
   async stop(): Promise<void> {
+    this.#watch.close();
     clearTimeout(this.#timer);
     await Promise.all([...this.#served.values()].map((served) => served.stop()));
   }

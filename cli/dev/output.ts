@@ -36,11 +36,12 @@ function errorLines(error: unknown, folder: string): readonly string[] {
   const { stack } = error as { readonly stack?: unknown };
   if (typeof stack !== "string") return [typeof error === "string" ? error : JSON.stringify(error)];
   const lines = stack.split("\n").map((text) => text.trim());
+  const prefix = folder + (folder.includes("\\") ? "\\" : "/");
   return lines
-    .filter((text) => !text.startsWith("at ") || isOwnFrame(text, folder))
-    .map((text) => text.replace(`${folder}/`, ""));
+    .filter((text) => !text.startsWith("at ") || isOwnFrame(text, prefix))
+    .map((text) => text.replace(prefix, ""));
 }
 
-function isOwnFrame(text: string, folder: string): boolean {
-  return text.includes(`${folder}/`) && !text.includes("/node_modules/");
+function isOwnFrame(text: string, prefix: string): boolean {
+  return text.includes(prefix) && !/[\\/]node_modules[\\/]/.test(text);
 }

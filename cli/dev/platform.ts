@@ -49,7 +49,9 @@ export async function startPlatform(options: {
     version: "dev",
     onStoreFailure,
   }).catch((cause: unknown) => {
-    const advice = `end the other "${command("dev")}" of this project`;
+    const advice = errorMessage(cause).includes("in use by another process")
+      ? `end the other "${command("dev")}" of this project`
+      : `check the permissions and the free space of ${dataDir}`;
     throw new Problem(`the state cannot be opened: ${errorMessage(cause)}`, advice, { cause });
   });
   const dataService = `${LOOPBACK}:${odgm.ports.grpc}`;

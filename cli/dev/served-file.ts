@@ -3,7 +3,7 @@
 import type { ChildProcess } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdir, rm, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 
 import { errorMessage } from "#api/base/index.ts";
@@ -113,8 +113,8 @@ export class ServedFile {
     const compiled = await compileClass(file.source, fileName);
     if (compiled.kind === "invalid") return compiled.problems.slice(0, PROBLEMS_SHOWN).join("\n");
     const digest = createHash("sha256").update(file.source).digest("hex").slice(0, 12);
-    await mkdir(host.modules, { recursive: true });
     const module = join(host.modules, `${fileName.slice(0, -3)}-${digest}.mjs`);
+    await mkdir(dirname(module), { recursive: true });
     await writeFile(module, withSourceRoot(compiled.code, host.folder));
     const print = (line: string): void => host.print(this.name ?? fileName, line);
     const { packageName } = host;

@@ -24,15 +24,15 @@ afterAll(async () => {
   await world.dispose();
 }, 300_000);
 
-/** Runs the command in the folder; answers what it printed, with errors, and tells the time. */
+/** Runs the command in the folder; answers what it printed, with the errors if it fails, and tells the time. */
 function oaas(...args: readonly string[]): Promise<string> {
   const env = { ...process.env, KUBECONFIG: world.cluster.kubeconfigPath };
   const startedAt = performance.now();
   return new Promise((resolve) => {
-    execFile(process.execPath, [OAAS, ...args], { cwd: folder, env }, (_error, out, error) => {
+    execFile(process.execPath, [OAAS, ...args], { cwd: folder, env }, (failure, out, error) => {
       const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
       console.log(`oaas ${args.join(" ")}: ${seconds} s`);
-      resolve((out + error).trim());
+      resolve((failure === null ? out : out + error).trim());
     });
   });
 }
@@ -66,6 +66,8 @@ it("reads, writes and lists objects", async () => {
     items: { ink: 3 },
   });
   expect(await oaas("object", "list", "--cluster", "Cart")).toBe("anna\nben");
+  await oaas("object", "delete", "-n", NAMESPACE, "Cart/ben");
+  expect(await oaas("object", "list", "-n", NAMESPACE, "Cart")).toBe("anna");
 }, 120_000);
 
 it("sends no broken class, and says what is wrong in a cluster", async () => {

@@ -122,6 +122,26 @@ export default class Greeter extends OaaSObject {
     await expect(greet()).rejects.toThrow("is disabled");
   }, 120_000);
 
+  it("serves a class in src/ with the variables of .env, and warns of a named export", async () => {
+    const source = `import { method, OaaSObject } from "oaas";
+export default class Sign extends OaaSObject {
+  @method() read() { return process.env["SIGN"]; }
+}
+`;
+    await writeFile(join(folder, ".env"), "\uFEFFSIGN=open\r\n");
+    await mkdir(join(folder, "src/door"), { recursive: true });
+    await writeFile(join(folder, "src/door/sign.ts"), source);
+    await dev?.prints("src/door/sign.ts: shop.Sign is live");
+    expect(await shell("node_modules/.bin/oaas invoke Sign/one read")).toBe('"open"');
+    await writeFile(join(folder, ".env"), "SIGN=closed");
+    await dev?.prints("shop.Sign is live");
+    expect(await shell("node_modules/.bin/oaas invoke Sign/one read")).toBe('"closed"');
+    expect(await shell("node_modules/.bin/oaas deploy --print")).toContain("name: Sign");
+    await writeFile(join(folder, "src/door/sign.ts"), source.replace("default ", ""));
+    await dev?.prints("warning: src/door/sign.ts is not served");
+    await Promise.all(["src", ".env"].map((name) => rm(join(folder, name), { recursive: true })));
+  }, 120_000);
+
   it("keeps the objects when it starts again, lets debuggers in, and refuses to run twice", async () => {
     const second = await run("node_modules/.bin/oaas", ["dev", "--port", String(port)], {
       cwd: folder,
@@ -145,6 +165,13 @@ export default class Greeter extends OaaSObject {
     expect(debuggers).toHaveLength(1);
   }, 120_000);
 });
+
+it("oaas deploy names a file whose default export is a plain class", async () => {
+  await writeFile(join(folder, "api-client.ts"), "export default class ApiClient {}");
+  const deploying = shell("node_modules/.bin/oaas deploy --print");
+  await expect(deploying).rejects.toThrow(/^error: api-client\.ts.*@method/m);
+  await rm(join(folder, "api-client.ts"));
+}, 120_000);
 
 it.each([
   ["invoke Cart/anna nope", "has no function", "@method()"],

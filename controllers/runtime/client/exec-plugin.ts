@@ -2,8 +2,10 @@
 // program is run when there is nothing yet, shortly before what it gave expires, and after the
 // server has refused it; never twice at the same time.
 
-import { execFile } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
 import { isAbsolute, join } from "node:path";
+import { text as readText } from "node:stream/consumers";
 
 import { errorMessage } from "#api/base/index.ts";
 
@@ -17,6 +19,14 @@ export interface ExecConfig {
   readonly cluster?: Readonly<Record<string, unknown>>;
   /** Where a command with a slash is looked for. */
   readonly directory: string;
+  /**
+   * Set if a person runs the command: the program writes to our stderr, has no time limit and, if
+   * interactive, reads our stdin.
+   */
+  readonly terminal?: {
+    readonly isInteractive: boolean;
+    readonly installHint?: string | undefined;
+  };
 }
 
 /** What the program said. */
@@ -39,7 +49,7 @@ const EARLY_MS = 30_000;
 /** A program whose credentials are refused is run at most this often. */
 const REFUSED_PAUSE_MS = 10_000;
 
-/** See the head of this file. One per program. */
+/** Runs one program and caches its credential. */
 export class ExecPlugin {
   readonly #config: ExecConfig;
   readonly #clock: { readonly nowMs: () => number; readonly monotonicMs: () => number };
@@ -80,22 +90,27 @@ export class ExecPlugin {
   }
 
   #print(): Promise<string> {
-    const { apiVersion, command, args, env, cluster, directory } = this.#config;
+    const { apiVersion, command, args, env, cluster, directory, terminal } = this.#config;
     const info = {
       apiVersion,
       kind: "ExecCredential",
-      spec: { interactive: false, ...(cluster === undefined ? {} : { cluster }) },
+      spec: {
+        interactive: terminal?.isInteractive ?? false,
+        ...(cluster === undefined ? {} : { cluster }),
+      },
     };
     const added = Object.fromEntries(env.map(({ name, value }) => [name, value]));
     // As client-go: a path is relative to the kubeconfig, a bare name is looked up.
     const program =
       command.includes("/") && !isAbsolute(command) ? join(directory, command) : command;
+    const environment = { ...process.env, ...added, KUBERNETES_EXEC_INFO: JSON.stringify(info) };
+    if (terminal !== undefined) return printOnTerminal(program, environment, this.#config);
     return new Promise((resolve, reject) => {
       execFile(
         program,
         args,
         {
-          env: { ...process.env, ...added, KUBERNETES_EXEC_INFO: JSON.stringify(info) },
+          env: environment,
           timeout: TIMEOUT_MS,
           maxBuffer: OUTPUT_MAX,
           encoding: "utf8",
@@ -111,6 +126,23 @@ export class ExecPlugin {
       );
     });
   }
+}
+
+async function printOnTerminal(
+  program: string,
+  env: NodeJS.ProcessEnv,
+  { command, args, terminal }: ExecConfig,
+): Promise<string> {
+  const stdin = terminal?.isInteractive === true ? "inherit" : "ignore";
+  const child = spawn(program, args, { env, stdio: [stdin, "pipe", "inherit"] });
+  const [printed] = await Promise.all([readText(child.stdout), once(child, "close")]).catch(
+    (cause: unknown) => {
+      const text = `${command} did not start: ${errorMessage(cause)}\n${terminal?.installHint ?? ""}`;
+      throw new ExecPluginError(text.trim(), { cause });
+    },
+  );
+  if (child.exitCode === 0) return printed;
+  throw new ExecPluginError(`${command} failed (${String(child.exitCode ?? child.signalCode)})`);
 }
 
 function parseCredential(text: string): {

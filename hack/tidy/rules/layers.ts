@@ -48,7 +48,8 @@ const ALLOWED: Readonly<Record<Layer, readonly Layer[]>> = {
   "4d image": [...BELOW_DATA, "3d platform", "3d rawstor", "3d sdk"],
   "5 operator": [...BELOW_CONTROL, "2c pure kind", "3c runtime", "4c kind"],
   // What is served in `oaas dev` is what the images run, and methods are bound as in a cluster.
-  "5 command": [...BELOW_DATA, "2c pure kind", "3d platform", "3d sdk", "4d image"],
+  // Login plugins are run by the operators' client.
+  "5 command": [...BELOW_DATA, "2c pure kind", "3c runtime", "3d platform", "3d sdk", "4d image"],
   "6 tools": [],
 };
 

@@ -28,11 +28,17 @@ async function gateway(...answers: readonly (readonly [status: number, text: str
 }
 
 it("a call comes again under its key while the class is not there", async () => {
-  const { keys, client } = await gateway([503, ""], [504, ""], [200, "3"]);
+  const { keys, client } = await gateway([503, ""], [502, ""], [200, "3"]);
   expect(await client.invoke(ANNA, "add", "{}")).toBe("3");
   expect(keys).toHaveLength(3);
   expect(new Set(keys).size).toBe(1);
   expect(keys[0]).toMatch(/^[0-9a-f-]{36}$/);
+});
+
+it("a call that has timed out is not sent again", async () => {
+  const { keys, client } = await gateway([504, "too late"], [200, "3"]);
+  await expect(client.invoke(ANNA, "add", "{}")).rejects.toThrow("too late");
+  expect(keys).toHaveLength(1);
 });
 
 it("a class that remembers no calls gets one without a key, once", async () => {

@@ -1,0 +1,41 @@
+// Watches a changing set of folders, each by itself: a recursive watch would include node_modules.
+import type { FSWatcher } from "node:fs";
+import { statSync, watch } from "node:fs";
+
+/** Reports every change in the folders that it follows. */
+export class FolderWatch {
+  readonly #onChange: () => void;
+  readonly #watchers = new Map<string, FSWatcher>();
+  #isClosed = false;
+
+  constructor(onChange: () => void) {
+    this.#onChange = onChange;
+  }
+
+  /** Watches exactly these folders from now on; true if one of them is new. */
+  follow(folders: readonly string[]): boolean {
+    // A folder that was removed and made again, as by a Git checkout, needs a new watch.
+    const wanted = new Map(
+      (this.#isClosed ? [] : folders).flatMap((folder) => {
+        const found = statSync(folder, { throwIfNoEntry: false });
+        return found === undefined ? [] : [[`${found.ino} ${found.birthtimeMs} ${folder}`, folder]];
+      }),
+    );
+    for (const [key, watcher] of this.#watchers) {
+      if (wanted.has(key)) continue;
+      watcher.close();
+      this.#watchers.delete(key);
+    }
+    const added = [...wanted].filter(([key]) => !this.#watchers.has(key));
+    for (const [key, folder] of added) {
+      // Windows reports the removal of a watched folder as an error.
+      this.#watchers.set(key, watch(folder, this.#onChange).on("error", this.#onChange));
+    }
+    return added.length > 0;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.follow([]);
+  }
+}

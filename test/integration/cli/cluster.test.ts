@@ -1,0 +1,221 @@
+// The commands against a small API server on loopback: which context, credentials and namespace
+// they use, and what they say when a right is missing or pods are starting.
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import type { IncomingMessage } from "node:http";
+import { createServer } from "node:http";
+import type { AddressInfo, Socket } from "node:net";
+import { tmpdir } from "node:os";
+import { delimiter, join } from "node:path";
+
+import { afterAll, beforeAll, beforeEach, expect, it } from "@jest/globals";
+import { WebSocketServer } from "ws";
+
+import { openCluster } from "#cli/cluster/kubeconfig.ts";
+import { printLogs } from "#cli/cluster/logs.ts";
+
+const OAAS = join(import.meta.dirname, "../../../bin/oaas.mjs");
+const GATEWAY = {
+  metadata: { name: "gateway-1" },
+  status: { conditions: [{ type: "Ready", status: "True" }] },
+};
+
+let folder: string;
+let address: string;
+let requests: IncomingMessage[];
+let tunnels: string[];
+let podLists: (readonly object[])[];
+/** The namespaces that the gateway was asked for; it serves only `staging`. */
+let namespaces: string[];
+let mayForward: boolean;
+
+const api = createServer((request, response) => {
+  requests.push(request);
+  const { pathname, searchParams } = new URL(request.url ?? "", address);
+  const items = pathname.endsWith("/pods") ? podLists.shift() : undefined;
+  response.setHeader("content-type", "application/json").setHeader("connection", "close");
+  if (items !== undefined) response.end(JSON.stringify({ items }));
+  else if (pathname.endsWith("/pods") || pathname.includes("-gone0/")) {
+    response.writeHead(404).end('{"message":"not found"}');
+  } else
+    response.end(`${searchParams.get("container")} previous=${searchParams.get("previous")}\n`);
+});
+
+const forwarding = new WebSocketServer({ noServer: true });
+api.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {
+  if (!mayForward) {
+    socket.end("HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n");
+    return;
+  }
+  forwarding.handleUpgrade(request, socket, head, (link) => {
+    link.once("message", (bytes: Buffer) => {
+      const namespace = /x-oprc-namespace: (\S+)/.exec(bytes.toString())?.[1] ?? "(short)";
+      namespaces.push(namespace);
+      const message = "not served; there is /api/namespaces/staging/class/shop.Cart";
+      const fault = JSON.stringify({ error: { code: "NO_CLASS", message } });
+      const [status, body] = ["staging", "(short)"].includes(namespace) ? [200, "1"] : [404, fault];
+      const headers = `connection: close\r\ncontent-length: ${body.length}`;
+      // The channel's number and two bytes for the port come first.
+      link.send(Buffer.from(`\0\0\0HTTP/1.1 ${status} -\r\n${headers}\r\n\r\n${body}`));
+    });
+  });
+});
+// As a proxy it notes the target and refuses.
+api.on("connect", (request: IncomingMessage, socket: Socket) => {
+  tunnels.push(request.url ?? "");
+  socket.end("HTTP/1.1 502 Bad Gateway\r\n\r\n");
+});
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), "oaas-cluster-"));
+  await once(api.listen(0, "127.0.0.1"), "listening");
+  address = `http://127.0.0.1:${(api.address() as AddressInfo).port}`;
+});
+
+beforeEach(() => {
+  [requests, tunnels, namespaces, podLists, mayForward] = [[], [], [], [[GATEWAY]], true];
+});
+
+afterAll(async () => {
+  api.close();
+  await rm(folder, { recursive: true });
+});
+
+/** Writes a file with one context; its user has the same name in every file. */
+async function kubeconfig(
+  name: string,
+  {
+    user = {},
+    namespace = "",
+    server = address,
+  }: { user?: object; namespace?: string; server?: string },
+): Promise<string> {
+  const document = {
+    "current-context": name,
+    contexts: [{ name, context: { cluster: name, user: "admin", namespace } }],
+    clusters: [{ name, cluster: { server, "insecure-skip-tls-verify": true } }],
+    users: [{ name: "admin", user }],
+  };
+  await mkdir(join(folder, name), { recursive: true });
+  await writeFile(join(folder, name, "config"), JSON.stringify(document));
+  return join(folder, name, "config");
+}
+
+function oaas(path: string, line: string): Promise<{ stdout: string; stderr: string }> {
+  const options = { cwd: folder, env: { KUBECONFIG: path } };
+  return new Promise((resolve) => {
+    execFile(process.execPath, [OAAS, ...line.split(" ")], options, (_failure, stdout, stderr) => {
+      resolve({ stdout, stderr });
+    });
+  });
+}
+
+it("the first file wins, missing files are ignored, and tokenFile is beside its file", async () => {
+  const KUBECONFIG = [
+    join(folder, "missing"),
+    await kubeconfig("staging", { user: { tokenFile: "token" }, namespace: "shop" }),
+    await kubeconfig("prod", { user: { token: "of-prod" } }),
+  ].join(delimiter);
+  await writeFile(join(folder, "staging/token"), "of-staging\n");
+  const cluster = openCluster(undefined, { KUBECONFIG });
+  expect(cluster).toMatchObject({ context: "staging", namespace: "shop" });
+  expect(cluster.config.getCurrentUser()?.token).toBe("of-staging");
+  expect(openCluster("prod", { KUBECONFIG }).config.getCurrentUser()?.token).toBe("of-staging");
+  expect(() => openCluster("nowhere", { KUBECONFIG })).toThrow('no context "nowhere"');
+});
+
+it("invoke logs in with the plugin, shows its prompt, and uses the context's namespace", async () => {
+  const script = `console.error("enter the code 1234");
+    const { spec } = JSON.parse(process.env.KUBERNETES_EXEC_INFO);
+    console.log(JSON.stringify({ kind: "ExecCredential", status: { token: spec.cluster.server } }));`;
+  const exec = {
+    apiVersion: "client.authentication.k8s.io/v1",
+    command: process.execPath,
+    args: ["-e", script],
+    provideClusterInfo: true,
+  };
+  const path = await kubeconfig("login", { user: { exec }, namespace: "staging" });
+  expect(await oaas(path, "invoke shop.Cart/anna add")).toEqual({
+    stdout: "1\n",
+    stderr: 'enter the code 1234\ncontext "login", namespace staging\n',
+  });
+  expect(requests[0]?.headers.authorization).toBe(`Bearer ${address}`);
+  expect(namespaces).toEqual(["staging"]);
+}, 120_000);
+
+it("only a context without a namespace falls back to the short address", async () => {
+  const line = "object delete shop.Cart/anna";
+  const { stderr } = await oaas(await kubeconfig("plain", {}), line);
+  expect(stderr).toContain("using namespace staging");
+  podLists = [[GATEWAY]];
+  const refused = await oaas(await kubeconfig("named", { namespace: "prod" }), line);
+  expect(refused.stderr).toContain("error: not served");
+  expect(namespaces).toEqual(["default", "(short)", "prod"]);
+}, 120_000);
+
+it("a refused port-forward names the right and the Role", async () => {
+  mayForward = false;
+  const { stderr } = await oaas(await kubeconfig("plain", {}), "object get shop.Cart/anna");
+  expect(stderr).toMatch(/pods\/portforward in namespace oaas-system\n.*oaas-caller/);
+}, 120_000);
+
+const QUERY = { namespace: "shop", cls: "shop.Cart", follow: false, tail: 10 };
+
+it("requests go through HTTPS_PROXY", async () => {
+  const KUBECONFIG = await kubeconfig("far", { server: "https://cluster.invalid:6443" });
+  const { config } = openCluster(undefined, { KUBECONFIG, HTTPS_PROXY: address });
+  await expect(printLogs(config, QUERY, () => undefined)).rejects.toThrow("does not answer");
+  expect(tunnels).toEqual(["cluster.invalid:6443"]);
+});
+
+function pod(name: string, serving: object, check: object = { ready: true }): object {
+  return {
+    metadata: { name: `cart-${name}` },
+    spec: { containers: [{ name: "function" }] },
+    status: {
+      initContainerStatuses: [{ name: "check", ...check }],
+      containerStatuses: [{ name: "function", containerID: "now", ...serving }],
+    },
+  };
+}
+
+const RUNNING = { state: { running: {} } };
+const WAITING = { state: { waiting: { reason: "PodInitializing" } } };
+const CRASH = { terminated: { containerID: "before", exitCode: 137, reason: "OOMKilled" } };
+
+it("logs shows crashes and failed checks, and bears pods that start or are gone", async () => {
+  podLists = [
+    [
+      pod("crash", { ...RUNNING, lastState: CRASH }),
+      pod("check", WAITING, { ready: false, lastState: CRASH }),
+      pod("start", WAITING),
+      pod("gone0", RUNNING),
+    ],
+  ];
+  const lines: string[] = [];
+  const { config } = openCluster(undefined, { KUBECONFIG: await kubeconfig("plain", {}) });
+  await printLogs(config, QUERY, (line) => lines.push(line));
+  expect(lines.toSorted((a, b) => a.slice(0, 7).localeCompare(b.slice(0, 7)))).toEqual([
+    "[check] check previous=true",
+    "[check] (the process ended: code 137, OOMKilled)",
+    "[crash] function previous=true",
+    "[crash] (the process ended: code 137, OOMKilled)",
+    "[crash] function previous=false",
+    "[gone0] (no log: not found)",
+    "[start] (not started yet: PodInitializing)",
+  ]);
+});
+
+it("logs --follow picks up the pods of a rollout, each once", async () => {
+  podLists = [
+    [pod("first", RUNNING), pod("later", WAITING)],
+    [pod("first", RUNNING), pod("later", RUNNING)],
+  ];
+  const lines: string[] = [];
+  const { config } = openCluster(undefined, { KUBECONFIG: await kubeconfig("plain", {}) });
+  const following = printLogs(config, { ...QUERY, follow: true }, (line) => lines.push(line));
+  // The server refuses the third list.
+  await expect(following).rejects.toThrow("not found");
+  expect(lines).toEqual(["[first] function previous=false", "[later] function previous=false"]);
+}, 60_000);
