@@ -93,6 +93,39 @@ spec:
                   type: string
                   pattern: ^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?):[0-9]{1,5}$
                   maxLength: 260
+                prometheusAccess:
+                  description: Credentials, tenant and cluster for queries of that Prometheus.
+                  type: object
+                  properties:
+                    clusterLabel:
+                      description: Only series with this label are read. Needed if the server holds several clusters.
+                      type: object
+                      properties:
+                        name:
+                          description: Its name, such as `cluster`.
+                          type: string
+                          pattern: ^[a-zA-Z_][a-zA-Z0-9_]*$
+                          maxLength: 128
+                        value:
+                          description: Its value.
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                      required:
+                        - name
+                        - value
+                    secretName:
+                      description: A Secret in the operator's namespace with `token`, or `username` and `password`, and
+                        for a private CA `ca.crt`.
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    tenant:
+                      description: Sent in the header X-Scope-OrgID, as Mimir and Cortex expect.
+                      type: string
+                      pattern: ^[!-~]+$
+                      maxLength: 150
                 prometheusUrl:
                   description: "Its Prometheus. Default: the operator's flag."
                   type: string

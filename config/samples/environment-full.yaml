@@ -12,6 +12,12 @@ spec:
   gatewayAddress: gateway.edge.example.com:80
   peerAddress: peers.edge.example.com:8081
   prometheusUrl: http://prometheus.monitoring.svc:9090
+  prometheusAccess:
+    secretName: prometheus-login
+    tenant: shop
+    clusterLabel:
+      name: cluster
+      value: eu-north
   zenohRouters:
     - zenoh.edge.example.com:7447
   defaultTemplate: Edge

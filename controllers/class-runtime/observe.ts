@@ -122,7 +122,7 @@ export function observe(
     measured: port.measured({
       namespace,
       class: runtime.spec.class,
-      source: environment.kind === "found" ? environment.environment.spec.prometheusUrl : undefined,
+      environment: environment.kind === "found" ? environment.environment.spec : undefined,
     }),
     collection: reader.owned(COLLECTIONS, uid)[0],
     sources: observeSources(runtime, reader),

@@ -1,6 +1,7 @@
 // Where the figures come from on which goals are judged. Reads are from memory; the implementation
 // asks Prometheus on its own time and wakes the runtimes that have news.
 
+import type { EnvironmentSpec } from "#api/oaas/v1alpha1/index.ts";
 import type { ObjectKey } from "#controllers/runtime/index.ts";
 
 import type { Measured } from "./plan/goals/figures.ts";
@@ -10,8 +11,8 @@ export interface MeasuredClass {
   readonly namespace: string;
   /** Its wire id. */
   readonly class: string;
-  /** The Prometheus that its environment names; undefined: the operator's own setting. */
-  readonly source: string | undefined;
+  /** Names its Prometheus; undefined if there is no Environment object. */
+  readonly environment: EnvironmentSpec | undefined;
 }
 
 /** Figures of classes, and whether autoscalers have any. */

@@ -11,6 +11,7 @@ export const ENVIRONMENT_SERVED: readonly string[] = [
   "cordoned",
   "defaultTemplate",
   "nodeSelector",
+  "prometheusAccess",
   "prometheusUrl",
   "region",
   "tier",

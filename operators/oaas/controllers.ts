@@ -167,6 +167,11 @@ function measurements({ manager, options, log }: Parts): Measurements {
   return new Measurements({
     reader: manager.view([{ kind: RUNTIMES }, { kind: ENVIRONMENTS }]).reader,
     prometheusUrl: options.prometheusUrl,
+    readSecret: async (name, signal) => {
+      const only = { namespace: options.namespace, fieldSelector: `metadata.name=${name}`, signal };
+      const [secret] = await client.list<Secret>(KINDS.Secret, only);
+      return secret && (secret.data ?? {});
+    },
     findMetricsApi: (signal) => client.hasGroup("metrics.k8s.io", { signal }),
     nowMs: () => systemClock.nowMs(),
     log,

@@ -15,7 +15,7 @@ export const ownPermissions: readonly OperatorRule[] = [
     apiGroups: [""],
     resources: ["secrets"],
     verbs: ["create", "list", "patch", "watch"],
-    reason: "the CA and the certificates of the operator and the gateway",
+    reason: "the CA, the certificates of the operator and the gateway, and logins to Prometheus",
   },
   {
     apiGroups: [""],

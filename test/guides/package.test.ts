@@ -55,7 +55,10 @@ describe("the package", () => {
   });
 
   it("declares the oldest Node that the guide allows", async () => {
-    const manifest = await readFile(join(folder, "node_modules/oaas-operator/package.json"), "utf8");
+    const manifest = await readFile(
+      join(folder, "node_modules/oaas-operator/package.json"),
+      "utf8",
+    );
     expect(JSON.parse(manifest)).toMatchObject({ engines: { node: ">=20" } });
   });
 

@@ -95,6 +95,8 @@ export interface EnvironmentSpec {
    * @maxLength 1024
    */
   readonly prometheusUrl?: string;
+  /** Credentials, tenant and cluster for queries of that Prometheus. */
+  readonly prometheusAccess?: PrometheusAccess;
   /**
    * host:port of Zenoh routers (TCP), in order of preference. The classes of this environment are
    * also served over Zenoh.
@@ -109,6 +111,42 @@ export interface EnvironmentSpec {
   readonly availability?: Ratio;
   /** Nothing new is placed here; existing deployments stay. */
   readonly cordoned?: boolean;
+}
+
+/** How to query a Prometheus that needs a login or holds more than this cluster. */
+export interface PrometheusAccess {
+  /**
+   * A Secret in the operator's namespace with `token`, or `username` and `password`, and for a
+   * private CA `ca.crt`.
+   */
+  readonly secretName?: DnsName;
+  /**
+   * Sent in the header X-Scope-OrgID, as Mimir and Cortex expect.
+   *
+   * @pattern ^[!-~]+$
+   * @maxLength 150
+   */
+  readonly tenant?: string;
+  /** Only series with this label are read. Needed if the server holds several clusters. */
+  readonly clusterLabel?: PrometheusLabel;
+}
+
+/** A label of series. */
+export interface PrometheusLabel {
+  /**
+   * Its name, such as `cluster`.
+   *
+   * @pattern ^[a-zA-Z_][a-zA-Z0-9_]*$
+   * @maxLength 128
+   */
+  readonly name: string;
+  /**
+   * Its value.
+   *
+   * @minLength 1
+   * @maxLength 256
+   */
+  readonly value: string;
 }
 
 /** Kind of place. */

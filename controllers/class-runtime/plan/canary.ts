@@ -30,9 +30,11 @@ export interface CanaryInput extends Versions {
   readonly goals: Goals;
   /** Undefined: unknown. */
   readonly calls: { readonly atMs: number; readonly seen: CallFigures } | undefined;
+  /** How much later than usual the figures show a change; see `lagOf`. */
+  readonly lagMs: number;
 }
 
-/** Until figures, which span a minute, hold nothing of a moment and of the seconds after it. */
+/** Time until an event and the seconds after it have left the figures, which span a minute. */
 export const CLEAR_MS = 75_000;
 /** From then on the rollout waits for two measurements. */
 const JUDGE_MS = 30_000;
@@ -41,25 +43,39 @@ const AFTER_MS = 120_000;
 
 /** Decides; undefined: nothing is compared. */
 export function planCanary(input: CanaryInput, nowMs: number): CanaryPlan | undefined {
-  const { canary, told: rollback, wanted } = input;
+  const { canary, told: rollback, wanted, lagMs } = input;
   if (rollback?.refused === wanted) {
     // Kept for an edit that comes while the figures still show the refused version.
-    const isRecent = nowMs - Date.parse(rollback.time) < AFTER_MS;
+    const isRecent = nowMs - Date.parse(rollback.time) < AFTER_MS + lagMs;
     return canary !== undefined && isRecent ? { told: canary, isHeld: false } : undefined;
   }
   if (canary?.version === wanted) return follow(canary, input, nowMs);
-  const told = input.isEdited ? begin(input, nowMs) : undefined;
+  const told = input.isEdited || isHoldUnrecorded(input) ? begin(input, nowMs) : undefined;
   return told === undefined ? undefined : { told, isHeld: true };
 }
 
+/**
+ * A source in a ConfigMap changes no generation, so its edit is no longer visible once the
+ * Deployment has it, which is before status records the canary. The held rollout shows it instead.
+ */
+function isHoldUnrecorded({ deployment }: Versions): boolean {
+  const { metadata, spec, status = {} } = deployment ?? {};
+  const isRolling =
+    (status.observedGeneration ?? 0) < (metadata?.generation ?? 0) ||
+    (status.updatedReplicas ?? 0) < (status.replicas ?? 0);
+  return (spec?.minReadySeconds ?? 0) > 0 && isRolling;
+}
+
 function begin(input: CanaryInput, nowMs: number): FunctionCanary | undefined {
-  const { canary, wanted: version } = input;
+  const { canary, wanted: version, lagMs } = input;
   if (canary !== undefined && (canary.rolledOutTime === undefined || input.told !== undefined)) {
     // The last edit has not passed, so neither its pods nor its figures are the measure.
     const { replicaSet, baseline } = canary;
-    return { version, replicaSet, baseline, startTime: formatTime(nowMs + CLEAR_MS) };
+    return { version, replicaSet, baseline, startTime: formatTime(nowMs + CLEAR_MS + lagMs) };
   }
-  const serving = byRevision(input.replicaSets).find(({ status }) => status?.readyReplicas);
+  const ready = byRevision(input.replicaSets).filter(({ status }) => status?.readyReplicas);
+  // In a rollout that has begun, the newest ready pod may be the canary itself.
+  const serving = input.isEdited ? ready[0] : ready.at(-1);
   const replicaSet = serving?.metadata?.name;
   const baseline = baselineOf(input.calls?.seen);
   if (replicaSet === undefined || baseline === undefined) return undefined;
@@ -67,10 +83,11 @@ function begin(input: CanaryInput, nowMs: number): FunctionCanary | undefined {
 }
 
 function follow(canary: FunctionCanary, input: CanaryInput, nowMs: number): CanaryPlan | undefined {
-  const { deployment, replicaSets } = input;
+  const { deployment, replicaSets, lagMs } = input;
   const good = templateOf(replicaSets, canary.replicaSet);
   if (deployment?.spec === undefined || good === undefined) return undefined;
-  if (nowMs - Date.parse(canary.rolledOutTime ?? formatTime(nowMs)) >= AFTER_MS) return undefined;
+  const rolledOutMs = Date.parse(canary.rolledOutTime ?? formatTime(nowMs));
+  if (nowMs - rolledOutMs >= AFTER_MS + lagMs) return undefined;
   const { metadata, spec, status = {} } = deployment;
   const isHeld = (spec.minReadySeconds ?? 0) > 0;
   const [newest = {}] = byRevision(replicaSets);
@@ -85,7 +102,7 @@ function follow(canary: FunctionCanary, input: CanaryInput, nowMs: number): Cana
   // Old pods fail calls that are made the new way; that is no fault of the new version.
   const canMix = was.port === is.port && was.protocol === is.protocol;
   if (canary.rolledOutTime === undefined && isRolledOut) {
-    const startTime = canMix ? canary.startTime : formatTime(nowMs + CLEAR_MS);
+    const startTime = canMix ? canary.startTime : formatTime(nowMs + CLEAR_MS + lagMs);
     return { told: { ...canary, startTime, rolledOutTime: formatTime(nowMs) }, isHeld: false };
   }
   if (!canMix && !isRolledOut) return { told: canary, isHeld: false };
@@ -95,21 +112,21 @@ function follow(canary: FunctionCanary, input: CanaryInput, nowMs: number): Cana
 
 function compare(
   { baseline, startTime }: FunctionCanary,
-  { calls, goals, pods, replicaSets }: CanaryInput,
+  { calls, goals, pods, replicaSets, lagMs }: CanaryInput,
   nowMs: number,
 ): { readonly fault: string | undefined; readonly isDue: boolean } {
   const startMs = Date.parse(startTime);
   const own = podsOfVersion(byRevision(replicaSets)[0], pods);
   const times = own.flatMap((pod) => readySinceMs(pod) ?? []);
   if (times.length === 0) return { fault: undefined, isDue: false };
-  const isDue = nowMs >= Math.max(Math.min(...times) + CLEAR_MS, startMs) + JUDGE_MS;
+  const isDue = nowMs >= Math.max(Math.min(...times) + CLEAR_MS + lagMs, startMs) + JUDGE_MS;
   if (calls === undefined || calls.atMs < startMs) return { fault: undefined, isDue };
   const fault = regressionOf(baseline, {
     goals,
     seen: calls.seen,
     pods: pods.filter((pod) => readySinceMs(pod) !== undefined).length,
     newPods: times.length,
-    isWarm: calls.atMs >= Math.max(...times) + CLEAR_MS,
+    isWarm: calls.atMs >= Math.max(...times) + CLEAR_MS + lagMs,
   });
   return { fault, isDue };
 }

@@ -2,6 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { Deployment, ReplicaSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
+import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { ClassRuntime, ContainerParts } from "#api/oaas/v1alpha1/index.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 
@@ -22,6 +23,10 @@ interface Version {
   pods: readonly number[];
 }
 
+function nameOf({ metadata, spec }: Version["template"]): string {
+  return metadata?.annotations?.[ANNOTATIONS.classSource] ?? spec?.containers[0]?.image ?? "";
+}
+
 /** Passes over one runtime; its Deployment rolls at once unless `minReadySeconds` holds it. */
 class World {
   objects: readonly Rendered[] = [];
@@ -30,9 +35,13 @@ class World {
   /** The newest last. */
   #versions: readonly Version[] = [];
   readonly #count: number;
+  /** The class's source in a ConfigMap; undefined for a function with an image. */
+  source: string | undefined;
+  scrapeMs = 15_000;
 
-  constructor(count = 2) {
+  constructor(count = 2, source?: string) {
     this.#count = count;
+    this.source = source;
     this.edit({ image: "v1" }, good).over(120, good);
   }
 
@@ -43,12 +52,14 @@ class World {
   /** The image of each pod. */
   get images(): string {
     const all = this.#versions.flatMap(({ template, pods }) => pods.map(() => template));
-    return all.map(({ spec }) => spec?.containers[0]?.image).join(" ");
+    return all.map(nameOf).join(" ");
   }
 
   edit(deployment: ContainerParts, calls: CallFigures | undefined, timeoutMs = 5_000): this {
     const generation = (this.#runtime?.metadata.generation ?? 0) + 1;
-    const fn = { name: "f", timeoutMs, scale: { min: this.#count }, provision: { deployment } };
+    const code = { configMapKeyRef: { name: "code", key: "a.ts" } };
+    const provision = this.source === undefined ? { deployment } : { code };
+    const fn = { name: "f", timeoutMs, scale: { min: this.#count }, provision };
     this.#runtime = {
       ...this.#runtime,
       apiVersion: "oaas.io/v1alpha1",
@@ -58,6 +69,7 @@ class World {
         class: "p.A",
         templateHint: "Dev",
         functions: [fn],
+        resolvedClass: { functions: [{ name: "f" }] },
         requirements: { latencyMs: 100 },
       },
     };
@@ -69,8 +81,14 @@ class World {
       this.#nowMs += 15_000;
       const observed = this.#observe(this.#runtime, calls);
       const decided = plan(observed, new Date(this.#nowMs));
-      this.objects = render(observed, decided, { systemNamespace: "s" }) as readonly Rendered[];
-      const { fields } = computeStatus(observed, decided, { kind: "applied" });
+      this.objects = render(observed, decided, {
+        systemNamespace: "s",
+        runnerImage: "r",
+      }) as readonly Rendered[];
+      // Like the framework, which observes and plans again between its writes and the status.
+      const written = this.#observe(this.#runtime, calls);
+      const replanned = plan(written, new Date(this.#nowMs));
+      const { fields } = computeStatus(written, replanned, { kind: "applied" });
       this.#runtime = { ...this.#runtime, status: fields };
       this.#roll();
     }
@@ -83,7 +101,7 @@ class World {
 
   #roll(): void {
     const { template = {}, minReadySeconds } = this.#deployment?.spec ?? {};
-    const hash = template.spec?.containers[0]?.image ?? "";
+    const hash = nameOf(template);
     const next = this.#versions.find((one) => one.hash === hash) ?? { template, hash, pods: [] };
     const others = this.#versions.filter((one) => one !== next);
     const isHeld = minReadySeconds !== undefined;
@@ -112,13 +130,21 @@ class World {
       ...{ replicas: pods.length, readyReplicas: pods.length, availableReplicas: this.#count },
       updatedReplicas: this.#versions.at(-1)?.pods.length ?? 0,
     };
-    const live = { ...this.#deployment, metadata: { ...replicaSets.at(-1)?.metadata }, status };
-    const figures = calls && { atMs: this.#nowMs, calls: new Map([["f", calls]]), pods: new Map() };
+    const isSeen = nameOf(this.#deployment?.spec?.template ?? {}) === this.#versions.at(-1)?.hash;
+    const metadata = { ...replicaSets.at(-1)?.metadata, generation: isSeen ? 0 : 1 };
+    const live = { ...this.#deployment, metadata, status };
+    const figures = calls && {
+      atMs: this.#nowMs,
+      scrapeMs: this.scrapeMs,
+      calls: new Map([["f", calls]]),
+      pods: new Map(),
+    };
     return {
       ...{ runtime, pods, replicaSets, claimedBy: undefined, collection: undefined },
       environment: { kind: "implied" },
       deployments: new Map([[this.#deployment?.metadata?.name ?? "", live]]),
       autoscaled: new Set(),
+      sources: new Map([["code/a.ts", this.source ?? ""]]),
       measured: { source: "http://prometheus", problem: undefined, figures },
     };
   }
@@ -187,6 +213,32 @@ describe("a new version", () => {
   it("is not blamed for old pods that do not speak its protocol", () => {
     const world = new World().edit({ image: "v2", protocol: "Http" }, good);
     expect(world.over(75, failing).over(200, good).images).toBe("v2 v2");
+  });
+});
+
+it.each([
+  [good, "v2 v2"],
+  [failing, "v1 v1"],
+])("an edit of a source in a ConfigMap gets a canary; with %j it ends as %s", (calls, end) => {
+  const world = new World(2, "v1");
+  world.source = "v2";
+  expect(world.over(45, good).images).toBe("v1 v1 v2");
+  expect(world.over(300, calls).images).toBe(end);
+});
+
+describe("with a scrape every 60 seconds", () => {
+  const rarely = (): World =>
+    Object.assign(new World(), { scrapeMs: 60_000 }).edit({ image: "v2" }, good);
+
+  it("the canary waits for figures that show it", () => {
+    const world = rarely().over(120, good);
+    expect(world.images).toBe("v1 v1 v2");
+    expect(world.over(60, good).images).toBe("v2 v2");
+  });
+
+  it("a fix is not blamed for two minutes of old figures", () => {
+    const fixed = rarely().over(30, failing).edit({ image: "v3" }, failing).over(120, failing);
+    expect(fixed.over(120, good).images).toBe("v3 v3");
   });
 });
 

@@ -9,7 +9,7 @@ import { functionChildName } from "../render/names.ts";
 import type { CanaryInput } from "./canary.ts";
 import { CLEAR_MS, planCanary } from "./canary.ts";
 import { goalsOf } from "./goals/class-goals.ts";
-import { freshFigures, sumCalls } from "./goals/figures.ts";
+import { freshFigures, lagOf, sumCalls } from "./goals/figures.ts";
 import type { FunctionPlan, ObservedRuntime } from "./observed.ts";
 import type { Versions } from "./rollback.ts";
 import { planRollback, versionOf } from "./rollback.ts";
@@ -28,7 +28,11 @@ export function planVersion(
   const versions = { ...versionsOf(observed, fn), told: before?.rollback };
   const goals = goalsOf(fn.spec, spec.requirements);
   const calls = callsOf(observed, bindings, now.getTime());
-  const canary = planCanary({ ...versions, canary: before?.canary, goals, calls }, now.getTime());
+  const lagMs = lagOf(observed.measured?.figures);
+  const canary = planCanary(
+    { ...versions, canary: before?.canary, goals, calls, lagMs },
+    now.getTime(),
+  );
   const regression =
     canary?.fault === undefined
       ? undefined
@@ -72,7 +76,8 @@ function callsOf(
   const data = collection?.status?.conditions?.find(({ type }) => type === types.DATA_READY);
   const isDataSteady =
     data === undefined ||
-    (data.status === "True" && figures.atMs - Date.parse(data.lastTransitionTime) >= CLEAR_MS);
+    (data.status === "True" &&
+      figures.atMs - Date.parse(data.lastTransitionTime) >= CLEAR_MS + lagOf(figures));
   if (!isDataSteady) return undefined;
   const seen = sumCalls(bindings.flatMap((name) => figures.calls.get(name) ?? []));
   return { atMs: figures.atMs, seen };

@@ -137,7 +137,8 @@ async function printOnTerminal(
   const child = spawn(program, args, { env, stdio: [stdin, "pipe", "inherit"] });
   const [printed] = await Promise.all([readText(child.stdout), once(child, "close")]).catch(
     (cause: unknown) => {
-      const text = `${command} did not start: ${errorMessage(cause)}\n${terminal?.installHint ?? ""}`;
+      const hint = terminal?.installHint ?? "";
+      const text = `${command} did not start: ${errorMessage(cause)}\n${hint}`;
       throw new ExecPluginError(text.trim(), { cause });
     },
   );

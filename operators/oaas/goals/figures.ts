@@ -1,6 +1,7 @@
 // The figures of all classes of a Prometheus, in a few queries whatever the number of classes. Each
-// rate is over the last minute; where Prometheus scrapes too rarely for that, over five.
+// rate is over the last minute; where that holds fewer than two samples, between the last two.
 
+import type { PrometheusLabel } from "#api/oaas/v1alpha1/index.ts";
 import type {
   CallFigures,
   ClassFigures,
@@ -12,40 +13,55 @@ import type { Query, Sample } from "./prometheus.ts";
 /** Figures of everything that a Prometheus knows, by namespace and wire id, and by namespace. */
 export interface Snapshot {
   readonly atMs: number;
+  /** Time between two scrapes of the gateways; undefined while there are no calls. */
+  readonly scrapeMs: number | undefined;
   readonly calls: ReadonlyMap<string, ReadonlyMap<string, CallFigures>>;
   readonly pods: ReadonlyMap<string, ReadonlyMap<string, PodFigures>>;
 }
 
-const rate = (series: string): string => `(rate(${series}[1m]) or rate(${series}[5m]))`;
+/** `and` leaves out series that have ended, whose last rate would stay for five minutes. */
+const rate = (series: string): string =>
+  `(rate(${series}[1m]) or (irate(${series}[5m]) and ${series}))`;
 // Prometheus renames our label where it gives its targets one of the same name.
 const CALL = "namespace, exported_namespace, class, function";
 const POD = "namespace, exported_namespace, pod";
-const OURS = '{container=~"function|odgm"}';
+const OURS = 'container=~"function|odgm"';
 
-/** The expressions. */
-export const QUERIES = {
-  calls: `sum by (${CALL}, outcome) ${rate("oaas_function_calls_total")}`,
-  slow: `sum by (${CALL}) ${rate("oaas_function_over_goal_total")}`,
-  latency:
-    "1000 * histogram_quantile(0.95, " +
-    `sum by (${CALL}, le) ${rate("oaas_function_duration_seconds_bucket")})`,
-  inFlight: `sum by (${CALL}) (oaas_function_in_flight)`,
-  lately: `sum by (${CALL}, outcome) (increase(oaas_function_calls_total[5m]))`,
-  cpu: `1000 * sum by (${POD}) ${rate(`container_cpu_usage_seconds_total${OURS}`)}`,
-  memory: `sum by (${POD}) (container_memory_working_set_bytes${OURS})`,
-} as const;
+type Figure = "calls" | "slow" | "latency" | "inFlight" | "lately" | "scrape" | "cpu" | "memory";
+type Answers = Readonly<Record<Figure, readonly Sample[]>>;
 
-type Answers = { readonly [K in keyof typeof QUERIES]: readonly Sample[] };
+function queriesOf(cluster: PrometheusLabel | undefined): Readonly<Record<Figure, string>> {
+  // PromQL reads the escapes of a JSON string.
+  const own = cluster === undefined ? [] : [`${cluster.name}=${JSON.stringify(cluster.value)}`];
+  const series = (name: string, ...matchers: readonly string[]): string =>
+    `${name}{${[...matchers, ...own].join()}}`;
+  const calls = series("oaas_function_calls_total");
+  return {
+    calls: `sum by (${CALL}, outcome) ${rate(calls)}`,
+    slow: `sum by (${CALL}) ${rate(series("oaas_function_over_goal_total"))}`,
+    latency:
+      "1000 * histogram_quantile(0.95, " +
+      `sum by (${CALL}, le) ${rate(series("oaas_function_duration_seconds_bucket"))})`,
+    inFlight: `sum by (${CALL}) (${series("oaas_function_in_flight")})`,
+    lately: `sum by (${CALL}, outcome) (increase(${calls}[5m]))`,
+    // The growth between the last two samples, divided by its rate, is the time between them.
+    scrape: `max(idelta(${calls}[5m]) / (irate(${calls}[5m]) > 0))`,
+    cpu: `1000 * sum by (${POD}) ${rate(series("container_cpu_usage_seconds_total", OURS))}`,
+    memory: `sum by (${POD}) (${series("container_memory_working_set_bytes", OURS)})`,
+  };
+}
 
-/** Asks for everything. Throws what the first failing query throws. */
+/** Asks for everything, of one cluster if given. Throws what the first failing query throws. */
 export async function takeSnapshot(
   query: Query,
   atMs: number,
   signal: AbortSignal,
+  cluster?: PrometheusLabel,
 ): Promise<Snapshot> {
-  const names = Object.keys(QUERIES) as readonly (keyof typeof QUERIES)[];
   const samples = await Promise.all(
-    names.map(async (name) => [name, await query(QUERIES[name], signal)] as const),
+    Object.entries(queriesOf(cluster)).map(
+      async ([name, expression]) => [name, await query(expression, signal)] as const,
+    ),
   );
   return snapshotOf(Object.fromEntries(samples) as Answers, atMs); // one entry per query
 }
@@ -67,16 +83,18 @@ export function snapshotOf(answers: Answers, atMs: number): Snapshot {
     merge(pods, namespaceOf(sample), sample.labels["pod"] ?? "", figures);
   for (const sample of answers.cpu) addPod(sample, { cpuMillicores: positive(sample) });
   for (const sample of answers.memory) addPod(sample, { memoryBytes: positive(sample) });
-  return { atMs, calls, pods };
+  const [scrapeMs] = answers.scrape.map((sample) => Math.round(positive(sample) * 1000));
+  return { atMs, scrapeMs, calls, pods };
 }
 
 /** The figures of one class; undefined if Prometheus knows nothing of it. */
 export function figuresOf(
-  { atMs, calls, pods }: Snapshot,
+  { atMs, scrapeMs, calls, pods }: Snapshot,
   of: { readonly namespace: string; readonly class: string },
 ): ClassFigures {
   return {
     atMs,
+    scrapeMs,
     calls: calls.get(classKey(of.namespace, of.class)) ?? new Map(),
     pods: pods.get(of.namespace) ?? new Map(),
   };

@@ -30,6 +30,7 @@ function started(mode: "Observe" | "Enforce") {
       state.asked += 1;
       return Promise.resolve(state.hasApi);
     },
+    readSecret: () => Promise.resolve(undefined),
     nowMs: () => Date.now(),
     log: memoryLogger(),
   });

@@ -3,7 +3,7 @@
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
+import type { ClassRuntime, EnvironmentSpec, PrometheusAccess } from "#api/oaas/v1alpha1/index.ts";
 import { DEFAULT_ENVIRONMENT, effectiveEnforcement } from "#api/oaas/v1alpha1/index.ts";
 import { ENVIRONMENTS, RUNTIMES } from "#controllers/class-runtime/observe.ts";
 import { isEnforced } from "#controllers/class-runtime/plan/goals/class-goals.ts";
@@ -13,7 +13,8 @@ import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 
 import type { Snapshot } from "./figures.ts";
 import { figuresOf, takeSnapshot } from "./figures.ts";
-import type { Query } from "./prometheus.ts";
+import type { SecretData } from "./login.ts";
+import { loginOf } from "./login.ts";
 import { queryOf } from "./prometheus.ts";
 
 /** What {@link Measurements} needs. */
@@ -24,20 +25,34 @@ export interface MeasurementsOptions {
   readonly prometheusUrl: string | undefined;
   /** Whether the cluster has a metrics API; asked at the start and while goals are enforced. */
   readonly findMetricsApi: (signal: AbortSignal) => Promise<boolean>;
+  /** A Secret of the operator's namespace; undefined if there is none of this name. */
+  readonly readSecret: (name: string, signal: AbortSignal) => Promise<SecretData | undefined>;
   readonly nowMs: () => number;
   readonly log: Logger;
   readonly everyMs?: number;
-  readonly query?: (url: string) => Query;
 }
 
 const EVERY_MS = 15_000;
+
+/** A Prometheus as an environment queries it. */
+interface Source {
+  /** Equal for sources that give the same answers. */
+  readonly key: string;
+  readonly url: string;
+  readonly access: PrometheusAccess;
+}
+
+interface Group {
+  readonly source: Source;
+  readonly runtimes: Live<ClassRuntime>[];
+}
 
 interface Answer {
   readonly snapshot: Snapshot | undefined;
   readonly problem: string | undefined;
 }
 
-/** See the head of this file. */
+/** The latest figures of every Prometheus that is in use. */
 export class Measurements implements GoalsPort {
   readonly #options: MeasurementsOptions;
   readonly #answers = new Map<string, Answer>();
@@ -49,11 +64,11 @@ export class Measurements implements GoalsPort {
   }
 
   measured(of: MeasuredClass): Measured {
-    const source = of.source ?? this.#options.prometheusUrl;
-    const answer = source === undefined ? undefined : this.#answers.get(source);
+    const source = this.#sourceOf(of.environment);
+    const answer = source === undefined ? undefined : this.#answers.get(source.key);
     const snapshot = answer?.snapshot;
     return {
-      source,
+      source: source?.url,
       problem: answer?.problem,
       figures: snapshot === undefined ? undefined : figuresOf(snapshot, of),
     };
@@ -91,47 +106,60 @@ export class Measurements implements GoalsPort {
     const enforced = this.#options.reader
       .list(RUNTIMES)
       .filter(({ spec }) => spec.functions?.some((fn) => isEnforced(spec, fn)) === true);
+    const groups = [...bySource.values()];
     const before = this.#hasMetricsApi;
     await Promise.all([
       before === undefined || enforced.length > 0 ? this.#findMetricsApi(signal) : undefined,
-      ...[...bySource.keys()].map((source) => this.#ask(source, signal)),
+      ...groups.map(({ source }) => this.#ask(source, signal)),
     ]);
     if (signal.aborted) return [];
     const rescaled = before === this.#hasMetricsApi ? [] : enforced;
-    return [...new Set([...bySource.values(), rescaled].flat())].map(({ metadata }) => ({
-      namespace: metadata.namespace ?? "",
-      name: metadata.name,
-    }));
+    return [...new Set([...groups.flatMap(({ runtimes }) => runtimes), ...rescaled])].map(
+      ({ metadata }) => ({
+        namespace: metadata.namespace ?? "",
+        name: metadata.name,
+      }),
+    );
   }
 
-  #runtimesBySource(): ReadonlyMap<string, readonly Live<ClassRuntime>[]> {
-    const { reader, prometheusUrl } = this.#options;
-    const bySource = new Map<string, Live<ClassRuntime>[]>();
+  #sourceOf(environment: EnvironmentSpec | undefined): Source | undefined {
+    const { prometheusUrl: url = this.#options.prometheusUrl, prometheusAccess: access = {} } =
+      environment ?? {};
+    return url === undefined ? undefined : { key: JSON.stringify([url, access]), url, access };
+  }
+
+  #runtimesBySource(): ReadonlyMap<string, Group> {
+    const { reader } = this.#options;
+    const bySource = new Map<string, Group>();
     for (const runtime of reader.list(RUNTIMES)) {
       if (effectiveEnforcement(runtime.spec.enforcement).mode === "Disabled") continue;
       const name = runtime.spec.environment ?? DEFAULT_ENVIRONMENT;
-      const environment = reader.get(ENVIRONMENTS, { namespace: "", name });
-      const source = environment?.spec.prometheusUrl ?? prometheusUrl;
+      const source = this.#sourceOf(reader.get(ENVIRONMENTS, { namespace: "", name })?.spec);
       if (source === undefined) continue;
-      const found = bySource.get(source) ?? [];
-      bySource.set(source, found);
-      found.push(runtime);
+      const group = bySource.get(source.key) ?? { source, runtimes: [] };
+      bySource.set(source.key, group);
+      group.runtimes.push(runtime);
     }
     return bySource;
   }
 
-  async #ask(source: string, signal: AbortSignal): Promise<void> {
-    const { query = queryOf, nowMs, log } = this.#options;
-    const before = this.#answers.get(source);
+  async #ask({ key, url: source, access }: Source, signal: AbortSignal): Promise<void> {
+    const { readSecret, nowMs, log } = this.#options;
+    const { secretName, clusterLabel } = access;
+    const before = this.#answers.get(key);
     try {
-      const snapshot = await takeSnapshot(query(source), nowMs(), signal);
-      this.#answers.set(source, { snapshot, problem: undefined });
+      // Read for every round, so that rotated credentials are used at once.
+      const secret = secretName === undefined ? undefined : await readSecret(secretName, signal);
+      const query = queryOf(source, loginOf(access, secret));
+      const taken = await takeSnapshot(query, nowMs(), signal, clusterLabel);
+      const snapshot = { ...taken, scrapeMs: taken.scrapeMs ?? before?.snapshot?.scrapeMs };
+      this.#answers.set(key, { snapshot, problem: undefined });
       if (before?.problem !== undefined) log.info("Prometheus answers again", { source });
     } catch (cause) {
       if (signal.aborted) return;
       const problem = errorMessage(cause);
       if (before?.problem !== problem) log.warn("no measurements", { source, cause: problem });
-      this.#answers.set(source, { snapshot: before?.snapshot, problem });
+      this.#answers.set(key, { snapshot: before?.snapshot, problem });
     }
   }
 

@@ -1,6 +1,10 @@
 // Asks a Prometheus for the value of an expression now (HTTP API, /api/v1/query). Everything that
 // can go wrong becomes one sentence that names the address.
 
+import type { IncomingMessage } from "node:http";
+import { get as httpGet } from "node:http";
+import { get as httpsGet } from "node:https";
+
 import { errorMessage, PlatformError } from "#api/base/index.ts";
 
 /** One series with its present value. */
@@ -24,23 +28,30 @@ export interface QueryLimits {
   readonly bytesMax: number;
 }
 
+/** What a server needs besides its address. */
+export interface Login {
+  readonly headers: Readonly<Record<string, string>>;
+  /** PEM; the system's roots if undefined. */
+  readonly ca?: string | undefined;
+}
+
 const LIMITS: QueryLimits = { timeoutMs: 10_000, bytesMax: 16 * 1024 * 1024 };
 const TOLD_MAX = 300;
 
 /** Queries against the Prometheus at this URL, which may have a path. */
-export function queryOf(url: string, limits: QueryLimits = LIMITS): Query {
+export function queryOf(
+  url: string,
+  login: Login = { headers: {} },
+  limits: QueryLimits = LIMITS,
+): Query {
   const base = url.replace(/\/+$/, "");
   return async (expression, signal) => {
     const address = `${base}/api/v1/query?${new URLSearchParams({ query: expression }).toString()}`;
     const timeout = AbortSignal.timeout(limits.timeoutMs);
     try {
-      const answer = await fetch(address, {
-        headers: { accept: "application/json" },
-        redirect: "manual",
-        signal: AbortSignal.any([signal, timeout]),
-      });
-      const text = await readText(answer, limits.bytesMax);
-      return parseAnswer(answer.status, text, answer.headers.get("location"));
+      const answer = await get(address, login, AbortSignal.any([signal, timeout]));
+      const text = await readText({ body: answer }, limits.bytesMax);
+      return parseAnswer(answer.statusCode ?? 0, text, answer.headers.location);
     } catch (cause) {
       if (signal.aborted) throw cause;
       const why = timeout.aborted ? `no answer within ${limits.timeoutMs} ms` : reasonOf(cause);
@@ -49,13 +60,29 @@ export function queryOf(url: string, limits: QueryLimits = LIMITS): Query {
   };
 }
 
+/** Follows no redirect, so that credentials reach only the address that was named. */
+function get(
+  address: string,
+  { headers, ca }: Login,
+  signal: AbortSignal,
+): Promise<IncomingMessage> {
+  const start = address.startsWith("https:") ? httpsGet : httpGet;
+  const options = { headers: { accept: "application/json", ...headers }, ca, signal, agent: false };
+  return new Promise(
+    (resolve, reject) => void start(address, options, resolve).on("error", reject),
+  );
+}
+
 /** Reads the body up to the limit. Throws beyond it. */
-export async function readText(answer: Response, bytesMax: number): Promise<string> {
+export async function readText(
+  answer: { readonly body: AsyncIterable<unknown> | null },
+  bytesMax: number,
+): Promise<string> {
   const decoder = new TextDecoder();
   let text = "";
   let bytes = 0;
   for await (const chunk of answer.body ?? []) {
-    const part = chunk as Uint8Array; // bodies of fetch are bytes
+    const part = chunk as Uint8Array; // bodies are bytes
     bytes += part.byteLength;
     if (bytes > bytesMax) throw new Error(`the answer is larger than ${bytesMax} bytes`);
     text += decoder.decode(part, { stream: true });
@@ -63,9 +90,10 @@ export async function readText(answer: Response, bytesMax: number): Promise<stri
   return text + decoder.decode();
 }
 
-/** fetch says "fetch failed" and keeps what happened in `cause`. */
+/** A name with several addresses fails with one error for each. */
 function reasonOf(cause: unknown): string {
-  const inner = isRecord(cause) ? (cause["cause"] ?? cause) : cause;
+  const inner: unknown =
+    isRecord(cause) && Array.isArray(cause["errors"]) ? cause["errors"][0] : cause;
   const message = isRecord(inner) ? inner["message"] : undefined;
   return (typeof message === "string" ? message : errorMessage(inner)).slice(0, TOLD_MAX);
 }
@@ -78,6 +106,10 @@ export function parseAnswer(
 ): readonly Sample[] {
   if (status >= 300 && status < 400) {
     throw new Error(`it redirects to ${location ?? "another address"}; name that one`);
+  }
+  if (status === 401 || status === 403) {
+    const said = text.trim().slice(0, TOLD_MAX);
+    throw new Error(`status ${status}: ${said}; check spec.prometheusAccess of the Environment`);
   }
   const answer = parseJson(text);
   if (answer?.["status"] === "error") {

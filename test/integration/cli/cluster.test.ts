@@ -1,6 +1,7 @@
 // The commands against a small API server on loopback: which context, credentials and namespace
 // they use, and what they say when a right is missing or pods are starting.
 import { execFile } from "node:child_process";
+import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
@@ -10,7 +11,6 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 
 import { afterAll, beforeAll, beforeEach, expect, it } from "@jest/globals";
-import { WebSocketServer } from "ws";
 
 import { openCluster } from "#cli/cluster/kubeconfig.ts";
 import { printLogs } from "#cli/cluster/logs.ts";
@@ -42,23 +42,40 @@ const api = createServer((request, response) => {
     response.end(`${searchParams.get("container")} previous=${searchParams.get("previous")}\n`);
 });
 
-const forwarding = new WebSocketServer({ noServer: true });
-api.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {
+/** From RFC 6455. */
+const WEBSOCKET_GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
+
+function gatewayAnswer(request: string): string {
+  const namespace = /x-oprc-namespace: (\S+)/.exec(request)?.[1] ?? "(short)";
+  namespaces.push(namespace);
+  const message = "not served; there is /api/namespaces/staging/class/shop.Cart";
+  const fault = JSON.stringify({ error: { code: "NO_CLASS", message } });
+  const [status, body] = ["staging", "(short)"].includes(namespace) ? [200, "1"] : [404, fault];
+  return `HTTP/1.1 ${status} -\r\nconnection: close\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
+}
+
+// Port forwarding: a WebSocket with one binary frame in each direction.
+api.on("upgrade", ({ headers }: IncomingMessage, socket: Socket) => {
+  socket.on("error", () => socket.destroy());
   if (!mayForward) {
     socket.end("HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n");
     return;
   }
-  forwarding.handleUpgrade(request, socket, head, (link) => {
-    link.once("message", (bytes: Buffer) => {
-      const namespace = /x-oprc-namespace: (\S+)/.exec(bytes.toString())?.[1] ?? "(short)";
-      namespaces.push(namespace);
-      const message = "not served; there is /api/namespaces/staging/class/shop.Cart";
-      const fault = JSON.stringify({ error: { code: "NO_CLASS", message } });
-      const [status, body] = ["staging", "(short)"].includes(namespace) ? [200, "1"] : [404, fault];
-      const headers = `connection: close\r\ncontent-length: ${body.length}`;
-      // The channel's number and two bytes for the port come first.
-      link.send(Buffer.from(`\0\0\0HTTP/1.1 ${status} -\r\n${headers}\r\n\r\n${body}`));
-    });
+  const key = `${headers["sec-websocket-key"]}${WEBSOCKET_GUID}`;
+  socket.write(
+    "HTTP/1.1 101 -\r\nupgrade: websocket\r\nconnection: upgrade\r\n" +
+      "sec-websocket-protocol: v4.channel.k8s.io\r\n" +
+      `sec-websocket-accept: ${createHash("sha1").update(key).digest("base64")}\r\n\r\n`,
+  );
+  socket.once("data", (frame: Buffer) => {
+    const maskAt = frame[1] === 0xfe ? 4 : 2;
+    const request = frame
+      .subarray(maskAt + 4)
+      .map((byte, i) => byte ^ frame.readUInt8(maskAt + (i % 4)));
+    // The channel's number and two bytes for the port come first.
+    const answer = Buffer.from(`\0\0\0${gatewayAnswer(Buffer.from(request).toString())}`);
+    const head = answer.length < 126 ? [0x82, answer.length] : [0x82, 126, 0, answer.length];
+    socket.end(Buffer.concat([Buffer.from(head), answer]));
   });
 });
 // As a proxy it notes the target and refuses.

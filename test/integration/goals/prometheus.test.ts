@@ -55,6 +55,19 @@ describe("a Prometheus", () => {
     );
   });
 
+  it("tells its scrape interval, and only the series of the cluster", async () => {
+    const ofJob = (value: string) =>
+      takeSnapshot(queryOf(service.url), 1, never, { name: "job", value });
+    const own = await waitUntil(async () => {
+      const snapshot = await ofJob("test");
+      // A busy machine may miss a scrape.
+      return Math.abs((snapshot.scrapeMs ?? 0) / 250 - 1) < 0.5 ? snapshot : undefined;
+    }, FIGURES);
+    expect([own.calls.size, own.pods.size]).toEqual([1, 1]);
+    const other = await ofJob('other"} or up{a="\\');
+    expect([other.calls.size, other.pods.size, other.scrapeMs]).toEqual([0, 0, undefined]);
+  });
+
   it("says what is wrong with an expression", async () => {
     await expect(queryOf(service.url)("sum(", never)).rejects.toThrow(
       /^Prometheus at http:\/\/127\.0\.0\.1:\d+: .*parse error/,
@@ -90,7 +103,7 @@ describe("an address that is no Prometheus", () => {
     const server = createServer(listener);
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-    const query = queryOf(url, { timeoutMs: 300, bytesMax: 1_000 });
+    const query = queryOf(url, undefined, { timeoutMs: 300, bytesMax: 1_000 });
     await expect(query("up", never)).rejects.toThrow(`Prometheus at ${url}: ${told}`);
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));

@@ -16,6 +16,7 @@ const PHASE_SECONDS = 45 * 60;
 const MEASURE_SECONDS = 15;
 /** From one pod to the most in steps that double, each of which has to show its effect. */
 const CLIMB_SECONDS = 12 * 60;
+const CLIMB_STEPS = 5;
 /** Pods that are taken away and given back while the load stays as it is: once is learning. */
 const TURNS_MAX = 2;
 
@@ -44,6 +45,7 @@ export function simulate(options: SeedOptions): Promise<SeedReport> {
     missing: dice.pick([0, 0, 0.3]),
     wrong: dice.pick([0, 0, 0.02]),
     delaySeconds: dice.pick([0, 5, 15]),
+    scrapeSeconds: seed % 3 === 0 ? 60 : undefined,
   };
   const min = dice.int(1, 3);
   const max = min + dice.int(1, 20);
@@ -57,6 +59,7 @@ export function simulate(options: SeedOptions): Promise<SeedReport> {
   const digest = sha256Hex(utf8Encode(run.lines.join("\n"))).slice(0, 16);
   const injected = {
     ...(isHot ? { "hot-object": 1 } : {}),
+    ...(faults.scrapeSeconds === undefined ? {} : { "rare-scrapes": 1 }),
     ...(faults.missing > 0 ? { "missing-samples": 1 } : {}),
     ...(faults.wrong > 0 ? { "wrong-samples": 1 } : {}),
     ...(faults.delaySeconds > 0 ? { "late-samples": 1 } : {}),
@@ -95,11 +98,12 @@ class Run {
     const world = this.#world;
     const changes: Change[] = [];
     let missed = 0;
+    const climbSeconds = CLIMB_SECONDS + (CLIMB_STEPS * world.lagMs) / 1_000;
     this.note(`load ${Math.round(rps)}/s`);
     for (let second = 1; second <= PHASE_SECONDS; second += 1) {
       world.step(rps);
       if (second % MEASURE_SECONDS === 0) changes.push(...this.#decide());
-      if (second > CLIMB_SECONDS && !world.isMet) missed += 1;
+      if (second > climbSeconds && !world.isMet) missed += 1;
     }
     this.changes += changes.length;
     const turns = changes.filter((change, i) => {
@@ -108,7 +112,7 @@ class Run {
     });
     // Wrong measurements may cost a change each, but never a bound.
     if (turns.length > TURNS_MAX && isHonest) this.#violate(`oscillation: ${turns.length} turns`);
-    const missedShare = missed / (PHASE_SECONDS - CLIMB_SECONDS);
+    const missedShare = missed / (PHASE_SECONDS - climbSeconds);
     if (!isHot && missedShare > 0.1) {
       this.#violate(`goal: missed in ${Math.round(missedShare * 100)} % of the time`);
     }
@@ -123,8 +127,13 @@ class Run {
     const from = this.#memory.target ?? min;
     const { memory, why } = decideReplicas(this.#memory, {
       goals: { latencyMs: world.goalMs, throughputRps: undefined, availability: undefined },
-      ...{ nowMs: world.nowMs, seen: world.measure(), pods: world.pods, state: world.state },
-      ...{ min, max },
+      nowMs: world.nowMs,
+      seen: world.measure(),
+      lagMs: world.lagMs,
+      pods: world.pods,
+      state: world.state,
+      min,
+      max,
       ...pacesOf(undefined),
     });
     this.#memory = memory;
@@ -150,7 +159,11 @@ class Run {
 /** See {@link Suite}. */
 export const suite: Suite = {
   faultsPerThousand: {
-    ...{ "hot-object": 150, "missing-samples": 250, "wrong-samples": 250, "late-samples": 500 },
+    "hot-object": 150,
+    "missing-samples": 250,
+    "wrong-samples": 250,
+    "late-samples": 500,
+    "rare-scrapes": 300,
   },
   runSeed: simulate,
 };

@@ -2,7 +2,7 @@
 // Prometheus with its faults shows of it. One step is one second.
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import type { CallFigures } from "#controllers/class-runtime/plan/goals/figures.ts";
-import { FIGURES_MS_MAX } from "#controllers/class-runtime/plan/goals/figures.ts";
+import { FIGURES_MS_MAX, lagOf } from "#controllers/class-runtime/plan/goals/figures.ts";
 import type { PodState } from "#controllers/class-runtime/plan/goals/replicas.ts";
 
 /** What kind of function it is. */
@@ -22,6 +22,8 @@ export interface Faults {
   readonly missing: number;
   readonly wrong: number;
   readonly delaySeconds: number;
+  /** If set, figures cover the time between the last two scrapes, not the last minute. */
+  readonly scrapeSeconds?: 60 | undefined;
 }
 
 interface Second {
@@ -34,7 +36,7 @@ interface Second {
 const WINDOW_SECONDS = 60;
 const CALLER_WAITS_MS = 30_000;
 
-/** See the head of this file. */
+/** One function with its pods, its queue and its measurements. */
 export class FunctionWorld {
   nowMs = 1_000_000_000_000;
   pods: number;
@@ -97,6 +99,10 @@ export class FunctionWorld {
     return this.#shape.goalMs;
   }
 
+  get lagMs(): number {
+    return lagOf({ scrapeMs: (this.#faults.scrapeSeconds ?? 0) * 1_000 });
+  }
+
   get state(): PodState {
     if (this.#starting.length > 0) return { kind: "Starting" };
     return { kind: "Steady", sinceMs: this.#steadySinceMs };
@@ -121,7 +127,8 @@ export class FunctionWorld {
   }
 
   #figures(delaySeconds: number): CallFigures {
-    const end = this.#seconds.length - delaySeconds;
+    const latest = this.#seconds.length - delaySeconds;
+    const end = latest - (latest % (this.#faults.scrapeSeconds ?? 1));
     const window = this.#seconds.slice(Math.max(0, end - WINDOW_SECONDS), Math.max(0, end));
     if (window.length === 0) return {};
     const { ok, failed, slow } = sumOf(window);

@@ -26,10 +26,7 @@ let flock: ((fd: number, operation: number) => number) | undefined;
 function libc(): Libc {
   if (bound !== undefined) return bound;
   if (process.platform !== "linux") {
-    throw new FilesError(
-      "FILES_UNSUPPORTED",
-      `fallocate needs Linux, not ${process.platform}`,
-    );
+    throw new FilesError("FILES_UNSUPPORTED", `fallocate needs Linux, not ${process.platform}`);
   }
   const self = koffi.load(null);
   bound = {

@@ -27,7 +27,7 @@ import type { FunctionPlan, ObservedRuntime } from "../observed.ts";
 import type { ScalePlan } from "../scale.ts";
 import { boundsOfScale } from "../scale.ts";
 import type { CallFigures, ClassFigures, PodFigures } from "./figures.ts";
-import { freshFigures, sumCalls, sumPods } from "./figures.ts";
+import { freshFigures, lagOf, sumCalls, sumPods } from "./figures.ts";
 import type { Goals, Verdict } from "./judge.ts";
 import { hasGoals, judgeGoals } from "./judge.ts";
 import { readMemory } from "./memory.ts";
@@ -162,6 +162,7 @@ function measureFunction(observed: ObservedRuntime, fn: FunctionPlan, given: Giv
       nowMs,
       goals,
       seen,
+      lagMs: lagOf(figures),
       pods: count,
       state: fn.sleep?.state === "Asleep" ? ASLEEP : podState(observed, fn, deployment, pods),
       ...bounds,

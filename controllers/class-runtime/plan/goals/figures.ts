@@ -30,6 +30,8 @@ export interface PodFigures {
 /** Everything that was measured of one class at one moment. */
 export interface ClassFigures {
   readonly atMs: number;
+  /** Time between two scrapes; absent if unknown. */
+  readonly scrapeMs?: number | undefined;
   /** By binding; "" for calls of its objects. */
   readonly calls: ReadonlyMap<string, CallFigures>;
   /** By name of the pod. */
@@ -48,6 +50,14 @@ export interface Measured {
 
 /** Figures count as unknown once they are older: three missed measurements. */
 export const FIGURES_MS_MAX = 60_000;
+
+/**
+ * How much longer than a minute an event stays in the figures. With rare scrapes a rate covers the
+ * last two samples, and the older of them is up to two intervals old.
+ */
+export function lagOf(figures: Pick<ClassFigures, "scrapeMs"> | undefined): number {
+  return Math.max(0, 2 * (figures?.scrapeMs ?? 0) - 60_000);
+}
 
 /** The figures, if they are fresh. */
 export function freshFigures(measured: Measured | undefined, nowMs: number) {

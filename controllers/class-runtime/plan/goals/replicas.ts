@@ -48,6 +48,8 @@ export interface ReplicaInput {
   readonly goals: Goals;
   /** Undefined: unknown. */
   readonly seen: CallFigures | undefined;
+  /** How much later than usual the figures show a change; see `lagOf`. */
+  readonly lagMs?: number;
   /** Pods there are; more than the target where an autoscaler wants more. */
   readonly pods: number;
   readonly state: PodState;
@@ -90,9 +92,9 @@ const YIELD = 0.3;
 /** So much more load is a new situation. */
 const NEW_LOAD = 1.5;
 
-/** Decides; see the head of this file. */
+/** The number of pods, and what to remember for the next decision. */
 export function decideReplicas(before: ReplicaMemory, input: ReplicaInput): ReplicaDecision {
-  const { min, max, nowMs, pods, state } = input;
+  const { min, max, nowMs, pods, state, lagMs = 0 } = input;
   const target = clamp(before.target ?? min, min, max);
   if (!hasGoals(input.goals)) return { memory: { target: min }, wanted: min, why: "no goal" };
   const { wish: _wish, ...rest } = before;
@@ -118,7 +120,7 @@ export function decideReplicas(before: ReplicaMemory, input: ReplicaInput): Repl
     return climb(known, input, { ...worst, seen, steadyMs: nowMs - sinceMs });
   }
   const steadyMs = nowMs - Math.max(state.sinceMs, changedMs);
-  const proven = steadyMs >= WINDOW_MS ? forget(known, "trial") : known;
+  const proven = steadyMs >= WINDOW_MS + lagMs ? forget(known, "trial") : known;
   if (worst.kind === "Met")
     return { memory: forget(proven, "wish"), wanted: target, why: worst.words };
   return descend(proven, input, { ...worst, seen, steadyMs });
@@ -135,10 +137,10 @@ interface Judged {
 }
 
 function climb(known: Known, input: ReplicaInput, judged: Judged): ReplicaDecision {
-  const { max, nowMs, pods, up } = input;
+  const { max, nowMs, pods, up, lagMs = 0 } = input;
   const { seen, steadyMs, words } = judged;
   const isProven =
-    known.trial !== undefined && steadyMs >= WINDOW_MS && isUseful(known.trial, seen, pods);
+    known.trial !== undefined && steadyMs >= WINDOW_MS + lagMs && isUseful(known.trial, seen, pods);
   const memory = isProven ? forget(known, "trial") : known;
   const { trial, futile } = memory;
   const stay = (why: string): ReplicaDecision => ({
@@ -147,7 +149,7 @@ function climb(known: Known, input: ReplicaInput, judged: Judged): ReplicaDecisi
     why: `${words}; ${why}`,
   });
   if (trial !== undefined) {
-    if (steadyMs < TRIAL_MS) return stay(`waiting for the effect of ${pods} pods`);
+    if (steadyMs < TRIAL_MS + lagMs) return stay(`waiting for the effect of ${pods} pods`);
     const why = `${words}; ${pods} pods instead of ${trial.pods} did not help`;
     return takeBack(trial, input, why);
   }
@@ -159,7 +161,7 @@ function climb(known: Known, input: ReplicaInput, judged: Judged): ReplicaDecisi
   const wanted = Math.min(max, pods + room, Math.max(pods + 1, Math.ceil(pods * judged.factor)));
   const wish = standing(memory.wish, wanted, "Up", { nowMs, target: memory.target });
   const isRested = nowMs - (memory.changedMs ?? -Infinity) >= up.restMs;
-  if (nowMs - wish.sinceMs < up.standMs || steadyMs < WINDOW_MS || !isRested) {
+  if (nowMs - wish.sinceMs < up.standMs || steadyMs < WINDOW_MS + lagMs || !isRested) {
     return { memory: { ...memory, wish }, wanted, why: words };
   }
   const now = markOf(pods, seen, nowMs);
@@ -176,7 +178,7 @@ function climb(known: Known, input: ReplicaInput, judged: Judged): ReplicaDecisi
 }
 
 function descend(memory: Known, input: ReplicaInput, judged: Judged): ReplicaDecision {
-  const { min, nowMs, down } = input;
+  const { min, nowMs, down, lagMs = 0 } = input;
   const { target } = memory;
   const known = podsFor(memory.limit, input, judged.seen);
   // Without experience it is one pod at a time, and only while calls are much faster than wanted.
@@ -189,7 +191,7 @@ function descend(memory: Known, input: ReplicaInput, judged: Judged): ReplicaDec
   const wish = standing(memory.wish, wanted, "Down", { nowMs, target });
   const isRested = nowMs - (memory.changedMs ?? -Infinity) >= down.restMs;
   const isStanding = nowMs - wish.sinceMs >= down.standMs;
-  if (!isStanding || !isRested || judged.steadyMs < WINDOW_MS) {
+  if (!isStanding || !isRested || judged.steadyMs < WINDOW_MS + lagMs) {
     return { memory: { ...memory, wish }, wanted: wish.pods, why: judged.words };
   }
   const { wish: _wish, trial: _trial, ...rest } = memory;

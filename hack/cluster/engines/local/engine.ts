@@ -35,7 +35,15 @@ import {
 } from "./nodes.ts";
 import { writePki } from "./pki.ts";
 import { endProcesses, isAlive, processRecords } from "./processes.ts";
-import { allocateSlot, forget, readState, removeUnrecorded, slotOf, stateBase, writeState } from "./state.ts";
+import {
+  allocateSlot,
+  forget,
+  readState,
+  removeUnrecorded,
+  slotOf,
+  stateBase,
+  writeState,
+} from "./state.ts";
 import type { ClusterState } from "./state.ts";
 
 /** Without these there is nothing to keep. */

@@ -50,6 +50,11 @@ export const environmentRefusals: readonly Refusal[] = [
     spec: { prometheusUrl: "prom:9090" },
     field: "spec.prometheusUrl",
   },
+  {
+    name: "a cluster label that is no label name",
+    spec: { prometheusAccess: { clusterLabel: { name: "a-b", value: "prod" } } },
+    field: "spec.prometheusAccess.clusterLabel.name",
+  },
   { name: "an unknown template", spec: { defaultTemplate: "Full" }, field: "spec.defaultTemplate" },
   { name: "availability above 1", spec: { availability: "1.1" }, field: "spec.availability" },
   { name: "text for a boolean", spec: { cordoned: "yes" }, field: "spec.cordoned" },
