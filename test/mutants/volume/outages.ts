@@ -72,7 +72,7 @@ export const OUTAGE_MUTANTS: readonly Mutant[] = [
     file: `${CLIENT}/membership.ts`,
     find: "return namesOf(stored) !== namesOf(known);",
     replace: "return false;",
-    killers: [inSimulation("does not take a stale copy back from a restored map that it changes")],
+    killers: [inSimulation("keeps a stale copy out of a restored map, older mds")],
   },
   {
     id: "stop-notice-ignored",

@@ -13,6 +13,8 @@ export class SimMaps {
   spec: RawstorMapSpec;
   /** No client hears the service before. */
   awayUntilMs = 0;
+  /** As an mds of an earlier release. */
+  ignoresSeenEpoch = false;
   readonly cut = new Set<string>();
   readonly #time: SimTime;
   readonly #dice: Dice;
@@ -87,7 +89,8 @@ export class SimMaps {
     return { spec: this.spec, nodes: this.#nodes };
   }
 
-  #answer(change: HolderChange): ChangeAnswer {
+  #answer(sent: HolderChange): ChangeAnswer {
+    const change = this.ignoresSeenEpoch ? { ...sent, seenEpoch: this.spec.epoch } : sent;
     const outcome = this.change(change.kind === "correct" ? addressed(change) : change);
     if (outcome.kind !== "refused") return { kind: "ok", view: this.#view() };
     const { reason, message } = outcome;

@@ -191,9 +191,10 @@ it("passes the seed in which a restored map is changed under a live client", asy
   expect(faults["old-map"]).toBe(1);
 });
 
-it("does not take a stale copy back from a restored map that it changes", async () => {
+it.each(["current", "older"])("keeps a stale copy out of a restored map, %s mds", async (mds) => {
   const world = worldWithCopies(3);
   const { maps, targets } = world;
+  maps.ignoresSeenEpoch = mds === "older";
   const volume = await opened(world, "node-a");
   const old = maps.spec;
   targets[0]?.crash(60_000, false);

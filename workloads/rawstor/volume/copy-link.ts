@@ -172,7 +172,7 @@ export class CopyLink {
     this.#changeCount += 1;
   }
 
-  /** Everything answered before the call is durable when it resolves. Fails as {@link read} does. */
+  /** Makes everything durable that was answered before the call. Fails as {@link read} does. */
   async flush(): Promise<void> {
     await this.#whole(() => this.sync());
   }
