@@ -1,7 +1,7 @@
 // The worker over maps in memory: what it makes and releases, and what it says when it cannot.
 import { expect, it } from "@jest/globals";
 
-import type { MapWork, OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import type { CopyState, MapWork, OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import type { MapChange } from "#api/workload/volume-map.ts";
 import { changeMap, newMap } from "#api/workload/volume-map.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
@@ -96,4 +96,48 @@ it("releases the objects of a deleted map where there still is a target", async 
   await ended;
   stop();
   expect(log).toEqual(["release a", "finished"]);
+});
+
+it.each([
+  ["the stored map agrees", "Out", 3, "released"],
+  ["the target has a current copy again", "Current", 3, "kept"],
+  ["the target has a newer epoch than the stored map", "Out", 4, "kept"],
+] as const)("a retired copy in the cache, while %s", async (_, state, targetEpoch, want) => {
+  const mapWith = (now: CopyState): RawstorMap => ({
+    apiVersion: "rawstor.io/v1alpha1",
+    kind: "RawstorMap",
+    metadata: { name: ID },
+    spec: {
+      sizeBytes: 4096,
+      epoch: 3,
+      policy: { copies: 1, minCopies: 1, failureDomain: "Host" },
+      copies: [{ target: "a", address: "a:1", state: now, retiring: now === "Out" }],
+    },
+  });
+  const status = { conditions: [{ type: "Ready", status: "True" }] };
+  const store = {
+    get: () => mapWith("Out"),
+    read: () => Promise.resolve(mapWith(state)),
+    list: () => [mapWith("Out")],
+    targets: () => [{ metadata: { name: "a" }, status }],
+    watch: () => () => undefined,
+    change: () => Promise.resolve(),
+    report: () => Promise.resolve(),
+  } as unknown as MapStore;
+  let confirming: Promise<void> | undefined;
+  const objects: TargetObjects = {
+    make: () => Promise.resolve(),
+    epoch: () => Promise.resolve(targetEpoch),
+    release: (_copy, _id, confirm) => (confirming = confirm(targetEpoch)),
+  };
+  const done = () => Promise.resolve();
+  const repairs = { needs: () => false, run: done, takeOver: done };
+  const worker = new Worker(store, objects, repairs, silentLogger);
+  worker.start();
+  worker.stop();
+  const outcome = await confirming?.then(
+    () => "released",
+    () => "kept",
+  );
+  expect(outcome).toBe(want);
 });
