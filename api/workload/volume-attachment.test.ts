@@ -92,6 +92,7 @@ it("a revocation raises the epoch, ends the lease, and is fenced at its own epoc
   const fenced = after(revoked, open("i", "b", NEW), { kind: "fenced", epoch: 3 });
   expect(fenced.revocation?.fenced).toBe(true);
   expect(after(revoked, open("i", "a", NEW)).revocation).toBeUndefined();
+  expect(answer(after(revoked, open("older", "a")), resumeOlder)).toBe("changed");
 });
 
 it.each(["detach", "revoke", "fail"] as const)("a late %s spares the next attachment", (kind) => {

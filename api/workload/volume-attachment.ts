@@ -83,7 +83,7 @@ export function withClient(
   attach: AttachRequest | undefined,
 ): RawstorMapSpec {
   const { attachment, revocation, ...rest } = spec;
-  const isBack = attach?.kind === "new" && revocation?.node === node;
+  const isBack = revocation?.node === node;
   const base = revocation === undefined || isBack ? rest : { ...rest, revocation };
   if (attach?.kind !== "new" && attachment?.node === node) return { ...base, attachment };
   if (attach === undefined) return base;

@@ -62,7 +62,7 @@ class TestNode {
       attachments: new NodeAttachments(mds),
       log: silentLogger,
       patienceMs: 3000,
-      lookMs: 100,
+      lookMs: 10,
     });
     const { volumes } = this;
     this.#service = nodeService({ nodeName: this.#name, volumes, serial: new SerialCalls() });
@@ -170,7 +170,10 @@ it("a second node waits, also through a restart of the driver, and then reads ev
   expect(a.volumes.adopting).toEqual([]);
   expect(bed.spec().attachment).toEqual(attachment);
   await write(pod, "never synced", "cached");
+  const failures = new Set<string | undefined>();
+  bed.store.watch(() => failures.add(bed.spec().attachment?.failure));
   await a.unstage();
+  expect([...failures]).toEqual([undefined]);
   await b.stage();
   expect(await read(await b.publish("new"))).toBe("never synced");
 });

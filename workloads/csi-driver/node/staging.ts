@@ -64,9 +64,10 @@ export async function unstage(volumes: NodeVolumes, volumeId: string, path: stri
   }
   const errors: unknown[] = [];
   await writeBack(known).catch((cause: unknown) => errors.push(cause));
-  await unmountVolume(known.attachment, path);
-  await known.device.flush().catch((cause: unknown) => errors.push(cause));
-  await volumes.detach(volumeId);
+  await volumes.detach(volumeId, async (attachment) => {
+    await unmountVolume(attachment, path);
+    await known.device.flush().catch((cause: unknown) => errors.push(cause));
+  });
   if (errors.length === 0) return;
   const message = `${volumeId} is unstaged, but cached writes may be lost`;
   throw new Error(`${message}: ${errorMessage(errors[0])}`, { cause: errors[0] });
@@ -84,9 +85,8 @@ async function attach(volumes: NodeVolumes, { volumeId, context }: Staging): Pro
 }
 
 /** Ends a mount that has nothing to write back, also if it is busy. */
-async function remove(volumes: NodeVolumes, volumeId: string, path: string): Promise<void> {
-  const known = await volumes.find(volumeId);
-  const attachment = known?.kind === "served" ? known.attachment : undefined;
-  await unmountVolume(attachment, path, { detach: true });
-  await volumes.detach(volumeId);
+function remove(volumes: NodeVolumes, volumeId: string, path: string): Promise<void> {
+  return volumes.detach(volumeId, (attachment) =>
+    unmountVolume(attachment, path, { detach: true }),
+  );
 }

@@ -60,6 +60,8 @@ export class NodeVolumes {
   readonly #volumes = new Map<string, Served | Lost | Adopting>();
   /** The contexts of volumes that are being opened. */
   readonly #opening = new Set<{ readonly context: VolumeContext }>();
+  /** Volumes that are being detached: the end of their block device is no failure. */
+  readonly #ending = new Set<string>();
   readonly #records: MapRecords | undefined;
   readonly #timers: NodeJS.Timeout[];
   #isLooking = false;
@@ -142,21 +144,34 @@ export class NodeVolumes {
         return { kind: "waiting", reason: "the restarted driver waits for mds or the copies" };
       case "lost":
         return { kind: "failed", reason: known.reason };
-      case "served":
-        return await observeHealth(known, mounts ?? (await readMounts()));
+      case "served": {
+        const health = await observeHealth(known, mounts ?? (await readMounts()));
+        return health.kind === "failed" && this.#ending.has(volumeId)
+          ? { kind: "serving" }
+          : health;
+      }
     }
   }
 
-  /** Ends the block device of a volume, then its attachment. Its users get errors. */
-  async detach(volumeId: string): Promise<void> {
+  /** Calls `unmount`, then ends the block device and the attachment. Remaining users get errors. */
+  async detach(
+    volumeId: string,
+    unmount: (attachment?: Attachment) => Promise<void>,
+  ): Promise<void> {
     const known = await this.find(volumeId);
-    if (known === undefined) return;
-    if (known.kind === "served") {
-      // Ours is the last descriptor then, so that its end is the end of the file system.
-      await this.#options.keeper.drop(known.held.name);
-      await known.attachment.detach();
+    this.#ending.add(volumeId);
+    try {
+      await unmount(known?.kind === "served" ? known.attachment : undefined);
+      if (known?.kind === "served") {
+        // Ours is the last descriptor then, so that its end is the end of the file system.
+        await this.#options.keeper.drop(known.held.name);
+        await known.attachment.detach();
+      }
+      this.#volumes.delete(volumeId);
+    } finally {
+      this.#ending.delete(volumeId);
     }
-    this.#volumes.delete(volumeId);
+    if (known === undefined) return;
     await this.#records?.release(known.held);
     this.#options.log.info("detached", { volumeId, path: known.held.path });
   }

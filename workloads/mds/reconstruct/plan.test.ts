@@ -74,3 +74,11 @@ it("takes a volume that no client has had from its objects", () => {
     spec: { sizeBytes: 8192, epoch: 2, policy: { copies: 2 }, copies: [{ target: "a" }, {}] },
   });
 });
+
+it("keeps the volume on the node that the newest epoch names", () => {
+  const attachment = { node: "node-1", number: 5 };
+  const volumes = newest.volumes.map((one) => ({ ...one, map: { ...one.map, attachment } }));
+  const found = [old, { ...newest, volumes }];
+  expect(planMaps(found, [], new Set())[0]?.step).toMatchObject({ spec: { attachment } });
+  expect(planMaps(found, [mapAt(6)], new Set())[0]?.step).toMatchObject({ newer: { attachment } });
+});

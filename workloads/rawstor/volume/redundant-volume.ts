@@ -67,6 +67,8 @@ export class RedundantVolume implements RemoteDevice {
   readonly #calls: RunningCalls;
   readonly #stops: (() => void)[] = [];
   readonly #keeping: Promise<void>;
+  /** Ends the pause of upkeep, so that a handover does not wait for it. */
+  #wakeUpkeep: () => void = () => undefined;
   #isClosed = false;
   #hasLostWrites = false;
   #isLookingAtMap = false;
@@ -213,6 +215,7 @@ export class RedundantVolume implements RemoteDevice {
     await this.#calls.close(() => this.abort());
     for (const stop of this.#stops) stop();
     this.#membership.isClosing = true;
+    this.#wakeUpkeep();
     await this.#keeping;
     if (!this.isFenced) await this.#leaveClean();
     this.abort();
@@ -367,7 +370,11 @@ export class RedundantVolume implements RemoteDevice {
       await this.#lookAtMap();
       if (!this.isFenced && (await this.#upkeep.step())) continue;
       if (!this.isFenced && (await this.#mending.step())) continue;
-      await pause(this.#options.time, UPKEEP_MS);
+      if (!this.#isInUse) return;
+      await new Promise<void>((resolve) => {
+        this.#wakeUpkeep = resolve;
+        this.#options.time.schedule(UPKEEP_MS, resolve);
+      });
     }
   }
 
