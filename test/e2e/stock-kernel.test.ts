@@ -1,6 +1,6 @@
 // Volumes under the kernels of Debian 12, which are older than the one of this machine. It needs no
 // cluster; test/kernel/README.md says what it needs.
-import { mkdir, rm, writeFile } from "node:fs/promises";
+import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 
 import { beforeAll, expect, it } from "@jest/globals";
@@ -45,9 +45,9 @@ it.each(["6.1", "6.12"])("volumes work under Linux %s of Debian", async (series)
   const output = await runGuest(kernel, {
     command: [process.execPath, join(BUNDLES, "guest", "main.mjs")],
     hosts: [MDS_ADDRESS.slice(0, MDS_ADDRESS.lastIndexOf(":"))],
+    logFile: join(LOGS, `${series}.log`),
     timeoutMs: GUEST_MS,
   });
-  await writeFile(join(LOGS, `${series}.log`), output);
   if (!/^guest exit 0$/m.test(output)) throw new Error(`the guest failed:\n${tail(output, 60)}`);
   expect(output.match(/(?<=passed: ).*/g)).toEqual([
     `Linux ${kernel.release} has the needed features`,

@@ -135,7 +135,7 @@ async function blockDevice(mib: number): Promise<void> {
 async function eightAtOnce(): Promise<void> {
   const parameters = { location: `ost://${TARGET}` };
   const use = async (name: string): Promise<void> => {
-    const { volumeId } = await publishedVolumes().create({ name, sizeBytes: 8 * MIB, parameters });
+    const { volumeId } = await publishedVolumes().create({ name, sizeBytes: 2 * MIB, parameters });
     const request = stageRequest("ext4", volumeId, join(KUBELET, name));
     await node.nodeStageVolume(request, PATIENT);
     await writeFile(join(KUBELET, name, "file"), name);

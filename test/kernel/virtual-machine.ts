@@ -1,6 +1,6 @@
 // Runs one program as root under another kernel, in QEMU without acceleration and without a network.
 // The guest sees this machine's files read-only, a tmpfs at /run, and an empty disk as TMPDIR.
-import { copyFile, mkdir, mkdtemp, rm, truncate, writeFile } from "node:fs/promises";
+import { copyFile, mkdir, mkdtemp, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 
@@ -27,6 +27,8 @@ export interface GuestOptions {
   readonly command: readonly string[];
   /** Names that resolve to the guest's own loopback address. */
   readonly hosts: readonly string[];
+  /** Receives the console while the guest runs. */
+  readonly logFile: string;
   readonly timeoutMs: number;
 }
 
@@ -44,14 +46,14 @@ export async function runGuest(kernel: DebianKernel, options: GuestOptions): Pro
     const initrd = await packInitrd(folder, kernel, options);
     const qemu = [
       ...["qemu-system-x86_64", "-accel", "tcg", "-cpu", "max", "-m", "2048", "-no-reboot"],
-      ...["-nodefaults", "-nic", "none", "-display", "none", "-serial", "stdio"],
+      ...["-nodefaults", "-nic", "none", "-display", "none", "-serial", `file:${options.logFile}`],
       ...["-kernel", join(kernel.root, "boot", `vmlinuz-${kernel.release}`), "-initrd", initrd],
-      ...["-append", "console=ttyS0 quiet panic=-1"],
+      ...["-append", "console=ttyS0 loglevel=3 mitigations=off panic=-1"],
       ...["-drive", `file=${disk},format=raw,if=virtio,cache=unsafe`],
       ...["-virtfs", "local,path=/,mount_tag=host,security_model=none,readonly=on,multidevs=remap"],
     ];
-    const { stdout, stderr } = await hostRunner.run(qemu, { timeoutMs: options.timeoutMs });
-    return `${stdout}${stderr}`.replaceAll("\r", "");
+    await check(hostRunner, qemu, { timeoutMs: options.timeoutMs });
+    return (await readFile(options.logFile, "utf8")).replaceAll("\r", "");
   } finally {
     await rm(folder, { recursive: true });
   }
@@ -97,7 +99,8 @@ mount -t tmpfs tmpfs /host/run
 mkdir /host/run/disk && mount -t ext4 /host/dev/vda /host/run/disk
 echo '127.0.0.1 localhost ${hosts.join(" ")}' > /hosts && mount --bind /hosts /host/etc/hosts
 ip link set lo up
-TMPDIR=/run/disk PATH=/usr/sbin:/usr/bin:/sbin:/bin /busybox chroot /host ${quoted}
+export TMPDIR=/run/disk NODE_COMPILE_CACHE=/run/compiled
+PATH=/usr/sbin:/usr/bin:/sbin:/bin /busybox chroot /host ${quoted}
 echo "guest exit $?"
 /busybox poweroff -n -f
 `;
