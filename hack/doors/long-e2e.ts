@@ -41,6 +41,7 @@ export const LONG_TESTS: readonly LongTest[] = [
     name: "code",
     areas: ["workloads/runner", "workloads/sdk", "api/workload/runner.ts", "api/workload/code.ts"],
   },
+  { name: "class-suite", areas: ["workloads/sdk/classes", "test/support/class-suite"] },
   { name: "stock-kernel", areas: [], hasOwnCluster: true, isStandalone: true },
   { name: "oaas", areas: ["cli", "bin"] },
   { name: "release", areas: ["hack/release", "hack/images/push"], hasOwnCluster: true },

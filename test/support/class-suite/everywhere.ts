@@ -41,7 +41,7 @@ export async function until(
   holds: () => Promise<boolean>,
 ): Promise<void> {
   const isDone = async (): Promise<boolean> => {
-    await place.pass(100);
+    await place.pass(250);
     return await holds();
   };
   await waitUntil(isDone, { what, deadlineMs: 30_000 });

@@ -64,3 +64,27 @@ it.each([
   expect(keys).toEqual(Array(row.attempts).fill(expect.any(String)));
   expect(new Set(keys).size).toBe(1);
 });
+
+it.each([
+  { reason: "NO_FUNCTION", code: status.NOT_FOUND, probes: 2, want: "refused" },
+  { reason: "ACCESS_DENIED", code: status.PERMISSION_DENIED, probes: 2, want: "refused" },
+  { reason: "INVALID_OBJECT_ID", code: status.INVALID_ARGUMENT, probes: 1, want: undefined },
+  { reason: "NO_ROUTES", code: status.UNAVAILABLE, probes: 1, want: undefined },
+] as const)("the target of two sends, whose probe gets $reason: $want", async (row) => {
+  let probes = 0;
+  const invokeObj = () => {
+    probes += 1;
+    return Promise.reject(new GrpcFailure(row.code, row.reason, "refused"));
+  };
+  const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
+    addService(server, OprcFunction, { invokeObj } as never),
+  );
+  const address = `127.0.0.1:${server.port}`;
+  const options = { dataService: address, class: "shop.Cart", gateway: address };
+  const world = new GridWorld({ ...options, log: silentLogger });
+  const probe = () => world.refusalOf(ObjectRef.from("shop.Bill", 0, "anna"), "add");
+  const refusals = [await probe(), await probe()];
+  world.close();
+  await server.close(0);
+  expect([refusals, probes]).toEqual([[row.want, row.want], row.probes]);
+});

@@ -128,6 +128,10 @@ async function attempt(what: MethodCall, seen: Seen): Promise<Answer> {
   const isAlarm = ALARM_OPTION in call.options;
   // A replica that lags might not list the alarm yet.
   const stored = await world.read(ref, { newest: isAlarm });
+  if (performance.now() >= what.endMs) {
+    // The method has not run, so the call stays open for a retry.
+    throw stateAway(new ObjectError("DEADLINE_EXCEEDED", "reading it took all of the time", {}));
+  }
   const alarms = new Map(alarmsOf(stored));
   if (isCancelledAlarm(what, alarms)) return encodeResult(null, name, warn);
   if (isAlarm) alarms.delete(name);

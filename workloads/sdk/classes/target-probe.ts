@@ -10,14 +10,14 @@ import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { ObjectError } from "../errors.ts";
-import { handedOn } from "../handed-on.ts";
+import { handedOn, timeLeftMs } from "../handed-on.ts";
 import type { CallOptions } from "../object-client.ts";
 import type { ObjectRef } from "./object-ref.ts";
 
 const NO_ID = "\0";
 const MISSING: ReadonlySet<string> = new Set(["NO_CLASS", "NO_FUNCTION", "ACCESS_DENIED"]);
 /** A send does not depend on its target being up: without an answer it is accepted. */
-const PROBE_MS = 2_000;
+const PROBE_MS = 5_000;
 /** After a probe without a verdict, sends to that target are not delayed again for so long. */
 const UNKNOWN_MS = 10_000;
 
@@ -47,7 +47,7 @@ export class TargetProbe {
     const request = create(ObjectInvocationRequestSchema, { clsId, fnId, objectId: NO_ID });
     try {
       // The data pod makes the real call with the class's credential and no other header.
-      await this.#functions.invokeObj(request, { headers: handedOn(), timeoutMs: PROBE_MS });
+      await this.#functions.invokeObj(request, { headers: handedOn(), timeoutMs: probeMs() });
     } catch (cause: unknown) {
       if (!(cause instanceof GrpcFailure)) throw cause;
       if (MISSING.has(cause.code)) return cause.message;
@@ -61,7 +61,7 @@ export class TargetProbe {
     const question = `ids ${ref.cls}`;
     if (parseId("Folded", ref.id).kind === "ok" || this.#isAccepted(question)) return undefined;
     try {
-      await this.#read(ref, { timeoutMs: PROBE_MS });
+      await this.#read(ref, { timeoutMs: probeMs() });
       this.#accept(question, true);
     } catch (cause: unknown) {
       if (!(cause instanceof ObjectError)) throw cause;
@@ -80,4 +80,9 @@ export class TargetProbe {
     const untilMs = isCertain ? Number.POSITIVE_INFINITY : performance.now() + UNKNOWN_MS;
     this.#acceptedUntilMs.set(question, untilMs);
   }
+}
+
+/** Leaves most of the call's time for the write that follows. */
+function probeMs(): number {
+  return Math.max(1, Math.min(PROBE_MS, (timeLeftMs() ?? Number.POSITIVE_INFINITY) / 4));
 }
