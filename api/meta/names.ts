@@ -67,8 +67,6 @@ export const ANNOTATIONS = {
   deleteData: "rawstor.io/delete-data",
   /** RFC 3339 end of the certificate in such a Secret. */
   certificateExpiry: "oaas.io/certificate-expiry",
-  /** On an OdgmCollection: the object ids of a backup, which it takes if it is empty. */
-  restoredObjectIds: "oaas.io/restored-object-ids",
   /** Changes when a pod template must roll though nothing else in it did. */
   restartedAt: "oaas.io/restarted-at",
   /** RFC 3339: when the run of a Job was due. */

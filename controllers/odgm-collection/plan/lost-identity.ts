@@ -6,7 +6,7 @@ import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
 
-import { askedObjectIds, withObjectIds } from "./object-ids.ts";
+import { withObjectIds } from "./object-ids.ts";
 import type { IdentityRecord, MemberRecord, Observed, ObservedClaim } from "./observed.ts";
 
 /**
@@ -53,10 +53,10 @@ export function presentRecord(observed: Observed): IdentityRecord | undefined {
   if (stored !== undefined && !("malformed" in stored)) return stored;
   const isNew =
     keptClaims(observed).length === 0 || (adopting(observed) === "empty" && areAllEmpty(observed));
-  const { collection: name, defaultObjectIds } = collection.spec;
+  const { collection: name, resolvedClass, defaultObjectIds } = collection.spec;
   if (isNew) {
     const first = { identity: collection.metadata.uid, collection: name, members: new Map() };
-    return withObjectIds(first, askedObjectIds(observed) ?? defaultObjectIds);
+    return withObjectIds(first, resolvedClass?.objectIds ?? defaultObjectIds);
   }
   const stores = formattedStores(observed);
   const identity = stores[0]?.identity;

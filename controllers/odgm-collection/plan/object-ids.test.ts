@@ -3,7 +3,6 @@ import { describe, expect, it } from "@jest/globals";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { MemberStatusSchema, ShardState, StoreState } from "#api/gen/oaas-admin_pb.ts";
-import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
 import { objectIdsOf } from "#api/workload/object-ids.ts";
 import { checkTransition } from "#workloads/core/meta/index.ts";
@@ -29,6 +28,7 @@ class World {
   isFormatted = false;
   isOldRelease = false;
   objects = 0n;
+  wantedObjectIds = "";
 
   constructor(spec: Partial<OdgmCollectionSpec>) {
     this.spec = spec;
@@ -44,6 +44,7 @@ class World {
       incarnation: "i0",
       generation,
       metaGeneration: generation,
+      wantedObjectIds: this.wantedObjectIds,
       objectIds: this.isOldRelease ? "" : objectIdsOf(committed?.objectIds),
       ...(committed === undefined ? {} : { committed, shards }),
     });
@@ -163,7 +164,7 @@ describe("existing data", () => {
   ])("a restore gives its rule to %s", (_name, spec, objects, rule) => {
     const world = new World(spec).settle();
     world.objects = objects;
-    world.annotations = { [ANNOTATIONS.restoredObjectIds]: "Folded" };
+    world.wantedObjectIds = "Folded";
     expect(world.settle().state).toEqual(serves(rule));
     expect(world.pass().refusal).toBeUndefined();
   });

@@ -2,7 +2,7 @@
 // The rule of an empty collection changes in two generations: the first disables the collection, so
 // that no object is written between the count and the change, and the second has the new rule.
 import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
-import { ANNOTATIONS, REASONS } from "#api/meta/index.ts";
+import { REASONS } from "#api/meta/index.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
 import { objectIdsOf } from "#api/workload/object-ids.ts";
 
@@ -18,11 +18,14 @@ export interface ObjectIdsPlan {
   readonly refusal?: { readonly reason: string; readonly path: string; readonly message: string };
 }
 
-/** The rule that the spec asks for, or else a restore. */
-export function askedObjectIds({ collection }: Observed): ObjectIds | undefined {
-  const restored = collection.metadata.annotations?.[ANNOTATIONS.restoredObjectIds];
-  const isRule = restored === "Exact" || restored === "Folded";
-  return collection.spec.resolvedClass?.objectIds ?? (isRule ? restored : undefined);
+/** The rule that the spec asks for, or else a restore that is waiting at a member. */
+function askedObjectIds({ collection, members }: Observed): ObjectIds | undefined {
+  const [restored] = [...members.values()].flatMap((seen) =>
+    seen.kind === "known" && seen.status.wantedObjectIds !== ""
+      ? [objectIdsOf(seen.status.wantedObjectIds)]
+      : [],
+  );
+  return collection.spec.resolvedClass?.objectIds ?? restored;
 }
 
 /** The record with this rule. Folded is not written, so older operators can read the record. */

@@ -28,6 +28,9 @@ export interface BedShape {
   readonly partitions: number;
   /** Replicas of each partition; default 1. */
   readonly replicas?: number;
+  /** Default Folded. */
+  readonly objectIds?: "Exact" | "";
+  readonly resolvedClassJson?: string;
 }
 
 /** What differs from job to job. */
@@ -55,12 +58,14 @@ export class BackupBed {
     members,
     partitions,
     replicas = 1,
+    ...more
   }: BedShape): Promise<BackupBed> {
     const grid = await Grid.make();
     await Promise.all(Array.from({ length: members }, (_, ordinal) => grid.start(ordinal)));
     const incarnations = await grid.format();
     const plain = grid.spec(partitions);
     const wanted = grid.spec(partitions, {
+      ...more,
       shardType,
       members: plain.members.map((member) => {
         return { ...member, incarnation: incarnations[member.ordinal] ?? "" };

@@ -3,7 +3,7 @@ import type { BackupOwner } from "#api/workload/backup.ts";
 
 /**
  * Newest version of the layout and of the files. A newer one is refused, an older one is read.
- * Format 2 added records of calls and Mst partitions; see {@link formatOf}.
+ * Format 2 added records of calls, Mst partitions and Exact ids; see {@link formatOf}.
  */
 export const BACKUP_FORMAT = 2;
 
@@ -39,6 +39,8 @@ export interface BackupCollection {
   readonly environment?: string;
   readonly shardType: string;
   readonly partitioning: string;
+  /** Absent: Folded. */
+  readonly objectIds?: "Exact";
   readonly partitions: number;
   /** By partition, the incarnations of the stores that its data goes back to. */
   readonly stores?: readonly (readonly string[])[];
@@ -72,8 +74,10 @@ export type ManifestResult =
 
 /** The oldest format whose readers restore everything that these collections hold. */
 export function formatOf(collections: readonly BackupCollection[]): number {
-  const needsSecond = ({ shardType, files }: BackupCollection): boolean =>
-    shardType === "Mst" || files.some(({ callRecords = 0 }) => callRecords > 0);
+  const needsSecond = ({ shardType, objectIds, files }: BackupCollection): boolean =>
+    objectIds === "Exact" ||
+    shardType === "Mst" ||
+    files.some(({ callRecords = 0 }) => callRecords > 0);
   return collections.some(needsSecond) ? 2 : 1;
 }
 
@@ -159,6 +163,7 @@ function isCollection(value: unknown): boolean {
   return (
     texts.every((key) => typeof value[key] === "string") &&
     typeof value["partitions"] === "number" &&
+    (value["objectIds"] ?? "Exact") === "Exact" &&
     isStores(value["stores"] ?? []) &&
     value["files"].every(isFile)
   );

@@ -5,6 +5,7 @@ import { Backup } from "#api/gen/oaas-backup_pb.ts";
 import type { Logger } from "#api/base/index.ts";
 import type { JobCollection } from "#api/workload/backup.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
+import type { ObjectIds } from "#api/workload/object-ids.ts";
 import type { GrpcClient, TlsFolder } from "#workloads/platform/index.ts";
 import { createGrpcClient, GrpcFailure, status } from "#workloads/platform/index.ts";
 
@@ -38,13 +39,17 @@ export class Members {
     this.#log = log.child({ collection: job.name });
   }
 
-  /** The newest generation that a member serves whose slots lie still. */
-  async settled(): Promise<CollectionSpec> {
+  /**
+   * The newest generation that a member serves whose slots lie still. With `wanted`, also asks for
+   * this rule for object ids.
+   */
+  async settled(wanted?: ObjectIds): Promise<CollectionSpec> {
     const { collection } = this;
     return await this.#ask(
       () => this.#job.members,
       async (client) => {
-        const { spec } = await client.getCollection({ collection }, CALL);
+        const request = { collection, wantedObjectIds: wanted ?? "" };
+        const { spec } = await client.getCollection(request, CALL);
         if (spec === undefined) throw again("NO_GENERATION", "it serves no generation yet");
         if (spec.moves.length > 0) throw again("SLOT_MOVING", "its slots are moving");
         return spec;

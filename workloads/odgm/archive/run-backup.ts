@@ -89,7 +89,8 @@ async function copyCollection(
     const shape = { collection, shardType, partitioning, partitions: partitions.length };
     const { name, environment } = members;
     const place = environment === undefined ? { name } : { name, environment };
-    return { ...place, ...shape, stores: storesOf(spec), files };
+    const ids = spec.objectIds === "Exact" ? { objectIds: "Exact" as const } : {};
+    return { ...place, ...shape, ...ids, stores: storesOf(spec), files };
   }
 }
 

@@ -4,6 +4,7 @@
 import type { Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { JobReport } from "#api/workload/backup.ts";
+import { objectIdsOf } from "#api/workload/object-ids.ts";
 import type { BackupCollection } from "#workloads/core/backup/index.ts";
 import { describeHistories } from "#workloads/core/backup/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
@@ -12,6 +13,7 @@ import { chooseCollection, chooseManifest, RefusedError } from "./choice.ts";
 import { readFolders } from "./folders.ts";
 import type { Members } from "./members.ts";
 import { checkFile, readPartition } from "./partition-file.ts";
+import { awaitObjectIds, checkObjectIds } from "./restore-ids.ts";
 import { RestoreTarget } from "./restore-target.ts";
 import { reportOf } from "./run-backup.ts";
 import type { BackupStore } from "./store.ts";
@@ -28,19 +30,26 @@ export interface RestoreRun {
   readonly log: Logger;
 }
 
+/** One collection of the backup, and where it goes. */
+interface Step {
+  readonly found: BackupCollection;
+  readonly members: Members;
+  readonly target: RestoreTarget;
+}
+
 /** Restores one backup. After any error but {@link RefusedError} it can be run again. */
 export async function runRestore(run: RestoreRun): Promise<JobReport & { readonly kind: "done" }> {
   const { store, log } = run;
   const folders = await readFolders(store);
   log.info("backups found", { histories: describeHistories(folders.backups, Infinity) });
   const manifest = chooseManifest(folders, { ...run, place: store.place });
-  const steps: { readonly found: BackupCollection; readonly target: RestoreTarget }[] = [];
+  const steps: Step[] = [];
   for (const members of run.collections) {
     const found = chooseCollection(manifest, members);
     for (const file of found.files) await checkFile(store, `${manifest.id}/${file.path}`, file);
-    steps.push({ found, target: await targetOf(run, members, found) });
+    steps.push({ found, members, target: await targetOf(run, members, found) });
   }
-  await beginAll(steps.map(({ target }) => target));
+  await beginAll(steps);
   for (const { found, target } of steps) {
     for (const { path, partition } of found.files) {
       for await (const { records } of readPartition(store, `${manifest.id}/${path}`)) {
@@ -66,12 +75,20 @@ async function targetOf(
   }
   const attempt = Math.floor(nowMs() / 1000);
   const withCalls = found.files.some(({ callRecords = 0 }) => callRecords > 0);
-  return new RestoreTarget({ members, spec, restore, attempt, replace, withCalls });
+  const options = { members, spec, restore, attempt, withCalls };
+  await checkObjectIds(members, spec, objectIdsOf(found.objectIds), () =>
+    new RestoreTarget({ ...options, replace: false }).check(),
+  );
+  return new RestoreTarget({ ...options, replace });
 }
 
-async function beginAll(targets: readonly RestoreTarget[]): Promise<void> {
+async function beginAll(steps: readonly Step[]): Promise<void> {
+  const targets = steps.map(({ target }) => target);
   try {
     for (const target of targets) await target.check();
+    for (const { found, members } of steps) {
+      await awaitObjectIds(members, objectIdsOf(found.objectIds));
+    }
     for (const target of targets) await target.begin();
   } catch (cause: unknown) {
     if (!(cause instanceof GrpcFailure) || cause.code !== "NOT_EMPTY") throw cause;

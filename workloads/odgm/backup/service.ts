@@ -7,6 +7,7 @@ import {
   GetCollectionResponseSchema,
   ImportResponseSchema,
 } from "#api/gen/oaas-backup_pb.ts";
+import { objectIdsOf } from "#api/workload/object-ids.ts";
 import type { GrpcServices } from "#workloads/platform/index.ts";
 import { addService } from "#workloads/platform/index.ts";
 
@@ -19,9 +20,11 @@ import { Imports } from "./import.ts";
 export function addBackup(services: GrpcServices, member: Member): void {
   const imports = new Imports(member);
   addService(services, Backup, {
-    getCollection: async ({ collection }) =>
+    getCollection: async ({ collection, wantedObjectIds }) =>
       answer(() => {
-        const { spec } = member.collection(collection);
+        const served = member.collection(collection);
+        if (wantedObjectIds !== "") served.wantObjectIds(objectIdsOf(wantedObjectIds));
+        const { spec } = served;
         return Promise.resolve(create(GetCollectionResponseSchema, { spec }));
       }),
     export: (request) => exportPartition(member, request),

@@ -71,6 +71,9 @@ export interface CollectionHost {
   readonly onChange: () => void;
 }
 
+/** How long the request of a restore for another rule of ids is passed on. */
+const WANTED_IDS_MS = 60_000;
+
 /** One collection. Generations only go forward. */
 export class ServedCollection {
   readonly #host: CollectionHost;
@@ -87,6 +90,7 @@ export class ServedCollection {
   #moving: ReadonlyMap<number, number> = new Map();
   #unslotted: ReadonlySet<number> = new Set();
   #functions: ReadonlyMap<string, CollectionFunction> = new Map();
+  #wantedIds: { readonly rule: ObjectIds; readonly untilMs: number } | undefined;
 
   constructor(host: CollectionHost, position: number, spec: CollectionSpec) {
     this.#host = host;
@@ -113,6 +117,18 @@ export class ServedCollection {
 
   get objectIds(): ObjectIds {
     return objectIdsOf(this.#spec.objectIds);
+  }
+
+  /** The other rule for ids, while a restore is waiting for it. */
+  get wantedObjectIds(): ObjectIds | undefined {
+    const { rule, untilMs = 0 } = this.#wantedIds ?? {};
+    return rule !== this.objectIds && performance.now() < untilMs ? rule : undefined;
+  }
+
+  /** Records that a restore needs this rule. */
+  wantObjectIds(rule: ObjectIds): void {
+    this.#wantedIds = { rule, untilMs: performance.now() + WANTED_IDS_MS };
+    this.#host.onChange();
   }
 
   get isHashed(): boolean {
@@ -160,6 +176,7 @@ export class ServedCollection {
   /** Serves this generation from now on; it has been checked and is newer. */
   apply(spec: CollectionSpec): void {
     const slots = slotTableOf(spec);
+    if (spec.objectIds !== this.#spec.objectIds) this.#wantedIds = undefined;
     this.#spec = spec;
     this.#digest = contentDigest(spec);
     this.#slots = slots;

@@ -115,6 +115,7 @@ export function statusOf(member: Member, version: string): MemberStatus {
     contentDigest: collection?.digest ?? "",
     resigned: member.isResigned,
     objectIds: collection?.objectIds ?? "Folded",
+    wantedObjectIds: collection?.wantedObjectIds ?? "",
     ...(member.committed === undefined ? {} : { committed: member.committed }),
     ...(member.metaStatus === undefined ? {} : { meta: member.metaStatus }),
   });
@@ -196,6 +197,7 @@ function fingerprint(status: MemberStatus): string {
   const { generation, metaGeneration, resigned, meta, shards } = status;
   return JSON.stringify([
     [status.storeState, status.storeMessage, `${generation}/${metaGeneration}`, resigned],
+    status.wantedObjectIds,
     groupPrint(meta),
     shards.map(({ partition, state, leader, unheard, retired, inherited, raft, moves }) => [
       [partition, state, leader, unheard, retired, inherited],

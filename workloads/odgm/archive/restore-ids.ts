@@ -1,0 +1,53 @@
+// The rule for object ids in a restore. Under another rule the restored objects would not be found,
+// so an empty class that sets no rule takes that of the backup; any other mismatch is refused.
+// The program tells the members which rule it needs, and the operator then changes the rule.
+import { setTimeout as delay } from "node:timers/promises";
+
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import type { ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
+import type { ObjectIds } from "#api/workload/object-ids.ts";
+import { objectIdsOf } from "#api/workload/object-ids.ts";
+import { GrpcFailure } from "#workloads/platform/index.ts";
+
+import { RefusedError } from "./choice.ts";
+import type { Members } from "./members.ts";
+
+const CHANGE_MS = 120_000;
+const LOOK_MS = 250;
+
+/**
+ * Throws {@link RefusedError} unless the collection has this rule or may take it. `checkEmpty`
+ * throws NOT_EMPTY if the collection has objects.
+ */
+export async function checkObjectIds(
+  { name }: Members,
+  spec: CollectionSpec,
+  wanted: ObjectIds,
+  checkEmpty: () => Promise<void>,
+): Promise<void> {
+  const present = objectIdsOf(spec.objectIds);
+  if (present === wanted) return;
+  const differ = `collection ${name}: its objectIds is ${present}, that of the backup ${wanted}`;
+  const written = JSON.parse(spec.resolvedClassJson || "{}") as ResolvedClass;
+  if (written.objectIds !== undefined) {
+    throw new RefusedError("Invalid", `${differ}; set objectIds: ${wanted} in the class`);
+  }
+  try {
+    await checkEmpty();
+  } catch (cause: unknown) {
+    if (!(cause instanceof GrpcFailure) || cause.code !== "NOT_EMPTY") throw cause;
+    throw new RefusedError("Invalid", `${differ}; restore into a class without objects`);
+  }
+}
+
+/** Resolves when the collection has this rule. */
+export async function awaitObjectIds(members: Members, wanted: ObjectIds): Promise<void> {
+  const endMs = performance.now() + CHANGE_MS;
+  while (objectIdsOf((await members.settled(wanted)).objectIds) !== wanted) {
+    if (performance.now() > endMs) {
+      const why = "it must be empty, and all its data pods ready and up to date";
+      throw new Error(`collection ${members.name} has not taken objectIds ${wanted}: ${why}`);
+    }
+    await delay(LOOK_MS);
+  }
+}
