@@ -1,6 +1,7 @@
 // The world of one seed: targets, the map, clients that use the volume one after another or believe
 // to, and what goes wrong. Everything follows from the seed.
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { AttachRequest } from "#api/workload/volume-attachment.ts";
 import { newMap } from "#api/workload/volume-map.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import type { ObjectId } from "#workloads/core/ost/index.ts";
@@ -75,8 +76,8 @@ export class VolumeWorld {
     this.lines.push(`${(this.time.nowMs / 1000).toFixed(3).padStart(9)} ${line}`);
   }
 
-  /** A client on this node takes the volume from the one that has it. */
-  async open(node: string): Promise<void> {
+  /** A client on this node takes the volume from the one that has it, unless that is attached. */
+  async open(node: string, attach?: AttachRequest): Promise<void> {
     const client: SimClient = { node, isDead: false };
     const user: User = { client, volume: undefined };
     this.users.push(user);
@@ -96,6 +97,7 @@ export class VolumeWorld {
         holder,
         node,
         isBackground: false,
+        ...(attach === undefined ? {} : { attach }),
         retryForMs: 3_000,
         timeoutMs: TIMEOUT_MS,
         requestTimeoutMs: this.#requestTimeoutMs,
