@@ -5,7 +5,7 @@ import { copiesIn } from "#api/workload/volume-map.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 
 import type { MapStore } from "./maps.ts";
-import type { Repairs, TargetObjects } from "./worker.ts";
+import type { Repairs, TargetObjects } from "./ports.ts";
 
 /** Another replica's takeover has ended after so long, or that replica has gone. */
 const OTHERS_MS = 70_000;

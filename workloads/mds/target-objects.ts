@@ -5,7 +5,7 @@ import { parseObjectId } from "#workloads/core/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 import { connectWith } from "#workloads/rawstor/volume/open-volume.ts";
 
-import type { TargetObjects } from "./worker.ts";
+import type { TargetObjects } from "./ports.ts";
 
 /** In what a target stores with a volume: its object here is being released. */
 export const RELEASED = "isReleased";

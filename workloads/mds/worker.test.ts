@@ -7,7 +7,7 @@ import { changeMap, newMap } from "#api/workload/volume-map.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import type { MapStore } from "./maps.ts";
-import type { TargetObjects } from "./worker.ts";
+import type { TargetObjects } from "./ports.ts";
 import { Worker } from "./worker.ts";
 
 const ID = "0195f6c2-7a1e-7c3d-9b40-5e2f10a4c6d8";

@@ -7,7 +7,7 @@ import type { Held } from "../keeper/held.ts";
 import { VOLUME_ID_KEY } from "../source.ts";
 import type { Attachments } from "./source-ports.ts";
 
-/** Finds attachments of a restored map, and those whose request arrived after its caller gave up. */
+/** Finds attachments of a restored map, and those of requests that arrived late. */
 const SWEEP_MS = 60_000;
 
 /** A volume of this node, as far as the map knows it. */

@@ -44,7 +44,7 @@ export interface NodeVolumesOptions {
 const KEEPER_MS = 20_000;
 const RETRY_MS = 1000;
 const KEEPER_START_MS = 120_000;
-/** Limit of each step of leaving that the next driver can make up for: all volumes stall meanwhile. */
+/** Limit of each optional step of leaving, during which all volumes stall. */
 const LEAVE_STEP_MS = 2000;
 
 interface Adopting {

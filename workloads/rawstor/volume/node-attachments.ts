@@ -21,7 +21,7 @@ export class NodeAttachments {
     this.#options = options;
   }
 
-  /** The number of each attachment of the node's driver, by volume id; those of pods are left out. */
+  /** The numbers of the driver's attachments by volume id; those of pods are left out. */
   async list(): Promise<ReadonlyMap<string, number>> {
     const all = await this.#with("", (mds) => mds.attachments(this.#options.node));
     return new Map(
