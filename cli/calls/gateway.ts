@@ -158,7 +158,8 @@ function adviceOn(status: number, code: string): string {
   if (code === "NO_OBJECT") return `list the objects: ${command("object list CLASS")}`;
   if (status < 400) return "the address redirects; name the final one with --gateway";
   if (status === 422) return "the method refused the call; nothing was changed";
-  if (status === TIMED_OUT) return "the method may still finish; read the object before you retry";
+  if (status === TIMED_OUT)
+    return "the request may still take effect; read the object before you retry";
   if (status >= 500) return `read the log of the class: ${command("logs CLASS")}`;
   return "correct the request and send it again";
 }

@@ -1,4 +1,6 @@
 // Objects as their author knows them: fields with JSON values.
+import { SYSTEM_ENTRY } from "#api/workload/code.ts";
+
 import { Problem } from "../problem.ts";
 import type { GatewayClient } from "./gateway.ts";
 import { pathOf } from "./gateway.ts";
@@ -18,10 +20,9 @@ export async function getObject(
     readonly entries: Readonly<Record<string, { readonly data: string }>>;
   };
   return Object.fromEntries(
-    Object.entries(entries).map(([key, { data }]) => [
-      key,
-      valueOf(Buffer.from(data, "base64").toString("utf8")),
-    ]),
+    Object.entries(entries)
+      .filter(([key]) => key !== SYSTEM_ENTRY)
+      .map(([key, { data }]) => [key, valueOf(Buffer.from(data, "base64").toString("utf8"))]),
   );
 }
 

@@ -1,4 +1,5 @@
 // Log lines of classes for people: time and level go, what the author said and where stays.
+import { fieldText } from "#api/base/index.ts";
 
 const KNOWN = new Set(["level", "time", "service", "message", "error"]);
 
@@ -12,9 +13,7 @@ export function shownLine(line: string, folder: string): string {
   const { level, message, error } = entry;
   const fields = Object.entries(entry)
     .filter(([name]) => !KNOWN.has(name))
-    .map(
-      ([name, value]) => ` ${name}=${typeof value === "string" ? value : JSON.stringify(value)}`,
-    );
+    .map(([name, value]) => ` ${name}=${fieldText(value)}`);
   const prefix = level === "info" ? "" : `${String(level)}: `;
   const first = `${prefix}${String(message)}${fields.join("")}`;
   return [first, ...errorLines(error, folder)].join("\n  ");

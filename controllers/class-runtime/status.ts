@@ -134,7 +134,7 @@ function withCanary(health: WorkloadHealth, { canary }: FunctionPlan): WorkloadH
   const isServing = health.ready > health.replicas && health.trouble?.failing === false;
   if (canary?.isHeld !== true || !isServing) return health;
   const message =
-    "one pod runs the new version; the rest follow if its calls are good for 2 minutes";
+    "one pod runs the new version; the rest follow if its calls stay good for a few minutes";
   return { ...health, trouble: { reason: REASONS.Progressing, message, failing: false } };
 }
 

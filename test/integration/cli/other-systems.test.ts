@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { afterEach, expect, it, jest } from "@jest/globals";
 import koffi from "koffi";
 
+import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 import { GatewayClient } from "#cli/calls/gateway.ts";
 import { deleteObject, getObject, setFields } from "#cli/calls/objects.ts";
 import type { Platform } from "#cli/dev/platform.ts";
@@ -54,7 +55,7 @@ it.each(["darwin", "win32"])("on %s objects survive a restart, under a lock", as
   fakeKernel32();
   pretend(system);
   const [first, writer] = await start();
-  await setFields(writer, ANNA, { count: 3 });
+  await setFields(writer, ANNA, { count: 3, [SYSTEM_ENTRY]: {} });
   await expect(start()).rejects.toThrow("in use by another process");
   await stop(first);
   const [second, reader] = await start();
