@@ -15,6 +15,9 @@ import { attachmentOf, changeAttachment, refuseClient, withClient } from "./volu
 /** Finalizer of a RawstorMap: mds releases the objects on all targets, then takes it off. */
 export const MAP_FINALIZER = "rawstor.io/objects";
 
+/** Begins `status.work.trouble` of a map while its client can neither read nor write. */
+export const IO_WAITS = "I/O waits: ";
+
 /** A place for a copy. */
 export type CopyPlace = Pick<MapCopy, "target" | "address">;
 

@@ -174,6 +174,26 @@ spec:
             summary: "the disk of storage target {{ $labels.pod }} is {{ $value | humanizePercentage }} full"
             description: "Volumes that grow on it will get ENOSPC."
             runbook_url: docs/runbooks/storage-full.md
+        - alert: RawstorDiskFull
+          expr: |
+            max by (name) (rawstor_condition{kind="OstTarget",type="DiskFull"}) == 1
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: "the disk of OstTarget {{ $labels.name }} is full"
+            description: "Writes to new blocks fail there, and its copies of volumes fall behind."
+            runbook_url: docs/runbooks/storage-full.md
+        - alert: RawstorMountFailed
+          expr: |
+            max by (namespace, name) (rawstor_condition{type="MountFailed"}) == 1
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: "the mount of RawstorVolume {{ $labels.namespace }}/{{ $labels.name }} has failed"
+            description: "Its pods get I/O errors until they are replaced."
+            runbook_url: docs/runbooks/lost-volume.md
         - alert: RawstorTargetDamaged
           expr: |
             max by (namespace, pod) (rawstor_ost_damaged_blocks) > 0

@@ -3,7 +3,7 @@ import { ANNOTATIONS, conditions, REASONS } from "#api/meta/index.ts";
 import type { ConditionDraft } from "#api/meta/index.ts";
 import type { MapCopy, RawstorMapSpec, RawstorVolumeStatus } from "#api/rawstor/v1alpha1/index.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
-import { copiesIn } from "#api/workload/volume-map.ts";
+import { copiesIn, IO_WAITS } from "#api/workload/volume-map.ts";
 import type { Warning } from "#controllers/objects/index.ts";
 import { present, warningsOf } from "#controllers/objects/index.ts";
 
@@ -210,6 +210,12 @@ function useWord(node: string | undefined, observed: Observed): Word {
   const isForeign =
     observed.node?.kind === "deleted" && observed.map?.spec.attachment === undefined;
   if (observed.node === undefined || observed.node.kind === "ready" || isForeign) {
+    // Only the client knows whether it reaches targets that the operator reaches.
+    const trouble = observed.map?.status?.work?.trouble ?? "";
+    if (trouble.startsWith(IO_WAITS)) {
+      const message = `I/O on node ${node} waits: ${trouble.slice(IO_WAITS.length)}`;
+      return { status: "False", reason: REASONS.Unreachable, message };
+    }
     return { status: "True", reason: REASONS.Available, message: `node ${node} uses it` };
   }
   const message =

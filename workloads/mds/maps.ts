@@ -141,15 +141,19 @@ export class KubeMaps implements MapStore {
   }
 
   async report(id: string, work: MapWork | undefined): Promise<void> {
-    const map = this.get(id);
-    if (map === undefined || JSON.stringify(map.status?.work) === JSON.stringify(work)) return;
-    const { work: _, ...status } = map.status ?? {};
-    const body = { ...map, status: work === undefined ? status : { ...status, work } };
-    try {
-      await this.#api.replaceClusterCustomObjectStatus({ ...place(id), body });
-    } catch (cause: unknown) {
-      // The map has moved on; the next report comes soon.
-      if (!isCode(cause, 409) && !isCode(cause, 404)) throw cause;
+    // Not from the cache: a report that I/O waits, or goes on, is sent once and must not be lost.
+    for (let attempt = 1; ; attempt++) {
+      try {
+        const map = (await this.#api.getClusterCustomObject(place(id))) as RawstorMap;
+        if (JSON.stringify(map.status?.work) === JSON.stringify(work)) return;
+        const { work: _, ...status } = map.status ?? {};
+        const body = { ...map, status: work === undefined ? status : { ...status, work } };
+        await this.#api.replaceClusterCustomObjectStatus({ ...place(id), body });
+        return;
+      } catch (cause: unknown) {
+        if (isCode(cause, 404)) return;
+        if (!isCode(cause, 409) || attempt === ATTEMPTS) throw cause;
+      }
     }
   }
 

@@ -1,7 +1,7 @@
 // When a volume is taken from a lost node, and when the pods there may be removed. Pure.
 //
 // A node that is merely not Ready keeps its volumes until Kubernetes has evicted their pods, so the
-// cluster's limits on mass eviction protect volumes too (docs/design/handover.md).
+// cluster's limits on mass eviction protect volumes too.
 import type { Node, Pod, Volume } from "kubernetes-types/core/v1.js";
 
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";

@@ -64,8 +64,8 @@ export class World {
   }
 
   /** Brings the control plane up and installs CRDs, namespaces and everything of an overlay. */
-  static async open(overlay: string): Promise<World> {
-    const cluster = await openControlPlane("rights");
+  static async open(overlay: string, name = "rights"): Promise<World> {
+    const cluster = await openControlPlane(name);
     const world = new World(cluster, await mkdtemp(join(tmpdir(), "rights-")));
     await cluster.kubectl(["apply", "--server-side", "-k", join(repositoryRoot, "crds")]);
     await cluster.kubectl(["wait", "--for=condition=Established", "--timeout=30s", "crd", "--all"]);

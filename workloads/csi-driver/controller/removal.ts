@@ -1,14 +1,15 @@
 // DeleteVolume, the only way by which the data of a claim is removed. It deletes the map itself and
 // does not rely on the RawstorVolume, which may be gone or just be letting go of its map.
-import { ANNOTATIONS } from "#api/meta/index.ts";
-import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
+import { ANNOTATIONS, conditions } from "#api/meta/index.ts";
+import type { OstTarget, RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { isClaimVolume, parseVolumeHandle } from "#api/workload/claim-volume.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
+import { copiesIn } from "#api/workload/volume-map.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { notNow } from "../refusals.ts";
 import type { Stored } from "./kube-objects.ts";
-import { mapPath, orMissing, volumePath } from "./kube-objects.ts";
+import { answered, GROUP, mapPath, orMissing, volumePath } from "./kube-objects.ts";
 import { locate } from "./locate.ts";
 
 /**
@@ -23,7 +24,10 @@ export async function removeVolume(kube: KubeClient, volumeId: string): Promise<
     await orMissing(kube({ method: "DELETE", path: volumePath(named) }));
     return;
   }
-  if (map !== undefined) assertUnused(volumeId, map, volume);
+  if (map !== undefined && map.metadata.deletionTimestamp === undefined) {
+    assertOwn(volumeId, map, volume);
+    await assertDetached(kube, volumeId, map);
+  }
   if (volume !== undefined) await mark(kube, volume);
   if (map !== undefined) {
     // A node that attaches meanwhile makes this fail, and the provisioner calls again.
@@ -43,13 +47,30 @@ function handleOf(key: { readonly namespace?: string; readonly name: string }): 
   return `${key.namespace ?? ""}/${key.name}`;
 }
 
-function assertUnused(
+/** A node cannot detach while no current copy serves; such a volume may go all the same. */
+async function assertDetached(
+  kube: KubeClient,
+  volumeId: string,
+  { spec }: RawstorMap,
+): Promise<void> {
+  const node = attachmentOf(spec)?.node;
+  if (node === undefined) return;
+  const current = copiesIn(spec, "Current").map(({ target }) => target);
+  const { items } = (await answered(kube({ method: "GET", path: `${GROUP}/osttargets` }))) as {
+    readonly items: readonly Stored<OstTarget>[];
+  };
+  const isServed = items
+    .filter(({ metadata }) => current.includes(metadata.name))
+    .flatMap(({ status }) => status?.conditions ?? [])
+    .some(({ type, status }) => type === conditions.READY && status === "True");
+  if (isServed) throw notNow(`volume ${volumeId} is still attached to node ${node}`);
+}
+
+function assertOwn(
   volumeId: string,
   { spec }: RawstorMap,
   volume: Stored<RawstorVolume> | undefined,
 ): void {
-  const node = attachmentOf(spec)?.node;
-  if (node !== undefined) throw notNow(`volume ${volumeId} is still attached to node ${node}`);
   const owner = spec.volume;
   if (owner === undefined || volume === undefined) return;
   // The claim's RawstorVolume keeps its name when the volume is bound in another namespace.

@@ -40,16 +40,17 @@ export interface KubeRequest {
 /** Asks; answers the parsed body. Rejects with {@link KubeError}. */
 export type KubeClient = (request: KubeRequest) => Promise<unknown>;
 
-/** The client of this pod; undefined outside of a cluster. */
+/** The client of this pod, whose token and CA are in `folder`; undefined outside of a cluster. */
 export function podKubeClient(
   env: Readonly<Record<string, string | undefined>>,
+  folder = FOLDER,
 ): KubeClient | undefined {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = env;
   if (host === undefined || port === undefined) return undefined;
   return async (wanted) => {
     // Read every time: the kubelet renews it.
     const [token, ca] = await Promise.all(
-      ["token", "ca.crt"].map((name) => readFile(`${FOLDER}/${name}`, "utf8")),
+      ["token", "ca.crt"].map((name) => readFile(`${folder}/${name}`, "utf8")),
     );
     return await ask({ host, port, ca }, token?.trim() ?? "", wanted);
   };

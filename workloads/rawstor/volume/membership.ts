@@ -3,7 +3,7 @@
 import type { MapAttachment, MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { AttachRequest } from "#api/workload/volume-attachment.ts";
 import type { HolderChange } from "#api/workload/volume-map.ts";
-import { copiesIn } from "#api/workload/volume-map.ts";
+import { copiesIn, IO_WAITS } from "#api/workload/volume-map.ts";
 import type { Incarnation, ObjectId, VolumeMapDocument } from "#workloads/core/ost/index.ts";
 import type { MembersView } from "#workloads/core/volume/index.ts";
 
@@ -43,6 +43,7 @@ type OnFailed = (target: string, cause: CopyError) => void;
 
 const RETRY_MS = 250;
 const NOT_TOLD = "";
+const TROUBLE_LENGTH_MAX = 1024;
 
 /** The map and the connections of one open volume. */
 export class Membership {
@@ -63,6 +64,7 @@ export class Membership {
   #told: StoredMap["incarnations"] = {};
   /** A client before may have told something. */
   #trouble: string | undefined = NOT_TOLD;
+  #isRecoveryUntold = false;
   #changing: Promise<unknown> = Promise.resolve();
 
   constructor(options: MembershipOptions, view: VolumeView) {
@@ -141,15 +143,29 @@ export class Membership {
     return next;
   }
 
+  /** True if the volume serves again and mds has not taken the report. */
+  get isRecoveryUntold(): boolean {
+    return this.#isRecoveryUntold;
+  }
+
+  /** True while the last report says that I/O waits; no other report may replace it. */
+  get isComplaining(): boolean {
+    return this.#trouble !== undefined && this.#trouble !== NOT_TOLD;
+  }
+
   /** Tells users why the volume does not serve, or that it does again. */
   async complain(trouble: string | undefined): Promise<void> {
     if (trouble === this.#trouble) return;
     this.#trouble = trouble;
+    this.#isRecoveryUntold = false;
     try {
-      await this.options.maps.report(trouble === undefined ? undefined : { trouble });
+      const text = `${IO_WAITS}${trouble ?? ""}`.slice(0, TROUBLE_LENGTH_MAX);
+      await this.options.maps.report(trouble === undefined ? undefined : { trouble: text });
     } catch {
-      // The volume waits all the same; the next round tells.
+      if (this.#trouble !== trouble) return;
+      // A complaint is repeated by the next round of its caller, a recovery by the upkeep.
       this.#trouble = NOT_TOLD;
+      this.#isRecoveryUntold = trouble === undefined;
     }
   }
 

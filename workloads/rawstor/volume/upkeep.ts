@@ -49,6 +49,7 @@ export class Upkeep {
 
   /** Does the first thing that is to be done; false if there was none. */
   async step(): Promise<boolean> {
+    if (this.#parts.membership.isRecoveryUntold) await this.#parts.membership.complain(undefined);
     const { spec, options } = this.#parts.membership;
     const { copies, growToBytes = 0, sizeBytes } = spec;
     if (growToBytes > sizeBytes && this.#isDue("grow")) {
@@ -263,6 +264,7 @@ export class Upkeep {
 
   /** Progress is for people: the work goes on if it cannot be told. */
   async #report(work: Parameters<Membership["options"]["maps"]["report"]>[0]): Promise<void> {
+    if (this.#parts.membership.isComplaining) return;
     try {
       await this.#parts.membership.options.maps.report(work);
     } catch {

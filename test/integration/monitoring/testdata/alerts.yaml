@@ -83,6 +83,24 @@ tests:
           - labels: '{alertname="OaasRedundancyDegraded",kind="RawstorVolume",name="v"}'
             value: 1
 
+  - name: a full disk and a failed mount
+    interval: 1m
+    input_series:
+      - series: rawstor_condition{kind="OstTarget",name="t",type="DiskFull",reason="StorageFull"}
+        values: 1x5
+      - series: rawstor_condition{kind="RawstorVolume",namespace="shop",name="v",type="DiskFull",reason="StorageFull"}
+        values: 1x5
+      - series: rawstor_condition{kind="RawstorVolume",namespace="shop",name="v",type="MountFailed",reason="MountFailed"}
+        values: 1x5
+    promql_expr_test:
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - labels: '{alertname="RawstorDiskFull",name="t"}'
+            value: 1
+          - labels: '{alertname="RawstorMountFailed",name="v"}'
+            value: 1
+
   - name: disks, replicas, certificates and operators
     interval: 1m
     input_series:

@@ -109,6 +109,14 @@ it("a deleted volume names the target that it waits for, and how to remove that"
   expect(world.said("data", "Ready")).toMatch(/accept-data-loss=disk-b.*delete osttarget b/);
 });
 
+it("a volume whose node cannot detach, because all copies are away, can be deleted", async () => {
+  await world.attach(id);
+  for (const name of ["a", "b"]) world.target(name, { isDown: true });
+  world.phase("pvc-data", "Released");
+  await world.csi.remove(HANDLE);
+  expect(isDeleted()).toBe(true);
+});
+
 it("a claim without room is refused for good and leaves no RawstorVolume", async () => {
   const parameters = { "csi.storage.k8s.io/pvc/namespace": SHOP };
   const wanted = { name: "pvc-large", sizeBytes: 100 * GIB, parameters };

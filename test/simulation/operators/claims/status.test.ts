@@ -1,6 +1,9 @@
 // What status and Events say about failed mounts, waiting I/O and full disks.
 import { afterEach, beforeEach, expect, it } from "@jest/globals";
 
+import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
+import { IO_WAITS } from "#api/workload/volume-map.ts";
+
 import { ClaimWorld, GIB } from "./world.ts";
 
 let world: ClaimWorld;
@@ -36,6 +39,18 @@ it("a volume without a reachable copy says that its I/O waits", async () => {
   for (const name of ["a", "b"]) world.target(name, { isDown: true });
   await world.wait();
   expect(world.said("data", "Ready")).toMatch(/^False Unreachable: .*I\/O on node n1 waits/);
+});
+
+it("I/O also waits if only the volume's node cannot reach the targets", async () => {
+  const report = async (trouble: string): Promise<void> => {
+    const key = { namespace: "", name: id };
+    world.server.userPatch(RAWSTOR_MAP, key, { status: { work: { trouble } } }, "status", "mds");
+    await world.wait();
+  };
+  await report(`${IO_WAITS}a does not answer`);
+  expect(world.said("data", "Ready")).toMatch(/^False Unreachable: I\/O on node n1 waits: a does/);
+  await report("cannot grow");
+  expect(world.said("data", "Ready")).toMatch(/^True/);
 });
 
 it("full disks show in conditions, an Event and the free space", async () => {
