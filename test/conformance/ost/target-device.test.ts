@@ -1,6 +1,7 @@
 // What BlockDevice promises, by one object of a real target.
 import { afterEach, expect, it } from "@jest/globals";
 
+import { waitUntil } from "#test/support/wait.ts";
 import type { ObjectId } from "#workloads/core/ost/index.ts";
 import { OstClient, openTargetDevice } from "#workloads/rawstor/index.ts";
 
@@ -38,6 +39,23 @@ it("keeps what was written across a kill of the target, without a flush that fai
   expect([rest[4 * KIB], rest[8 * KIB], rest[12 * KIB]]).toEqual([0, 7, 0]);
   await device.close();
   await expect(device.read(0, 1)).rejects.toMatchObject({ code: "RAWSTOR_CLOSED" });
+});
+
+it("waits for its target without a limit if asked to, until it is aborted", async () => {
+  const { ost, address } = await serve(scratch.folder());
+  const client = new OstClient({ address });
+  await client.allocate(id, sizeBytes);
+  client.close();
+  const retry = { attempts: 2, delayMinMs: 10, delayMaxMs: 50 };
+  const device = await openTargetDevice({ address, id, retry, requestAttempts: Infinity });
+  ost.kill("SIGKILL");
+  await ost.ended;
+  const write = device.write(0, new Uint8Array(KIB)).catch((cause: unknown) => cause);
+  const what = "the device to report that it waits";
+  await waitUntil(() => device.health.kind === "waiting", { what, deadlineMs: 20_000 });
+  device.abort();
+  expect(await write).toMatchObject({ code: "RAWSTOR_CLOSED" });
+  await device.close();
 });
 
 it("refuses what reaches beyond its end, and objects that are not there", async () => {

@@ -13,6 +13,7 @@ export async function soon<T>(world: VolumeWorld, call: Promise<T>): Promise<T> 
   const over = (): void => void (isOver = true);
   call.then(over, over);
   await world.time.run(world.time.nowMs + 120_000, () => isOver);
+  if (!isOver) throw new Error("the call has no answer after two minutes");
   return call;
 }
 
