@@ -29,7 +29,7 @@ export const PLAIN_NOTE = "{}";
 interface Notes {
   readonly [key: string]: Note;
 }
-type Note = string | Notes | readonly [type: string, parts: Notes];
+type Note = string | Notes | readonly [type: string, parts: Note];
 
 /** A part that JSON.stringify would not write as it is. */
 interface Replaced {
@@ -138,7 +138,7 @@ class Encoder {
 
   #collection(type: string, items: readonly unknown[]): Replaced {
     const { json, note } = this.#items(items) ?? { json: items, note: undefined };
-    return { json, note: note === undefined ? type : [type, note as Notes] };
+    return { json, note: note === undefined ? type : [type, note] };
   }
 
   #items(items: readonly unknown[]): Replaced | undefined {
