@@ -66,6 +66,17 @@ describe("render goldens", () => {
   });
 });
 
+it.each([
+  ["system-node-critical", "system-node-critical"],
+  ["", undefined],
+])("the priority class %p gives the pod %p", (priorityClassName, want) => {
+  const observed = servingTarget(targetOf("folder"));
+  const defaults = { ...DEFAULTS, priorityClassName };
+  const all = render(observed, plan(observed, now, defaults), defaults) as readonly TargetChild[];
+  const set = all.find(({ object }) => object.kind === "StatefulSet")?.object as StatefulSet;
+  expect(set.spec?.template.spec?.priorityClassName).toBe(want);
+});
+
 describe("before the intent is on record", () => {
   it("there is the record and nothing that touches the disk", () => {
     const fresh: Observed = {

@@ -249,8 +249,7 @@ function onNode(name: string): Affinity {
 function renderStatefulSet(context: Context): Rendered {
   const { observed, plan, defaults, labels, names } = context;
   const { spec, metadata } = observed.target;
-  const capacity = effectiveOstTarget(spec).capacity;
-  const capacityBytes = capacity === undefined ? undefined : bytesOf(capacity);
+  const capacityBytes = bytesOf(effectiveOstTarget(spec).capacity ?? "");
   const build = (format: TargetPlan["format"], annotations: Record<string, string>) =>
     podTemplate({
       labels,

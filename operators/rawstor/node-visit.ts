@@ -106,8 +106,8 @@ export class NodeVisit {
   #tellFailure(map: Live<RawstorMap>, { node, number, failure }: MapAttachment): void {
     if (failure === undefined) return;
     const note =
-      `the mount of volume ${nameOf(map)} on node ${node} has failed; delete the pods that use it, ` +
-      `and their replacements get a new mount: ${failure}`;
+      `the mount of volume ${nameOf(map)} on node ${node} has failed; ` +
+      `delete the pods that use it, and their replacements get a new mount: ${failure}`;
     // The controller reports on a RawstorVolume.
     const retained = map.spec.volume === undefined ? [map] : [];
     for (const one of [...this.#usersOf(map), ...retained]) {
@@ -159,7 +159,7 @@ export class NodeVisit {
     told.add(uid);
     const name = keyText(keyOf(pod));
     this.#parts.log.warn("pod force-deleted", { pod: name, node });
-    const note = `pod ${name} was force-deleted: node ${node} is lost and cannot write to its volumes`;
+    const note = `pod ${name} was force-deleted: its volumes are fenced from lost node ${node}`;
     for (const one of [pod, ...revoked.map((map) => this.#subjectOf(map))]) {
       this.#tell(one, { reason: REASONS.ForceDeleted, action: "Delete", note });
     }

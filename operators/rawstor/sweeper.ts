@@ -1,4 +1,4 @@
-// Runs a function over the caches whenever they change, for work that belongs to no custom resource.
+// Runs a function over the caches whenever they change, for work outside the controllers.
 import type { Clock, Logger } from "#api/base/index.ts";
 import type { CacheView, Manager, Timers } from "#controllers/runtime/index.ts";
 import { sleep, whenAborted } from "#controllers/runtime/index.ts";

@@ -70,8 +70,8 @@ function releaseProgress(
 
 function removalAdvice({ target, disk = "unknown" }: Place): string {
   return (
-    `its copy on OstTarget ${target} is deleted when that target is back; if its disk is lost, run ` +
-    `"kubectl annotate osttarget ${target} ${ANNOTATIONS.acceptDataLoss}=${disk}" and ` +
+    `its copy on OstTarget ${target} is deleted when that target is back; if its disk is lost, ` +
+    `run "kubectl annotate osttarget ${target} ${ANNOTATIONS.acceptDataLoss}=${disk}" and ` +
     `"kubectl delete osttarget ${target}"`
   );
 }
