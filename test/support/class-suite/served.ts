@@ -11,7 +11,7 @@ import type { Place } from "./everywhere.ts";
 import { describeClasses, logged, PROBE, until } from "./everywhere.ts";
 import { LONG_MS } from "./source.ts";
 
-/** Servers that run the class in one process. */
+/** Servers that run the class. */
 export interface Servers {
   /** host:port of the gateway. */
   readonly gateway: () => string;
@@ -73,23 +73,24 @@ export function describeServedClasses(servers: Servers): void {
   });
 
   describe("the process", () => {
-    it("logs unhandled errors with their object and goes on", async () => {
-      const before = await call("rejecting", "reject", null);
+    it("logs unhandled errors with their object", async () => {
+      await call("rejecting", "reject", null);
       await call("throwing", "throwLater", null);
+      await logged(place, "webhook failed");
       await logged(place, "timer failed");
       const log = await place.log();
       expect(log).toMatch(/unhandled promise rejection.*rejecting[^]*webhook failed/);
       expect(log).toMatch(/uncaught exception.*throwing/);
-      expect(await call("rejecting", "reject", null)).toBe(before);
     });
 
-    it("runs a method once, for as long as its timeout allows", async () => {
+    it("outlives them, and runs a method once for as long as its timeout allows", async () => {
       expect(await long).toEqual([
         "200 1",
         "200 1",
         expect.stringMatching(/^502 overrun took longer/),
       ]);
-      expect(await call("overrun", "runs", null)).toBe("200 1");
+      const runs = (await place.log()).match(/(?<=long run of )\w+/g);
+      expect(runs?.toSorted()).toEqual(["inner", "overrun", "slow"]);
     }, 120_000);
   });
 }

@@ -8,7 +8,6 @@ export const PROBE_SOURCE = `import { method, OaaSError, OaaSObject } from "oaas
 
 const DEFAULTS = { members: [] as string[] };
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
-const runs = new Map<string, number>();
 
 export default class Probe extends OaaSObject {
   value: unknown = null;
@@ -80,20 +79,19 @@ export default class Probe extends OaaSObject {
   @method({ timeout: 100 }) async hang() { this.count += 1; await sleep(1_000); }
   @method({ timeout: 3_600_000 }) async forever() {}
   @method({ timeout: 120_000 }) async slow(ms: number) {
-    runs.set(this.ref.id, (runs.get(this.ref.id) ?? 0) + 1);
+    this.log("info", "long run of " + this.ref.id);
     await sleep(ms);
-    return (this.count = runs.get(this.ref.id)!);
+    return (this.count += 1);
   }
   @method({ timeout: 120_000 }) slowOther({ to, ms }: { to: string; ms: number }) {
     return this.other(to).invoke("slow", ms);
   }
   @method() async overrun(ms: number) {
-    runs.set(this.ref.id, (runs.get(this.ref.id) ?? 0) + 1);
+    this.log("info", "long run of " + this.ref.id);
     await sleep(ms);
   }
-  @method({ readonly: true }) runs() { return runs.get(this.ref.id); }
 
-  @method() reject() { void Promise.reject(new Error("webhook failed")); return process.pid; }
+  @method() reject() { void Promise.reject(new Error("webhook failed")); }
   @method() throwLater() { setTimeout(() => { throw new Error("timer failed"); }); }
   @method() exit() { setTimeout(() => process.exit(3), 50); }
 }
