@@ -26,7 +26,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: "Backups of collections of this namespace: one, or one after the other by a schedule."
+          description: "Backups of classes of this namespace: one, or one after the other by a schedule."
           required:
             - spec
           properties:
@@ -37,12 +37,22 @@ spec:
             metadata:
               type: object
             spec:
-              description: Collections, schedule and target. Without a schedule every change makes a new backup.
+              description: Classes, schedule and target. Without a schedule every change makes a new backup.
               type: object
               properties:
+                classes:
+                  description: Classes of this namespace. Each partition is copied as it is at one moment.
+                  type: array
+                  items:
+                    description: A class as "package.Class", which is `spec.collection` of its OdgmCollection.
+                    type: string
+                    pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                    maxLength: 192
+                  minItems: 1
+                  maxItems: 32
+                  x-kubernetes-list-type: set
                 collections:
-                  description: Names of OdgmCollections of this namespace. Each partition is copied as it is at one
-                    moment.
+                  description: Names of OdgmCollections of this namespace, beside those of `classes`.
                   type: array
                   items:
                     description: A DNS subdomain (RFC 1123), as most object names are.
@@ -53,16 +63,36 @@ spec:
                   minItems: 1
                   maxItems: 32
                   x-kubernetes-list-type: set
+                job:
+                  description: Settings of the Job of each run.
+                  type: object
+                  properties:
+                    deadlineSeconds:
+                      description: A run that takes longer, retries included, is stopped and fails. Default 86400.
+                      type: integer
+                      format: int32
+                      minimum: 60
+                      maximum: 604800
+                    podAnnotations:
+                      description: Annotations of its pods, for example to opt out of a service mesh.
+                      type: object
+                      additionalProperties:
+                        description: Value of an annotation.
+                        type: string
+                        maxLength: 4096
+                      maxProperties: 32
                 keep:
-                  description: Good backups that are kept. Older ones go after a new good one. Default 7.
+                  description: Good backups of the current history that are kept. Other histories are never pruned.
+                    Default 7.
                   type: integer
                   format: int32
                   minimum: 1
                   maximum: 1000
                 schedule:
-                  description: "Five fields of cron, in UTC. Default: one backup, at once."
+                  description: "Five fields of cron, or a macro: hourly, daily, weekly, monthly or yearly after an at
+                    sign. Default: one backup, at once."
                   type: string
-                  pattern: ^(\S+ ){4}\S+$
+                  pattern: ^((\S+ ){4}\S+|@(yearly|annually|monthly|weekly|daily|midnight|hourly))$
                   maxLength: 128
                 suspend:
                   description: No backup is begun; one that runs goes on.
@@ -76,10 +106,9 @@ spec:
                       type: object
                       properties:
                         folder:
-                          description: "Folder in it, one for each OdgmBackup. Default: the name of the OdgmBackup."
+                          description: "Folder in it. Default: the name of the OdgmBackup."
                           type: string
-                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
-                          minLength: 1
+                          pattern: ^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$
                           maxLength: 253
                         name:
                           description: Name of the PersistentVolumeClaim.
@@ -93,22 +122,50 @@ spec:
                       description: A bucket of S3 or of a server that speaks its protocol.
                       type: object
                       properties:
+                        addressing:
+                          description: Whether the bucket is part of the path or of the host name. Default Path.
+                          type: string
+                          enum:
+                            - Path
+                            - VirtualHosted
                         bucket:
                           description: Name of the bucket; it must exist.
                           type: string
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           minLength: 1
                           maxLength: 253
+                        caRef:
+                          description: Authorities to trust beside the public ones.
+                          type: object
+                          properties:
+                            key:
+                              description: Key of the certificates. Default ca.crt.
+                              type: string
+                              pattern: ^[-._a-zA-Z0-9]+$
+                              maxLength: 253
+                            kind:
+                              description: Default ConfigMap.
+                              type: string
+                              enum:
+                                - ConfigMap
+                                - Secret
+                            name:
+                              description: Name of the ConfigMap or Secret.
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              minLength: 1
+                              maxLength: 253
+                          required:
+                            - name
                         endpoint:
                           description: "Address of the server. Default: that of AWS for the region."
                           type: string
                           pattern: ^https?://[^\s?#@]+$
                           maxLength: 1024
                         folder:
-                          description: "First part of all keys, one for each OdgmBackup. Default: the name of the OdgmBackup."
+                          description: "Prefix of all keys. Default: the name of the OdgmBackup."
                           type: string
-                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
-                          minLength: 1
+                          pattern: ^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$
                           maxLength: 253
                         region:
                           description: Region of the bucket. Default us-east-1.
@@ -117,7 +174,7 @@ spec:
                           minLength: 1
                           maxLength: 63
                         secretRef:
-                          description: Credentials.
+                          description: Access keys.
                           type: object
                           properties:
                             name:
@@ -128,15 +185,32 @@ spec:
                               maxLength: 253
                           required:
                             - name
+                        serviceAccountName:
+                          description: A ServiceAccount of this namespace that has a role (IRSA, EKS Pod Identity).
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
                       required:
                         - bucket
-                        - secretRef
+                      x-kubernetes-validations:
+                        - rule: has(self.secretRef) != has(self.serviceAccountName)
+                          message: set exactly one of secretRef, serviceAccountName
+                          fieldPath: .secretRef
                   x-kubernetes-validations:
                     - rule: has(self.claim) != has(self.s3)
                       message: set exactly one of claim, s3
+                timeZone:
+                  description: "Time zone of the schedule, such as Europe/Berlin. Default: UTC."
+                  type: string
+                  pattern: ^[A-Za-z][-+A-Za-z0-9_/]*$
+                  maxLength: 64
               required:
-                - collections
                 - target
+              x-kubernetes-validations:
+                - rule: has(self.classes) || has(self.collections)
+                  message: set classes or collections
+                  fieldPath: .collections
             status:
               description: "Observed state. Conditions: Ready."
               type: object
@@ -207,6 +281,11 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    history:
+                      description: The history that it belongs to.
+                      type: string
+                      pattern: ^([0-9a-f]{12}|unrecorded)$
+                      maxLength: 12
                     name:
                       description: Its name, that of its folder.
                       type: string
@@ -218,11 +297,21 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    pendingCalls:
+                      description: Alarms, sends, asynchronous calls and events in it that had yet to run.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
                     startedAt:
                       description: "When it was begun: every write that was answered before is in it."
                       type: string
                       format: date-time
                       maxLength: 64
+                    warning:
+                      description: What went wrong although the backup is good.
+                      type: string
+                      maxLength: 2048
                   required:
                     - bytes
                     - name
@@ -278,6 +367,10 @@ spec:
         - name: Schedule
           type: string
           jsonPath: .spec.schedule
+        - name: History
+          type: string
+          priority: 1
+          jsonPath: .status.lastBackup.history
         - name: Objects
           type: integer
           priority: 1

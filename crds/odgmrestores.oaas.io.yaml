@@ -26,7 +26,8 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: One restore of a backup into collections without objects. A change begins another one.
+          description: One restore of a backup. A change of spec begins another one; a refused one is never
+            retried.
           required:
             - spec
           properties:
@@ -37,7 +38,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: Which backup, and into which collections.
+              description: Which backup, and which classes of it.
               type: object
               properties:
                 at:
@@ -51,9 +52,21 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                   minLength: 1
                   maxLength: 253
+                classes:
+                  description: "Classes of this namespace. Default, unless `collections` is set: what the OdgmBackup
+                    names."
+                  type: array
+                  items:
+                    description: A class as "package.Class", which is `spec.collection` of its OdgmCollection.
+                    type: string
+                    pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                    maxLength: 192
+                  minItems: 1
+                  maxItems: 32
+                  x-kubernetes-list-type: set
                 collections:
-                  description: "Names of OdgmCollections of this namespace, which are the same in the backup. They
-                    must have no objects. Default: those of the OdgmBackup."
+                  description: Names of OdgmCollections of this namespace, beside those of `classes`. Each gets the
+                    objects of its class.
                   type: array
                   items:
                     description: A DNS subdomain (RFC 1123), as most object names are.
@@ -64,6 +77,35 @@ spec:
                   minItems: 1
                   maxItems: 32
                   x-kubernetes-list-type: set
+                existingObjects:
+                  description: Replace discards the objects that the classes have now. Default Refuse.
+                  type: string
+                  enum:
+                    - Refuse
+                    - Replace
+                history:
+                  description: Needed if the folder has several histories; the condition Stalled lists them.
+                  type: string
+                  pattern: ^([0-9a-f]{12}|unrecorded)$
+                  maxLength: 12
+                job:
+                  description: "Settings of the Job. Default: those of the OdgmBackup."
+                  type: object
+                  properties:
+                    deadlineSeconds:
+                      description: A run that takes longer, retries included, is stopped and fails. Default 86400.
+                      type: integer
+                      format: int32
+                      minimum: 60
+                      maximum: 604800
+                    podAnnotations:
+                      description: Annotations of its pods, for example to opt out of a service mesh.
+                      type: object
+                      additionalProperties:
+                        description: Value of an annotation.
+                        type: string
+                        maxLength: 4096
+                      maxProperties: 32
                 source:
                   description: Where backups of another cluster or namespace are.
                   type: object
@@ -73,10 +115,9 @@ spec:
                       type: object
                       properties:
                         folder:
-                          description: "Folder in it, one for each OdgmBackup. Default: the name of the OdgmBackup."
+                          description: "Folder in it. Default: the name of the OdgmBackup."
                           type: string
-                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
-                          minLength: 1
+                          pattern: ^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$
                           maxLength: 253
                         name:
                           description: Name of the PersistentVolumeClaim.
@@ -90,22 +131,50 @@ spec:
                       description: A bucket of S3 or of a server that speaks its protocol.
                       type: object
                       properties:
+                        addressing:
+                          description: Whether the bucket is part of the path or of the host name. Default Path.
+                          type: string
+                          enum:
+                            - Path
+                            - VirtualHosted
                         bucket:
                           description: Name of the bucket; it must exist.
                           type: string
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           minLength: 1
                           maxLength: 253
+                        caRef:
+                          description: Authorities to trust beside the public ones.
+                          type: object
+                          properties:
+                            key:
+                              description: Key of the certificates. Default ca.crt.
+                              type: string
+                              pattern: ^[-._a-zA-Z0-9]+$
+                              maxLength: 253
+                            kind:
+                              description: Default ConfigMap.
+                              type: string
+                              enum:
+                                - ConfigMap
+                                - Secret
+                            name:
+                              description: Name of the ConfigMap or Secret.
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              minLength: 1
+                              maxLength: 253
+                          required:
+                            - name
                         endpoint:
                           description: "Address of the server. Default: that of AWS for the region."
                           type: string
                           pattern: ^https?://[^\s?#@]+$
                           maxLength: 1024
                         folder:
-                          description: "First part of all keys, one for each OdgmBackup. Default: the name of the OdgmBackup."
+                          description: "Prefix of all keys. Default: the name of the OdgmBackup."
                           type: string
-                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
-                          minLength: 1
+                          pattern: ^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$
                           maxLength: 253
                         region:
                           description: Region of the bucket. Default us-east-1.
@@ -114,7 +183,7 @@ spec:
                           minLength: 1
                           maxLength: 63
                         secretRef:
-                          description: Credentials.
+                          description: Access keys.
                           type: object
                           properties:
                             name:
@@ -125,17 +194,26 @@ spec:
                               maxLength: 253
                           required:
                             - name
+                        serviceAccountName:
+                          description: A ServiceAccount of this namespace that has a role (IRSA, EKS Pod Identity).
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
                       required:
                         - bucket
-                        - secretRef
+                      x-kubernetes-validations:
+                        - rule: has(self.secretRef) != has(self.serviceAccountName)
+                          message: set exactly one of secretRef, serviceAccountName
+                          fieldPath: .secretRef
                   x-kubernetes-validations:
                     - rule: has(self.claim) != has(self.s3)
                       message: set exactly one of claim, s3
               x-kubernetes-validations:
                 - rule: has(self.backup) != has(self.source)
                   message: set exactly one of backup, source
-                - rule: has(self.backup) || has(self.collections)
-                  message: collections is needed with source
+                - rule: has(self.backup) || has(self.classes) || has(self.collections)
+                  message: classes or collections is needed with source
                   fieldPath: .collections
                 - rule: "!has(self.source) || (has(self.source.claim) ? has(self.source.claim.folder) :
                     !has(self.source.s3) || has(self.source.s3.folder))"
@@ -234,6 +312,11 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    history:
+                      description: The history that it belongs to.
+                      type: string
+                      pattern: ^([0-9a-f]{12}|unrecorded)$
+                      maxLength: 12
                     name:
                       description: Its name, that of its folder.
                       type: string
@@ -245,11 +328,21 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    pendingCalls:
+                      description: Alarms, sends, asynchronous calls and events in it that had yet to run.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
                     startedAt:
                       description: "When it was begun: every write that was answered before is in it."
                       type: string
                       format: date-time
                       maxLength: 64
+                    warning:
+                      description: What went wrong although the backup is good.
+                      type: string
+                      maxLength: 2048
                   required:
                     - bytes
                     - name

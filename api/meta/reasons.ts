@@ -31,6 +31,8 @@ export const REASONS = {
   DependencyCycle: "DependencyCycle",
   UnknownReference: "UnknownReference",
   InUse: "InUse",
+  AmbiguousHistory: "AmbiguousHistory",
+  NotEmpty: "NotEmpty",
   // Workload trouble, as the kubelet and the controllers of Kubernetes report it.
   ImagePullFailed: "ImagePullFailed",
   CrashLooping: "CrashLooping",

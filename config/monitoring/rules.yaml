@@ -140,6 +140,16 @@ spec:
             summary: "a replica of partition {{ $labels.partition }} of {{ $labels.collection }} in {{ $labels.namespace }} is behind"
             description: "It lacks {{ $value | humanize }} entries (Raft), or has not heard from the others for that many seconds (Mst)."
             runbook_url: docs/runbooks/replica-lag.md
+        - alert: OaasBackupOverdue
+          expr: |
+            time() - max by (namespace, name) (oaas_backup_due_timestamp_seconds) > 3600
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "the last good backup of OdgmBackup {{ $labels.namespace }}/{{ $labels.name }} is too old"
+            description: "A backup was due {{ $value | humanizeDuration }} ago, and none has succeeded since."
+            runbook_url: docs/runbooks/backup-overdue.md
 
     - name: oaas-system
       rules:

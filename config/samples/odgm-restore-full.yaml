@@ -1,4 +1,5 @@
-# One collection as it was at some time, from a folder that another cluster has written.
+# A class and a collection as they were at some time, from a folder that another cluster has written.
+# Replace discards the objects that they have now.
 apiVersion: oaas.io/v1alpha1
 kind: OdgmRestore
 metadata:
@@ -9,7 +10,14 @@ spec:
       name: backups
       folder: nightly
   at: "2026-03-01T12:00:00Z"
+  history: 3f2a9c41d07b
+  classes: [shop.Cart]
   collections: [sample-minimal]
+  existingObjects: Replace
+  job:
+    deadlineSeconds: 7200
+    podAnnotations:
+      linkerd.io/inject: disabled
 ---
 apiVersion: oaas.io/v1alpha1
 kind: OdgmRestore
@@ -22,6 +30,20 @@ spec:
       folder: hourly
       endpoint: https://s3.example.com
       region: eu-north-1
+      addressing: Path
+      caRef: { kind: ConfigMap, name: company-ca, key: ca.crt }
       secretRef:
         name: backup-credentials
   collections: [sample-minimal]
+---
+apiVersion: oaas.io/v1alpha1
+kind: OdgmRestore
+metadata:
+  name: sample-role
+spec:
+  source:
+    s3:
+      bucket: shop-backups
+      folder: team/shop/daily
+      serviceAccountName: backups
+  classes: [shop.Cart]

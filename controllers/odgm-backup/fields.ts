@@ -2,12 +2,24 @@
 
 /** Served fields of OdgmBackup, relative to spec, alphabetical. */
 export const BACKUP_SERVED: readonly string[] = [
+  "classes",
   "collections",
+  "job",
   "keep",
   "schedule",
   "suspend",
   "target",
+  "timeZone",
 ];
 
 /** Served fields of OdgmRestore. */
-export const RESTORE_SERVED: readonly string[] = ["at", "backup", "collections", "source"];
+export const RESTORE_SERVED: readonly string[] = [
+  "at",
+  "backup",
+  "classes",
+  "collections",
+  "existingObjects",
+  "history",
+  "job",
+  "source",
+];

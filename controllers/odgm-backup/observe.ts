@@ -1,12 +1,12 @@
-// All reads of one pass, from caches only.
+// All reads of one pass: from caches, except whether the objects that a target names exist.
 import type { Job } from "kubernetes-types/batch/v1.js";
-import type { Pod } from "kubernetes-types/core/v1.js";
+import type { ContainerStateTerminated, Pod } from "kubernetes-types/core/v1.js";
 
-import { ANNOTATIONS, LABELS, labelValue } from "#api/meta/index.ts";
+import { ANNOTATIONS, conditions, LABELS, labelValue } from "#api/meta/index.ts";
 import type {
-  FailedRun,
   FinishedBackup,
   OdgmBackup,
+  OdgmBackupSpec,
   OdgmCollection,
   OdgmRestore,
 } from "#api/oaas/v1alpha1/index.ts";
@@ -16,12 +16,16 @@ import {
   ODGM_COLLECTION,
   ODGM_RESTORE,
 } from "#api/oaas/v1alpha1/index.ts";
+import type { JobReport } from "#api/workload/backup.ts";
 import { BACKUP_COMPONENT, parseReport } from "#api/workload/backup.ts";
 import { podTrouble } from "#controllers/objects/index.ts";
 import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
 import type { Observed, ObservedCollection, ObservedRun, Owner, Task } from "./plan.ts";
+import { needsOf } from "./plan.ts";
+import type { RunPort } from "./port.ts";
+import { CONTAINER } from "./render.ts";
 
 /** OdgmBackups. */
 export const BACKUPS: Kind<OdgmBackup> = defineKind<OdgmBackup>(ODGM_BACKUP);
@@ -33,14 +37,27 @@ export const COLLECTIONS: Kind<OdgmCollection> = defineKind<OdgmCollection>(ODGM
 /** Selects Jobs and pods of runs. */
 export const RUN_SELECTOR = `${LABELS.component}=${BACKUP_COMPONENT}`;
 
+type Selection = Pick<OdgmBackupSpec, "classes" | "collections">;
+
 /** Reads a backup; undefined if it is gone. */
-export function observeBackup(key: ObjectKey, reader: Reader): Observed | undefined {
+export async function observeBackup(
+  key: ObjectKey,
+  reader: Reader,
+  port: Pick<RunPort, "exists">,
+): Promise<Observed | undefined> {
   const backup = reader.get(BACKUPS, key);
   if (backup === undefined) return undefined;
   const { spec, status } = backup;
   const task: Task = { kind: "backup", spec, target: spec.target, folder: key.name };
-  const owner = ownerOf(backup, { ...status, finished: status?.lastBackup });
-  return observed(reader, { owner, task, names: spec.collections });
+  const owner = ownerOf(backup, status?.lastBackup);
+  const found = observed(reader, { owner, task, selection: spec });
+  // A run that begins at once reports what it lacks by itself.
+  if (spec.schedule === undefined || spec.suspend === true) return found;
+  for (const need of needsOf(spec.target)) {
+    const isThere = await port.exists(need.kind, { ...key, name: need.name }, reader.signal);
+    if (!isThere) return { ...found, missing: need };
+  }
+  return found;
 }
 
 /** Reads a restore, and the backup that it names; undefined if it is gone. */
@@ -55,10 +72,10 @@ export function observeRestore(key: ObjectKey, reader: Reader): Observed | undef
     spec,
     target: spec.source ?? backup?.target,
     folder: spec.backup ?? "",
+    backupJob: backup?.job,
   };
-  const owner = ownerOf(restore, { ...status, finished: status?.restored });
-  const names = spec.collections ?? backup?.collections ?? [];
-  return observed(reader, { owner, task, names });
+  const selection = (spec.classes ?? spec.collections) ? spec : (backup ?? {});
+  return observed(reader, { owner: ownerOf(restore, status?.restored), task, selection });
 }
 
 /** The objects of this kind in whose name the Job or pod runs. */
@@ -73,51 +90,55 @@ export function ownersOf<T extends OdgmBackup | OdgmRestore>(kind: Kind<T>) {
 }
 
 function ownerOf(
-  { apiVersion, kind, metadata }: Live<OdgmBackup | OdgmRestore>,
-  status: {
-    readonly acceptedGeneration?: number | undefined;
-    readonly lastDueAt?: string | undefined;
-    readonly finished: FinishedBackup | undefined;
-    readonly lastFailure?: FailedRun | undefined;
-  },
+  { apiVersion, kind, metadata, status }: Live<OdgmBackup | OdgmRestore>,
+  finished: FinishedBackup | undefined,
 ): Owner {
-  const { name, uid } = metadata;
+  const { name, uid, namespace = "", generation = 0, creationTimestamp = "" } = metadata;
+  const condition = status?.conditions?.find(
+    (one) => one.type === conditions.STALLED && one.observedGeneration === generation,
+  );
+  const stalled = condition && { reason: condition.reason, message: condition.message };
   return {
-    ...{ apiVersion, kind, status },
-    metadata: {
-      ...{ name, uid, namespace: metadata.namespace ?? "" },
-      generation: metadata.generation ?? 0,
-      creationTimestamp: metadata.creationTimestamp ?? "",
-    },
+    apiVersion,
+    kind,
+    status: { ...status, finished, stalled },
+    metadata: { name, uid, namespace, generation, creationTimestamp },
   };
 }
 
 function observed(
   reader: Reader,
-  of: { readonly owner: Owner; readonly task: Task; readonly names: readonly string[] },
+  of: { readonly owner: Owner; readonly task: Task; readonly selection: Selection },
 ): Observed {
-  const { owner, task, names } = of;
+  const { owner, task, selection } = of;
   const { namespace, uid } = owner.metadata;
   const runs = reader
     .list(KINDS.Job, { namespace, labels: { [LABELS.component]: BACKUP_COMPONENT } })
     .filter(({ metadata }) => metadata.ownerReferences?.some((one) => one.uid === uid) === true)
     .map((job) => observeRun(job, reader))
     .toSorted((a, b) => a.dueMs - b.dueMs);
+  const { classes = [], collections: named = [] } = selection;
+  const ofClasses = reader
+    .list(COLLECTIONS, { namespace })
+    .filter(({ spec }) => classes.includes(spec.collection));
+  const names = new Set([...ofClasses.map(({ metadata }) => metadata.name), ...named]);
   return {
     owner,
     task,
     runs,
-    collections: names.map((name) => collectionOf(name, namespace, reader)),
+    collections: [...names].map((name) => collectionOf(name, namespace, reader)),
+    missingClasses: classes.filter((one) => !ofClasses.some(({ spec }) => spec.collection === one)),
   };
 }
 
 function collectionOf(name: string, namespace: string, reader: Reader): ObservedCollection {
   const found = reader.get(COLLECTIONS, { namespace, name });
   if (found === undefined) return { name, collection: undefined, nodes: 0 };
-  const { nodes, shardType } = effectiveOdgmCollection(found.spec);
   return {
-    ...{ name, shardType, collection: found.spec.collection },
-    nodes: found.status?.nodeCount ?? nodes,
+    name,
+    collection: found.spec.collection,
+    nodes: found.status?.nodeCount ?? effectiveOdgmCollection(found.spec).nodes,
+    environment: found.metadata.labels?.[LABELS.environment],
   };
 }
 
@@ -131,15 +152,25 @@ function observeRun({ metadata, status }: Live<Job>, reader: Reader): ObservedRu
     .toSorted((a, b) => startOf(a) - startOf(b));
   const told = pods.map(toldBy).filter((text) => text !== undefined);
   const last = pods.at(-1);
+  const report = parseReport(told.at(-1) ?? "");
+  const state = stateOf(ended?.type, report);
+  const exitedAt = state === "running" ? undefined : last && exitOf(last)?.finishedAt;
   return {
-    ...{ name, uid },
+    name,
+    uid,
     generation: Number(annotations[ANNOTATIONS.generation] ?? 0),
     dueMs: Date.parse(annotations[ANNOTATIONS.dueAt] ?? metadata.creationTimestamp ?? ""),
-    state: ended === undefined ? "running" : ended.type === "Complete" ? "succeeded" : "failed",
-    endedAt: ended?.lastTransitionTime ?? status?.completionTime,
-    report: parseReport(told.at(-1) ?? ""),
+    state,
+    endedAt: exitedAt ?? ended?.lastTransitionTime ?? status?.completionTime,
+    report,
     trouble: (last && troubleOf(last)) ?? (ended?.type === "Failed" ? ended.message : undefined),
   };
+}
+
+/** The program's report decides, because a sidecar can keep the Job running until its deadline. */
+function stateOf(ending: string | undefined, report: JobReport | undefined): ObservedRun["state"] {
+  if (report?.kind === "done" || ending === "Complete") return "succeeded";
+  return ending === undefined && report?.refusal === undefined ? "running" : "failed";
 }
 
 /** A program that has ended well is no trouble, nor one that has told why it ended. */
@@ -154,7 +185,11 @@ function startOf({ metadata }: Live<Pod>): number {
   return Date.parse(metadata.creationTimestamp ?? "");
 }
 
-/** The last words of its program. */
-function toldBy({ status }: Live<Pod>): string | undefined {
-  return status?.containerStatuses?.[0]?.state?.terminated?.message;
+/** The termination message of its program. */
+function toldBy(pod: Live<Pod>): string | undefined {
+  return exitOf(pod)?.message;
+}
+
+function exitOf({ status }: Live<Pod>): ContainerStateTerminated | undefined {
+  return status?.containerStatuses?.find(({ name }) => name === CONTAINER)?.state?.terminated;
 }

@@ -13,4 +13,10 @@ export const permissions: readonly {
     verbs: ["create", "delete"],
     reason: "each run of a backup or restore is a Job",
   },
+  {
+    apiGroups: [""],
+    resources: ["configmaps", "persistentvolumeclaims", "secrets", "serviceaccounts"],
+    verbs: ["list"],
+    reason: "a schedule is not Ready while its target lacks one of these; only metadata is read",
+  },
 ];

@@ -60,16 +60,32 @@ const FAILED = {
   report: { kind: "failed", message: "the disk is full" },
 } as const;
 
-it.each([
-  ["a backup", backup()],
-  ["a backup that is not due yet", backup({ schedule: "0 3 1 6 *" })],
-  ["a restore", restore({})],
-])("%s of an Mst collection is refused at once", (_name, observed) => {
-  const collections = observed.collections.map((one) => ({ ...one, shardType: "Mst" }));
-  const { start, refused } = plan({ ...observed, collections }, NOW);
-  expect(start).toBeUndefined();
-  expect(refused?.reason).toBe("Unsupported");
-  expect(refused?.message).toContain("spec.collections: OdgmCollection cart has shardType Mst");
+describe("a restore", () => {
+  const conditionsOf = (observed: Observed) =>
+    computeStatus(observed, plan(observed, NOW), { kind: "applied" }).conditions;
+  const report = { kind: "failed", refusal: "AmbiguousHistory", message: "a; b" } as const;
+  const refused = run("2026-03-01T03:00:00Z", { state: "failed", report });
+
+  it("that was refused is Stalled with the reason of the refusal", () => {
+    expect(conditionsOf({ ...restore({}), runs: [refused] })).toMatchObject([
+      { type: "Ready", status: "False" },
+      { type: "Stalled", reason: "AmbiguousHistory", message: expect.stringContaining("a; b") },
+    ]);
+  });
+
+  it("that is Stalled does not start when its Job or the cause is gone", () => {
+    const { owner, ...rest } = restore({});
+    const stalled = { reason: "Unsupported", message: "it has shardType Mst" };
+    const next = plan({ ...rest, owner: { ...owner, status: { stalled } } }, NOW);
+    expect(next).toMatchObject({ start: undefined, refused: stalled });
+  });
+
+  it.each([refused, run("2026-03-01T03:00:00Z")])("that was edited forgets a $state run", (old) => {
+    expect(conditionsOf({ ...restore({}), runs: [{ ...old, generation: 1 }] })).toMatchObject([
+      { type: "Ready", status: "False", reason: "Progressing" },
+      { type: "Reconciling" },
+    ]);
+  });
 });
 
 describe("a backup without a schedule", () => {
@@ -109,6 +125,13 @@ describe("a backup with a schedule", () => {
   it("waits for the one that runs", () => {
     const running = run("2026-02-28T03:00:00Z", { state: "running", report: undefined });
     expect(plan(backup({ schedule }, [running]), NOW).start).toBeUndefined();
+  });
+
+  it("follows its time zone, and refuses an unknown one by name", () => {
+    const { nextMs } = plan(backup({ schedule: "@daily", timeZone: "Asia/Tokyo" }), NOW);
+    expect(nextMs).toBe(Date.parse("2026-03-01T15:00:00Z"));
+    const { refused } = plan(backup({ schedule, timeZone: "Tokyo" }), NOW);
+    expect(refused?.message).toContain("spec.timeZone");
   });
 
   it("that is none is refused by name", () => {
@@ -179,12 +202,46 @@ describe("the Job", () => {
       ...{ kind: "s3", bucket: "b-1", prefix: "nightly", region: "us-east-1" },
       endpoint: "http://s3:9000",
     });
-    expect(env.slice(1)).toEqual(
+    expect(env[3]?.valueFrom?.secretKeyRef).toEqual({
+      name: "keys",
+      key: "AWS_SESSION_TOKEN",
+      optional: true,
+    });
+    expect(env.slice(1, 3)).toEqual(
       ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"].map((key) => {
         return { name: key, valueFrom: { secretKeyRef: { name: "keys", key } } };
       }),
     );
     expect(volumes.map(({ name }) => name)).toEqual(["tls-0"]);
+  });
+
+  it("takes a service account, a private CA, a deadline and annotations", () => {
+    const caRef = { kind: "Secret", name: "ca", key: "root.pem" } as const;
+    const s3 = {
+      bucket: "b",
+      serviceAccountName: "role",
+      caRef,
+      addressing: "VirtualHosted",
+    } as const;
+    const observed = backup({
+      target: { s3 },
+      job: { deadlineSeconds: 90, podAnnotations: { a: "b" } },
+    });
+    const { job, env, volumes } = jobOf(observed);
+    expect(job).toMatchObject({
+      owner: { cluster: "c", namespace: "shop", name: "nightly" },
+      target: { isVirtualHosted: true, caFile: "/s3-ca/ca.crt" },
+    });
+    expect(env).toHaveLength(1);
+    expect(volumes[0]?.secret).toEqual({
+      secretName: "ca",
+      items: [{ key: "root.pem", path: "ca.crt" }],
+    });
+    expect(renderJob(observed, 0, DEFAULTS).spec).toMatchObject({
+      activeDeadlineSeconds: 90,
+      podFailurePolicy: { rules: [{ action: "FailJob", onExitCodes: { values: [5] } }] },
+      template: { metadata: { annotations: { a: "b" } }, spec: { serviceAccountName: "role" } },
+    });
   });
 
   it("names the restore alike until its spec changes", () => {
@@ -238,6 +295,7 @@ describe("status", () => {
         ...{ type: "Ready", status: "False", reason: "RunFailed" },
         message: "the last backup failed: the disk is full",
       },
+      expect.objectContaining({ type: "Stalled", status: "True" }),
     ]);
     const [, stalled] = statusOf(backup({}, runs)).conditions;
     expect(stalled).toMatchObject({ type: "Stalled", status: "True", reason: "RunFailed" });

@@ -1,7 +1,11 @@
 // Which run is due, and which Jobs are no longer needed. One run at a time; of several that were
 // due meanwhile the last one is made.
-import type { OdgmBackupSpec, OdgmRestoreSpec } from "#api/oaas/v1alpha1/index.ts";
-import { latestDue, nextDue, parseSchedule } from "#api/oaas/v1alpha1/index.ts";
+import type {
+  BackupJobSettings,
+  OdgmBackupSpec,
+  OdgmRestoreSpec,
+} from "#api/oaas/v1alpha1/index.ts";
+import { isTimeZone, latestDue, nextDue, parseSchedule } from "#api/oaas/v1alpha1/index.ts";
 import type { BackupTarget, FailedRun, FinishedBackup } from "#api/oaas/v1alpha1/index.ts";
 import type { JobReport } from "#api/workload/backup.ts";
 
@@ -20,6 +24,8 @@ export type Task =
       /** Undefined: the OdgmBackup that it names is not there. */
       readonly target: BackupTarget | undefined;
       readonly folder: string;
+      /** Those of the OdgmBackup that it names. */
+      readonly backupJob?: BackupJobSettings | undefined;
     };
 
 /** The object itself. */
@@ -38,6 +44,8 @@ export interface Owner {
     readonly lastDueAt?: string | undefined;
     readonly finished?: FinishedBackup | undefined;
     readonly lastFailure?: FailedRun | undefined;
+    /** The condition Stalled, if it was set for the current generation. */
+    readonly stalled?: { readonly reason: string; readonly message: string } | undefined;
   };
 }
 
@@ -48,7 +56,15 @@ export interface ObservedCollection {
   readonly collection: string | undefined;
   /** Data pods. */
   readonly nodes: number;
-  readonly shardType?: string;
+  readonly environment?: string | undefined;
+}
+
+/** An object that the pods of a run need. */
+export interface Need {
+  /** The field that names it. */
+  readonly path: string;
+  readonly kind: "ConfigMap" | "PersistentVolumeClaim" | "Secret" | "ServiceAccount";
+  readonly name: string;
 }
 
 /** One Job. */
@@ -72,6 +88,10 @@ export interface Observed {
   readonly owner: Owner;
   readonly task: Task;
   readonly collections: readonly ObservedCollection[];
+  /** Classes that have no collection in the namespace. */
+  readonly missingClasses?: readonly string[];
+  /** What the next run of a schedule needs and does not exist. */
+  readonly missing?: Need | undefined;
   /** From the oldest to the newest. */
   readonly runs: readonly ObservedRun[];
 }
@@ -97,15 +117,39 @@ export function plan(observed: Observed, now: Date): RunPlan {
   const idle = { start: undefined, nextMs: due.nextMs, refused: due.refused, held: undefined };
   const outdated = outdatedRuns(runs);
   if (due.refused !== undefined) return { ...idle, outdated };
+  const refused = lastingRefusal(observed);
+  if (refused !== undefined) return { ...idle, outdated, refused };
   // What was made already needs nothing any more.
   const isOver = due.dueMs === undefined && due.nextMs === undefined;
   const held = isOver ? undefined : heldBy(observed);
   if (held !== undefined) return { ...idle, outdated, held };
-  const refused = isOver ? undefined : refusalOf(observed);
-  if (refused !== undefined) return { ...idle, outdated, refused };
   const isRunning = runs.some(({ state }) => state === "running");
   const start = isRunning || due.dueMs === undefined ? undefined : { dueMs: due.dueMs };
   return { ...idle, outdated, start };
+}
+
+/** The objects that a run to this target needs. */
+export function needsOf({ claim, s3 }: BackupTarget): readonly Need[] {
+  const need = (path: string, kind: Need["kind"], name: string | undefined): readonly Need[] =>
+    name === undefined ? [] : [{ path: `spec.target.${path}`, kind, name }];
+  return [
+    ...need("claim", "PersistentVolumeClaim", claim?.name),
+    ...need("s3.secretRef", "Secret", s3?.secretRef?.name),
+    ...need("s3.serviceAccountName", "ServiceAccount", s3?.serviceAccountName),
+    ...need("s3.caRef", s3?.caRef?.kind ?? "ConfigMap", s3?.caRef?.name),
+  ];
+}
+
+/**
+ * When the first run after the last good backup was or is due, in milliseconds since the epoch.
+ * Undefined without a valid schedule, and while it is suspended.
+ */
+export function firstDueAfter(spec: OdgmBackupSpec, lastGoodMs: number): number | undefined {
+  const { schedule, timeZone, suspend } = spec;
+  if (schedule === undefined || suspend === true) return undefined;
+  if (timeZone !== undefined && !isTimeZone(timeZone)) return undefined;
+  const parsed = parseSchedule(schedule, timeZone);
+  return parsed && nextDue(parsed, lastGoodMs);
 }
 
 interface Due {
@@ -116,24 +160,30 @@ interface Due {
 
 function dueOf({ owner, task, runs }: Observed, nowMs: number): Due {
   const { generation, creationTimestamp } = owner.metadata;
-  const schedule = task.kind === "backup" ? task.spec.schedule : undefined;
+  const { schedule, timeZone }: Partial<OdgmBackupSpec> = task.kind === "backup" ? task.spec : {};
+  if (timeZone !== undefined && !isTimeZone(timeZone)) {
+    return invalid(`spec.timeZone: "${timeZone}" is unknown; use a name such as Europe/Berlin`);
+  }
   if (schedule === undefined) {
     const wasMade =
       owner.status.acceptedGeneration === generation ||
       runs.some((run) => run.generation === generation);
     return { dueMs: wasMade ? undefined : nowMs, nextMs: undefined };
   }
-  const parsed = parseSchedule(schedule);
+  const parsed = parseSchedule(schedule, timeZone);
   if (parsed === undefined) {
-    const message = `spec.schedule: "${schedule}" is no schedule of cron, or one that is never due`;
-    return { dueMs: undefined, nextMs: undefined, refused: { reason: "Invalid", message } };
+    return invalid(`spec.schedule: "${schedule}" is no schedule of cron, or one that is never due`);
   }
   const times = [creationTimestamp, owner.status.lastDueAt ?? creationTimestamp];
   const lastMs = Math.max(...times.map(Date.parse), ...runs.map(({ dueMs }) => dueMs));
   return { dueMs: latestDue(parsed, lastMs, nowMs), nextMs: nextDue(parsed, nowMs) };
 }
 
-function heldBy({ task, collections }: Observed): RunPlan["held"] {
+function invalid(message: string): Due {
+  return { dueMs: undefined, nextMs: undefined, refused: { reason: "Invalid", message } };
+}
+
+function heldBy({ task, collections, missingClasses = [] }: Observed): RunPlan["held"] {
   if (task.kind === "backup" && task.spec.suspend === true) {
     return { reason: "Suspended", message: "spec.suspend is true" };
   }
@@ -142,18 +192,24 @@ function heldBy({ task, collections }: Observed): RunPlan["held"] {
     const name = task.kind === "restore" ? task.spec.backup : "";
     return { reason, message: `spec.backup: there is no OdgmBackup ${name} in this namespace` };
   }
+  const [cls] = missingClasses;
+  if (cls !== undefined) {
+    const what = `no class ${cls} has objects in this namespace`;
+    return { reason, message: `spec.classes: ${what}; "kubectl get odgm" lists those that do` };
+  }
   const missing = collections.find(({ collection }) => collection === undefined);
   if (missing === undefined) return undefined;
   const what = `there is no OdgmCollection ${missing.name} in this namespace`;
   return { reason, message: `spec.collections: ${what}` };
 }
 
-function refusalOf({ collections }: Observed): RunPlan["refused"] {
-  const merging = collections.find(({ shardType }) => shardType === "Mst");
-  if (merging === undefined) return undefined;
-  const what = `OdgmCollection ${merging.name} has shardType Mst, which backups do not support`;
-  const fix = "name only collections of shardType Basic or Raft";
-  return { reason: "Unsupported", message: `spec.collections: ${what}; ${fix}` };
+/**
+ * A restore that is Stalled stays so until its spec changes, also when its Job is deleted or the
+ * cause goes away: by then the objects may be in use again.
+ */
+function lastingRefusal({ owner, task, runs }: Observed): RunPlan["refused"] {
+  const hasRun = runs.some(({ generation }) => generation === owner.metadata.generation);
+  return task.kind === "restore" && !hasRun ? owner.status.stalled : undefined;
 }
 
 function outdatedRuns(runs: readonly ObservedRun[]): RunPlan["outdated"] {

@@ -35,8 +35,9 @@ import { computeStatus } from "./status.ts";
 type PlanWithCalls = RunPlan & { readonly calls: readonly RunCall[] };
 type Fields<Status> = Omit<Status, "conditions" | "observedGeneration">;
 
-/** Timers of the process go no further than some weeks. */
-const LOOK_MS_MAX = 6 * 3_600_000;
+/** Tenants' Secrets are not watched, so a schedule checks what its target needs this often. */
+const LOOK_MS = 300_000;
+const MISSING_LOOK_MS = 10_000;
 
 /** What both have in common. */
 function common<T extends OdgmBackup | OdgmRestore>(kind: Kind<T>, defaults: BackupDefaults) {
@@ -56,8 +57,10 @@ function common<T extends OdgmBackup | OdgmRestore>(kind: Kind<T>, defaults: Bac
     },
     calls: ({ calls }: PlanWithCalls) => calls,
     act,
-    requeueAfterMs: (_observed: Observed, { nextMs }: PlanWithCalls, now: Date) =>
-      nextMs === undefined ? undefined : Math.min(LOOK_MS_MAX, nextMs - now.getTime()),
+    requeueAfterMs: ({ missing }: Observed, { nextMs }: PlanWithCalls, now: Date) => {
+      const lookMs = missing === undefined ? LOOK_MS : MISSING_LOOK_MS;
+      return nextMs === undefined ? undefined : Math.min(lookMs, nextMs - now.getTime());
+    },
   };
 }
 

@@ -1,14 +1,26 @@
 // The Job of one run: the odgm image as a client of the collections' members, with their
 // certificates.
-import type { Job } from "kubernetes-types/batch/v1.js";
+import type { Job, PodFailurePolicyRule } from "kubernetes-types/batch/v1.js";
 import type { EnvVar, Volume, VolumeMount } from "kubernetes-types/core/v1.js";
 
 import { assert, utf8Encode } from "#api/base/index.ts";
 import { ANNOTATIONS, childName, LABELS, labelValue, sha256 } from "#api/meta/index.ts";
-import type { BackupTarget } from "#api/oaas/v1alpha1/index.ts";
-import { DEFAULT_BACKUPS_KEPT, DEFAULT_S3_REGION } from "#api/oaas/v1alpha1/index.ts";
+import type { BackupTarget, S3CaRef } from "#api/oaas/v1alpha1/index.ts";
+import {
+  DEFAULT_BACKUP_DEADLINE_SECONDS,
+  DEFAULT_BACKUPS_KEPT,
+  DEFAULT_S3_CA_KEY,
+  DEFAULT_S3_REGION,
+} from "#api/oaas/v1alpha1/index.ts";
 import type { BackupJob, JobCollection, JobTarget } from "#api/workload/backup.ts";
-import { BACKUP_COMPONENT, BACKUP_JOB_ENV, BACKUP_PATHS, S3_ENV } from "#api/workload/backup.ts";
+import {
+  BACKUP_COMPONENT,
+  BACKUP_JOB_ENV,
+  BACKUP_PATHS,
+  BACKUP_REFUSED_CODE,
+  S3_ENV,
+  S3_SESSION_TOKEN_ENV,
+} from "#api/workload/backup.ts";
 import { collectionIdentity, collectionNames, memberAddresses } from "#api/workload/odgm-names.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 import { container, metadataOf, podTemplate } from "#controllers/objects/index.ts";
@@ -27,16 +39,26 @@ export interface BackupDefaults {
 const SEEDS = 3;
 /** Pods after the first one, each a little later than the one before. */
 const RETRIES = 3;
+const NO_RETRY_AFTER_REFUSAL: PodFailurePolicyRule = {
+  action: "FailJob",
+  onExitCodes: { operator: "In", values: [BACKUP_REFUSED_CODE] },
+};
+
+/** Name of the program's container. */
+export const CONTAINER = "odgm";
+const CA_FILE = "ca.crt";
 
 /** The Job of the run that was due then. */
 export function renderJob(
-  { owner, task, collections }: Observed,
+  observed: Observed,
   dueMs: number,
   defaults: BackupDefaults,
 ): Rendered<Job> {
+  const { owner, task, collections } = observed;
   const { name, namespace, uid, generation } = owner.metadata;
   assert(task.target !== undefined, "a run without a target is held");
-  const folder = task.folder;
+  const settings =
+    task.kind === "restore" ? { ...task.backupJob, ...task.spec.job } : task.spec.job;
   const labels = {
     [LABELS.component]: BACKUP_COMPONENT,
     [LABELS.instance]: labelValue(name),
@@ -44,24 +66,16 @@ export function renderJob(
     [LABELS.partOf]: "oaas-operator",
     [LABELS.managedBy]: "oaas-operator",
   };
-  const common = {
-    collections: collections.map((one) => jobCollection(one, namespace, defaults)),
-    target: jobTarget(task.target, folder),
-  };
-  const job: BackupJob =
-    task.kind === "backup"
-      ? { kind: "backup", ...common, keep: task.spec.keep ?? DEFAULT_BACKUPS_KEPT }
-      : {
-          ...{ kind: "restore", ...common, restore: restoreNumber(owner) },
-          ...(task.spec.at === undefined ? {} : { at: task.spec.at }),
-        };
+  const job = jobOf(observed, task.target, defaults);
   const parentKind = owner.kind;
   const childKey = `${generation}-${Math.floor(dueMs / 1000)}`;
   const template = podTemplate({
     labels,
+    annotations: settings?.podAnnotations,
+    serviceAccountName: task.target.s3?.serviceAccountName,
     containers: [
       container({
-        name: "odgm",
+        name: CONTAINER,
         image: defaults.image,
         args: ["job"],
         env: [{ name: BACKUP_JOB_ENV, value: JSON.stringify(job) }, ...credentials(task.target)],
@@ -91,21 +105,55 @@ export function renderJob(
       ],
     },
     spec: {
+      activeDeadlineSeconds: settings?.deadlineSeconds ?? DEFAULT_BACKUP_DEADLINE_SECONDS,
       backoffLimit: RETRIES,
+      podFailurePolicy: { rules: [NO_RETRY_AFTER_REFUSAL] },
       template: { ...template, spec: { containers: [], ...template.spec, restartPolicy: "Never" } },
     },
   };
 }
 
+function jobOf(
+  { owner, task, collections }: Observed,
+  target: BackupTarget,
+  defaults: BackupDefaults,
+): BackupJob {
+  const { name, namespace } = owner.metadata;
+  const common = {
+    collections: collections.map((one) => jobCollection(one, namespace, defaults)),
+    target: jobTarget(target, task.folder),
+  };
+  if (task.kind === "backup") {
+    const keep = task.spec.keep ?? DEFAULT_BACKUPS_KEPT;
+    return {
+      kind: "backup",
+      ...common,
+      keep,
+      owner: { cluster: defaults.clusterUid, namespace, name },
+    };
+  }
+  const { at, history, existingObjects } = task.spec;
+  return {
+    kind: "restore",
+    ...common,
+    restore: restoreNumber(owner),
+    ...(at === undefined ? {} : { at }),
+    ...(history === undefined ? {} : { history }),
+    ...(existingObjects === "Replace" ? { replace: true } : {}),
+  };
+}
+
 function jobCollection(
-  { name, collection, nodes }: ObservedCollection,
+  { name, collection, nodes, environment }: ObservedCollection,
   namespace: string,
   { clusterUid }: BackupDefaults,
 ): JobCollection {
   assert(collection !== undefined, "a run of a missing collection is held");
   const seeds = Math.min(SEEDS, Math.max(1, nodes));
   return {
-    ...{ name, collection },
+    name,
+    collection,
+    ...(environment === undefined ? {} : { environment }),
     members: Array.from({ length: seeds }, (_, ordinal) => {
       return memberAddresses(namespace, name, ordinal).link;
     }),
@@ -122,23 +170,35 @@ function jobTarget({ claim, s3 }: BackupTarget, folder: string): JobTarget {
   }
   assert(s3 !== undefined, "a target is a claim or a bucket");
   return {
-    ...{ kind: "s3", bucket: s3.bucket, prefix: s3.folder ?? folder },
+    kind: "s3",
+    bucket: s3.bucket,
+    prefix: s3.folder ?? folder,
     region: s3.region ?? DEFAULT_S3_REGION,
     ...(s3.endpoint === undefined ? {} : { endpoint: s3.endpoint }),
+    ...(s3.addressing === "VirtualHosted" ? { isVirtualHosted: true } : {}),
+    ...(s3.caRef === undefined ? {} : { caFile: `${BACKUP_PATHS.ca}/${CA_FILE}` }),
   };
 }
 
 function credentials({ s3 }: BackupTarget): readonly EnvVar[] {
-  if (s3 === undefined) return [];
-  return Object.values(S3_ENV).map((key) => {
-    return { name: key, valueFrom: { secretKeyRef: { name: s3.secretRef.name, key } } };
-  });
+  const name = s3?.secretRef?.name;
+  if (name === undefined) return [];
+  const token = { name, key: S3_SESSION_TOKEN_ENV, optional: true };
+  const keys = [...Object.values(S3_ENV).map((key) => ({ name, key })), token];
+  return keys.map((secretKeyRef) => ({ name: secretKeyRef.key, valueFrom: { secretKeyRef } }));
+}
+
+function caVolume({ kind, name, key = DEFAULT_S3_CA_KEY }: S3CaRef): Volume {
+  const items = [{ key, path: CA_FILE }];
+  return kind === "Secret"
+    ? { name: "ca", secret: { secretName: name, items } }
+    : { name: "ca", configMap: { name, items } };
 }
 
 function volumesOf(
   collections: readonly ObservedCollection[],
   namespace: string,
-  { claim }: BackupTarget,
+  { claim, s3 }: BackupTarget,
 ): readonly Volume[] {
   const certificates = collections.map(({ name }, at) => {
     return {
@@ -146,17 +206,20 @@ function volumesOf(
       secret: { secretName: collectionNames(namespace, name).tlsSecret },
     };
   });
+  if (s3?.caRef !== undefined) return [...certificates, caVolume(s3.caRef)];
   if (claim === undefined) return certificates;
   return [...certificates, { name: "target", persistentVolumeClaim: { claimName: claim.name } }];
 }
 
 function mountsOf(
   collections: readonly ObservedCollection[],
-  { claim }: BackupTarget,
+  { claim, s3 }: BackupTarget,
 ): readonly VolumeMount[] {
   const certificates = collections.map(({ name }, at) => {
     return { name: `tls-${at}`, mountPath: `${BACKUP_PATHS.tls}/${name}`, readOnly: true };
   });
+  const ca = { name: "ca", mountPath: BACKUP_PATHS.ca, readOnly: true };
+  if (s3?.caRef !== undefined) return [...certificates, ca];
   if (claim === undefined) return certificates;
   return [...certificates, { name: "target", mountPath: BACKUP_PATHS.target }];
 }

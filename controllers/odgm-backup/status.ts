@@ -60,65 +60,80 @@ interface Known {
   readonly lastFailure: FailedRun | undefined;
 }
 
-function conditionsOf(
-  { task, runs }: Observed,
-  plan: RunPlan,
-  { outcome, finished, lastFailure }: Known,
-): readonly ConditionDraft[] {
-  const ready = (status: "True" | "False", reason: string, message: string): ConditionDraft => {
-    return { type: types.READY, status, reason, message };
-  };
+function conditionsOf(observed: Observed, plan: RunPlan, known: Known): readonly ConditionDraft[] {
+  const { owner, task, missing } = observed;
+  const { outcome, finished, lastFailure } = known;
   if (outcome.kind === "held" || outcome.kind === "finalizing") {
     const { reason = REASONS.Pending, message = "" } = outcome;
     const isFine = reason === REASONS.Suspended && finished !== undefined;
     return [ready(isFine ? "True" : "False", reason, message)];
   }
-  const newest = runs.at(-1);
+  if (missing !== undefined) {
+    const message = `${missing.path}: there is no ${missing.kind} ${missing.name} in this namespace`;
+    return [ready("False", REASONS.WaitingForDependency, message)];
+  }
   const what = task.kind;
   const isOnce = plan.nextMs === undefined;
+  // The outcome of an earlier spec says nothing about this one.
+  if (isOnce && plan.start !== undefined) return working(REASONS.Progressing, `the ${what} begins`);
+  const newest = observed.runs.at(-1);
   const done = finished && doneMessage(what, finished);
-  switch (newest?.state) {
-    case "running": {
-      const trouble = newest.trouble ?? failureOf(newest);
-      const message = trouble === undefined ? `a ${what} is running` : `the ${what}: ${trouble}`;
-      const reason = trouble === undefined ? REASONS.Progressing : REASONS.RunFailed;
-      const reconciling = { type: types.RECONCILING, status: "True", reason, message } as const;
-      // The last good one of a schedule counts until the next one has failed.
-      const isGood = !isOnce && done !== undefined && runs.at(-2)?.state !== "failed";
-      if (isGood && trouble === undefined) return [ready("True", REASONS.Succeeded, done)];
-      return [ready("False", reason, message), reconciling];
-    }
-    case "failed": {
-      const message = `the last ${what} failed: ${lastFailure?.message ?? "no reason is known"}`;
-      const condition = ready("False", REASONS.RunFailed, oneLine(message, MESSAGE_MAX));
-      // By a schedule it is tried again anyway.
-      if (!isOnce) return [condition];
-      return [condition, { ...condition, type: types.STALLED, status: "True" }];
-    }
-    case "succeeded":
-      return [ready("True", REASONS.Succeeded, done ?? `the ${what} has ended well`)];
-    case undefined: {
-      if (done !== undefined) return [ready("True", REASONS.Succeeded, done)];
-      if (isOnce) {
-        const begins = ready("False", REASONS.Progressing, `the ${what} begins`);
-        return [begins, { ...begins, type: types.RECONCILING, status: "True" }];
-      }
-      const message = `the first ${what} is due at ${timeOf(plan.nextMs ?? 0)}`;
-      return [ready("True", REASONS.Pending, message)];
-    }
+  if (newest?.state === "running") {
+    const trouble = newest.trouble ?? failureOf(newest);
+    if (trouble !== undefined) return working(REASONS.RunFailed, `the ${what}: ${trouble}`);
+    // The last good one of a schedule counts until the next one has failed.
+    const isGood = !isOnce && done !== undefined && observed.runs.at(-2)?.state !== "failed";
+    if (isGood) return [ready("True", REASONS.Succeeded, done)];
+    return working(REASONS.Progressing, `a ${what} is running`);
   }
+  if (newest?.report?.kind === "failed" && newest.report.refusal !== undefined) {
+    const { refusal, message } = newest.report;
+    return stalled(REASONS[refusal], `the ${what} is refused and will not be retried: ${message}`);
+  }
+  // Without its Job, the status is the only record of a failure.
+  const wasFailed = newest === undefined && owner.status.stalled?.reason === REASONS.RunFailed;
+  if (newest?.state === "failed" || wasFailed) {
+    const why = lastFailure?.message ?? "no reason is known";
+    return stalled(REASONS.RunFailed, `the last ${what} failed: ${why}`);
+  }
+  if (newest !== undefined || done !== undefined) {
+    return [ready("True", REASONS.Succeeded, done ?? `the ${what} has ended well`)];
+  }
+  if (isOnce) return working(REASONS.Progressing, `the ${what} begins`);
+  return [
+    ready("True", REASONS.Pending, `the first ${what} is due at ${timeOf(plan.nextMs ?? 0)}`),
+  ];
 }
 
-function doneMessage(what: "backup" | "restore", { name, objects }: FinishedBackup): string {
-  const has = objects === 1 ? "1 object" : `${objects} objects`;
-  return what === "backup" ? `backup ${name} has ${has}` : `${has} of backup ${name} are restored`;
+function ready(status: "True" | "False", reason: string, message: string): ConditionDraft {
+  return { type: types.READY, status, reason, message };
+}
+
+function working(reason: string, message: string): readonly ConditionDraft[] {
+  const condition = ready("False", reason, message);
+  return [condition, { ...condition, type: types.RECONCILING, status: "True" }];
+}
+
+/** Also of a schedule: kstatus would otherwise wait until the next run, which may be days away. */
+function stalled(reason: string, message: string): readonly ConditionDraft[] {
+  const condition = ready("False", reason, oneLine(message, MESSAGE_MAX));
+  return [condition, { ...condition, type: types.STALLED, status: "True" }];
+}
+
+function doneMessage(what: "backup" | "restore", finished: FinishedBackup): string {
+  const { name, objects, pendingCalls = 0, warning } = finished;
+  const count = (n: number, noun: string): string => `${n} ${noun}${n === 1 ? "" : "s"}`;
+  const calls = pendingCalls === 0 ? "" : ` and ${count(pendingCalls, "pending call")}`;
+  const has = count(objects, "object") + calls;
+  if (what === "restore") return `${has} of backup ${name} are restored`;
+  return `backup ${name} has ${has}${warning === undefined ? "" : `; ${warning}`}`;
 }
 
 function lastFinished(runs: readonly ObservedRun[]): FinishedBackup | undefined {
   const report = runs.findLast((run) => run.report?.kind === "done")?.report;
   if (report?.kind !== "done") return undefined;
-  const { backup: name, at: startedAt, objects, bytes } = report;
-  return { name, startedAt, objects, bytes };
+  const { kind: _, backup: name, at: startedAt, ...figures } = report;
+  return { name, startedAt, ...figures };
 }
 
 function lastFailed(runs: readonly ObservedRun[]): FailedRun | undefined {

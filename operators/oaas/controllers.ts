@@ -11,6 +11,8 @@ import { ENVIRONMENTS, RUNTIMES } from "#controllers/class-runtime/observe.ts";
 import type { GoalsPort } from "#controllers/class-runtime/port.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
+import { exposeBackupAges } from "#controllers/odgm-backup/metrics.ts";
+import { BACKUPS } from "#controllers/odgm-backup/observe.ts";
 import type { RunPort } from "#controllers/odgm-backup/port.ts";
 import { KubeRunPort } from "#controllers/odgm-backup/port.ts";
 import { odgmBackupController, odgmRestoreController } from "#controllers/odgm-backup/reconcile.ts";
@@ -241,6 +243,8 @@ export async function start(parts: Parts): Promise<void> {
     manager.add(withUserIds(controller, parts.options.userIds));
   }
   keepToLiving(manager, port);
+  const backups = manager.view([{ kind: BACKUPS }]).reader;
+  exposeBackupAges(manager.registry, () => backups.list(BACKUPS));
   routes(parts, held);
   manager.addRunnable(zeroScaler(manager, settings.namespace, log));
   await manager.run(signal);

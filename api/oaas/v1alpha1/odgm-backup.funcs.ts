@@ -26,3 +26,9 @@ export const DEFAULT_BACKUPS_KEPT = 7;
 
 /** Region of a bucket where none is named. */
 export const DEFAULT_S3_REGION = "us-east-1";
+
+/** Longest time of a run where `job.deadlineSeconds` is not set. */
+export const DEFAULT_BACKUP_DEADLINE_SECONDS = 86_400;
+
+/** Key of a CA bundle where `caRef.key` is not set. */
+export const DEFAULT_S3_CA_KEY = "ca.crt";

@@ -12,7 +12,7 @@ import type {
 } from "../../meta/index.ts";
 
 /**
- * Backups of collections of this namespace: one, or one after the other by a schedule.
+ * Backups of classes of this namespace: one, or one after the other by a schedule.
  *
  * @crd {
  *   group: "oaas.io",
@@ -28,6 +28,7 @@ import type {
  *   {name: "Reason", condition: "Ready", field: "reason"},
  *   {name: "Last good", type: "date", jsonPath: ".status.lastBackup.startedAt"},
  *   {name: "Schedule", type: "string", jsonPath: ".spec.schedule"},
+ *   {name: "History", type: "string", jsonPath: ".status.lastBackup.history", priority: 1},
  *   {name: "Objects", type: "integer", jsonPath: ".status.lastBackup.objects", priority: 1},
  *   {name: "Bytes", type: "integer", jsonPath: ".status.lastBackup.bytes", priority: 1},
  *   {name: "Message", condition: "Ready", field: "message", priority: 1},
@@ -39,25 +40,51 @@ export interface OdgmBackup extends KubeResource<OdgmBackupSpec, OdgmBackupStatu
   readonly kind: "OdgmBackup";
 }
 
-/** Collections, schedule and target. Without a schedule every change makes a new backup. */
+/**
+ * Classes, schedule and target. Without a schedule every change makes a new backup.
+ *
+ * @x-kubernetes-validations [
+ *   {
+ *     rule: "has(self.classes) || has(self.collections)",
+ *     message: "set classes or collections",
+ *     fieldPath: ".collections",
+ *   },
+ * ]
+ */
 export interface OdgmBackupSpec {
   /**
-   * Names of OdgmCollections of this namespace. Each partition is copied as it is at one moment.
+   * Classes of this namespace. Each partition is copied as it is at one moment.
    *
    * @minItems 1
    * @maxItems 32
    * @x-kubernetes-list-type set
    */
-  readonly collections: readonly DnsName[];
+  readonly classes?: readonly BackedUpClass[];
   /**
-   * Five fields of cron, in UTC. Default: one backup, at once.
+   * Names of OdgmCollections of this namespace, beside those of `classes`.
    *
-   * @pattern ^(\S+ ){4}\S+$
+   * @minItems 1
+   * @maxItems 32
+   * @x-kubernetes-list-type set
+   */
+  readonly collections?: readonly DnsName[];
+  /**
+   * Five fields of cron, or a macro: hourly, daily, weekly, monthly or yearly after an at sign.
+   * Default: one backup, at once.
+   *
+   * @pattern ^((\S+ ){4}\S+|@(yearly|annually|monthly|weekly|daily|midnight|hourly))$
    * @maxLength 128
    */
   readonly schedule?: string;
   /**
-   * Good backups that are kept. Older ones go after a new good one. Default 7.
+   * Time zone of the schedule, such as Europe/Berlin. Default: UTC.
+   *
+   * @pattern ^[A-Za-z][-+A-Za-z0-9_/]*$
+   * @maxLength 64
+   */
+  readonly timeZone?: string;
+  /**
+   * Good backups of the current history that are kept. Other histories are never pruned. Default 7.
    *
    * @minimum 1
    * @maximum 1000
@@ -67,7 +94,49 @@ export interface OdgmBackupSpec {
   readonly target: BackupTarget;
   /** No backup is begun; one that runs goes on. */
   readonly suspend?: boolean;
+  /** Settings of the Job of each run. */
+  readonly job?: BackupJobSettings;
 }
+
+/**
+ * A class as "package.Class", which is `spec.collection` of its OdgmCollection.
+ *
+ * @pattern ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+ * @maxLength 192
+ */
+export type BackedUpClass = string;
+
+/** Settings of the Job that runs a backup or restore. */
+export interface BackupJobSettings {
+  /**
+   * A run that takes longer, retries included, is stopped and fails. Default 86400.
+   *
+   * @minimum 60
+   * @maximum 604800
+   */
+  readonly deadlineSeconds?: Int32;
+  /**
+   * Annotations of its pods, for example to opt out of a service mesh.
+   *
+   * @maxProperties 32
+   */
+  readonly podAnnotations?: { readonly [name: string]: PodAnnotationValue };
+}
+
+/**
+ * Value of an annotation.
+ *
+ * @maxLength 4096
+ */
+export type PodAnnotationValue = string;
+
+/**
+ * Names separated by slashes, such as team/shop/nightly.
+ *
+ * @pattern ^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$
+ * @maxLength 253
+ */
+export type BackupFolder = string;
 
 /**
  * A place for backups.
@@ -87,16 +156,26 @@ export interface BackupTarget {
 export interface ClaimTarget {
   /** Name of the PersistentVolumeClaim. */
   readonly name: DnsName;
-  /** Folder in it, one for each OdgmBackup. Default: the name of the OdgmBackup. */
-  readonly folder?: DnsName;
+  /** Folder in it. Default: the name of the OdgmBackup. */
+  readonly folder?: BackupFolder;
 }
 
-/** A part of a bucket. */
+/**
+ * A part of a bucket.
+ *
+ * @x-kubernetes-validations [
+ *   {
+ *     rule: "has(self.secretRef) != has(self.serviceAccountName)",
+ *     message: "set exactly one of secretRef, serviceAccountName",
+ *     fieldPath: ".secretRef",
+ *   },
+ * ]
+ */
 export interface S3Target {
   /** Name of the bucket; it must exist. */
   readonly bucket: DnsName;
-  /** First part of all keys, one for each OdgmBackup. Default: the name of the OdgmBackup. */
-  readonly folder?: DnsName;
+  /** Prefix of all keys. Default: the name of the OdgmBackup. */
+  readonly folder?: BackupFolder;
   /**
    * Address of the server. Default: that of AWS for the region.
    *
@@ -106,11 +185,35 @@ export interface S3Target {
   readonly endpoint?: string;
   /** Region of the bucket. Default us-east-1. */
   readonly region?: DnsLabel;
-  /** Credentials. */
-  readonly secretRef: S3SecretRef;
+  /** Whether the bucket is part of the path or of the host name. Default Path. */
+  readonly addressing?: "Path" | "VirtualHosted";
+  /** Authorities to trust beside the public ones. */
+  readonly caRef?: S3CaRef;
+  /** Access keys. */
+  readonly secretRef?: S3SecretRef;
+  /** A ServiceAccount of this namespace that has a role (IRSA, EKS Pod Identity). */
+  readonly serviceAccountName?: DnsName;
 }
 
-/** A Secret of this namespace with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. */
+/** PEM certificates in a ConfigMap or Secret of this namespace. */
+export interface S3CaRef {
+  /** Default ConfigMap. */
+  readonly kind?: "ConfigMap" | "Secret";
+  /** Name of the ConfigMap or Secret. */
+  readonly name: DnsName;
+  /**
+   * Key of the certificates. Default ca.crt.
+   *
+   * @pattern ^[-._a-zA-Z0-9]+$
+   * @maxLength 253
+   */
+  readonly key?: string;
+}
+
+/**
+ * A Secret of this namespace with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and
+ * AWS_SESSION_TOKEN if they are temporary.
+ */
 export interface S3SecretRef {
   /** Name of the Secret. */
   readonly name: DnsName;
@@ -138,7 +241,26 @@ export interface FinishedBackup {
   readonly objects: Int64;
   /** Bytes of its files. */
   readonly bytes: Int64;
+  /** Alarms, sends, asynchronous calls and events in it that had yet to run. */
+  readonly pendingCalls?: Int64;
+  /** The history that it belongs to. */
+  readonly history?: BackupHistoryName;
+  /**
+   * What went wrong although the backup is good.
+   *
+   * @maxLength 2048
+   */
+  readonly warning?: string;
 }
+
+/**
+ * Name of the series of backups that one OdgmBackup has made of the same data. Backups that record
+ * none have the name "unrecorded".
+ *
+ * @pattern ^([0-9a-f]{12}|unrecorded)$
+ * @maxLength 12
+ */
+export type BackupHistoryName = string;
 
 /**
  * Name of a backup: when it was begun.
@@ -161,7 +283,7 @@ export interface FailedRun {
 }
 
 /**
- * One restore of a backup into collections without objects. A change begins another one.
+ * One restore of a backup. A change of spec begins another one; a refused one is never retried.
  *
  * @crd {
  *   group: "oaas.io",
@@ -187,13 +309,13 @@ export interface OdgmRestore extends KubeResource<OdgmRestoreSpec, OdgmRestoreSt
 }
 
 /**
- * Which backup, and into which collections.
+ * Which backup, and which classes of it.
  *
  * @x-kubernetes-validations [
  *   {rule: "has(self.backup) != has(self.source)", message: "set exactly one of backup, source"},
  *   {
- *     rule: "has(self.backup) || has(self.collections)",
- *     message: "collections is needed with source",
+ *     rule: "has(self.backup) || has(self.classes) || has(self.collections)",
+ *     message: "classes or collections is needed with source",
  *     fieldPath: ".collections",
  *   },
  *   {
@@ -211,9 +333,23 @@ export interface OdgmRestoreSpec {
   readonly source?: BackupTarget;
   /** The newest backup that was begun by then. Default: the newest. */
   readonly at?: Time;
+  /** Needed if the folder has several histories; the condition Stalled lists them. */
+  readonly history?: BackupHistoryName;
+  /** Replace discards the objects that the classes have now. Default Refuse. */
+  readonly existingObjects?: "Refuse" | "Replace";
+  /** Settings of the Job. Default: those of the OdgmBackup. */
+  readonly job?: BackupJobSettings;
   /**
-   * Names of OdgmCollections of this namespace, which are the same in the backup. They must have no
-   * objects. Default: those of the OdgmBackup.
+   * Classes of this namespace. Default, unless `collections` is set: what the OdgmBackup names.
+   *
+   * @minItems 1
+   * @maxItems 32
+   * @x-kubernetes-list-type set
+   */
+  readonly classes?: readonly BackedUpClass[];
+  /**
+   * Names of OdgmCollections of this namespace, beside those of `classes`. Each gets the objects
+   * of its class.
    *
    * @minItems 1
    * @maxItems 32

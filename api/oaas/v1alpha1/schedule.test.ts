@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { latestDue, nextDue, parseSchedule, timerDue } from "./schedule.ts";
+import { isTimeZone, latestDue, nextDue, parseSchedule, timerDue } from "./schedule.ts";
 
 const target = { function: "f" };
 
@@ -19,6 +19,11 @@ describe("a schedule", () => {
     // Both days are restricted: either will do.
     ["0 0 13 * fri", "2026-03-12T00:00:00", "2026-03-06T00:00:00"],
     ["0 0 13 * fri", "2026-04-14T00:00:00", "2026-04-13T00:00:00"],
+    // A day field that begins with a star restricts together with the other one.
+    ["0 3 */2 * 1", "2026-03-08T00:00:00", "2026-02-23T03:00:00"],
+    ["*/90 0 ? * *", "2026-03-01T10:00:00", "2026-03-01T00:00:00"],
+    ["@daily", "2026-03-01T10:00:00", "2026-03-01T00:00:00"],
+    ["@weekly", "2026-03-07T10:00:00", "2026-03-01T00:00:00"],
     ["5/20 0 1 JAN *", "2026-12-31T00:00:00", "2026-01-01T00:45:00"],
   ])("%s, asked at %s, was due at %s", (text, now, want) => {
     const schedule = parseSchedule(text);
@@ -46,8 +51,38 @@ describe("a schedule", () => {
     "a * * * *",
     "0 0 31 2 *",
     "1,,2 * * * *",
+    "@reboot",
   ])("is not %s", (text) => {
     expect(parseSchedule(text)).toBeUndefined();
+  });
+});
+
+describe("a schedule in a time zone", () => {
+  it.each([
+    [
+      "runs at the end of the skipped hour",
+      "2026-03-28T12:00:00",
+      "2026-03-29T01:00:00",
+      "2026-03-30T00:30:00",
+    ],
+    [
+      "runs once in the repeated hour",
+      "2026-10-24T12:00:00",
+      "2026-10-25T00:30:00",
+      "2026-10-26T01:30:00",
+    ],
+  ])("%s", (_name, after, first, second) => {
+    const schedule = parseSchedule("30 2 * * *", "Europe/Berlin");
+    if (schedule === undefined) throw new Error("a schedule");
+    expect(nextDue(schedule, at(after))).toBe(at(first));
+    for (let ms = at(first); ms < at(second); ms += 20 * 60_000) {
+      expect(nextDue(schedule, ms)).toBe(at(second));
+      expect(latestDue(schedule, at(after), ms)).toBe(at(first));
+    }
+  });
+
+  it("needs a zone of the database", () => {
+    expect(["Asia/Kolkata", "UTC", "Mars/Olympus"].map(isTimeZone)).toEqual([true, true, false]);
   });
 });
 

@@ -1,34 +1,45 @@
-// When a timer is due: five fields of cron, read in UTC. Lists, ranges, steps and English names; a
-// day counts if it fits the day of the month or that of the week, where both are restricted.
-import { AssertionError } from "../../base/index.ts";
+// Schedules of cron. croner does the calendar and the time zones. The fields are expanded here and
+// given to it as plain lists, because its grammar differs from the one that stored schedules were
+// accepted by (`5/20`, `*/90`, and a `*/2` day beside a weekday).
+import { Cron } from "croner";
+
+import { assert } from "../../base/index.ts";
 
 import type { Timer } from "./class-spec.ts";
 
+/** A schedule that was read. */
+export interface Schedule {
+  /** The first due time after this one, both in milliseconds since the epoch. */
+  readonly next: (afterMs: number) => number | undefined;
+}
+
 interface Field {
   readonly values: ReadonlySet<number>;
-  /** It begins with `*`: as cron has it, such a field restricts nothing. */
+  /** It begins with `*` or `?`. A day must then match both day fields, otherwise either. */
   readonly isAny: boolean;
 }
 
-/** A schedule that was read. */
-export interface Schedule {
-  readonly minute: Field;
-  readonly hour: Field;
-  readonly day: Field;
-  readonly month: Field;
-  readonly weekday: Field;
-}
-
-const MINUTE_MS = 60_000;
-const DAY_MS = 86_400_000;
-/** From one 29 February to the next it may be eight years. */
-const DAYS_MAX = 8 * 366;
+const SECOND_MS = 1_000;
 const MONTHS = "jan feb mar apr may jun jul aug sep oct nov dec".split(" ");
 const WEEKDAYS = "sun mon tue wed thu fri sat".split(" ");
+const MONTH_DAYS = [31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
+/** The abbreviations of a CronJob. */
+const MACROS: ReadonlyMap<string, string> = new Map([
+  ["@yearly", "0 0 1 1 *"],
+  ["@annually", "0 0 1 1 *"],
+  ["@monthly", "0 0 1 * *"],
+  ["@weekly", "0 0 * * 0"],
+  ["@daily", "0 0 * * *"],
+  ["@midnight", "0 0 * * *"],
+  ["@hourly", "0 * * * *"],
+]);
 
-/** Reads five fields; undefined: they are no schedule, or one that is never due. */
-export function parseSchedule(text: string): Schedule | undefined {
-  const fields = text.toLowerCase().split(/\s+/);
+/**
+ * Reads five fields or a macro such as `@daily`; undefined if the text is neither or is never due.
+ * `timeZone` has passed {@link isTimeZone}; the default is UTC.
+ */
+export function parseSchedule(text: string, timeZone?: string): Schedule | undefined {
+  const fields = (MACROS.get(text) ?? text).toLowerCase().split(/\s+/);
   const [minute, hour, day, month, weekday] = [
     parseField(fields[0], 0, 59),
     parseField(fields[1], 0, 23),
@@ -38,11 +49,24 @@ export function parseSchedule(text: string): Schedule | undefined {
   ];
   if (fields.length !== 5 || minute === undefined || hour === undefined) return undefined;
   if (day === undefined || month === undefined || weekday === undefined) return undefined;
-  // Both 0 and 7 are Sunday.
-  const weekdays = new Set([...weekday.values].map((value) => value % 7));
-  const schedule = { minute, hour, day, month, weekday: { ...weekday, values: weekdays } };
-  const isEver = latestDue(schedule, 0, DAYS_MAX * DAY_MS) !== undefined;
-  return isEver ? schedule : undefined;
+  const domAndDow = day.isAny || weekday.isAny;
+  const longest = Math.max(...[...month.values].map((one) => MONTH_DAYS[one - 1] ?? 0));
+  if (domAndDow && Math.min(...day.values) > longest) return undefined;
+  const lists = [minute, hour, day, month, weekday].map(({ values }) => [...values].join());
+  const zone = timeZone === undefined ? { utcOffset: 0 } : { timezone: timeZone };
+  const cron = new Cron(lists.join(" "), { ...zone, domAndDow });
+  return { next: (afterMs) => cron.nextRun(new Date(afterMs))?.getTime() };
+}
+
+/** Whether the name is one of the IANA time zone database. */
+export function isTimeZone(name: string): boolean {
+  try {
+    new Intl.DateTimeFormat("en", { timeZone: name });
+    return true;
+  } catch (cause: unknown) {
+    if (cause instanceof RangeError) return false;
+    throw cause;
+  }
 }
 
 /** The last time in (`afterMs`, `nowMs`] at which a timer was due; undefined: none. */
@@ -59,49 +83,23 @@ export function timerDue(timer: Timer, afterMs: number, nowMs: number): number |
 
 /** The last minute of the schedule in (`afterMs`, `nowMs`]; undefined: none. */
 export function latestDue(schedule: Schedule, afterMs: number, nowMs: number): number | undefined {
-  const today = Math.floor(nowMs / DAY_MS) * DAY_MS;
-  for (let back = 0; back <= DAYS_MAX; back += 1) {
-    const dayMs = today - back * DAY_MS;
-    if (dayMs + DAY_MS <= afterMs) return undefined;
-    if (!isDay(schedule, dayMs)) continue;
-    for (const minute of minutesBack(schedule)) {
-      const dueMs = dayMs + minute * MINUTE_MS;
-      if (dueMs > nowMs) continue;
-      return dueMs > afterMs ? dueMs : undefined;
-    }
+  let latest = nextDue(schedule, afterMs);
+  if (latest > nowMs) return undefined;
+  // Bisection, since very many runs may have been missed. None is due in (`endMs`, `nowMs`].
+  for (let endMs = nowMs; endMs - latest >= SECOND_MS;) {
+    const middleMs = Math.floor((latest + endMs) / 2);
+    const next = nextDue(schedule, middleMs);
+    if (next > middleMs && next <= endMs) latest = next;
+    else endMs = middleMs;
   }
-  return undefined;
+  return latest;
 }
 
 /** The first minute of the schedule after this time. */
 export function nextDue(schedule: Schedule, afterMs: number): number {
-  const today = Math.floor(afterMs / DAY_MS) * DAY_MS;
-  for (let ahead = 0; ahead <= DAYS_MAX; ahead += 1) {
-    const dayMs = today + ahead * DAY_MS;
-    if (!isDay(schedule, dayMs)) continue;
-    for (const minute of [...minutesBack(schedule)].toReversed()) {
-      const dueMs = dayMs + minute * MINUTE_MS;
-      if (dueMs > afterMs) return dueMs;
-    }
-  }
-  throw new AssertionError("a schedule that was read is due at some time");
-}
-
-function isDay({ day, month, weekday }: Schedule, dayMs: number): boolean {
-  const date = new Date(dayMs);
-  if (!month.values.has(date.getUTCMonth() + 1)) return false;
-  const isDayOfMonth = day.values.has(date.getUTCDate());
-  const isWeekday = weekday.values.has(date.getUTCDay());
-  if (day.isAny || weekday.isAny) return isDayOfMonth && isWeekday;
-  return isDayOfMonth || isWeekday;
-}
-
-/** Minutes of a day, the last one first. */
-function* minutesBack({ minute, hour }: Schedule): Iterable<number> {
-  for (let at = 23; at >= 0; at -= 1) {
-    if (!hour.values.has(at)) continue;
-    for (let past = 59; past >= 0; past -= 1) if (minute.values.has(past)) yield at * 60 + past;
-  }
+  const next = schedule.next(afterMs);
+  assert(next !== undefined, "a schedule that was read is due at some time");
+  return next;
 }
 
 function parseField(
@@ -113,7 +111,7 @@ function parseField(
   if (text === undefined || text === "") return undefined;
   const values = new Set<number>();
   for (const part of text.split(",")) {
-    const match = /^(?:(\*)|([a-z0-9]+)(?:-([a-z0-9]+))?)(?:\/(\d+))?$/.exec(part);
+    const match = /^(?:([*?])|([a-z0-9]+)(?:-([a-z0-9]+))?)(?:\/(\d+))?$/.exec(part);
     if (match === null) return undefined;
     const [, any, first, last, step] = match;
     const number = (name: string): number =>
@@ -126,5 +124,5 @@ function parseField(
     if (!(from >= min && to <= max && from <= to && by >= 1)) return undefined;
     for (let value = from; value <= to; value += by) values.add(value);
   }
-  return { values, isAny: text.startsWith("*") };
+  return { values, isAny: /^[*?]/.test(text) };
 }

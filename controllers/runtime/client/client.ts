@@ -22,6 +22,7 @@ const APPLY_VALIDATION = "Ignore";
 const JSON_PATCH = "application/json-patch+json";
 const MERGE_PATCH = "application/merge-patch+json";
 const PAGE_SIZE = 500;
+const METADATA_LIST_ACCEPT = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
 const METADATA_ACCEPT = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1";
 
 /** Common to all calls. */
@@ -66,6 +67,8 @@ export interface ListOptions extends CallOptions {
   readonly namespace?: string;
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
+  /** The server sends only the metadata of each object. */
+  readonly metadataOnly?: boolean;
 }
 
 /** Which manager owns which fields of one object, as the server keeps it. */
@@ -202,6 +205,7 @@ export class Client {
           ...(options.labelSelector === undefined ? {} : { labelSelector: options.labelSelector }),
           ...(options.fieldSelector === undefined ? {} : { fieldSelector: options.fieldSelector }),
         },
+        ...(options.metadataOnly === true ? { accept: METADATA_LIST_ACCEPT } : {}),
         ...limitsOf(options),
       });
       const page = parseList(response.body);

@@ -11,8 +11,14 @@ export interface PackageManifest {
   readonly devDependencies: Readonly<Record<string, string>>;
 }
 
-/** Neither they nor their types know Node, a clock or I/O. */
-const PURE_PACKAGES = ["@bufbuild/protobuf", "@marcbachmann/cel-js", "kubernetes-types", "yaml"];
+/** Neither they nor their types know Node or I/O. Of croner only the calendar is used, no timer. */
+const PURE_PACKAGES = [
+  "@bufbuild/protobuf",
+  "@marcbachmann/cel-js",
+  "croner",
+  "kubernetes-types",
+  "yaml",
+];
 
 /** Imports of packages that the file may not have. */
 export function checkPackages(

@@ -138,8 +138,9 @@ function turned(list: readonly object[], from: number): readonly object[] {
   return [...list.slice(at), ...list.slice(0, at)];
 }
 
+const NOTES = { classes: undefined, collections: ["notes"] };
 /** What a backup says shows in the Job that it begins at once. */
-const ONCE = { collections: ["notes"], schedule: undefined, suspend: undefined };
+const ONCE = { ...NOTES, schedule: undefined, timeZone: undefined, suspend: undefined };
 
 /** Collections, and backups of them that never run by themselves. */
 const BACKED_UP: readonly KubeObject[] = [
@@ -207,10 +208,21 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
   OdgmBackup: [
     base("backup-claim", sample("sample-nightly", "OdgmBackup"), ONCE),
     base("backup-bucket", sample("sample-bucket", "OdgmBackup"), ONCE),
+    base("backup-role", sample("sample-role", "OdgmBackup"), {
+      ...ONCE,
+      classes: ["shop.notes"],
+      collections: undefined,
+    }),
+    base("backup-zone", sample("sample-minimal", "OdgmBackup"), {
+      ...NOTES,
+      schedule: "0 3 29 2 *",
+      timeZone: "Asia/Tokyo",
+    }),
   ],
   OdgmRestore: [
-    base("restore-claim", sample("sample-claim", "OdgmRestore"), { collections: ["notes"] }),
-    base("restore-bucket", sample("sample-bucket", "OdgmRestore"), { collections: ["notes"] }),
+    base("restore-claim", sample("sample-claim", "OdgmRestore"), NOTES),
+    base("restore-bucket", sample("sample-bucket", "OdgmRestore"), NOTES),
+    base("restore-role", sample("sample-role", "OdgmRestore"), { classes: ["shop.notes"] }),
     base("restore-named", sample("sample-minimal", "OdgmRestore"), { backup: "nightly" }),
   ],
   OstTarget: [

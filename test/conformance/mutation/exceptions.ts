@@ -42,12 +42,16 @@ export const VALUES: ByProperty<readonly unknown[]> = {
     nodes: [4, 5],
   },
   OdgmBackup: {
+    classes: [["shop.notes"], ["shop.prices"]],
     collections: [["notes"], ["prices"]],
     // Not due while the test runs.
     schedule: ["0 3 29 2 *", "0 4 29 2 *"],
+    timeZone: ["Asia/Tokyo", "Europe/Berlin"],
   },
   OdgmRestore: {
     backup: ["nightly", "weekly"],
+    classes: [["shop.notes"], ["shop.prices"]],
+    history: ["0123456789ab", "unrecorded"],
     collections: [["notes"], ["prices"]],
   },
   OstTarget: {

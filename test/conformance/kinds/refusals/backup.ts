@@ -26,7 +26,7 @@ export const odgmBackupRefusals: readonly Refusal[] = [
   },
   {
     name: "a schedule that is a word",
-    spec: { ...backup, schedule: "@daily" },
+    spec: { ...backup, schedule: "daily" },
     field: "spec.schedule",
   },
   { name: "no backup kept", spec: { ...backup, keep: 0 }, field: "spec.keep" },
@@ -52,6 +52,16 @@ export const odgmBackupRefusals: readonly Refusal[] = [
     name: "a bucket without credentials",
     spec: { ...backup, target: { s3: { bucket: "shop-backups" } } },
     field: "spec.target.s3.secretRef",
+  },
+  {
+    name: "keys and a service account",
+    spec: { ...backup, target: { s3: { ...s3, serviceAccountName: "backups" } } },
+    field: "spec.target.s3.secretRef",
+  },
+  {
+    name: "a prefix that leaves its folder",
+    spec: { ...backup, target: { s3: { ...s3, folder: "team/../other" } } },
+    field: "spec.target.s3.folder",
   },
   {
     name: "a bucket that is a URL",

@@ -148,3 +148,20 @@ tests:
             value: 1
           - labels: '{alertname="RawstorTargetFillsUp"}'
             value: 1
+
+  - name: one schedule has no good backup for hours, another has one every hour
+    interval: 1m
+    input_series:
+      - series: oaas_backup_due_timestamp_seconds{namespace="shop",name="stuck",pod="a"}
+        values: 600x150
+      - series: oaas_backup_due_timestamp_seconds{namespace="shop",name="fine",pod="a"}
+        values: 600x20 4200x59 7800x69
+    promql_expr_test:
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 80m
+        exp_samples: []
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 140m
+        exp_samples:
+          - labels: '{alertname="OaasBackupOverdue",name="stuck"}'
+            value: 1
