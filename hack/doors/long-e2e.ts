@@ -65,6 +65,7 @@ export const LONG_TESTS: readonly LongTest[] = [
     areas: ["controllers/runtime", "controllers/odgm-collection/plan", "docs/runbooks"],
   },
   { name: "backup", areas: BACKUPS },
+  { name: "disaster", areas: [...BACKUPS, "workloads/core/backup"] },
   { name: "goals", areas: ["controllers/class-runtime/plan/goals", "operators/oaas/goals"] },
   { name: "scale-to-zero", areas: ["operators/oaas/zero", "api/workload/function-use.ts"] },
   { name: "tenants", areas: ["operators/oaas", "api/workload/class-address.ts"] },

@@ -186,6 +186,7 @@ function runPort({ manager, options }: Parts, fieldManager: string): RunPort {
   return {
     start: (job) => port.start(applyUserIds(job, options.userIds)),
     remove: (job) => port.remove(job),
+    exists: (kind, key, signal) => port.exists(kind, key, signal),
   };
 }
 

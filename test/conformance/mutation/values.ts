@@ -43,6 +43,16 @@ const SAMPLES: Readonly<Record<string, readonly [string, (length: number) => str
     "h:1",
     (n) => `${long("h", n - 6)}:65535`,
   ],
+  "^((\\S+ ){4}\\S+|@(yearly|annually|monthly|weekly|daily|midnight|hourly))$": [
+    "@daily",
+    () => "*/5 0-23 1,15 * *",
+  ],
+  "^[A-Za-z][-+A-Za-z0-9_/]*$": ["UTC", () => "Europe/Berlin"],
+  "^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$": [
+    "a",
+    (n) => `a/${long("b", n - 2)}`,
+  ],
+  "^([0-9a-f]{12}|unrecorded)$": ["unrecorded", () => "0123456789ab"],
   "^https?://[^\\s?#@]+$": ["http://h", (n) => `https://h/${long("a", n - 10)}`],
   "^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$": ["C", (n) => long("C", n)],
   "^[A-Za-z_][A-Za-z0-9_-]*$": ["C", (n) => long("C", n)],

@@ -31,6 +31,8 @@ export interface BedShape {
   /** Default Folded. */
   readonly objectIds?: "Exact" | "";
   readonly resolvedClassJson?: string;
+  /** Functions of the class. */
+  readonly functions?: readonly { readonly name: string; readonly url: string }[];
 }
 
 /** What differs from job to job. */
@@ -58,6 +60,7 @@ export class BackupBed {
     members,
     partitions,
     replicas = 1,
+    functions = [],
     ...more
   }: BedShape): Promise<BackupBed> {
     const grid = await Grid.make();
@@ -67,6 +70,7 @@ export class BackupBed {
     const wanted = grid.spec(partitions, {
       ...more,
       shardType,
+      functions: [...functions],
       members: plain.members.map((member) => {
         return { ...member, incarnation: incarnations[member.ordinal] ?? "" };
       }),

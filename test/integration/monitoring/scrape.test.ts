@@ -74,6 +74,12 @@ beforeAll(async () => {
     metadata: { name: "v", namespace: "default" },
     spec: { size: "1Gi", deletionPolicy: "Delete" },
   });
+  await world.apply({
+    apiVersion: "oaas.io/v1alpha1",
+    kind: "OdgmBackup",
+    metadata: { name: "yearly", namespace: "default" },
+    spec: { classes: ["shop.Other"], schedule: "@yearly", target: { claim: { name: "backups" } } },
+  });
   const [raft, mst] = grids;
   for (const { ordinal, odgm } of raft?.pods ?? []) {
     pages.set(`raft-${ordinal}`, `http://${odgm.at("health")}/metrics`);

@@ -1,0 +1,170 @@
+// Folders that several histories share, restores over existing objects, pending calls, Mst
+// partitions and backups of format 1, on real members.
+import { cpSync, existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { afterAll, beforeAll, expect, it } from "@jest/globals";
+
+import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
+import type { JobReport } from "#api/workload/backup.ts";
+import { waitUntil } from "#test/support/wait.ts";
+import { createGrpcClient } from "#workloads/platform/index.ts";
+import { ObjectClient } from "#workloads/sdk/index.ts";
+
+import type { BedShape } from "./backup-bed.ts";
+import { BackupBed, OWNER } from "./backup-bed.ts";
+import { HeldFunction } from "./held-function.ts";
+import { COLLECTION, options } from "./members.ts";
+import { clearAll, scratch } from "./odgm-process.ts";
+
+const FORMAT_1 = join(import.meta.dirname, "testdata", "backup-f6dca688");
+const beds: BackupBed[] = [];
+let held: HeldFunction;
+let basic: BackupBed;
+let raft: BackupBed;
+let restores = 0;
+
+const folder = () => ({ kind: "folder", path: join(scratch(), "backups") }) as const;
+const next = (): number => (restores += 1);
+
+async function started(shape: BedShape): Promise<BackupBed> {
+  const bed = await BackupBed.start({ ...shape, functions: [{ name: "call", url: held.url }] });
+  beds.push(bed);
+  return bed;
+}
+
+function done(report: JobReport): Extract<JobReport, { kind: "done" }> {
+  if (report.kind !== "done") throw new Error(report.message);
+  return report;
+}
+
+/** Queues a call of the object with its id as the payload, as a function does. */
+async function setAlarms(bed: BackupBed, ids: readonly string[], afterMs: number): Promise<void> {
+  const address = bed.grid.pod(0).odgm.at("grpc");
+  const invoker = createGrpcClient(OprcFunction, { address });
+  await invoker.invokeObj({ clsId: COLLECTION, fnId: "call", objectId: "me" }, options);
+  invoker.close();
+  const caller = held.begun.at(-1)?.header("x-oprc-caller") ?? "";
+  const objects = new ObjectClient({ address, headers: { "x-oprc-caller": caller } });
+  for (const object of ids) {
+    const ref = { class: COLLECTION, partition: 0, object };
+    const call = { ref, fn: "call", payload: Buffer.from(object), key: object };
+    await objects.batchSet(ref, { set: { a: "1" }, later: [{ name: "alarm", afterMs, call }] });
+  }
+  objects.close();
+}
+
+beforeAll(async () => {
+  held = await HeldFunction.start();
+  void (async () => {
+    for (let count = 1; ; count += 1) (await held.whenBegun(count)).answer();
+  })();
+  [basic, raft] = await Promise.all([
+    started({ shardType: "Basic", members: 1, partitions: 2 }),
+    started({ shardType: "Raft", members: 1, partitions: 3 }),
+  ]);
+});
+
+afterAll(async () => {
+  for (const bed of beds) bed.close();
+  held.close();
+  await clearAll();
+});
+
+it("histories in one folder never prune each other, and a restore has to choose", async () => {
+  const target = folder();
+  cpSync(FORMAT_1, target.path, { recursive: true });
+  const [unrecorded = ""] = readdirSync(FORMAT_1);
+  await basic.data.set("precious", { a: "1" });
+  // The same data from another namespace, in the same second.
+  const [good, staging] = await Promise.all([
+    basic.run(target, { keep: 1 }).then(done),
+    basic.run(target, { keep: 1, owner: { ...OWNER, namespace: "staging" } }).then(done),
+  ]);
+  // The same OdgmBackup after its collection was created again.
+  const first = done(await raft.run(target, { keep: 1 }));
+  const second = done(await raft.run(target, { keep: 1 }));
+  expect(second.history).toBe(first.history);
+  const kept = readdirSync(target.path).filter((id) =>
+    existsSync(join(target.path, id, "manifest.json")),
+  );
+  expect(kept.toSorted()).toEqual(
+    [unrecorded, good.backup, staging.backup, second.backup].toSorted(),
+  );
+
+  const refused = await raft.run(target, { restore: next() });
+  expect(refused).toMatchObject({ refusal: "AmbiguousHistory" });
+  for (const name of ["unrecorded", good.history, staging.history, second.history]) {
+    expect(refused).toMatchObject({ message: expect.stringContaining(`${name} (`) });
+  }
+  expect(await raft.run(target, { restore: next(), history: good.history ?? "" })).toEqual(good);
+  expect(await raft.objects()).toEqual(await basic.objects());
+});
+
+it("a refused restore leaves every partition in service", async () => {
+  const target = folder();
+  done(await basic.run(target, { keep: 1 }));
+  for (const bed of [basic, raft]) {
+    expect(await bed.run(target, { restore: next() })).toMatchObject({ refusal: "NotEmpty" });
+    for (let n = 0; n < 12; n += 1) await bed.data.set(`after-${n}`, { a: "1" });
+  }
+});
+
+it("a backup of format 1 restores into a collection of another name, over its objects", async () => {
+  const report = await raft.run(
+    { kind: "folder", path: FORMAT_1 },
+    { restore: next(), replace: true },
+  );
+  expect(report).toMatchObject({ kind: "done", objects: 3 });
+  expect([...(await raft.objects()).keys()].toSorted()).toEqual(["anna", "bert", "carl"]);
+  expect(await raft.data.get("bert")).toEqual({ name: "bert", note: "#".repeat(3_000) });
+  expect((await raft.data.counts()).reduce((sum, [, count]) => sum + count, 0n)).toBe(3n);
+});
+
+it("pending calls come back, and those of the discarded state do not", async () => {
+  const [target, far] = [folder(), 3_600_000];
+  await setAlarms(basic, ["far-1", "far-2", "far-3"], far);
+  const report = done(await basic.run(target, { keep: 1 }));
+  expect(report.pendingCalls).toBe(3);
+  const manifest = readFileSync(join(target.path, report.backup, "manifest.json"), "utf8");
+  expect(JSON.parse(manifest)).toMatchObject({ format: 2 });
+  const objects = await basic.objects();
+  for (const bed of [basic, raft]) {
+    await setAlarms(bed, ["discarded-1", "discarded-2"], far);
+    done(await bed.run(target, { restore: next(), replace: true }));
+    expect(await bed.objects()).toEqual(objects);
+    expect(await bed.run(folder(), { keep: 1 })).toMatchObject({ pendingCalls: 3 });
+  }
+});
+
+it("a restored alarm fires, also where it has fired for the discarded state", async () => {
+  const target = folder();
+  const fired = (): number => held.begun.filter(({ payload }) => payload === "soon").length;
+  await setAlarms(basic, ["soon"], 5_000);
+  expect(await basic.run(target, { keep: 1 })).toMatchObject({ pendingCalls: 4 });
+  await waitUntil(() => fired() === 1, { what: "the alarm", deadlineMs: 30_000 });
+  for (const [at, bed] of [basic, raft].entries()) {
+    done(await bed.run(target, { restore: next(), replace: true }));
+    await waitUntil(() => fired() === at + 2, { what: "the restored alarm", deadlineMs: 30_000 });
+  }
+});
+
+it("an Mst collection is backed up, and restored over what it has since", async () => {
+  const mst = await started({ shardType: "Mst", members: 2, partitions: 1, replicas: 2 });
+  const target = folder();
+  const large = { value: "x".repeat(700_000) };
+  await mst.data.set("large", large);
+  for (const id of ["changed", "deleted", "gone"]) await mst.data.set(id, { a: "old" });
+  await mst.data.delete("gone");
+  expect(await mst.run(target, { keep: 1 })).toMatchObject({ kind: "done", objects: 3 });
+  await mst.data.set("changed", { a: "new", b: "new" });
+  await mst.data.set("added", { a: "new" });
+  await mst.data.delete("deleted");
+  expect(await mst.run(target, { restore: next() })).toMatchObject({ refusal: "NotEmpty" });
+
+  done(await mst.run(target, { restore: next(), replace: true }));
+  const ids = ["large", "changed", "deleted", "gone", "added"];
+  const want = [large, { a: "old" }, { a: "old" }, undefined, undefined];
+  expect(await Promise.all(ids.map((id) => mst.data.get(id)))).toEqual(want);
+  expect(await basic.run(target, { restore: next() })).toMatchObject({ refusal: "Invalid" });
+});
