@@ -340,7 +340,7 @@ spec:
                       format: date-time
                       maxLength: 64
                     warning:
-                      description: What went wrong although the backup is good.
+                      description: A problem that did not fail the backup, such as old backups that could not be removed.
                       type: string
                       maxLength: 2048
                   required:

@@ -115,7 +115,7 @@ export type JobReport =
       readonly bytes: number;
       readonly pendingCalls?: number;
       readonly history?: string;
-      /** What went wrong although the backup is good. */
+      /** A problem that did not fail the backup. */
       readonly warning?: string;
     }
   | {

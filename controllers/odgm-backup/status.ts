@@ -69,7 +69,8 @@ function conditionsOf(observed: Observed, plan: RunPlan, known: Known): readonly
     return [ready(isFine ? "True" : "False", reason, message)];
   }
   if (missing !== undefined) {
-    const message = `${missing.path}: there is no ${missing.kind} ${missing.name} in this namespace`;
+    const { path, kind, name } = missing;
+    const message = `${path}: there is no ${kind} ${name} in this namespace`;
     return [ready("False", REASONS.WaitingForDependency, message)];
   }
   const what = task.kind;

@@ -133,7 +133,7 @@ beforeAll(async () => {
   const rclone = await ensureCondaProgram("rclone", "rclone=1.73.3");
   const [host, port] = [hostAddress(home), await freePort()];
   const key = `--auth-key=${Object.values(KEYS).join(",")}`;
-  const argv = [rclone, "serve", "s3", join(folder, "s3"), `--addr=${host}:${port}`, key];
+  const argv = [rclone, "serve", "s3", join(folder, "s3"), `--addr=${host}:${port}`, key] as const;
   stopS3 = await startDaemon({ host, port, logPath: join(folder, "s3.log"), argv });
   const endpoint = `http://${host}:${port}`;
   s3 = { bucket: BUCKET, folder: "team/tickets", endpoint, secretRef: { name: "s3" } };

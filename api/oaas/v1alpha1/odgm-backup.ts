@@ -246,7 +246,7 @@ export interface FinishedBackup {
   /** The history that it belongs to. */
   readonly history?: BackupHistoryName;
   /**
-   * What went wrong although the backup is good.
+   * A problem that did not fail the backup, such as old backups that could not be removed.
    *
    * @maxLength 2048
    */

@@ -125,7 +125,7 @@ function placesOf({ partitions, slots }: CollectionSpec): string {
   return `${partitions.length} ${spans.join()}`;
 }
 
-/** A Raft group keeps its founders while members are replaced; other partitions have no such mark. */
+/** For Raft the founders, which outlast replaced members; otherwise the current replicas. */
 function storesOf({ shardType, partitions, members }: CollectionSpec): readonly string[][] {
   return partitions
     .toSorted((a, b) => a.partition - b.partition)
