@@ -44,6 +44,11 @@ export function ownerKey({ cluster, namespace, name }: BackupOwner): string {
   return digestOf([cluster, namespace, name]);
 }
 
+/** Stands for a store in a manifest, which holds no identities of members. */
+export function storeKey(incarnation: string): string {
+  return digestOf(incarnation);
+}
+
 /** Backups by the name of their history. Both are sorted from the newest to the oldest. */
 export function byHistory(
   backups: readonly BackupManifest[],

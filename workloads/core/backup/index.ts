@@ -6,6 +6,7 @@ export {
   historyOf,
   ownerKey,
   sizeOf,
+  storeKey,
   UNRECORDED_HISTORY,
 } from "./history.ts";
 export {

@@ -42,7 +42,7 @@ export interface BackupCollection {
   /** Absent: Folded. */
   readonly objectIds?: "Exact";
   readonly partitions: number;
-  /** By partition, the incarnations of the stores that its data goes back to. */
+  /** By partition, digests of the stores that its data goes back to. */
   readonly stores?: readonly (readonly string[])[];
   readonly files: readonly BackupFile[];
 }

@@ -11,6 +11,7 @@ import {
   MANIFEST_NAME,
   partitionPath,
   sizeOf,
+  storeKey,
 } from "#workloads/core/backup/index.ts";
 
 import type { FolderUser } from "./folders.ts";
@@ -132,5 +133,6 @@ function storesOf({ shardType, partitions, members }: CollectionSpec): readonly 
     .map(({ founders, members: ids }) => {
       if (shardType === "Raft" && founders.length > 0) return founders;
       return members.filter(({ id }) => ids.includes(id)).map(({ incarnation }) => incarnation);
-    });
+    })
+    .map((incarnations) => incarnations.map(storeKey));
 }
