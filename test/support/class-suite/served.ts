@@ -78,9 +78,11 @@ export function describeServedClasses(servers: Servers): void {
       await call("throwing", "throwLater", null);
       await logged(place, "webhook failed");
       await logged(place, "timer failed");
-      const log = await place.log();
-      expect(log).toMatch(/unhandled promise rejection.*rejecting[^]*webhook failed/);
-      expect(log).toMatch(/uncaught exception.*throwing/);
+      const lines = (await place.log()).split("\n");
+      const lineWith = (text: string): string | undefined =>
+        lines.find((line) => line.includes(text));
+      expect(lineWith("unhandled promise rejection")).toContain("rejecting");
+      expect(lineWith("uncaught exception")).toContain("throwing");
     });
 
     it("outlives them, and runs a method once for as long as its timeout allows", async () => {
