@@ -27,6 +27,8 @@ import { SerialCalls } from "./serial-calls.ts";
 const CALLS_END_MS = 5000;
 /** How long a node's driver goes on serving its volumes for mounts and unmounts that still run. */
 const MOUNTS_END_MS = 15_000;
+/** With less time left, a sync is not begun: one that does not end fails its volume. */
+const WRITE_BACK_MIN_MS = 5000;
 const ABORTED_END_MS = 2000;
 
 /** What to serve, and where. */
@@ -97,13 +99,16 @@ async function serve(
       return waiting.length === 0 ? undefined : `adopting ${waiting.join(", ")}`;
     },
     close: async () => {
+      const untilMs = performance.now() + MOUNTS_END_MS;
       unwatch?.();
       await Promise.all([
         registration?.close(CALLS_END_MS),
         server.close(volumes === undefined ? CALLS_END_MS : MOUNTS_END_MS),
         calls.ended(MOUNTS_END_MS),
-        volumes?.writeBack(MOUNTS_END_MS),
       ]);
+      // Not beside the calls: an open sync would make their unmount fail.
+      const leftMs = untilMs - performance.now();
+      if (leftMs >= WRITE_BACK_MIN_MS) await volumes?.writeBack(leftMs);
       abortGuarded(log);
       await calls.ended(ABORTED_END_MS);
       await volumes?.leave();

@@ -4,6 +4,8 @@ import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
+import type { AddressInfo, Server } from "node:net";
+import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
@@ -36,6 +38,9 @@ it.each(["keeper", "controller"])("a %s that cannot listen exits", async (mode) 
 describe("a driver with a mounted volume", () => {
   let node: NodeOfTest;
   let target: OstProcess;
+  let relay: Server;
+  /** The target is stopped as soon as this text is sent to it. */
+  let stopAt: string | undefined;
   let driver: ChildProcess;
   let client: GrpcClient<typeof Node>;
   let volume: { readonly volumeId: string; readonly stagingTargetPath: string };
@@ -43,17 +48,38 @@ describe("a driver with a mounted volume", () => {
   beforeAll(async () => {
     node = new NodeOfTest();
     [target] = await Promise.all([node.target(), node.keeper()]);
-    const parameters = { location: `ost://127.0.0.1:${String(target.port)}` };
+    const parameters = { location: `ost://127.0.0.1:${String(await startRelay())}` };
     const made = await publishedVolumes().create({ name: "a", sizeBytes: 16 << 20, parameters });
     volume = { volumeId: made.volumeId, stagingTargetPath: `${node.folder}/staged` };
     await startAndStage();
   });
 
   afterAll(async () => {
-    client.close();
     target.kill("SIGCONT");
-    await node.clear();
+    try {
+      // Here, because the synchronous unmount of `clear` would block the relay.
+      await client.nodeUnstageVolume(volume, PATIENT);
+    } finally {
+      client.close();
+      relay.close();
+      await node.clear();
+    }
   });
+
+  async function startRelay(): Promise<number> {
+    relay = createServer({ noDelay: true }, (near) => {
+      const far = connect({ host: "127.0.0.1", port: target.port, noDelay: true });
+      near.on("data", (chunk: Buffer) => {
+        if (stopAt === undefined || !chunk.includes(stopAt)) return;
+        stopAt = undefined;
+        target.kill("SIGSTOP");
+      });
+      near.on("error", () => far.destroy()).pipe(far);
+      far.on("error", () => near.destroy()).pipe(near);
+    });
+    await once(relay.listen(0, "127.0.0.1"), "listening");
+    return (relay.address() as AddressInfo).port;
+  }
 
   async function startAndStage(): Promise<void> {
     driver = await node.driver();
@@ -65,15 +91,14 @@ describe("a driver with a mounted volume", () => {
     await client.nodeStageVolume({ ...volume, volumeCapability }, PATIENT);
   }
 
-  /** Begins an unmount that waits for the stopped target, and hangs up. */
+  /** Begins an unstage whose target stops in the middle of the write-back, and hangs up. */
   async function beginUnmount(text: string): Promise<void> {
-    await writeFile(`${volume.stagingTargetPath}/file`, text);
-    target.kill("SIGSTOP");
+    await writeFile(`${volume.stagingTargetPath}/${text}`, `<${text}>`);
+    stopAt = `<${text}>`;
     await expect(client.nodeUnstageVolume(volume, { timeoutMs: 500 })).rejects.toThrow();
     client.close();
-    const isUnmounted = (): boolean =>
-      !readFileSync("/proc/self/mounts", "utf8").includes(volume.stagingTargetPath);
-    await waitUntil(() => isUnmounted() && states().includes("D"), { ...SOON, what: "umount" });
+    const isWaiting = (): boolean => stopAt === undefined && states().includes("D");
+    await waitUntil(isWaiting, { ...SOON, what: "the write-back to wait" });
   }
 
   /** Of the driver's threads. */
@@ -100,7 +125,8 @@ describe("a driver with a mounted volume", () => {
     target.kill("SIGCONT");
     expect(await exited).toEqual([0, null]);
     await startAndStage();
-    expect(await readFile(`${volume.stagingTargetPath}/file`, "utf8")).toBe("written back");
+    const found = await readFile(`${volume.stagingTargetPath}/written back`, "utf8");
+    expect(found).toBe("<written back>");
   });
 
   it("exits after SIGKILL during an unmount, and keeps what was synced", async () => {
