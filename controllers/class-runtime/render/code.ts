@@ -14,7 +14,7 @@ import { CHECK_CONTAINER } from "../plan/methods.ts";
 const SOURCE_VOLUME = "oaas-source";
 const COMPILED_VOLUME = "oaas-compiled";
 const SOURCE_FILE = "class.ts";
-/** The port that the gateway's Service declares as HTTP/2, so that a service mesh keeps gRPC intact. */
+/** The gateway's Service declares this port as HTTP/2, so a service mesh keeps gRPC intact. */
 const GATEWAY_PORT = 8080;
 
 type RunnerDefaults = Pick<ClassRuntimeDefaults, "runnerImage" | "imagePullSecrets">;

@@ -18,7 +18,7 @@ interface Workload {
   readonly spec?: { readonly template?: { readonly spec?: PodSpec } };
 }
 
-/** The object without user and group ids in its pod template, if ids are assigned and it has one. */
+/** Removes user and group ids from the object's pod template if the platform assigns them. */
 export function applyUserIds<T extends object>(object: T, userIds: UserIds): T {
   const { spec } = object as Workload;
   const pod = spec?.template?.spec;

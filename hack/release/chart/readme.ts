@@ -5,15 +5,16 @@ import type { Group } from "./schema.ts";
 export function readmeOf(chart: string, version: string, values: Group): string {
   return `# ${chart}
 
-Object-as-a-Service and Rawstor storage: two operators, the gateway, mds, the optional CSI driver and the
-custom resource definitions. Needs Kubernetes 1.31 or newer and a default StorageClass.
+Object-as-a-Service and Rawstor storage: two operators, the gateway, mds, the optional CSI driver
+and the custom resource definitions. Needs Kubernetes 1.31 or newer and a default StorageClass.
 
 \`\`\`sh
 helm install oaas ${chart}-${version}.tgz --namespace oaas-system --create-namespace --wait
 \`\`\`
 
-The pods always run in \`oaas-system\`, \`rawstor-system\` and \`rawstor-csi\`; \`--namespace\` only says where Helm
-keeps its record. \`helm uninstall\` leaves the definitions, the namespaces and all data.
+The pods always run in \`oaas-system\`, \`rawstor-system\` and \`rawstor-csi\`.
+\`--namespace\` only says where Helm keeps its record.
+\`helm uninstall\` leaves the definitions, the namespaces and all data.
 
 ## Values
 
