@@ -115,3 +115,14 @@ it("a write to the rest of an object leaves hidden entries, and answers without 
   const now = { ...WHOLE, "b-own": "hi", "d-inner": "new", "e-open": "new" };
   expect(await own.get("shared")).toEqual(now);
 });
+
+it.each(["o1", "o2", "o3", "o4"])("only its class reaches the alarms of %s", async (name) => {
+  const { own, inner, outside } = clients;
+  const id = `alarms-${name}`;
+  await own.set(id, { free: "5", $oaas: "{}" });
+  for (const client of [inner, outside]) {
+    expect(await client.get(id)).toEqual({ free: "5" });
+    expect((await failureOf(client.deleteValue(id, "$oaas"))).code).toBe("ACCESS_DENIED");
+  }
+  expect(await own.get(id)).toMatchObject({ $oaas: "{}" });
+});

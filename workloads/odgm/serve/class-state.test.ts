@@ -2,10 +2,11 @@ import { create } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { CALLER_HEADER } from "#workloads/core/demand/index.ts";
 import { NOTHING_HIDDEN } from "#workloads/core/entries/index.ts";
 import type { ObjectWrite } from "#workloads/core/store/index.ts";
 
-import { withClassRules } from "./class-state.ts";
+import { hiddenFromCaller, withClassRules } from "./class-state.ts";
 
 it("lets a Singleton have its one object, and others go", () => {
   const resolvedClassJson = JSON.stringify({ stateType: "Singleton" });
@@ -19,4 +20,32 @@ it("lets a Singleton have its one object, and others go", () => {
   expect(() => says(set("other"))).toThrow(
     'class shop.Prices is a Singleton: its one object is "singleton"',
   );
+});
+
+it.each([
+  ["", []],
+  [JSON.stringify({ keys: [{ name: "pin", access: "Private" }] }), ["pin"]],
+])("keeps the list of alarms to its class (%#)", (resolvedClassJson, declared) => {
+  const spec = create(CollectionSpecSchema, { collection: "shop.Cart", resolvedClassJson });
+  const callers = {
+    issue: (cls: string) => cls,
+    callerOf: (credential: string) => (credential === "expired" ? undefined : credential),
+  };
+  const hiddenFor = (credential?: string) =>
+    hiddenFromCaller(spec, callers, {
+      headers: credential === undefined ? {} : { [CALLER_HEADER]: credential },
+    });
+  expect([...hiddenFor().keys()]).toEqual([...declared, "$oaas"]);
+  expect([...hiddenFor("shop.Mail").keys()]).toEqual([...declared, "$oaas"]);
+  expect([...hiddenFor("shop.Cart").keys()]).toEqual([]);
+  expect([...hiddenFor("expired").keys()]).toEqual(declared);
+  const write: ObjectWrite = {
+    kind: "mutate",
+    id: "a",
+    sets: [],
+    deletes: ["$oaas"],
+    create: false,
+  };
+  expect(() => withClassRules(spec, write, hiddenFor())).toThrow('entry "$oaas": it is Private');
+  expect(withClassRules(spec, write, hiddenFor("shop.Cart"))).toEqual(write);
 });

@@ -1,5 +1,7 @@
 // What the class of a collection says about its entries, read once per generation.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { SYSTEM_ENTRY } from "#api/workload/code.ts";
+import { CALLER_HEADER } from "#workloads/core/demand/index.ts";
 import type { ClassState, HiddenEntries } from "#workloads/core/entries/index.ts";
 import {
   checkWrite,
@@ -19,6 +21,8 @@ import { callerIn } from "../invoke/function-call.ts";
 
 const states = new WeakMap<CollectionSpec, { readonly state: ClassState | undefined }>();
 
+const SYSTEM_HIDDEN: HiddenEntries = new Map([[SYSTEM_ENTRY, "Private"]]);
+
 /** Undefined: the class has no rules for its entries. */
 export function classState(spec: CollectionSpec): ClassState | undefined {
   const known = states.get(spec);
@@ -37,11 +41,16 @@ export function hiddenFromCaller(
   callers: Callers | undefined,
   { headers }: Pick<DataCall, "headers">,
 ): HiddenEntries {
+  if (callers === undefined) return NOTHING_HIDDEN;
   const state = classState(spec);
-  if (callers === undefined || state === undefined || state.access.size === 0) {
-    return NOTHING_HIDDEN;
-  }
-  return hiddenFrom(state, callerIn(callers, headers));
+  const caller = callerIn(callers, headers);
+  const hasClosed = state !== undefined && state.access.size > 0;
+  const declared = hasClosed ? hiddenFrom(state, caller) : NOTHING_HIDDEN;
+  // A runner that cannot see the list of alarms skips them, so an expired credential still sees it.
+  // Gateways pass on only credentials that they have verified.
+  const mayBeOwn = caller === undefined ? CALLER_HEADER in headers : caller === spec.collection;
+  if (mayBeOwn) return declared;
+  return declared.size === 0 ? SYSTEM_HIDDEN : new Map([...declared, ...SYSTEM_HIDDEN]);
 }
 
 /** The refusal of an entry that is {@link hiddenFromCaller}. */
@@ -61,14 +70,14 @@ export function withClassRules(
   hidden: HiddenEntries,
 ): ObjectWrite {
   const state = classState(spec);
-  if (state === undefined) return write;
   // One from before the class was a Singleton can still be deleted.
-  if (state.isSingleton && write.id !== SINGLETON_ID && write.kind !== "delete") {
+  if (state?.isSingleton === true && write.id !== SINGLETON_ID && write.kind !== "delete") {
     const text = `class ${spec.collection} is a Singleton: its one object is "${SINGLETON_ID}"`;
     throw refuse("INVALID_OBJECT_ID", text);
   }
   const denied = hiddenIn(write, hidden);
   if (denied !== undefined) throw refuseHidden(spec.collection, denied, hidden);
+  if (state === undefined) return write;
   const checked = checkWrite(state, write);
   if (checked.kind === "ok") return checked.write;
   throw refuse("INVALID_ENTRY", checked.message);

@@ -1,6 +1,7 @@
 // Writes what a method has done to its object, at the version that the method read.
 import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 
+import { ObjectError } from "../errors.ts";
 import type { ObjectState } from "../object-client.ts";
 import { alarmsOf, systemEntryWith } from "./alarms.ts";
 import type { Later } from "./later.ts";
@@ -61,7 +62,13 @@ export async function commitDeletion({ world, ref, stored, later }: Commit): Pro
   if (calls.length > 0) {
     const isSending = calls.some(({ call }) => call !== undefined);
     const keys = isSending ? [...(stored?.entries.keys() ?? [])] : [];
-    await world.write(ref, { delete: keys, expectedVersion: stored?.version ?? 0n, later: calls });
+    const batch = { expectedVersion: stored?.version ?? 0n, later: calls };
+    await world.write(ref, { ...batch, delete: keys }).catch(async (cause: unknown) => {
+      const isRefused = cause instanceof ObjectError && cause.code === "INVALID_ARGUMENT";
+      if (!isRefused || keys.length === 0) throw cause;
+      // A required entry can be removed only with its object.
+      await world.write(ref, batch);
+    });
   }
   await world.delete(ref);
 }

@@ -11,7 +11,6 @@ import {
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 import {
   CONSISTENCY_HEADER,
   IDEMPOTENCY_HEADER,
@@ -41,6 +40,8 @@ const PAUSE_MS_MAX = 500;
 const TIMEOUTS_MAX = 2;
 /** For what went wrong to reach the caller before its deadline. */
 const ANSWER_MS = 100;
+/** Read to find out whether a class accepts an id; it need not exist. */
+const PROBED_ENTRY = "$probe";
 
 /** Where the objects are. */
 export interface GridWorldOptions {
@@ -73,7 +74,7 @@ export class GridWorld implements World {
     this.#others = new ObjectClient({ address: gateway, headers });
     this.#functions = createGrpcClient(OprcFunction, { address: gateway });
     this.#probe = new TargetProbe(this.#functions, (ref, call) =>
-      this.#of(ref).getValue(scope(ref), SYSTEM_ENTRY, call),
+      this.#of(ref).getValue(scope(ref), PROBED_ENTRY, call),
     );
   }
 

@@ -38,7 +38,10 @@ export function decodePayload(text: string, beside: Strings | undefined): unknow
 /** The argument of a call. Throws INVALID_REQUEST. */
 export function decodeArgument({ payload, options }: Invocation): unknown {
   try {
-    return decodePayload(Buffer.from(payload).toString("utf8"), options);
+    const argument = decodePayload(Buffer.from(payload).toString("utf8"), options);
+    // Any caller can send a note, and a NaN would pass checks such as `amount > balance`.
+    if (TYPE_NOTE in options) encodeValue(argument, "argument");
+    return argument;
   } catch (cause: unknown) {
     const message = `the payload is not JSON: ${errorMessage(cause)}`;
     throw new FunctionError("INVALID_REQUEST", message, cause);
