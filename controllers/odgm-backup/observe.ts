@@ -94,14 +94,14 @@ function ownerOf(
   finished: FinishedBackup | undefined,
 ): Owner {
   const { name, uid, namespace = "", generation = 0, creationTimestamp = "" } = metadata;
-  const condition = status?.conditions?.find(
-    (one) => one.type === conditions.STALLED && one.observedGeneration === generation,
-  );
+  const current = status?.conditions?.filter((one) => one.observedGeneration === generation) ?? [];
+  const condition = current.find(({ type }) => type === conditions.STALLED);
+  const isUnready = current.some((one) => one.type === conditions.READY && one.status === "False");
   const stalled = condition && { reason: condition.reason, message: condition.message };
   return {
     apiVersion,
     kind,
-    status: { ...status, finished, stalled },
+    status: { ...status, finished, stalled, isUnready },
     metadata: { name, uid, namespace, generation, creationTimestamp },
   };
 }

@@ -88,6 +88,40 @@ describe("a restore", () => {
   });
 });
 
+describe("when the newest Job is deleted", () => {
+  const statusOf = (observed: Observed) =>
+    computeStatus(observed, plan(observed, NOW), { kind: "applied" });
+  const finished = { name: "20260228T030000Z", startedAt: DONE.at, objects: 1, bytes: 1 };
+  const edited = (status: Observed["owner"]["status"], older: Partial<ObservedRun>): Observed => {
+    const { owner, ...rest } = restore({ existingObjects: "Replace" });
+    return {
+      ...rest,
+      owner: { ...owner, status: { acceptedGeneration: 2, finished, ...status } },
+      runs: [run("2026-03-01T03:00:00Z", { ...older, generation: 1 })],
+    };
+  };
+
+  it.each([{}, FAILED])("a restore stays done, whatever an older Job says", (older) => {
+    expect(statusOf(edited({}, older))).toMatchObject({
+      fields: { acceptedGeneration: 2, finished },
+      conditions: [{ type: "Ready", status: "True" }],
+    });
+  });
+
+  it("a restore that was running is Stalled", () => {
+    expect(statusOf(edited({ isUnready: true }, {})).conditions).toMatchObject([
+      { type: "Ready", status: "False" },
+      { type: "Stalled", message: expect.stringContaining("the Job was deleted") },
+    ]);
+  });
+
+  it("a schedule does not repeat the run", () => {
+    const status = { lastDueAt: "2026-03-01T03:00:00Z", finished };
+    const observed = backup({ schedule: "0 3 * * *" }, [run("2026-02-27T03:00:00Z")], status);
+    expect(statusOf(observed).fields).toMatchObject(status);
+  });
+});
+
 describe("a backup without a schedule", () => {
   it("is made once for each generation of its spec", () => {
     expect(plan(backup(), NOW).start).toEqual({ dueMs: NOW.getTime() });

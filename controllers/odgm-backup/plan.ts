@@ -46,6 +46,8 @@ export interface Owner {
     readonly lastFailure?: FailedRun | undefined;
     /** The condition Stalled, if it was set for the current generation. */
     readonly stalled?: { readonly reason: string; readonly message: string } | undefined;
+    /** Ready is False for the current generation. */
+    readonly isUnready?: boolean | undefined;
   };
 }
 

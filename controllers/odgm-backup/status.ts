@@ -36,7 +36,8 @@ export function computeStatus(
   plan: RunPlan,
   outcome: PassOutcome,
 ): RunStatusDraft {
-  const { owner, runs } = observed;
+  const { owner } = observed;
+  const runs = isNewestJobGone(observed, plan) ? [] : observed.runs;
   const finished = lastFinished(runs) ?? owner.status.finished;
   const lastFailure = lastFailed(runs) ?? owner.status.lastFailure;
   const newest = runs.at(-1);
@@ -50,8 +51,26 @@ export function computeStatus(
       ...(finished === undefined ? {} : { finished }),
       ...(lastFailure === undefined ? {} : { lastFailure }),
     },
-    conditions: conditionsOf(observed, plan, { outcome, finished, lastFailure }),
+    conditions: conditionsOf({ ...observed, runs }, plan, { outcome, finished, lastFailure }),
   };
+}
+
+/** The remaining Jobs must then not set the status back, or the newest run would be made again. */
+function isNewestJobGone({ owner, runs }: Observed, { nextMs }: RunPlan): boolean {
+  const { acceptedGeneration, lastDueAt } = owner.status;
+  const newest = runs.at(-1);
+  if (newest === undefined) return false;
+  if (nextMs !== undefined) return lastDueAt !== undefined && timeOf(newest.dueMs) < lastDueAt;
+  return acceptedGeneration === owner.metadata.generation && newest.generation < acceptedGeneration;
+}
+
+/** Without its Job, the status is the only record of a run that failed or did not end. */
+function failureWithoutJob({ owner, task }: Observed, isOnce: boolean): string | undefined {
+  const { stalled: before, isUnready, acceptedGeneration } = owner.status;
+  if (before !== undefined) return before.reason === REASONS.RunFailed ? before.message : undefined;
+  const wasRunning = isUnready === true && acceptedGeneration === owner.metadata.generation;
+  if (!isOnce || !wasRunning) return undefined;
+  return `the Job was deleted during the ${task.kind}; create the ${owner.kind} again`;
 }
 
 interface Known {
@@ -61,7 +80,7 @@ interface Known {
 }
 
 function conditionsOf(observed: Observed, plan: RunPlan, known: Known): readonly ConditionDraft[] {
-  const { owner, task, missing } = observed;
+  const { task, missing } = observed;
   const { outcome, finished, lastFailure } = known;
   if (outcome.kind === "held" || outcome.kind === "finalizing") {
     const { reason = REASONS.Pending, message = "" } = outcome;
@@ -91,9 +110,9 @@ function conditionsOf(observed: Observed, plan: RunPlan, known: Known): readonly
     const { refusal, message } = newest.report;
     return stalled(REASONS[refusal], `the ${what} is refused and will not be retried: ${message}`);
   }
-  // Without its Job, the status is the only record of a failure.
-  const wasFailed = newest === undefined && owner.status.stalled?.reason === REASONS.RunFailed;
-  if (newest?.state === "failed" || wasFailed) {
+  const lost = newest === undefined ? failureWithoutJob(observed, isOnce) : undefined;
+  if (lost !== undefined) return stalled(REASONS.RunFailed, lost);
+  if (newest?.state === "failed") {
     const why = lastFailure?.message ?? "no reason is known";
     return stalled(REASONS.RunFailed, `the last ${what} failed: ${why}`);
   }
@@ -126,8 +145,9 @@ function doneMessage(what: "backup" | "restore", finished: FinishedBackup): stri
   const count = (n: number, noun: string): string => `${n} ${noun}${n === 1 ? "" : "s"}`;
   const calls = pendingCalls === 0 ? "" : ` and ${count(pendingCalls, "pending call")}`;
   const has = count(objects, "object") + calls;
-  if (what === "restore") return `${has} of backup ${name} are restored`;
-  return `backup ${name} has ${has}${warning === undefined ? "" : `; ${warning}`}`;
+  const told =
+    what === "restore" ? `${has} of backup ${name} are restored` : `backup ${name} has ${has}`;
+  return warning === undefined ? told : `${told}; ${warning}`;
 }
 
 function lastFinished(runs: readonly ObservedRun[]): FinishedBackup | undefined {
