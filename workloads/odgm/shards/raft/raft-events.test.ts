@@ -92,6 +92,34 @@ function called({ events }: RaftShard): readonly string[] {
   return readEvents(events.reader, undefined, 100).map(({ event }) => event.target.fn);
 }
 
+it("an object expires while slots are incoming, and is removed after they arrive", async () => {
+  const town = new Town();
+  const shard = await town.settled();
+  const { time } = town.grid;
+  const run = async (start: (done: () => void) => void): Promise<void> => {
+    let isDone = false;
+    start(() => (isDone = true));
+    await time.until(() => isDone, "the outcome of a command");
+  };
+  const options = { mayGrow: true, view: false };
+  const move = { id: 1, chain: 1 };
+  const part = { ...move, from: 1, spans: [{ first: 0, last: 0 }], part: 1, changes: [] };
+  const write = { kind: "mutate", id: "two", sets: [], deletes: [], create: true } as const;
+  await run((done) => shard.write({ ...write, terms: { ttlMs: 5_000 } }, options, done));
+  await run((done) => shard.slots.run({ kind: "take", ...part }, done));
+  expect(shard.get("two")).toBeDefined();
+
+  const sweepUntil = (isSo: () => boolean, what: string) =>
+    time.until(() => {
+      shard.sweep(town.grid.members.get(shard.view().self)?.host.world.clock.nowMs() ?? 0);
+      return isSo();
+    }, what);
+  await sweepUntil(() => shard.get("two") === undefined, "the object is hidden");
+  expect(shard.objects).toBe(1);
+  await run((done) => shard.slots.run({ kind: "arrive", ...move, parts: 1, term: 0 }, done));
+  await sweepUntil(() => shard.objects === 0, "the object is removed");
+});
+
 describe("a write to a Raft partition", () => {
   it("is judged by the rules that its leader knows, also by one that was just elected", async () => {
     const town = new Town();

@@ -455,15 +455,20 @@ export class RaftShard implements Shard {
   /** The leader lets time go on when something is due: by the log, for all replicas at once. */
   sweep(nowMs: number): boolean {
     const isAble = this.lead.kind === "here" && this.group.level >= COMMAND_LEVELS.expire;
-    // Incoming objects are not counted yet, so they must not be subtracted.
-    if (!isAble || this.isSweeping || this.slots.ledger.incoming.length > 0) return false;
+    if (!isAble || this.isSweeping) return false;
     if (reportingDamage(this.group, () => dueObjects(this.source, nowMs, 1)).length === 0)
       return false;
+    // Incoming objects are not counted yet, so they must not be removed. Closing a session that
+    // does not exist only advances the time, which hides expired objects from readers.
+    const mayRemove = this.slots.ledger.incoming.length === 0;
+    const command = mayRemove
+      ? encodeCommand({ kind: "expire", limit: EXPIRED_MAX })
+      : encodeCommand({ kind: "close-session", session: "" });
     this.isSweeping = true;
-    this.group.propose(encodeCommand({ kind: "expire", limit: EXPIRED_MAX }), () => {
+    this.group.propose(command, () => {
       this.isSweeping = false;
     });
-    return true;
+    return mayRemove;
   }
 
   receive(): void {
