@@ -40,6 +40,38 @@ it("config/ breaks no rule", () => {
   ]);
 });
 
+it("the aggregated roles show the kinds, and let editors create the namespaced ones", () => {
+  interface Crd {
+    readonly spec: { group: string; scope: string; names: { plural: string } };
+  }
+  interface Role {
+    readonly metadata: { labels: Record<string, string> };
+    readonly rules: readonly { apiGroups: string[]; resources: string[]; verbs: string[] }[];
+  }
+  const crds = join(repositoryRoot, "crds");
+  const kinds = readdirSync(crds)
+    .filter((file) => file.endsWith(".io.yaml"))
+    .flatMap((file) => manifestsOf(join(crds, file)) as unknown as Crd[]);
+  const roles = manifestsOf(join(folder, "aggregated-roles", "roles.yaml")) as unknown as Role[];
+  const may = (role: string, verb: string, { spec }: Crd): boolean =>
+    roles
+      .filter(({ metadata }) => metadata.labels[`rbac.authorization.k8s.io/aggregate-to-${role}`])
+      .flatMap(({ rules }) => rules)
+      .filter(({ apiGroups, verbs }) => apiGroups.includes(spec.group) && verbs.includes(verb))
+      .some(({ resources }) => resources.includes(spec.names.plural));
+  expect(kinds.map(({ spec }) => spec.names.plural)).toContain("odgmbackups");
+  for (const kind of kinds) {
+    const { names, scope } = kind.spec;
+    const isInternal = names.plural === "rawstormaps";
+    const creators = ["view", "edit", "admin"].filter((role) => may(role, "create", kind));
+    expect([names.plural, may("view", "list", kind), creators]).toEqual([
+      names.plural,
+      !isInternal,
+      scope === "Namespaced" ? ["edit", "admin"] : [],
+    ]);
+  }
+});
+
 const secure = {
   readOnlyRootFilesystem: true,
   allowPrivilegeEscalation: false,

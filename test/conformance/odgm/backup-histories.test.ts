@@ -8,11 +8,13 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import type { JobReport } from "#api/workload/backup.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { createGrpcClient } from "#workloads/platform/index.ts";
+import { runJob } from "#workloads/odgm/archive/job.ts";
+import { createGrpcClient, silentLogger } from "#workloads/platform/index.ts";
 import { ObjectClient } from "#workloads/sdk/index.ts";
 
 import type { BedShape } from "./backup-bed.ts";
 import { BackupBed, OWNER } from "./backup-bed.ts";
+import { values } from "./data-client.ts";
 import { HeldFunction } from "./held-function.ts";
 import { COLLECTION, options } from "./members.ts";
 import { clearAll, scratch } from "./odgm-process.ts";
@@ -115,10 +117,20 @@ it("a backup of format 1 restores into a collection of another name, over its ob
     { kind: "folder", path: FORMAT_1 },
     { restore: next(), replace: true },
   );
-  expect(report).toMatchObject({ kind: "done", objects: 3 });
+  expect(report).toMatchObject({ objects: 3, warning: expect.stringContaining("alarms") });
   expect([...(await raft.objects()).keys()].toSorted()).toEqual(["anna", "bert", "carl"]);
   expect(await raft.data.get("bert")).toEqual({ name: "bert", note: "#".repeat(3_000) });
   expect((await raft.data.counts()).reduce((sum, [, count]) => sum + count, 0n)).toBe(3n);
+});
+
+it("one collection of a backup is not restored into two", async () => {
+  const job = raft.job({ kind: "folder", path: FORMAT_1 }, { restore: next(), replace: true });
+  const collections = job.collections.flatMap((one) => [one, { ...one, name: "other" }]);
+  const parts = { version: "test", log: silentLogger, env: {} };
+  expect(await runJob({ ...parts, job: { ...job, collections } })).toMatchObject({
+    refusal: "Invalid",
+    message: expect.stringContaining("spec.collections"),
+  });
 });
 
 it("pending calls come back, and those of the discarded state do not", async () => {
@@ -147,6 +159,56 @@ it("a restored alarm fires, also where it has fired for the discarded state", as
     done(await bed.run(target, { restore: next(), replace: true }));
     await waitUntil(() => fired() === at + 2, { what: "the restored alarm", deadlineMs: 30_000 });
   }
+});
+
+it("waiting events come back, and those of the discarded state do not", async () => {
+  // The function never answers, so its events keep waiting.
+  const silent = await HeldFunction.start();
+  const functions = [{ name: "told", url: silent.url }];
+  const shape = { members: 1, partitions: 1, functions };
+  const [from, into] = await Promise.all([
+    BackupBed.start({ ...shape, shardType: "Basic" }),
+    BackupBed.start({ ...shape, shardType: "Raft", partitions: 2 }),
+  ]);
+  beds.push(from, into);
+  const fire = async ({ data }: BackupBed, id: string): Promise<void> => {
+    const event = { dataTrigger: { a: { onCreate: [{ clsId: COLLECTION, fnId: "told" }] } } };
+    await data.raw.set({ ...data.to(id), object: { entries: values({ a: "1" }), event } }, options);
+  };
+  try {
+    const target = folder();
+    await fire(from, "kept");
+    await fire(into, "discarded-1");
+    await fire(into, "discarded-2");
+    await silent.whenBegun(3);
+    expect(done(await from.run(target, { keep: 1 })).pendingCalls).toBeGreaterThan(0);
+    done(await into.run(target, { restore: next(), replace: true }));
+    expect((await silent.whenBegun(4)).payload).toContain("kept");
+    for (const call of silent.begun) call.answer();
+    const isSettled = async (): Promise<boolean> =>
+      done(await into.run(folder(), { keep: 1 })).pendingCalls === 0;
+    await waitUntil(isSettled, { what: "no event waits", deadlineMs: 30_000 });
+    expect(silent.begun.filter(({ payload }) => payload.includes("discarded"))).toHaveLength(2);
+  } finally {
+    silent.close();
+  }
+});
+
+it("an Mst restore sets counters back and keeps times to live", async () => {
+  const keys = [
+    { name: "count", type: "Counter" },
+    { name: "code", type: "String", ttlSeconds: 4 },
+  ];
+  const resolvedClassJson = JSON.stringify({ consistency: "None", keys });
+  const mst = await started({ shardType: "Mst", members: 1, partitions: 1, resolvedClassJson });
+  const target = folder();
+  await mst.data.set("a", { count: "5", code: "secret" });
+  done(await mst.run(target, { keep: 1 }));
+  await mst.data.setValue("a", "count", "9");
+  done(await mst.run(target, { restore: next(), replace: true }));
+  const hasEnded = async (): Promise<boolean> => (await mst.data.get("a"))?.["code"] === undefined;
+  await waitUntil(hasEnded, { what: "the entry ends", deadlineMs: 30_000 });
+  expect(await mst.data.get("a")).toEqual({ count: "5" });
 });
 
 it("an Mst collection is backed up, and restored over what it has since", async () => {

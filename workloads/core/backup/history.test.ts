@@ -1,7 +1,7 @@
 import { expect, it } from "@jest/globals";
 
 import type { BackupManifest } from "./index.ts";
-import { historyOf } from "./index.ts";
+import { historyOf, outdatedIn } from "./index.ts";
 
 const OWNER = { cluster: "c", namespace: "shop", name: "nightly" };
 const CART = { name: "cart", stores: [["a", "b"], ["c"]] };
@@ -34,4 +34,10 @@ it.each<[string, Origins, object]>([
   ["another OdgmBackup runs", [CART], { name: "hourly" }],
 ])("a new history begins when %s", (_name, origins, change) => {
   expect(historyOf({ ...OWNER, ...change }, origins, EXISTING).name).toMatch(/^[0-9a-f]{12}$/);
+});
+
+it("pruning keeps the last backup of a class that later backups leave out", () => {
+  const both = backup("20260228T000000Z", [CART, NOTE]);
+  const newest = backup("20260303T000000Z", [CART]);
+  expect(outdatedIn([newest, both, ...EXISTING], 1)).toEqual([both.id, "20260302T000000Z"]);
 });

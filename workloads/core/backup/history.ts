@@ -7,6 +7,7 @@ import { sha256 } from "#api/meta/index.ts";
 import type { BackupOwner } from "#api/workload/backup.ts";
 
 import type { BackupCollection, BackupHistory, BackupManifest } from "./manifest.ts";
+import { outdatedBackups } from "./manifest.ts";
 
 /** The name under which a restore chooses the backups that record no history. */
 export const UNRECORDED_HISTORY = "unrecorded";
@@ -37,6 +38,20 @@ export function historyOf(
   }
   const origins = collections.map(({ name, stores }) => [name, stores]);
   return { name: digestOf([ownerKey(owner), origins]), owner };
+}
+
+/**
+ * The backups of one history that go when `keep` stay. The last backup of a collection stays too
+ * when later ones no longer include that collection.
+ */
+export function outdatedIn(backups: readonly BackupManifest[], keep: number): readonly string[] {
+  const lastOf = new Map<string, string>();
+  for (const { id, collections } of backups.toSorted((a, b) => (a.id < b.id ? -1 : 1))) {
+    for (const { name } of collections) lastOf.set(name, id);
+  }
+  const needed = new Set(lastOf.values());
+  const ids = backups.map(({ id }) => id);
+  return outdatedBackups(ids, keep).filter((id) => !needed.has(id));
 }
 
 /** A short name of the OdgmBackup that is unique across clusters. */

@@ -4,6 +4,7 @@ export {
   byHistory,
   describeHistories,
   historyOf,
+  outdatedIn,
   ownerKey,
   sizeOf,
   storeKey,

@@ -75,6 +75,20 @@ export function chooseCollection(manifest: BackupManifest, wanted: Wanted): Back
   throw new RefusedError(found ? "Invalid" : "NotFound", `${text}; it has ${all.join(", ")}`);
 }
 
+/** Throws {@link RefusedError} if one collection of the backup would go into several. */
+export function checkDistinct(manifest: BackupManifest, wanted: readonly Wanted[]): void {
+  const takers = new Map<BackupCollection, string>();
+  for (const one of wanted) {
+    const found = chooseCollection(manifest, one);
+    const other = takers.get(found);
+    takers.set(found, one.name);
+    if (other === undefined) continue;
+    const text = `backup ${manifest.id} has one collection (${found.name}) for both ${other} and`;
+    const fix = "name only one of them, in spec.collections";
+    throw new RefusedError("Invalid", `${text} ${one.name}; ${fix}`);
+  }
+}
+
 /** The backups of the chosen history, or of all histories that have one of the collections. */
 function candidatesOf(backups: readonly BackupManifest[], wish: Wish): readonly BackupManifest[] {
   const histories = byHistory(backups);

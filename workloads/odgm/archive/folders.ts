@@ -11,7 +11,7 @@ import type { BackupManifest } from "#workloads/core/backup/index.ts";
 import {
   idOf,
   MANIFEST_NAME,
-  outdatedBackups,
+  outdatedIn,
   ownerKey,
   parseManifest,
   timeOfId,
@@ -92,7 +92,7 @@ export async function prune(
   const { history } = newest;
   if (history === undefined) return undefined;
   const own = folders.backups.filter((backup) => backup.history?.name === history.name);
-  const outdated = outdatedBackups([...own.map(({ id }) => id), newest.id], keep);
+  const outdated = outdatedIn([...own, newest], keep);
   const failures: string[] = [];
   for (const id of [...outdated, ...folders.unfinished].filter((one) => one !== newest.id)) {
     try {

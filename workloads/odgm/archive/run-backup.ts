@@ -60,10 +60,13 @@ export async function runBackup(run: BackupRun): Promise<JobReport & { readonly 
   };
   await store.write(`${id}/${MANIFEST_NAME}`, textChunks(encodeManifest(manifest)));
   const notPruned = await prune(run, { folders, newest: manifest, keep });
-  const files = collections.flatMap((collection) => collection.files);
-  const lacksCalls = files.some(({ callRecords }) => callRecords === undefined);
-  const warning = [lacksCalls && WITHOUT_CALLS, notPruned].filter(Boolean).join("; ");
+  const warning = [lacksCalls(collections) && WITHOUT_CALLS, notPruned].filter(Boolean).join("; ");
   return { ...reportOf(manifest), ...(warning === "" ? {} : { warning }) };
+}
+
+/** Whether a file was written without the records of calls. */
+export function lacksCalls(collections: readonly BackupCollection[]): boolean {
+  return collections.some(({ files }) => files.some((file) => file.callRecords === undefined));
 }
 
 /** What a run tells about the backup that it has made or restored. */

@@ -9,13 +9,13 @@ import type { BackupCollection } from "#workloads/core/backup/index.ts";
 import { describeHistories } from "#workloads/core/backup/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
-import { chooseCollection, chooseManifest, RefusedError } from "./choice.ts";
+import { checkDistinct, chooseCollection, chooseManifest, RefusedError } from "./choice.ts";
 import { readFolders } from "./folders.ts";
 import type { Members } from "./members.ts";
 import { checkFile, readPartition } from "./partition-file.ts";
 import { awaitObjectIds, checkObjectIds } from "./restore-ids.ts";
 import { RestoreTarget } from "./restore-target.ts";
-import { reportOf } from "./run-backup.ts";
+import { lacksCalls, reportOf } from "./run-backup.ts";
 import type { BackupStore } from "./store.ts";
 
 /** What a run needs; see `BackupJob`. */
@@ -37,12 +37,15 @@ interface Step {
   readonly target: RestoreTarget;
 }
 
+const WITHOUT_CALLS = "alarms and sends are missing: an older release made the backup without them";
+
 /** Restores one backup. After any error but {@link RefusedError} it can be run again. */
 export async function runRestore(run: RestoreRun): Promise<JobReport & { readonly kind: "done" }> {
   const { store, log } = run;
   const folders = await readFolders(store);
   log.info("backups found", { histories: describeHistories(folders.backups, Infinity) });
   const manifest = chooseManifest(folders, { ...run, place: store.place });
+  checkDistinct(manifest, run.collections);
   const steps: Step[] = [];
   for (const members of run.collections) {
     const found = chooseCollection(manifest, members);
@@ -60,7 +63,9 @@ export async function runRestore(run: RestoreRun): Promise<JobReport & { readonl
     log.info("collection loaded", { class: found.collection, backup: manifest.id });
   }
   for (const { target } of steps) await target.finish();
-  return reportOf({ ...manifest, collections: steps.map(({ found }) => found) });
+  const collections = steps.map(({ found }) => found);
+  const report = reportOf({ ...manifest, collections });
+  return lacksCalls(collections) ? { ...report, warning: WITHOUT_CALLS } : report;
 }
 
 async function targetOf(
