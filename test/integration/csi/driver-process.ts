@@ -28,14 +28,14 @@ export class NodeOfTest {
     return this.#start("keeper");
   }
 
-  /** Resolves when it answers and has taken over what the keeper holds. */
-  driver(): Promise<ChildProcess> {
-    return this.#start("all");
+  /** Resolves when it answers and has begun to take over what the keeper holds. */
+  driver(flags: readonly string[] = []): Promise<ChildProcess> {
+    return this.#start("all", flags);
   }
 
-  async #start(mode: string): Promise<ChildProcess> {
+  async #start(mode: string, flags: readonly string[] = []): Promise<ChildProcess> {
     const sockets = ["--socket", this.socket, "--keeper-socket", `${this.folder}/keeper.sock`];
-    const args = [MAIN, "--mode", mode, "--node", "node-1", ...sockets];
+    const args = [MAIN, "--mode", mode, "--node", "node-1", ...sockets, ...flags];
     const child = spawn(process.execPath, args, { stdio: ["ignore", "ignore", "pipe"] });
     this.#started.push(child);
     let log = "";

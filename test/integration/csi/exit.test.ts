@@ -12,6 +12,7 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { Node, VolumeCapability_AccessMode_Mode as Mode } from "#api/gen/csi_pb.ts";
+import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { publishedVolumes } from "#workloads/csi-driver/controller/published.ts";
 import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
@@ -115,6 +116,26 @@ describe("a driver with a mounted volume", () => {
     driver.kill("SIGCONT");
     await writeFile(`${volume.stagingTargetPath}/synced`, "kept", { flush: true });
     expect(driver.exitCode).toBeNull();
+  });
+
+  it("syncs a file system without pods on SIGTERM; the next driver is ready once it has it", async () => {
+    await writeFile(`${volume.stagingTargetPath}/cached`, "<cached>");
+    const exited = once(driver, "exit");
+    driver.kill("SIGTERM");
+    expect(await exited).toEqual([0, null]);
+    await promisify(execFile)("grep", ["-rqF", "<cached>", node.disk]);
+
+    target.kill("SIGSTOP");
+    const address = `127.0.0.1:${String((await freePorts(1))[0])}`;
+    driver = await node.driver([`--health-listen=${address}`]);
+    const statusOf = async (path: string): Promise<number> =>
+      (await fetch(`http://${address}${path}`)).status;
+    const adopting = [await statusOf("/healthz"), await statusOf("/readyz")];
+    target.kill("SIGCONT");
+    expect(adopting).toEqual([200, 503]);
+    await waitUntil(async () => (await statusOf("/readyz")) === 200, { ...SOON, what: "ready" });
+    client.close();
+    client = createGrpcClient(Node, { address: `unix:${node.socket}` });
   });
 
   it("finishes an unmount after SIGTERM", async () => {

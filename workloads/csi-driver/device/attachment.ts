@@ -126,13 +126,16 @@ export class Attachment {
       return undefined;
     }
     const server = new FuseServer({ ...options, fuse, device });
-    if ((await loopName(path)) === name) {
+    let adopted: Attachment | undefined;
+    try {
+      // Rejects if the previous driver has aborted the connection.
+      if ((await loopName(path)) !== name) return undefined;
       const abort = await openAbort(path, options.log);
-      return new Attachment({ path, name, fuse, device, server, abort });
+      adopted = new Attachment({ path, name, fuse, device, server, abort });
+      return adopted;
+    } finally {
+      if (adopted === undefined) await server.stop().then(() => device.close());
     }
-    await server.stop();
-    await device.close();
-    return undefined;
   }
 
   get sizeBytes(): number {

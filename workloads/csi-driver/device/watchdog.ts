@@ -124,10 +124,12 @@ function isZombie(pid: number): boolean {
 export class WatchdogClient {
   readonly #socket: string;
   readonly #log: Logger;
+  readonly #answerMs: number;
 
-  constructor(socket: string, log: Logger) {
+  constructor(socket: string, log: Logger, answerMs: number = ANSWER_MS) {
     this.#socket = socket;
     this.#log = log;
+    this.#answerMs = answerMs;
   }
 
   /** Tells the watchdog to leave the volumes of earlier drivers alone. */
@@ -144,8 +146,12 @@ export class WatchdogClient {
 
   #send(line: string): Promise<Socket | undefined> {
     return new Promise((resolve) => {
-      const connection = connect(this.#socket).setTimeout(ANSWER_MS);
-      connection.on("timeout", () => connection.destroy(new Error("no answer")));
+      const connection = connect(this.#socket).setTimeout(this.#answerMs);
+      connection.on("timeout", () => {
+        // It stays open: a slow watchdog would take its end for a crash and abort the volume.
+        this.#log.warn("the watchdog does not answer");
+        resolve(connection.setTimeout(0));
+      });
       connection.on("error", (cause) => {
         const fix = "if the keeper is older than the driver, replace its pod";
         this.#log.warn(`no watchdog: ${fix}`, { error: errorMessage(cause) });

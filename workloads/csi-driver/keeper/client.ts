@@ -1,14 +1,16 @@
 // The driver's side of the keeper.
 import { request } from "node:http";
 
+import { SerialCalls } from "../serial-calls.ts";
 import type { Held } from "./held.ts";
 import { HELD_PATH } from "./held.ts";
 
 const ANSWER_MS = 5000;
 
-/** Calls reject if the keeper is away or refuses. */
+/** Calls reject if the keeper is away or refuses. Changes of one volume arrive in their order. */
 export class KeeperClient {
   readonly #socket: string;
+  readonly #changes = new SerialCalls();
 
   constructor(socket: string) {
     this.#socket = socket;
@@ -21,12 +23,13 @@ export class KeeperClient {
 
   /** Gives it a copy of a descriptor of this process. */
   async hold(held: Held): Promise<void> {
-    await this.#ask("PUT", HELD_PATH, JSON.stringify(held));
+    await this.#changes.take(held.name, () => this.#ask("PUT", HELD_PATH, JSON.stringify(held)));
   }
 
   /** It closes its copy. */
   async drop(name: string): Promise<void> {
-    await this.#ask("DELETE", `${HELD_PATH}?name=${encodeURIComponent(name)}`);
+    const path = `${HELD_PATH}?name=${encodeURIComponent(name)}`;
+    await this.#changes.take(name, () => this.#ask("DELETE", path));
   }
 
   #ask(method: string, path: string, body?: string): Promise<string> {

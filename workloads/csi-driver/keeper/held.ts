@@ -22,6 +22,8 @@ export interface Held {
   readonly attachmentNumber?: number;
   /** The process had answered every request when it let the volume go. */
   readonly isIdle?: boolean;
+  /** Why the volume has failed. It may lack acknowledged writes, so no driver may resume it. */
+  readonly failure?: string | undefined;
 }
 
 /** The only resource. */

@@ -45,10 +45,10 @@ export async function adopt(held: Held, parts: AdoptionParts): Promise<Served | 
   const { name, path, isIdle = false } = held;
   let fuse: number | undefined;
   let known = held;
-  let reason = "the volume no longer exists";
+  let reason = held.failure ?? "the volume no longer exists";
   try {
     fuse = takeDescriptor(held.pid, held.fd);
-    const device = await reopen(held, parts);
+    const device = held.failure === undefined ? await reopen(held, parts) : undefined;
     if (parts.isStopped()) {
       await device?.close();
       return undefined;

@@ -28,7 +28,8 @@ export async function mountVolume(
   if (mounted?.source === path) return;
   // Left by a block device that has ended.
   if (mounted !== undefined) await unmount(target, { detach: true });
-  const options = mountOptions(flags);
+  // XFS refuses a UUID that it knows, and an old pod may still have the failed mount of this volume.
+  const options = mountOptions(type === "xfs" ? [...flags, "nouuid"] : flags);
   const isWritable = options.readOnly !== true;
   const sizeBytes = await attachment.grow();
   await attachment.guarded(async () => {

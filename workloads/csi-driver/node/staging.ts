@@ -7,6 +7,7 @@ import type { Attachment } from "../device/attachment.ts";
 import type { Usage } from "../refusals.ts";
 import { notFound, notNow, unavailable } from "../refusals.ts";
 import type { Served } from "./adoption.ts";
+import { otherMounts } from "./mount-table.ts";
 import { mountVolume, unmountVolume } from "./mount-volume.ts";
 import type { VolumeContext } from "./source-ports.ts";
 import type { NodeVolumes } from "./volumes.ts";
@@ -39,7 +40,9 @@ export async function stage(volumes: NodeVolumes, staging: Staging): Promise<Att
   try {
     await mountVolume(attachment, path, usage);
   } catch (cause: unknown) {
-    if (working === undefined) await remove(volumes, volumeId, path);
+    // The kubelet does not unstage after a refusal, even if an earlier call made the device.
+    const isUnused = working === undefined || (await otherMounts(attachment.path, [])).length === 0;
+    if (isUnused) await remove(volumes, volumeId, path);
     throw cause;
   }
   return attachment;

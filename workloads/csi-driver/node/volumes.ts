@@ -16,10 +16,11 @@ import { Attachment } from "../device/attachment.ts";
 import type { KeeperClient } from "../keeper/client.ts";
 import type { Held } from "../keeper/held.ts";
 import { unavailable } from "../refusals.ts";
+import { SerialCalls } from "../serial-calls.ts";
 import type { Lost, Served } from "./adoption.ts";
 import { adopt, numberOf } from "./adoption.ts";
 import type { MountHealth } from "./health.ts";
-import { observeHealth } from "./health.ts";
+import { deviceFailure, observeHealth } from "./health.ts";
 import { MapRecords } from "./map-records.ts";
 import type { MountPoint } from "./mount-table.ts";
 import { readMounts } from "./mount-table.ts";
@@ -38,6 +39,8 @@ export interface NodeVolumesOptions {
   readonly patienceMs?: number;
   /** How often failures and attachments are compared with the maps. Default: five seconds. */
   readonly lookMs?: number;
+  /** How often the keeper is given what it lacks. Default: 20 seconds. */
+  readonly keeperMs?: number;
 }
 
 /** The keeper hears of us this often, and gets back what a new one lacks. */
@@ -62,6 +65,8 @@ export class NodeVolumes {
   readonly #opening = new Set<{ readonly context: VolumeContext }>();
   /** Volumes that are being detached: the end of their block device is no failure. */
   readonly #ending = new Set<string>();
+  /** A running look at a mount would make its unmount fail with EBUSY. */
+  readonly #looks = new SerialCalls();
   readonly #records: MapRecords | undefined;
   readonly #timers: NodeJS.Timeout[];
   #isLooking = false;
@@ -70,7 +75,7 @@ export class NodeVolumes {
   constructor(options: NodeVolumesOptions) {
     this.#options = options;
     this.#records = options.attachments && new MapRecords(options.attachments, options.log);
-    this.#timers = [setInterval(() => void this.#remind(), KEEPER_MS).unref()];
+    this.#timers = [setInterval(() => void this.#remind(), options.keeperMs ?? KEEPER_MS).unref()];
   }
 
   /** As {@link NodeVolumesOptions.patienceMs}. */
@@ -145,7 +150,10 @@ export class NodeVolumes {
       case "lost":
         return { kind: "failed", reason: known.reason };
       case "served": {
-        const health = await observeHealth(known, mounts ?? (await readMounts()));
+        const table = mounts ?? (await readMounts());
+        const health = await this.#looks.take(volumeId, () =>
+          observeHealth(known, this.#isServed(known) ? table : []),
+        );
         return health.kind === "failed" && this.#ending.has(volumeId)
           ? { kind: "serving" }
           : health;
@@ -161,6 +169,7 @@ export class NodeVolumes {
     const known = await this.find(volumeId);
     this.#ending.add(volumeId);
     try {
+      await this.#looks.take(volumeId, () => Promise.resolve());
       await unmount(known?.kind === "served" ? known.attachment : undefined);
       if (known?.kind === "served") {
         // Ours is the last descriptor then, so that its end is the end of the file system.
@@ -197,17 +206,29 @@ export class NodeVolumes {
   }
 
   /** Requests that wait for a copy stay unanswered; the kernel sends them to the next driver. */
-  async #leave({ held, device, attachment }: Served): Promise<void> {
+  async #leave(served: Served): Promise<void> {
+    const { held, device, attachment } = served;
     const stopping = attachment.stop();
     if (!isLinuxAtLeast(6, 9)) await stopping;
-    else if (!(await isDoneWithin(LEAVE_STEP_MS, stopping))) return;
+    else if (!(await isDoneWithin(LEAVE_STEP_MS, stopping))) {
+      const failure = deviceFailure(served);
+      if (failure !== undefined) await this.#options.keeper.hold({ ...held, failure });
+      return;
+    }
     // Before the close, which can take long: without it an older kernel's volume fails.
-    await this.#options.keeper.hold({ ...held, isIdle: true });
+    await this.#options.keeper.hold({ ...held, isIdle: true, failure: deviceFailure(served) });
     await isDoneWithin(LEAVE_STEP_MS, device.close());
   }
 
   #served(): readonly Served[] {
-    return [...this.#volumes.values()].filter((one) => one.kind === "served");
+    const all = [...this.#volumes.values()].filter((one) => one.kind === "served");
+    return all.filter((one) => this.#isServed(one));
+  }
+
+  /** False from the moment at which its detach begins. */
+  #isServed(served: Served): boolean {
+    const { volumeId } = served.held;
+    return this.#volumes.get(volumeId) === served && !this.#ending.has(volumeId);
   }
 
   #settings(volumeId: string): AttachmentOptions {
@@ -246,6 +267,7 @@ export class NodeVolumes {
         const health = await this.health(volumeId, mounts);
         if (health?.kind !== "failed" || this.#volumes.get(volumeId) !== known) continue;
         await this.#records.report(known.held, health.reason);
+        if (known.kind === "served") await this.#remind();
       }
     } catch (cause: unknown) {
       this.#options.log.warn("cannot check the mounts", { error: errorMessage(cause) });
@@ -254,12 +276,15 @@ export class NodeVolumes {
     }
   }
 
-  /** A keeper that was replaced holds nothing. */
+  /** Gives the keeper new failures, and all volumes if it was replaced. */
   async #remind(): Promise<void> {
     try {
-      const names = new Set((await this.#options.keeper.list()).map(({ name }) => name));
-      for (const { held } of this.#served()) {
-        if (!names.has(held.name)) await this.#options.keeper.hold(held);
+      const kept = new Map((await this.#options.keeper.list()).map((one) => [one.name, one]));
+      for (const served of this.#served()) {
+        const [found, failure] = [kept.get(served.held.name), deviceFailure(served)];
+        if (found !== undefined && found.failure === failure) continue;
+        if (this.#stopped || !this.#isServed(served)) continue;
+        await this.#options.keeper.hold({ ...served.held, failure });
       }
     } catch (cause: unknown) {
       const effect = "a crash of this driver would fail the volumes of this node";

@@ -2,7 +2,7 @@
 // interrupted, so both start only after the copies have answered.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import { syncFileSystem } from "#workloads/platform/kernel/index.ts";
+import { syncDevice, syncFileSystem } from "#workloads/platform/kernel/index.ts";
 
 import type { Served } from "./adoption.ts";
 import { mountsOf } from "./mount-table.ts";
@@ -20,12 +20,15 @@ export async function isAnswering({ device }: Served, limitMs: number): Promise<
 }
 
 /**
- * Makes the volume's file system durable. An unmount alone does not, if the mount namespace of
- * another container has a copy of the mount.
+ * Makes the volume's file system or raw block device durable. An unmount alone does not, if the
+ * mount namespace of another container has a copy of the mount. Nor does the end of a pod, while
+ * anything else has its block device open.
  */
 export async function writeBack({ attachment, device }: Served): Promise<void> {
   const [mount] = await mountsOf(attachment.path);
-  if (mount !== undefined) await attachment.guarded(() => syncFileSystem(mount.path));
+  await attachment.guarded(() =>
+    mount === undefined ? syncDevice(attachment.path) : syncFileSystem(mount.path),
+  );
   await device.flush();
 }
 

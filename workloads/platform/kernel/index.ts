@@ -13,8 +13,9 @@ export {
   LOOP_NAME_BYTES_MAX,
   loopName,
   resizeLoop,
+  syncDevice,
 } from "./loop-device.ts";
-export { bindMount, mountDevice, syncFileSystem, unmount } from "./mounts.ts";
+export { bindMount, hasExt4ShutDown, mountDevice, syncFileSystem, unmount } from "./mounts.ts";
 export type { MountOptions } from "./mounts.ts";
 export {
   becomeIoFlusher,

@@ -31,11 +31,13 @@ type Async = { readonly async: (...args: readonly unknown[]) => void };
 const PROTOTYPES = {
   mount: "int mount(str source, str target, str type, uint64_t flags, str data)",
   umount2: "int umount2(str target, int flags)",
+  fsync: "int fsync(int fd)",
   syncfs: "int syncfs(int fd)",
   ioctl: "int ioctl(int fd, uint64_t request, uint64_t argument)",
   ioctlBytes: "int ioctl(int fd, uint64_t request, void *argument)",
   read: "int64_t read(int fd, void *buffer, size_t count)",
   statvfs: "int statvfs(str path, void *status)",
+  getxattr: "int64_t getxattr(str path, str name, void *value, size_t size)",
   prctl: "int prctl(int option, uint64_t a, uint64_t b, uint64_t c, uint64_t d)",
   fsopen: "int64_t syscall(int64_t number, str type, uint flags)",
   fsconfig: "int64_t syscall(int64_t number, int fd, uint command, str key, str value, int aux)",

@@ -83,6 +83,11 @@ export async function deviceBytes(path: string): Promise<number> {
   return Number(size.readBigUInt64LE());
 }
 
+/** Writes back what the kernel has cached of a block device. */
+export async function syncDevice(path: string): Promise<void> {
+  await withDevice(path, (fd) => mustLater(`sync ${path}`, "fsync", fd));
+}
+
 /** The minor device number of the file system that holds the attached file. */
 export async function backingMinor(path: string): Promise<number> {
   const device = (await withDevice(path, (fd) => statusOf(path, fd))).readUInt32LE(0);

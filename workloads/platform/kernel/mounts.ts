@@ -3,7 +3,7 @@
 import { open } from "node:fs/promises";
 
 import { blockingCall } from "./blocking-calls.ts";
-import { mustLater } from "./libc.ts";
+import { KernelError, mustLater } from "./libc.ts";
 
 /** What a mount may be limited to. */
 export interface MountOptions {
@@ -78,6 +78,20 @@ export async function syncFileSystem(folder: string): Promise<void> {
     await mustLater(`sync ${folder}`, "syncfs", handle.fd);
   } finally {
     await blockingCall(() => handle.close());
+  }
+}
+
+/**
+ * Whether the ext4 file system at a folder has shut down. It then refuses every extended attribute
+ * with EIO; otherwise it answers from memory, unless the folder has attributes that are not cached.
+ */
+export async function hasExt4ShutDown(folder: string): Promise<boolean> {
+  try {
+    await mustLater(`attribute of ${folder}`, "getxattr", folder, "trusted.absent", null, 0);
+    return false;
+  } catch (cause: unknown) {
+    if (cause instanceof KernelError) return cause.errno === "EIO";
+    throw cause;
   }
 }
 
