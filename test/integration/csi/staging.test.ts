@@ -141,11 +141,11 @@ it("the keeper learns of a failure while the driver runs, which may crash", asyn
 
 it("the keeper knows that a volume is idle before its client closes, which can take long", async () => {
   await stageAs("ext4");
-  let atClose: ReturnType<KeeperClient["list"]> | undefined;
+  const atClose: unknown[] = [];
   jest.spyOn(device, "close").mockImplementationOnce(async () => {
-    await (atClose = keeper.list());
+    atClose.push(...(await keeper.list()));
   });
   await replaceDriver();
-  expect(await atClose).toMatchObject([{ isIdle: true }]);
+  expect(atClose).toMatchObject([{ isIdle: true }]);
   expect(await keeper.list()).toMatchObject([{ isIdle: false }]);
 });
