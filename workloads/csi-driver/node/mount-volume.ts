@@ -28,7 +28,7 @@ export async function mountVolume(
   if (mounted?.source === path) return;
   // Left by a block device that has ended.
   if (mounted !== undefined) await unmount(target, { detach: true });
-  // XFS refuses a UUID that it knows, and an old pod may still have the failed mount of this volume.
+  // XFS refuses a UUID that is mounted, and an old pod may still have this volume's failed mount.
   const options = mountOptions(type === "xfs" ? [...flags, "nouuid"] : flags);
   const isWritable = options.readOnly !== true;
   const sizeBytes = await attachment.grow();
