@@ -456,8 +456,7 @@ export class RaftShard implements Shard {
   sweep(nowMs: number): boolean {
     const isAble = this.lead.kind === "here" && this.group.level >= COMMAND_LEVELS.expire;
     if (!isAble || this.isSweeping) return false;
-    if (reportingDamage(this.group, () => dueObjects(this.source, nowMs, 1)).length === 0)
-      return false;
+    if (!reportingDamage(this.group, () => dueObjects(this.source, nowMs, 1)).at(0)) return false;
     // Incoming objects are not counted yet, so they must not be removed. Closing a session that
     // does not exist only advances the time, which hides expired objects from readers.
     const mayRemove = this.slots.ledger.incoming.length === 0;
