@@ -1,6 +1,8 @@
 // What users of a volume see while copies are away, and after copies have lost writes.
 import { describe, expect, it } from "@jest/globals";
 
+import type { AttachRequest } from "#api/workload/volume-attachment.ts";
+
 import { opened, page, soon, worldWithCopies } from "./script.ts";
 import type { VolumeWorld } from "./world.ts";
 
@@ -97,6 +99,98 @@ describe("lost writes", () => {
     expect(world.wholeness()).toEqual([]);
     expect(volume.health.kind).toBe("failed");
     expect((await opened(world)).health).toEqual({ kind: "serving" });
+  });
+});
+
+describe("a driver that restarts", () => {
+  /** Attaches the volume, writes without a flush, and answers how to restart the driver. */
+  async function written(world: VolumeWorld) {
+    const open = async (attach?: AttachRequest, isBackground = false) => {
+      for (const user of [...world.users]) world.kill(user);
+      world.maps.change({ kind: "close", holder: world.maps.spec.lease?.holder ?? "" });
+      await soon(world, world.open("node-x", attach, isBackground));
+      return world.users.at(-1)?.volume;
+    };
+    const volume = await open({ kind: "new" });
+    if (volume?.attachmentNumber === undefined) throw new Error("the volume is not attached");
+    await soon(world, volume.write(0, page(7)));
+    const resume = { kind: "resume", number: volume.attachmentNumber } as const;
+    return { volume, open, resume };
+  }
+
+  /** Targets return in each phase of the takeover. */
+  const DOWN_MS = [100, 2_000, 5_000, 8_000, 11_000];
+
+  it.each([1, 2])("does not resume after %d copies lost power in its absence", async (copies) => {
+    for (const downMs of DOWN_MS) {
+      const world = worldWithCopies(copies, Infinity);
+      const { open, resume } = await written(world);
+      losePower(world, downMs);
+      expect(await open(resume)).toBeUndefined();
+      expect(world.lines.at(-1)).toContain("may have lost");
+      expect((await open({ kind: "new" }))?.health).toEqual({ kind: "serving" });
+    }
+  });
+
+  it.each(DOWN_MS)("does not trust a lossy copy that returns after %d ms", async (downMs) => {
+    const world = worldWithCopies(2, Infinity);
+    const { open } = await written(world);
+    world.targets[0]?.disk.wipeUnflushed();
+    world.targets[0]?.crash(downMs, true);
+    world.targets[1]?.crash(downMs, false);
+    const next = await open({ kind: "new" });
+    expect(next && (await soon(world, next.read(0, 4096)))).toEqual(page(7));
+  });
+
+  it.each(DOWN_MS)("heeds what targets away for %d ms know of another node", async (downMs) => {
+    const world = worldWithCopies(1, Infinity);
+    const { open, resume } = await written(world);
+    const backup = world.maps.spec;
+    world.maps.change({ kind: "revoke", node: "node-x", number: resume.number });
+    await soon(world, world.open("node-y", { kind: "new" }));
+    world.maps.spec = { ...backup, epoch: world.maps.spec.epoch };
+    world.targets[0]?.crash(downMs, false);
+    expect(await open(resume)).toBeUndefined();
+    expect(world.lines.at(-1)).toContain("had ended");
+  });
+
+  it("does not resume after a repair has accepted the loss", async () => {
+    const world = worldWithCopies(2, Infinity);
+    const { open, resume } = await written(world);
+    losePower(world, 5_000);
+    for (let repair = 0; repair < 2; repair += 1) {
+      expect(await open(undefined, true)).toBeDefined();
+      await pass(world, 5_000);
+    }
+    expect(await open(resume)).toBeUndefined();
+  });
+
+  it.each([0, 60_000])("does not resume %d ms after a loss that no flush saw", async (afterMs) => {
+    const world = worldWithCopies(1, Infinity);
+    const { volume, open, resume } = await written(world);
+    losePower(world, 5_000);
+    expect(await soon(world, outcomeOf(volume.read(0, 4096)))).toBe(IN_DOUBT.code);
+    await pass(world, afterMs);
+    await soon(world, volume.close());
+    expect(await open(resume)).toBeUndefined();
+  });
+
+  it("resumes if one copy has kept its power", async () => {
+    const world = worldWithCopies(2, Infinity);
+    const { open, resume } = await written(world);
+    world.targets[0]?.disk.wipeUnflushed();
+    world.targets[0]?.crash(2_000, true);
+    const resumed = await open(resume);
+    expect(resumed && (await soon(world, resumed.read(0, 4096)))).toEqual(page(7));
+  });
+
+  it("resumes after a power cut if the driver before has closed the volume", async () => {
+    const world = worldWithCopies(1, Infinity);
+    const { volume, open, resume } = await written(world);
+    await soon(world, volume.close());
+    losePower(world, 5_000);
+    const resumed = await open(resume);
+    expect(resumed && (await soon(world, resumed.read(0, 4096)))).toEqual(page(7));
   });
 });
 

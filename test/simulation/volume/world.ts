@@ -77,7 +77,7 @@ export class VolumeWorld {
   }
 
   /** A client on this node takes the volume from the one that has it, unless that is attached. */
-  async open(node: string, attach?: AttachRequest): Promise<void> {
+  async open(node: string, attach?: AttachRequest, isBackground = false): Promise<void> {
     const client: SimClient = { node, isDead: false };
     const user: User = { client, volume: undefined };
     this.users.push(user);
@@ -96,7 +96,7 @@ export class VolumeWorld {
         volume: "v" as ObjectId,
         holder,
         node,
-        isBackground: false,
+        isBackground,
         ...(attach === undefined ? {} : { attach }),
         retryForMs: 3_000,
         timeoutMs: TIMEOUT_MS,

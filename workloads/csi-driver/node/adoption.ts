@@ -1,5 +1,6 @@
 // Takes over one block device that the keeper holds. Reads and writes wait meanwhile, for as long
-// as mds or the copies are away; they fail only if the volume has been taken from this node.
+// as mds or the copies are away; they fail only if the volume has been taken from this node, or
+// if every copy may have lost unflushed writes.
 import { closeSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 
@@ -86,7 +87,8 @@ async function reopen(held: Held, parts: AdoptionParts): Promise<VolumeDevice | 
       const attach = number === undefined ? {} : { number };
       return await parts.open(volumeId, context, { kind: "resume", ...attach });
     } catch (cause: unknown) {
-      if (cause instanceof RawstorError && cause.code === "RAWSTOR_FENCED") throw cause;
+      const code = cause instanceof RawstorError ? cause.code : undefined;
+      if (code === "RAWSTOR_FENCED" || code === "RAWSTOR_IN_DOUBT") throw cause;
       parts.settings.log.warn("cannot open yet", { error: errorMessage(cause) });
       await delay(RETRY_MS);
     }

@@ -59,6 +59,8 @@ export class Membership {
   isClosed = false;
   /** A change is waiting because the map service does not answer. */
   isServiceAway = false;
+  /** False: the mount's caches are invalid, so the targets no longer store its attachment. */
+  isResumable = true;
   #view: VolumeView;
   /** What the targets were told with the present epoch. */
   #told: StoredMap["incarnations"] = {};
@@ -292,12 +294,13 @@ export class Membership {
       ),
     );
     this.#told = incarnations;
+    const attachment = this.isResumable ? this.attachment : undefined;
     const stored: StoredMap = {
       sizeBytes,
       policy,
       copies: copies.map(({ target, state }) => ({ target, state })),
       ...(volume === undefined ? {} : { volume }),
-      ...(this.attachment === undefined ? {} : { attachment: this.attachment }),
+      ...(attachment === undefined ? {} : { attachment }),
       incarnations,
     };
     return { ...stored };

@@ -62,7 +62,7 @@ const TIMEOUTS = { connectMs: 2_000, requestMs: 5_000 };
  * Takes the volume: a client that has it gets RAWSTOR_FENCED from then on. Rejects with
  * RawstorError: RAWSTOR_NOT_FOUND if there is no such volume, RAWSTOR_UNREACHABLE if its last
  * current copy is away, RAWSTOR_BUSY if it is attached to another node, RAWSTOR_FENCED if the
- * attachment to resume has ended.
+ * attachment to resume has ended, RAWSTOR_IN_DOUBT if its unflushed writes may be lost.
  */
 export async function openVolume(options: OpenVolumeOptions): Promise<OpenedVolume> {
   const { mds, volumeId, node, timeoutMs = 60_000 } = options;

@@ -217,7 +217,8 @@ export class RedundantVolume implements RemoteDevice {
     this.#membership.isClosing = true;
     this.#wakeUpkeep();
     await this.#keeping;
-    if (!this.isFenced) await this.#leaveClean();
+    // After a loss the marks stay: they may be all that tells the next client of it.
+    if (!this.isFenced && !this.#hasLostWrites) await this.#leaveClean();
     this.abort();
     const { options } = this.#membership;
     // The next client takes the lease whether it was given back or not.
@@ -324,6 +325,7 @@ export class RedundantVolume implements RemoteDevice {
     if (hasLost && !this.#isLast) return false;
     link.settle();
     this.#hasLostWrites ||= hasLost;
+    if (hasLost) this.#membership.isResumable = false;
     this.#io.take({ kind: "back", target, hasLost });
     return true;
   }

@@ -33,10 +33,24 @@ export async function takeOver(
   for (const { target } of copiesIn(membership.spec, "Syncing")) await leaveOut(membership, target);
   const reached = await reach(membership, deadlineAtMs);
   for (let links = reached; ;) {
+    if (!links.some((link) => link.isWhole)) acceptLoss(membership);
     const done = await attempt(links, membership.spec.sizeBytes);
     if (!(done instanceof CopyError)) return done;
     links = await without(membership, done, deadlineAtMs);
   }
+}
+
+/**
+ * Every copy has restarted while regions were dirty. A new mount recovers as after a power cut; one
+ * that lives on would take its unflushed writes for stored, so it must not resume.
+ */
+function acceptLoss(membership: Membership): void {
+  const { attach, isBackground } = membership.options;
+  if (attach?.kind === "resume") {
+    const message = "every copy restarted and may have lost the writes since the last flush";
+    throw new RawstorError("RAWSTOR_IN_DOUBT", message);
+  }
+  if (isBackground) membership.isResumable = false;
 }
 
 /**
@@ -75,6 +89,9 @@ async function reach(membership: Membership, deadlineAtMs: number): Promise<read
     if (failed.size < links.length) fencedAtMs = Math.min(fencedAtMs, time.nowMs());
     const fenced = [...failed.values()].find(({ failure }) => failure === "fenced");
     if (fenced !== undefined) throw fencedError(fenced);
+    // A target may have answered for the first time during the installation.
+    assertResumable(membership, links);
+    learn(links);
     const reached = links.filter(({ target }) => !failed.has(target));
     const empty = await inspect(reached);
     const [lost] = [...empty, ...failed.keys()];
@@ -97,18 +114,25 @@ async function reach(membership: Membership, deadlineAtMs: number): Promise<read
 
 /**
  * Throws if the client resumes an attachment that the targets have seen end: its node's caches
- * would be older than the data. Stale copies count only if they know more than the map.
+ * would not match the data. A repair does not store such an attachment again. Stale copies count
+ * only if they know more than the map.
  */
-function assertResumable({ options, spec }: Membership, links: readonly CopyLink[]): void {
-  const { attach, node } = options;
-  if (attach?.kind !== "resume") return;
+function assertResumable(membership: Membership, links: readonly CopyLink[]): void {
+  const { options, spec, attachment } = membership;
+  const { attach, node, isBackground } = options;
   const current = copiesIn(spec, "Current").map(({ target }) => target);
   const witnesses = links.filter(
     ({ target, before }) => current.includes(target) || (before?.epoch ?? 0) >= spec.epoch,
   );
   const newest = recordsOf(witnesses).findLast(({ map }) => "copies" in map);
-  if (newest === undefined || mayResume(newest.map, node, attach.number)) return;
-  const message = `the volume was opened without node ${node} at epoch ${String(newest.epoch)}`;
+  if (newest === undefined) return;
+  if (isBackground && attachment !== undefined) {
+    membership.isResumable &&= mayResume(newest.map, attachment.node, attachment.number);
+  }
+  if (attach?.kind !== "resume" || mayResume(newest.map, node, attach.number)) return;
+  const message =
+    `the attachment of node ${node} had ended at epoch ${String(newest.epoch)}: ` +
+    "another client has opened the volume, or writes were lost";
   throw new RawstorError("RAWSTOR_FENCED", message);
 }
 
