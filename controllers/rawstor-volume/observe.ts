@@ -1,5 +1,5 @@
 // Reads everything that the plan needs, from caches.
-import type { Node } from "kubernetes-types/core/v1.js";
+import type { Node, PersistentVolume } from "kubernetes-types/core/v1.js";
 
 import { conditions } from "#api/meta/index.ts";
 import type { OstTarget, RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
@@ -13,6 +13,7 @@ import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, keyOf, KINDS } from "#controllers/runtime/index.ts";
 
+import { mapIdOf, provisionedVolumeOf } from "./persistent-volumes.ts";
 import { diskFreeText } from "./plan/full-disks.ts";
 import { nodeStateOf } from "./plan/handover.ts";
 import type { Place } from "./plan/placement.ts";
@@ -40,9 +41,14 @@ export function observe(key: ObjectKey, reader: Reader): Observed | undefined {
           ...(map.status === undefined ? {} : { status: map.status }),
         };
   const name = map && attachmentOf(map.spec)?.node;
+  const isSettled =
+    map?.spec.volume !== undefined && volume.metadata.deletionTimestamp === undefined;
+  const provisioned =
+    map === undefined || isSettled ? undefined : provisionedVolumeOf(map.metadata.name, reader);
   return {
     volume,
     places: placesOf(reader),
+    ...(provisioned === undefined ? {} : { provisioned }),
     ...(seen === undefined ? {} : { map: seen }),
     ...(name === undefined
       ? {}
@@ -111,6 +117,12 @@ export function volumesOfMap(map: Live<RawstorMap>, reader: Reader): readonly Ob
     .list(VOLUME)
     .filter((one) => volumeIdOf(one) === map.metadata.name)
     .map(keyOf);
+}
+
+/** Volumes that would adopt the retained map of a PersistentVolume. */
+export function adoptersOf(volume: Live<PersistentVolume>, reader: Reader): readonly ObjectKey[] {
+  const map = reader.get(MAP, { namespace: "", name: mapIdOf(volume) ?? "" });
+  return map === undefined || map.spec.volume !== undefined ? [] : volumesOfMap(map, reader);
 }
 
 /** Volumes that are attached to the node. */

@@ -27,13 +27,6 @@ export const permissions: readonly {
   },
   {
     apiGroups: [""],
-    resources: ["persistentvolumes"],
-    verbs: ["list", "watch"],
-    scope: "Cluster",
-    reason: "they tell which claim uses which map",
-  },
-  {
-    apiGroups: [""],
     resources: ["nodes"],
     verbs: ["get"],
     scope: "Cluster",

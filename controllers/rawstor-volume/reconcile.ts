@@ -1,5 +1,5 @@
 // Declaration of the RawstorVolume controller for the framework.
-import type { Node } from "kubernetes-types/core/v1.js";
+import type { Node, PersistentVolume } from "kubernetes-types/core/v1.js";
 
 import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS } from "#api/meta/index.ts";
 import type { OstTarget, RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
@@ -8,6 +8,7 @@ import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
 
 import { served } from "./fields.ts";
 import {
+  adoptersOf,
   MAP,
   nodeMatters,
   observe,
@@ -19,6 +20,7 @@ import {
   volumesOfTarget,
 } from "./observe.ts";
 import { permissions } from "./permissions.ts";
+import { PERSISTENT_VOLUMES } from "./persistent-volumes.ts";
 import { finalize } from "./plan/finalize.ts";
 import type { Observed, VolumeCall, VolumeDefaults, VolumePlan } from "./plan/plan.ts";
 import { plan } from "./plan/plan.ts";
@@ -51,6 +53,7 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
       watch<RawstorMap>({ kind: MAP, wakes: volumesOfMap }),
       watch<OstTarget>({ kind: TARGET, wakes: volumesOfTarget, matters: targetMatters }),
       watch<Node>({ kind: KINDS.Node, wakes: volumesOfNode, matters: nodeMatters }),
+      watch<PersistentVolume>({ ...PERSISTENT_VOLUMES, wakes: adoptersOf }),
     ],
     permissions,
     served,

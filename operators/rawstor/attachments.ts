@@ -4,13 +4,13 @@
 import { errorMessage } from "#api/base/index.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
+import { PERSISTENT_VOLUMES } from "#controllers/rawstor-volume/persistent-volumes.ts";
 import { lostFromMs, nodeStateOf } from "#controllers/rawstor-volume/plan/handover.ts";
 import type { Manager, Reader } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 
 import type { VisitParts } from "./node-visit.ts";
 import { NodeVisit } from "./node-visit.ts";
-import { PERSISTENT_VOLUMES } from "./persistent-volumes.ts";
 import type { Sweep } from "./sweeper.ts";
 import { addSweeper } from "./sweeper.ts";
 

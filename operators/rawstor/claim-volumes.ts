@@ -6,10 +6,10 @@ import type { RawstorMapSpec, RawstorVolumeSpec } from "#api/rawstor/v1alpha1/in
 import { claimVolumeMetadata, parseVolumeHandle } from "#api/workload/claim-volume.ts";
 import { canonicalQuantity } from "#controllers/objects/index.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
+import { bindingsOf, PERSISTENT_VOLUMES } from "#controllers/rawstor-volume/persistent-volumes.ts";
 import type { Manager, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { isStatus, keyText } from "#controllers/runtime/index.ts";
 
-import { bindingsOf, PERSISTENT_VOLUMES } from "./persistent-volumes.ts";
 import type { Sweep, SweepParts } from "./sweeper.ts";
 import { addSweeper, isWatched } from "./sweeper.ts";
 

@@ -8,6 +8,7 @@ import { REASONS } from "#api/meta/index.ts";
 import type { MapAttachment, RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
+import { bindingsOf } from "#controllers/rawstor-volume/persistent-volumes.ts";
 import type { NodeState, PodVerdict } from "#controllers/rawstor-volume/plan/handover.ts";
 import {
   claimsOf,
@@ -20,7 +21,6 @@ import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
 import type { Live, Manager, Reader } from "#controllers/runtime/index.ts";
 import { keyOf, keyText, KINDS } from "#controllers/runtime/index.ts";
 
-import { bindingsOf } from "./persistent-volumes.ts";
 import type { SweepParts } from "./sweeper.ts";
 import { isWatched } from "./sweeper.ts";
 

@@ -19,11 +19,12 @@ export type VolumeFinalization =
     };
 
 /** With Retain once the map stands alone; with Delete once the data is gone from all targets. */
-export function finalize({ volume, map, places }: Observed): VolumeFinalization {
+export function finalize({ volume, map, places, provisioned }: Observed): VolumeFinalization {
   const { uid } = volume.metadata;
   if (map?.spec.volume?.uid !== uid) return { kind: "done" };
   const id = volumeIdOf(volume);
-  if (!deletesData(volume)) {
+  // Labels, annotations and policy can be edited. DeleteVolume deletes the map itself.
+  if (!deletesData(volume) || (provisioned !== undefined && !map.isGoing)) {
     const { selector } = volume.spec.policy ?? {};
     const calls: VolumeCall[] = [
       { kind: "change-map", id, change: { kind: "disown", uid, selector } },

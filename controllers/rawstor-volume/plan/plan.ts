@@ -42,6 +42,13 @@ export interface ObservedMap {
   readonly isGoing: boolean;
 }
 
+/** The PersistentVolume that owns the data of a claim. Tenants cannot edit it. */
+export interface ProvisionedVolume {
+  readonly name: string;
+  /** Of its present or last claim. */
+  readonly namespace: string | undefined;
+}
+
 /** Everything that was seen in one pass. */
 export interface Observed {
   readonly volume: ObservedVolume;
@@ -50,6 +57,8 @@ export interface Observed {
   readonly places: readonly Place[];
   /** The node that the volume is attached to; undefined if there is no attachment. */
   readonly node?: NodeState;
+  /** Looked up only for a volume that is being deleted or would adopt its map. */
+  readonly provisioned?: ProvisionedVolume;
 }
 
 /** One call outside of server-side apply. */
@@ -100,7 +109,7 @@ export function wantedBytes({ spec }: RawstorVolume): number {
 export function plan(observed: Observed, now: Date, defaults: VolumeDefaults): VolumePlan {
   const { volume, map } = observed;
   const effective = effectiveRawstorVolume(volume.spec);
-  const refusal = invalid(volume, effective) ?? foreign(volume, map);
+  const refusal = invalid(volume, effective) ?? foreign(observed);
   if (refusal !== undefined) return { refusal, calls: [] };
   if (volume.metadata.deletionTimestamp !== undefined) return { calls: [] };
   if (map === undefined) return make(observed, effective);
@@ -224,11 +233,18 @@ function invalid(volume: ObservedVolume, effective: EffectiveRawstorVolume): Pro
 }
 
 /** The volume to be adopted is another's, or larger. */
-function foreign(volume: ObservedVolume, map: ObservedMap | undefined): Problem | undefined {
+function foreign({ volume, map, provisioned }: Observed): Problem | undefined {
   if (map === undefined) return undefined;
   const { volume: owner, sizeBytes } = map.spec;
   if (owner !== undefined && owner.uid !== volume.metadata.uid) {
     const message = `it is used by RawstorVolume ${owner.namespace}/${owner.name}`;
+    return { reason: REASONS.InUse, path: "spec.volumeId", message };
+  }
+  const isAdopting = owner === undefined && provisioned !== undefined;
+  if (isAdopting && provisioned.namespace !== volume.metadata.namespace) {
+    const message =
+      `it belongs to PersistentVolume ${provisioned.name} of another namespace: ` +
+      "bind that to a claim in this namespace";
     return { reason: REASONS.InUse, path: "spec.volumeId", message };
   }
   if (wantedBytes(volume) >= sizeBytes) return undefined;

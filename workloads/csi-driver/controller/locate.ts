@@ -1,5 +1,5 @@
-// Finds the objects behind a CSI volume id. The id names a RawstorVolume, which may have been
-// deleted with its namespace; the PersistentVolume then still names the RawstorMap.
+// Finds the objects behind a CSI volume id. The PersistentVolume names the RawstorMap. The id names
+// a RawstorVolume, which may have been deleted, or replaced by one with other data.
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { MAP_ATTRIBUTE, parseVolumeHandle } from "#api/workload/claim-volume.ts";
 import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
@@ -22,7 +22,7 @@ interface PersistentVolume {
 
 /** Both are undefined if there is no such volume. */
 export interface Located {
-  /** The RawstorVolume that the id names, else the one that has adopted the map. */
+  /** The RawstorVolume that the id names if it is of this map, else the map's owner. */
   readonly volume: Stored<RawstorVolume> | undefined;
   readonly map: Stored<RawstorMap> | undefined;
 }
@@ -40,9 +40,11 @@ export async function findVolume(
 
 /** The RawstorVolume and the map of an id. Rejects with GrpcFailure. */
 export async function locate(kube: KubeClient, volumeId: string): Promise<Located> {
-  const named = await findVolume(kube, volumeId);
-  const id = named?.spec.volumeId ?? named?.metadata.uid ?? (await mapIdOf(kube, volumeId));
+  const namesake = await findVolume(kube, volumeId);
+  const namesakeId = namesake?.spec.volumeId ?? namesake?.metadata.uid;
+  const id = (await mapIdOf(kube, volumeId)) ?? namesakeId;
   if (id === undefined) return { volume: undefined, map: undefined };
+  const named = id === namesakeId ? namesake : undefined;
   const found = await orMissing(kube({ method: "GET", path: mapPath(id) }));
   const map = found as Stored<RawstorMap> | undefined;
   const owner = map?.spec.volume;

@@ -19,8 +19,9 @@ import { locate } from "./locate.ts";
 export async function removeVolume(kube: KubeClient, volumeId: string): Promise<void> {
   const { volume, map } = await locate(kube, volumeId);
   const named = volume?.metadata;
-  if (named !== undefined && !isClaimVolume(named) && handleOf(named) === volumeId) {
-    // Written by hand: its own deletionPolicy decides.
+  const isByHand = named !== undefined && !isClaimVolume(named) && handleOf(named) === volumeId;
+  if (isByHand && volume?.spec.deletionPolicy !== "Delete") {
+    // Its own deletionPolicy decides.
     await orMissing(kube({ method: "DELETE", path: volumePath(named) }));
     return;
   }
@@ -74,7 +75,9 @@ function assertOwn(
   const owner = spec.volume;
   if (owner === undefined || volume === undefined) return;
   // The claim's RawstorVolume keeps its name when the volume is bound in another namespace.
-  const isOwn = owner.name === parseVolumeHandle(volumeId)?.name && isClaimVolume(volume.metadata);
+  const isMoved =
+    owner.name === parseVolumeHandle(volumeId)?.name && isClaimVolume(volume.metadata);
+  const isOwn = isMoved || handleOf(owner) === volumeId;
   if (isOwn && handleOf(owner) === handleOf(volume.metadata)) return;
   throw notNow(
     `RawstorVolume ${handleOf(owner)} has adopted the data of ${volumeId}: ` +

@@ -3,9 +3,12 @@ import { setTimeout as delay } from "node:timers/promises";
 
 import { afterEach, beforeEach, expect, it } from "@jest/globals";
 
+import { ANNOTATIONS } from "#api/meta/index.ts";
 import { RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
+import { claimVolumeMetadata } from "#api/workload/claim-volume.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
+import { KINDS } from "#controllers/runtime/index.ts";
 import { status } from "#workloads/platform/grpc/index.ts";
 
 import { ClaimWorld, GIB, SHOP } from "./world.ts";
@@ -25,6 +28,16 @@ afterEach(async () => {
 });
 
 const isDeleted = (): boolean => world.map(id)?.metadata.deletionTimestamp !== undefined;
+
+async function adopt(metadata: typeof KEY, volumeId: string): Promise<void> {
+  world.server.userApply(RAWSTOR_VOLUME, {
+    apiVersion: "rawstor.io/v1alpha1",
+    kind: "RawstorVolume",
+    metadata,
+    spec: { size: "1Gi", volumeId, deletionPolicy: "Delete" },
+  } as KubeObject);
+  await world.wait();
+}
 
 /** The driver polls in real time while the operator runs on the simulated clock. */
 async function whileOperatorWorks<T>(
@@ -90,15 +103,53 @@ it("a volume that is bound in another namespace gets its RawstorVolume there", a
 
 it("DeleteVolume leaves data that another RawstorVolume has adopted", async () => {
   await world.deleteWithNamespace("data");
-  world.server.userApply(RAWSTOR_VOLUME, {
-    apiVersion: "rawstor.io/v1alpha1",
-    kind: "RawstorVolume",
-    metadata: { namespace: "vault", name: "archive" },
-    spec: { size: "1Gi", volumeId: id },
-  } as KubeObject);
-  await world.wait();
-  await expect(world.csi.remove(HANDLE)).rejects.toThrow("vault/archive has adopted");
+  await adopt({ namespace: SHOP, name: "archive" }, id);
+  await expect(world.csi.remove(HANDLE)).rejects.toThrow("shop/archive has adopted");
   expect(isDeleted()).toBe(false);
+});
+
+it.each(["unlabelled", "marked"])(
+  "a RawstorVolume that is %s by hand keeps its data",
+  async (how) => {
+    const metadata =
+      how === "marked"
+        ? { annotations: { [ANNOTATIONS.deleteData]: id } }
+        : { labels: null, annotations: null };
+    world.server.userPatch(RAWSTOR_VOLUME, KEY, { metadata });
+    await world.deleteWithNamespace("data");
+    expect([world.volume("data"), isDeleted()]).toEqual([undefined, false]);
+  },
+);
+
+it("DeleteVolume removes the data of a RawstorVolume that has lost its labels", async () => {
+  world.server.userPatch(RAWSTOR_VOLUME, KEY, { metadata: { labels: null, annotations: null } });
+  world.phase("pvc-data", "Released");
+  await world.csi.remove(HANDLE);
+  expect(isDeleted()).toBe(true);
+});
+
+it("another namespace adopts a claim's data only when its PersistentVolume is gone", async () => {
+  const other = { namespace: "other", name: "mine" };
+  await adopt(other, id);
+  world.server.userDelete(RAWSTOR_VOLUME, KEY);
+  await world.wait(20);
+  expect(world.map(id)?.spec.volume).toMatchObject(KEY);
+  await world.deleteWithNamespace("data");
+  expect(world.map(id)?.spec.volume).toBeUndefined();
+  const status = world.server.read(VOLUME, other)?.status;
+  expect(JSON.stringify(status)).toContain("belongs to PersistentVolume pvc-data");
+  world.server.userDelete(KINDS.PersistentVolume, { namespace: "", name: "pvc-data" });
+  await world.wait();
+  expect(world.map(id)?.spec.volume).toMatchObject(other);
+});
+
+it("DeleteVolume goes by the PersistentVolume, not by a RawstorVolume of its name", async () => {
+  const kept = await world.claim("kept");
+  await world.deleteWithNamespace("kept");
+  await world.deleteWithNamespace("data");
+  await adopt({ ...KEY, ...claimVolumeMetadata("data") }, kept);
+  await world.csi.remove(HANDLE);
+  expect([isDeleted(), world.map(kept)?.metadata.deletionTimestamp]).toEqual([true, undefined]);
 });
 
 it("a deleted volume names the target that it waits for, and how to remove that", async () => {

@@ -1,15 +1,20 @@
 // Which claim uses which map, read from the PersistentVolumes of the CSI driver.
 import type { PersistentVolume } from "kubernetes-types/core/v1.js";
 
-import { MAP_ATTRIBUTE } from "#api/workload/claim-volume.ts";
+import { MAP_ATTRIBUTE, parseVolumeHandle } from "#api/workload/claim-volume.ts";
 import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
-import type { InformerRequest, Live, Reader } from "#controllers/runtime/index.ts";
+import type { Kind, Live, Reader } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
+
+import type { ProvisionedVolume } from "./plan/plan.ts";
 
 const PROVISIONED_BY = "pv.kubernetes.io/provisioned-by";
 
 /** Caches all PersistentVolumes, and of other drivers only the metadata. */
-export const PERSISTENT_VOLUMES: InformerRequest = {
+export const PERSISTENT_VOLUMES: {
+  readonly kind: Kind<PersistentVolume>;
+  readonly transform: (object: Live) => Live;
+} = {
   kind: KINDS.PersistentVolume,
   transform: (object) => {
     const { apiVersion, kind, metadata, spec } = object as Live<PersistentVolume>;
@@ -28,10 +33,31 @@ export interface Binding {
   readonly isProvisioned: boolean;
 }
 
+/** The map that a PersistentVolume of the driver names. */
+export function mapIdOf({ spec }: PersistentVolume): string | undefined {
+  return spec?.csi?.volumeAttributes?.[MAP_ATTRIBUTE];
+}
+
+function isProvisioned({ metadata }: PersistentVolume): boolean {
+  return metadata?.annotations?.[PROVISIONED_BY] === CSI_DRIVER_NAME;
+}
+
+/** The provisioned PersistentVolume that names the map, in any phase. */
+export function provisionedVolumeOf(mapId: string, reader: Reader): ProvisionedVolume | undefined {
+  const found = reader
+    .list(KINDS.PersistentVolume)
+    .find((one) => mapIdOf(one) === mapId && isProvisioned(one));
+  if (found === undefined) return undefined;
+  const { claimRef, csi } = found.spec ?? {};
+  const namespace = claimRef?.namespace ?? parseVolumeHandle(csi?.volumeHandle ?? "")?.namespace;
+  return { name: found.metadata.name, namespace };
+}
+
 /** All bindings. */
 export function bindingsOf(reader: Reader): readonly Binding[] {
-  return reader.list(KINDS.PersistentVolume).flatMap(({ metadata, spec, status }) => {
-    const mapId = spec?.csi?.volumeAttributes?.[MAP_ATTRIBUTE];
+  return reader.list(KINDS.PersistentVolume).flatMap((volume) => {
+    const { spec, status } = volume;
+    const mapId = mapIdOf(volume);
     const { namespace, name } = spec?.claimRef ?? {};
     if (mapId === undefined || namespace === undefined || name === undefined) return [];
     return {
@@ -39,7 +65,7 @@ export function bindingsOf(reader: Reader): readonly Binding[] {
       handle: spec?.csi?.volumeHandle ?? "",
       claim: { namespace, name },
       isBound: status?.phase === "Bound",
-      isProvisioned: metadata.annotations?.[PROVISIONED_BY] === CSI_DRIVER_NAME,
+      isProvisioned: isProvisioned(volume),
     };
   });
 }
