@@ -19,7 +19,7 @@ import { mountAt, readMounts } from "#workloads/csi-driver/node/mount-table.ts";
 import type { VolumeDevice } from "#workloads/csi-driver/node/source-ports.ts";
 import { stage, unstage } from "#workloads/csi-driver/node/staging.ts";
 import { NodeVolumes } from "#workloads/csi-driver/node/volumes.ts";
-import { bindMount, unmount } from "#workloads/platform/kernel/index.ts";
+import { bindMount, loopName, unmount } from "#workloads/platform/kernel/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { MemoryDevice } from "./memory-device.ts";
@@ -130,6 +130,15 @@ it("the next driver does not resume a volume that has lost writes", async () => 
   device = new MemoryDevice(16 * MIB);
   await replaceDriver();
   expect(await volumes.health(volumeId)).toEqual({ kind: "failed", reason: "lost" });
+});
+
+it("a raw block device that cannot be resumed is freed", async () => {
+  const path = await stageAs("block");
+  loseWrites();
+  await replaceDriver();
+  // The status of a device whose connection has ended cannot be read.
+  const isFree = async () => (await loopName(path).catch(() => volumeId)) !== volumeId;
+  expect(await waitUntil(isFree, { what: "the device to be free", deadlineMs: 10_000 })).toBe(true);
 });
 
 it("the keeper learns of a failure while the driver runs, which may crash", async () => {

@@ -5,7 +5,7 @@ import { closeSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 
 import { errorMessage } from "#api/base/index.ts";
-import { takeDescriptor } from "#workloads/platform/kernel/index.ts";
+import { detachLoop, takeDescriptor } from "#workloads/platform/kernel/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 
 import type { AttachmentOptions } from "../device/attachment.ts";
@@ -71,7 +71,13 @@ export async function adopt(held: Held, parts: AdoptionParts): Promise<Served | 
   settings.log.error("cannot take over", { path, reason });
   // With the last descriptor the file system ends.
   if (fuse !== undefined) closeSync(fuse);
-  await keeper.drop(name).catch(() => undefined); // It closes what it holds when we are gone.
+  try {
+    await keeper.drop(name);
+    // Only after the drop: while the keeper holds the connection, this would wait for an answer.
+    await detachLoop(path, name);
+  } catch (cause: unknown) {
+    settings.log.warn("cannot free the block device", { path, error: errorMessage(cause) });
+  }
   return { kind: "lost", held: known, reason };
 }
 
