@@ -115,8 +115,8 @@ spec:
                         - name
                         - value
                     secretName:
-                      description: A Secret in the operator's namespace with `token`, or `username` and `password`, and
-                        for a private CA `ca.crt`.
+                      description: A Secret in the operator's namespace, labelled `oaas.io/prometheus-login=true`, with
+                        `token`, or `username` and `password`, and for a private CA `ca.crt`.
                       type: string
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1

@@ -37,6 +37,8 @@ export const LABELS = {
   rawstorOwnerUid: "rawstor.io/owner-uid",
   /** Marks the Secrets with certificates, which the operator watches by metadata only. */
   certificate: "oaas.io/certificate",
+  /** "true" on a Secret that the operator may send to the Prometheus of an Environment. */
+  prometheusLogin: "oaas.io/prometheus-login",
   /** Marks the ConfigMaps with sources of classes: no others are watched. */
   classSource: "oaas.io/class-source",
   /** On the Deployment and the Service of a function that scales to zero: its idle time. */

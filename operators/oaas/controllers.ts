@@ -36,6 +36,7 @@ import {
 import { AddressBook } from "./addresses.ts";
 import { CertificateKeeper } from "./certificates/keeper.ts";
 import { OperatorCollectionPort } from "./collection-port.ts";
+import { readLoginSecret } from "./goals/login.ts";
 import { Measurements } from "./goals/measurements.ts";
 import { OwnCertificate } from "./grpc/identity.ts";
 import { MemberClient } from "./grpc/member-client.ts";
@@ -169,11 +170,8 @@ function measurements({ manager, options, log }: Parts): Measurements {
   return new Measurements({
     reader: manager.view([{ kind: RUNTIMES }, { kind: ENVIRONMENTS }]).reader,
     prometheusUrl: options.prometheusUrl,
-    readSecret: async (name, signal) => {
-      const only = { namespace: options.namespace, fieldSelector: `metadata.name=${name}`, signal };
-      const [secret] = await client.list<Secret>(KINDS.Secret, only);
-      return secret && (secret.data ?? {});
-    },
+    readSecret: (name, signal) =>
+      readLoginSecret(client, { namespace: options.namespace, name }, signal),
     findMetricsApi: (signal) => client.hasGroup("metrics.k8s.io", { signal }),
     nowMs: () => systemClock.nowMs(),
     log,

@@ -116,8 +116,8 @@ export interface EnvironmentSpec {
 /** How to query a Prometheus that needs a login or holds more than this cluster. */
 export interface PrometheusAccess {
   /**
-   * A Secret in the operator's namespace with `token`, or `username` and `password`, and for a
-   * private CA `ca.crt`.
+   * A Secret in the operator's namespace, labelled `oaas.io/prometheus-login=true`, with `token`,
+   * or `username` and `password`, and for a private CA `ca.crt`.
    */
   readonly secretName?: DnsName;
   /**
