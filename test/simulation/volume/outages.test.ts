@@ -241,6 +241,56 @@ describe("a request without a time limit", () => {
   });
 });
 
+describe("a write while the disks of all copies are full", () => {
+  async function filled(copies: number, requestTimeoutMs?: number) {
+    const world = worldWithCopies(copies, requestTimeoutMs);
+    const volume = await opened(world);
+    await soon(world, volume.write(4096, page(5)));
+    for (const target of world.targets) target.isFull = true;
+    return { world, volume };
+  }
+
+  it.each([
+    [1, false],
+    [2, false],
+    [3, false],
+    [2, true],
+    [3, true],
+  ])("waits for space with %d copies (epochs refused: %p)", async (copies, refusesEpochs) => {
+    const { world, volume } = await filled(copies, Infinity);
+    for (const target of world.targets) target.refusesEpochs = refusesEpochs;
+    const write = outcomeOf(volume.write(0, page(7)));
+    await pass(world, 300_000);
+    const reason = expect.stringMatching(/target . is full/);
+    expect(volume.health).toMatchObject({ kind: "waiting", reason });
+    for (const target of world.targets) target.isFull = target.refusesEpochs = false;
+    expect(await soon(world, write)).toBe("ok");
+    await pass(world, 120_000);
+    expect(await soon(world, volume.read(0, 4096))).toEqual(page(7));
+    expect(volume.health).toEqual({ kind: "serving" });
+    expect(world.wholeness()).toEqual([]);
+  });
+
+  it.each([1, 2])("holds up no read, discard or flush with %d copies", async (copies) => {
+    const { world, volume } = await filled(copies, Infinity);
+    const write = outcomeOf(volume.write(0, page(7)));
+    await pass(world, 45_000);
+    const startMs = world.time.nowMs;
+    expect(await soon(world, volume.read(4096, 4096))).toEqual(page(5));
+    await soon(world, volume.discard(4096, 4096));
+    await soon(world, volume.flush());
+    expect(world.time.nowMs - startMs).toBeLessThan(100);
+    expect(await outcomeOf(volume.write(volume.sizeBytes, page(7)))).toBe("RAWSTOR_NO_SPACE");
+    volume.abort();
+    expect(await write).toBe(CLOSED.code);
+  });
+
+  it.each([1, 2])("fails if it has a time limit, with %d copies", async (copies) => {
+    const { world, volume } = await filled(copies);
+    expect(await soon(world, outcomeOf(volume.write(0, page(7))))).toBe("RAWSTOR_NO_SPACE");
+  });
+});
+
 describe("a target that announces its stop", () => {
   it.each(["refuses", "drops"])("is left out within a second if its address %s", async (how) => {
     const world = worldWithCopies(2, Infinity);

@@ -31,6 +31,8 @@ export class SimTarget {
   installsSlowly = false;
   isDown = false;
   isFull = false;
+  /** The disk has no room even for the record of a new epoch. */
+  refusesEpochs = false;
   failsSync = false;
   boot = 1;
   /** Of the program: connections of another run are broken. */
@@ -212,7 +214,7 @@ class SimConnection implements VolumeTarget {
   async install(epoch: number, map: VolumeMapDocument): Promise<void> {
     this.epoch = epoch;
     await this.ask(
-      async ({ disk, running, installsSlowly }) => {
+      async ({ disk, running, installsSlowly, refusesEpochs }) => {
         if (epoch < disk.epoch) {
           throw new RawstorError("RAWSTOR_FENCED", "older epoch", { epoch: disk.epoch });
         }
@@ -220,6 +222,7 @@ class SimConnection implements VolumeTarget {
           if (JSON.stringify(map) === JSON.stringify(disk.map)) return;
           throw failure("RAWSTOR_REFUSED");
         }
+        if (refusesEpochs) throw failure("RAWSTOR_NO_SPACE");
         disk.epoch = epoch;
         disk.map = map;
         const late = this.#time.sleep(REQUEST_MS);

@@ -306,10 +306,11 @@ class Step {
     this.#takeUp();
   }
 
-  /** What a full or broken copy did not do it will not do; a silent one may come back. */
+  /** Fails a request that the last copy refused. Without a time limit it waits for free space. */
   #giveUp(op: Op, { target }: Member): void {
     const failure = op.lacking.get(target);
     if (failure === undefined || failure === "gone") return;
+    if (failure === "full" && op.deadlineAtMs === Infinity) return;
     const isUneven = op.did.size > 0 || op.asked.size > 0;
     const told = failure === "full" ? "full" : "broken";
     if (!isUneven) return this.#reject(op, told);

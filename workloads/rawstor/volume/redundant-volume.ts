@@ -23,7 +23,7 @@ import { waitReason } from "./wait-reason.ts";
 export interface RedundantVolumeOptions extends MembershipOptions {
   /** Time limit of opening, of growing and of each step of upkeep. */
   readonly timeoutMs: number;
-  /** Time limit of a read, write, flush or discard. Absent: it waits while a copy can return. */
+  /** Time limit of a read, write, flush or discard. Absent: it waits for copies and for space. */
   readonly requestTimeoutMs?: number;
   /** Bytes per second that copies are filled with. */
   readonly rebuildBytesPerSecond: number;
@@ -140,7 +140,8 @@ export class RedundantVolume implements RemoteDevice {
     }
     const forMs = this.#calls.waitingForMs;
     if (forMs === undefined) return { kind: "serving" };
-    return { kind: "waiting", forMs, reason: waitReason(this.#state, this.#membership) };
+    const reason = waitReason(this.#state, this.#membership, this.#io.fullTarget);
+    return { kind: "waiting", forMs, reason };
   }
 
   async read(offset: number, lengthBytes: number): Promise<Uint8Array> {
@@ -367,11 +368,16 @@ export class RedundantVolume implements RemoteDevice {
     this.#isLookingAtMap = false;
   }
 
+  /** A lock would queue behind a write that waits for free space, and hold up reads meanwhile. */
+  get #mayKeepUp(): boolean {
+    return !this.isFenced && this.#io.fullTarget === undefined;
+  }
+
   async #keepUp(): Promise<void> {
     while (this.#isInUse) {
       await this.#lookAtMap();
-      if (!this.isFenced && (await this.#upkeep.step())) continue;
-      if (!this.isFenced && (await this.#mending.step())) continue;
+      if (this.#mayKeepUp && (await this.#upkeep.step())) continue;
+      if (this.#mayKeepUp && (await this.#mending.step())) continue;
       if (!this.#isInUse) return;
       await new Promise<void>((resolve) => {
         this.#wakeUpkeep = resolve;

@@ -14,6 +14,7 @@ import { RawstorError } from "../errors.ts";
 import { CopyError } from "./copy-link.ts";
 import type { CopyLink } from "./copy-link.ts";
 import type { VolumeTime } from "./ports.ts";
+import { pause } from "./ports.ts";
 
 interface Pending {
   readonly request: VolumeRequest;
@@ -40,15 +41,24 @@ export interface IoParts {
 }
 
 const NOTHING = new Uint8Array(0);
+const FULL_RETRY_MS = 500;
 
 /** Requests of users and of upkeep, side by side. */
 export class VolumeIo {
   readonly #parts: IoParts;
   readonly #pending = new Map<OpId, Pending>();
+  /** Requests that wait for free space, with the target that refused them. */
+  readonly #refused = new Map<OpId, string>();
   #nextId: OpId = 1;
 
   constructor(parts: IoParts) {
     this.#parts = parts;
+  }
+
+  /** The target of the last current copy while requests wait for free space on it. */
+  get fullTarget(): string | undefined {
+    const [target] = this.#refused.values();
+    return target;
   }
 
   /** Bytes read, or none. Rejects with RawstorError. */
@@ -145,7 +155,7 @@ export class VolumeIo {
       }
       pending.sendCount += 1;
       try {
-        await ask(link, pending);
+        await this.#askUntilRoom(id, link, pending);
       } finally {
         pending.sendCount -= 1;
       }
@@ -154,6 +164,27 @@ export class VolumeIo {
       const failure = failureOf(cause);
       if (failure === "fenced") this.take({ kind: "fenced" });
       else this.take({ kind: "failed", id, target, failure });
+    }
+  }
+
+  /** Retries here, so that the copy stays in service for reads, discards and overwrites. */
+  async #askUntilRoom(id: OpId, link: CopyLink, pending: Pending): Promise<void> {
+    const { state, time } = this.#parts;
+    const { target } = link;
+    try {
+      for (;;) {
+        try {
+          await ask(link, pending);
+          return;
+        } catch (cause: unknown) {
+          if (failureOf(cause) !== "full" || !waitsForRoom(state, id, target)) throw cause;
+          this.#refused.set(id, target);
+          await pause(time, FULL_RETRY_MS);
+          if (!waitsForRoom(state, id, target)) throw cause;
+        }
+      }
+    } finally {
+      if (this.#refused.get(id) === target) this.#refused.delete(id);
     }
   }
 
@@ -175,6 +206,13 @@ export class VolumeIo {
 /** Whether the machine will still say something of a request, or have copies asked. */
 function isOpen({ ops, held }: VolumeState, id: OpId): boolean {
   return ops.has(id) || held.has(id);
+}
+
+/** Whether the request is open, has no time limit, and the target has the only current copy. */
+function waitsForRoom({ ops, members }: VolumeState, id: OpId, target: string): boolean {
+  const op = ops.get(id);
+  if (op?.deadlineAtMs !== Infinity || !op.asked.has(target)) return false;
+  return [...members.values()].every((one) => one.target === target || one.state !== "Current");
 }
 
 async function ask(link: CopyLink, pending: Pending): Promise<void> {

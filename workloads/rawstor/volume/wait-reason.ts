@@ -11,13 +11,18 @@ const FAILURES: Readonly<Record<CopyFailure, string>> = {
 };
 
 /** One line. It stays the same as long as the causes do. */
-export function waitReason({ members, minCopies }: VolumeState, membership: Membership): string {
+export function waitReason(
+  { members, minCopies }: VolumeState,
+  membership: Membership,
+  fullTarget: string | undefined,
+): string {
   const all = [...members.values()];
   const reasons = all.flatMap(({ target, failure }) => {
     if (membership.links.get(target)?.hasLost === true) {
       return [`target ${target} restarted and may have lost writes`];
     }
-    return failure === undefined ? [] : [`target ${target} ${FAILURES[failure]}`];
+    const cause = failure ?? (target === fullTarget ? "full" : undefined);
+    return cause === undefined ? [] : [`target ${target} ${FAILURES[cause]}`];
   });
   const count = all.filter(({ state }) => state === "Current").length;
   if (count < minCopies) {
