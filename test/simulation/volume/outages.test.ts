@@ -291,6 +291,22 @@ describe("a write while the disks of all copies are full", () => {
   });
 });
 
+describe("a retired copy that mds releases before the client learns that it is out", () => {
+  it("does not fence the client", async () => {
+    const world = worldWithCopies(2, Infinity);
+    const { maps, time, targets } = world;
+    const volume = await opened(world);
+    maps.change({ kind: "policy", policy: { ...maps.spec.policy, copies: 1 } });
+    maps.change({ kind: "retire", target: "a" });
+    await time.run(time.nowMs + 60_000, () => maps.spec.copies[0]?.state === "Out");
+    maps.awayUntilMs = time.nowMs + 2_000;
+    if (targets[0] !== undefined) targets[0].disk.epoch += 1;
+    expect(await soon(world, outcomeOf(volume.write(0, page(7))))).toBe("ok");
+    expect(await soon(world, volume.read(0, 4096))).toEqual(page(7));
+    expect(volume.health).toEqual({ kind: "serving" });
+  });
+});
+
 describe("a target that announces its stop", () => {
   it.each(["refuses", "drops"])("is left out within a second if its address %s", async (how) => {
     const world = worldWithCopies(2, Infinity);

@@ -72,6 +72,7 @@ export class CopyLink {
   /** The newest connection, also after it broke. */
   #latest: VolumeTarget | undefined;
   #isNeeded = false;
+  #isLeaving = false;
   #connecting: Promise<VolumeTarget> | undefined;
   #object: TargetObject | undefined;
   #opening: Promise<TargetObject> | undefined;
@@ -123,9 +124,18 @@ export class CopyLink {
     this.#isNeeded = true;
   }
 
+  /**
+   * The map is about to leave this copy out. mds releases a retired copy under a higher epoch, so
+   * until this client's next epoch a refusal by the target does not prove another client.
+   */
+  expectRelease(): void {
+    this.#isLeaving = true;
+  }
+
   /** From now on everything is asked under this epoch; older ones are fenced off. */
   want(epoch: number, map: VolumeMapDocument): void {
     if (epoch === this.#toldEpoch) return;
+    if (epoch > this.#epoch) this.#isLeaving = false;
     this.#epoch = epoch;
     this.#map = map;
   }
@@ -241,7 +251,7 @@ export class CopyLink {
       case "RAWSTOR_FENCED":
         // Our own next epoch overtook the request.
         if ((cause.epoch ?? 0) <= this.#epoch) return undefined;
-        return new CopyError("fenced", target, message, { cause });
+        return new CopyError(this.#isLeaving ? "gone" : "fenced", target, message, { cause });
       case "RAWSTOR_NO_SPACE":
         return new CopyError("full", target, message, { cause });
       case "RAWSTOR_DAMAGED":

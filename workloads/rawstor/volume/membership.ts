@@ -196,6 +196,7 @@ export class Membership {
         this.isServiceAway = false;
         return { kind: "refused", reason: "LastCopy", message };
       }
+      if (change.kind === "leave-out") this.#expectRelease(change.target);
       try {
         const answer = await maps.change({ ...change, seenEpoch: this.spec.epoch });
         this.isServiceAway = false;
@@ -213,6 +214,12 @@ export class Membership {
         await pause(time, RETRY_MS);
       }
     }
+  }
+
+  /** The last current copy is never left out, and it alone can tell of another client. */
+  #expectRelease(target: string): void {
+    const hasOther = copiesIn(this.spec, "Current").some((one) => one.target !== target);
+    if (hasOther) this.links.get(target)?.expectRelease();
   }
 
   /**
