@@ -1,5 +1,5 @@
 // How much room there is for new volumes, by what targets say of themselves.
-import type { FailureDomain, OstTarget } from "#api/rawstor/v1alpha1/index.ts";
+import type { FailureDomain, OstTarget, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
 
 import type { ClassPolicy } from "./parameters.ts";
@@ -54,6 +54,23 @@ export function missingRoom(
   const rest =
     rooms.length > DOMAINS_MAX ? [`${String(rooms.length - DOMAINS_MAX)} more have less`] : [];
   return `${need}, ${has}: ${[...most, ...rest].join(", ")}`;
+}
+
+/** Which targets of a volume lack the room to grow it to this size; undefined if none does. */
+export function missingGrowth(
+  map: RawstorMapSpec,
+  sizeBytes: number,
+  targets: readonly OstTarget[],
+): string | undefined {
+  const moreBytes = sizeBytes - map.sizeBytes;
+  const short = map.copies.flatMap(({ target, state }) => {
+    const { status } = targets.find(({ metadata }) => metadata.name === target) ?? {};
+    const free = status?.capacity?.availableBytes;
+    if (state === "Out" || free === undefined || free >= moreBytes) return [];
+    return [`${target} has ${sizeText(free)}`];
+  });
+  if (short.length === 0) return undefined;
+  return `each copy needs ${sizeText(moreBytes)} more, but ${short.join(", ")}`;
 }
 
 /** Free bytes of the targets that take volumes, by failure domain. */

@@ -6,6 +6,7 @@ import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import { CreateVolumeRequestSchema, ListVolumesRequestSchema } from "#api/gen/csi_pb.ts";
 import { CSI_TOPOLOGY } from "#api/workload/csi.ts";
 import { create } from "@bufbuild/protobuf";
+import { status } from "#workloads/platform/grpc/index.ts";
 import type { KubeRequest } from "#workloads/platform/kube/index.ts";
 import { KubeError } from "#workloads/platform/kube/index.ts";
 
@@ -208,6 +209,32 @@ it("a claim becomes a RawstorVolume in its namespace, known when it is allocated
   await expect(volumes.create({ ...wanted, sizeBytes: MIB })).rejects.toMatchObject({
     code: "OTHER_SIZE",
   });
+});
+
+it("growth beyond the room of a target is refused, and a smaller request succeeds", async () => {
+  let size = "48Mi";
+  const copies = ["a", "b"].map((target) => ({ target, state: "Current" }));
+  const items = Object.entries({ a: 300 * MIB, b: 20_000 * MIB }).map(([name, availableBytes]) => ({
+    metadata: { name },
+    status: { capacity: { availableBytes } },
+  }));
+  const kube = ({ method, path, body }: KubeRequest): Promise<unknown> => {
+    if (path.endsWith("/osttargets")) return Promise.resolve({ items });
+    if (path.includes("/persistentvolumes")) return Promise.resolve({ items: [], spec: {} });
+    if (path.includes("/rawstormaps/")) {
+      return Promise.resolve({ spec: { sizeBytes: 48 * MIB, copies } });
+    }
+    if (method === "PATCH") ({ size } = (body as { spec: { size: string } }).spec);
+    const metadata = { namespace: "shop", name: "pvc-1", uid: "0190-id" };
+    return Promise.resolve({ metadata, spec: { size }, status: { sizeBytes: bytesOf(size) } });
+  };
+  const volumes = rawstorVolumes(kube);
+  await expect(volumes.grow("shop/pvc-1", 1072 * MIB)).rejects.toMatchObject({
+    status: status.OUT_OF_RANGE,
+    message: expect.stringContaining("each copy needs 1Gi more, but a has 300Mi;"),
+  });
+  expect(size).toBe("48Mi");
+  expect(await volumes.grow("shop/pvc-1", 64 * MIB)).toBe(64 * MIB);
 });
 
 it("objects of published targets are named as upstream names them", () => {

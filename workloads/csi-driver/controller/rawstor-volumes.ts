@@ -12,7 +12,7 @@ import { KubeError } from "#workloads/platform/kube/index.ts";
 
 import { invalid, notFound } from "../refusals.ts";
 import { VOLUME_ID_KEY } from "../source.ts";
-import { roomFor } from "./capacity.ts";
+import { missingGrowth, roomFor } from "./capacity.ts";
 import { answered, failureOf, GROUP, volumePath } from "./kube-objects.ts";
 import { findVolume, locate } from "./locate.ts";
 import { CLAIM_NAME, CLAIM_NAMESPACE, parsePolicy } from "./parameters.ts";
@@ -49,14 +49,13 @@ export function rawstorVolumes(kube: KubeClient): Volumes {
       };
       return items.map(knownOf).sort((a, b) => (a.volumeId < b.volumeId ? -1 : 1));
     },
-    capacity: async (parameters) => {
-      const policy = parsePolicy(parameters);
-      const { items } = (await answered(kube({ method: "GET", path: `${GROUP}/osttargets` }))) as {
-        readonly items: readonly OstTarget[];
-      };
-      return roomFor(policy, items);
-    },
+    capacity: async (parameters) => roomFor(parsePolicy(parameters), await listTargets(kube)),
   };
+}
+
+async function listTargets(kube: KubeClient): Promise<readonly OstTarget[]> {
+  const list = await answered(kube({ method: "GET", path: `${GROUP}/osttargets` }));
+  return (list as { readonly items: readonly OstTarget[] }).items;
 }
 
 /** Makes it unless it is there; its id. */
@@ -140,6 +139,12 @@ async function grow(kube: KubeClient, volumeId: string, sizeBytes: number): Prom
   }
   const known = knownOf(volume);
   if (known.sizeBytes < sizeBytes) {
+    // `spec.size` cannot be lowered again. OUT_OF_RANGE makes the resizer accept a smaller request.
+    const lack = map && missingGrowth(map.spec, sizeBytes, await listTargets(kube));
+    if (lack !== undefined) {
+      const text = `no room to grow: ${lack}; request less storage, or make room`;
+      throw new GrpcFailure(status.OUT_OF_RANGE, "NO_ROOM", text);
+    }
     const body = { spec: { size: quantityOf(sizeBytes) } };
     await answered(kube({ method: "PATCH", path: volumePath(volume.metadata), body }));
   }
