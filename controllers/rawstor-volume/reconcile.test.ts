@@ -230,6 +230,7 @@ it("a volume grows, and never shrinks what it adopts", async () => {
   world.volume({ policy, size: "2Gi" });
   await world.clock.advance(5_000);
   expect(world.map().spec).toMatchObject({ sizeBytes: GIB, growToBytes: 2 * GIB });
+  expect(world.message("Ready")).toBe("not in use; its size is still 1Gi, not 2Gi");
   expect(world.seen().conditions).toContain("Reconciling=True Progressing");
   await world.change({ kind: "open", holder: "h", node: "n" });
   await world.change({ kind: "grown", holder: "h", sizeBytes: 2 * GIB });

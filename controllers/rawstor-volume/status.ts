@@ -8,6 +8,7 @@ import type { Warning } from "#controllers/objects/index.ts";
 import { present, warningsOf } from "#controllers/objects/index.ts";
 
 import { fullTargets, leastDiskFree } from "./plan/full-disks.ts";
+import { sizeText } from "./plan/placement.ts";
 import type { Observed, ObservedMap, VolumePlan } from "./plan/plan.ts";
 import { servedCopies, volumeIdOf } from "./plan/plan.ts";
 
@@ -190,15 +191,25 @@ function readyWord(observed: Observed, allocated: Word): Word {
   }
   const count = served.length;
   if (count < policy.minCopies) {
-    const message = `${count} copies are current, ${policy.minCopies} are needed to write${waits}`;
+    const current = count === 1 ? "1 copy is" : `${count} copies are`;
+    const message = `${current} current, ${policy.minCopies} are needed to write${waits}`;
     return { status: "False", reason: REASONS.Degraded, message };
   }
   const full = fullTargets(served, observed.places);
   if (count - full.length < policy.minCopies) {
-    const message = `new blocks cannot be written: the disk of ${full.join(", ")} is full`;
+    const message = `writes to new blocks wait: the disk of ${full.join(", ")} is full`;
     return { status: "False", reason: REASONS.StorageFull, message };
   }
-  return useWord(node, observed);
+  const use = useWord(node, observed);
+  return use.status === "True" ? { ...use, message: `${use.message}${growthText(map)}` } : use;
+}
+
+/** The column Size shows `spec.size`, so the message has the real size until they agree. */
+function growthText({ spec, status }: ObservedMap): string {
+  if (spec.growToBytes === undefined) return "";
+  const why = status?.work?.trouble;
+  const text = `; its size is still ${sizeText(spec.sizeBytes)}, not ${sizeText(spec.growToBytes)}`;
+  return why === undefined ? text : `${text}: ${why}`;
 }
 
 /** Of a volume whose copies serve. */
