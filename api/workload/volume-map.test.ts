@@ -79,6 +79,17 @@ describe("a map", () => {
       "NoCopy",
     ],
     [
+      "accepts a repeated leave-out of a copy that it has forgotten",
+      [
+        ...start,
+        { kind: "retire", target: "b" },
+        out("b"),
+        { kind: "forget", target: "b" },
+        out("b"),
+      ],
+      "3 a:Current",
+    ],
+    [
       "forgets it then",
       [...start, { kind: "retire", target: "b" }, out("b"), { kind: "forget", target: "b" }],
       "3 a:Current",

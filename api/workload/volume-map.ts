@@ -372,7 +372,8 @@ function leaveOut(spec: RawstorMapSpec, target: string): MapOutcome {
       return refused("LastCopy", `no other copy than that on ${target} is current`);
     }
   }
-  if (copy?.state === "Out") return same;
+  // mds forgets a retired copy as soon as it is out, so a repeated request may find none.
+  if (copy === undefined || copy.state === "Out") return same;
   return nextEpoch(update(spec, target, (one) => ({ ...one, state: "Out" })));
 }
 
