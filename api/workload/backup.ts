@@ -96,6 +96,8 @@ export type BackupJob =
       readonly restore: number;
       /** RFC 3339: the newest backup that was begun by then. Absent: the newest. */
       readonly at?: string;
+      /** RFC 3339: backups that were finished later are ignored, so that retries choose alike. */
+      readonly finishedBy?: string;
       /** Only backups of this history. Absent: the target must have a single one. */
       readonly history?: string;
       /** Existing objects are discarded. */

@@ -278,6 +278,10 @@ describe("the Job", () => {
     });
   });
 
+  it("limits a restore to the backups that were finished when it was created", () => {
+    expect(jobOf(restore({})).job).toMatchObject({ finishedBy: NOW.toISOString() });
+  });
+
   it("names the restore alike until its spec changes", () => {
     const number = (observed: Observed): unknown => {
       const { job } = jobOf(observed);

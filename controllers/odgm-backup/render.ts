@@ -66,7 +66,7 @@ export function renderJob(
     [LABELS.partOf]: "oaas-operator",
     [LABELS.managedBy]: "oaas-operator",
   };
-  const job = jobOf(observed, task.target, defaults);
+  const job = jobOf(observed, { target: task.target, dueMs }, defaults);
   const parentKind = owner.kind;
   const childKey = `${generation}-${Math.floor(dueMs / 1000)}`;
   const template = podTemplate({
@@ -115,7 +115,7 @@ export function renderJob(
 
 function jobOf(
   { owner, task, collections }: Observed,
-  target: BackupTarget,
+  { target, dueMs }: { readonly target: BackupTarget; readonly dueMs: number },
   defaults: BackupDefaults,
 ): BackupJob {
   const { name, namespace } = owner.metadata;
@@ -137,6 +137,7 @@ function jobOf(
     kind: "restore",
     ...common,
     restore: restoreNumber(owner),
+    finishedBy: new Date(dueMs).toISOString(),
     ...(at === undefined ? {} : { at }),
     ...(history === undefined ? {} : { history }),
     ...(existingObjects === "Replace" ? { replace: true } : {}),

@@ -26,8 +26,8 @@ const NOISE = new Set([
 ]);
 /** As the fake API server makes them. */
 const UID = /uid-\d+/g;
-/** Of each restore another one. */
-const RESTORE = /\\"restore\\":\d+/g;
+/** The number and the time of a restore differ from run to run. */
+const RESTORE = /\\"restore\\":\d+,\\"finishedBy\\":\\"[^\\]+\\"/g;
 
 /** Takes it. */
 export function snapshotOf(

@@ -7,6 +7,7 @@ import {
   chooseBackup,
   describeHistories,
   MANIFEST_NAME,
+  timeOfId,
   UNRECORDED_HISTORY,
 } from "#workloads/core/backup/index.ts";
 
@@ -33,11 +34,13 @@ export interface Wish {
   readonly place: string;
   readonly collections: readonly Wanted[];
   readonly at: string | undefined;
+  readonly finishedBy: string | undefined;
   readonly history: string | undefined;
 }
 
 /** The backup to restore. Throws {@link RefusedError}. */
-export function chooseManifest({ backups, unreadable }: Folders, wish: Wish): BackupManifest {
+export function chooseManifest(folders: Folders, wish: Wish): BackupManifest {
+  const { backups, unreadable } = finishedIn(folders, wish);
   const { place, at } = wish;
   const newestOf = (all: readonly { readonly id: string }[]): string | undefined =>
     chooseBackup(
@@ -87,6 +90,17 @@ export function checkDistinct(manifest: BackupManifest, wanted: readonly Wanted[
     const fix = "name only one of them, in spec.collections";
     throw new RefusedError("Invalid", `${text} ${one.name}; ${fix}`);
   }
+}
+
+/** Leaves out the backups that have appeared since the Job was created. */
+function finishedIn(folders: Folders, { finishedBy }: Wish): Folders {
+  if (finishedBy === undefined) return folders;
+  const isLater = (ms: number | undefined): boolean => (ms ?? 0) > Date.parse(finishedBy);
+  return {
+    ...folders,
+    backups: folders.backups.filter(({ finishedAt }) => !isLater(Date.parse(finishedAt))),
+    unreadable: folders.unreadable.filter(({ id }) => !isLater(timeOfId(id))),
+  };
 }
 
 /** The backups of the chosen history, or of all histories that have one of the collections. */

@@ -50,6 +50,7 @@ export async function runJob(options: JobOptions): Promise<JobReport> {
             ...parts,
             restore: job.restore,
             at: job.at,
+            finishedBy: job.finishedBy,
             history: job.history,
             replace: job.replace === true,
           });

@@ -1,6 +1,8 @@
 // One restore. Every file and every partition is checked before anything is changed. Then all
 // collections go out of service, are filled, and serve again, so that a restored call never meets
 // a collection that is still to be restored. The number of partitions may differ from the backup's.
+import { createHash } from "node:crypto";
+
 import type { Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { JobReport } from "#api/workload/backup.ts";
@@ -24,6 +26,7 @@ export interface RestoreRun {
   readonly collections: readonly Members[];
   readonly restore: number;
   readonly at: string | undefined;
+  readonly finishedBy: string | undefined;
   readonly history: string | undefined;
   readonly replace: boolean;
   readonly nowMs: () => number;
@@ -46,11 +49,12 @@ export async function runRestore(run: RestoreRun): Promise<JobReport & { readonl
   log.info("backups found", { histories: describeHistories(folders.backups, Infinity) });
   const manifest = chooseManifest(folders, { ...run, place: store.place });
   checkDistinct(manifest, run.collections);
+  const restore = importNumber(run.restore, manifest.id);
   const steps: Step[] = [];
   for (const members of run.collections) {
     const found = chooseCollection(manifest, members);
     for (const file of found.files) await checkFile(store, `${manifest.id}/${file.path}`, file);
-    steps.push({ found, members, target: await targetOf(run, members, found) });
+    steps.push({ found, members, target: await targetOf({ ...run, restore }, members, found) });
   }
   await beginAll(steps);
   for (const { found, target } of steps) {
@@ -66,6 +70,14 @@ export async function runRestore(run: RestoreRun): Promise<JobReport & { readonl
   const collections = steps.map(({ found }) => found);
   const report = reportOf({ ...manifest, collections });
   return lacksCalls(collections) ? { ...report, warning: WITHOUT_CALLS } : report;
+}
+
+/**
+ * Partitions skip an import that they have finished. Its number includes the backup, so that a
+ * retry that finds another backup replaces those partitions too, or is refused as NotEmpty.
+ */
+function importNumber(restore: number, backup: string): number {
+  return Math.max(1, createHash("sha256").update(`${restore}/${backup}`).digest().readUIntBE(0, 6));
 }
 
 async function targetOf(
