@@ -33,6 +33,7 @@ export const REASONS = {
   InUse: "InUse",
   AmbiguousHistory: "AmbiguousHistory",
   NotEmpty: "NotEmpty",
+  AlreadyStarted: "AlreadyStarted",
   // Workload trouble, as the kubelet and the controllers of Kubernetes report it.
   ImagePullFailed: "ImagePullFailed",
   CrashLooping: "CrashLooping",

@@ -1,4 +1,5 @@
-// All reads of one pass: from caches, except whether the objects that a target names exist.
+// All reads of one pass: from caches, except for the objects that a target names and the record
+// of a restore.
 import type { Job } from "kubernetes-types/batch/v1.js";
 import type { ContainerStateTerminated, Pod } from "kubernetes-types/core/v1.js";
 
@@ -25,6 +26,7 @@ import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 import type { Observed, ObservedCollection, ObservedRun, Owner, Task } from "./plan.ts";
 import { needsOf } from "./plan.ts";
 import type { RunPort } from "./port.ts";
+import { isReplacing, recordKey } from "./record.ts";
 import { CONTAINER } from "./render.ts";
 
 /** OdgmBackups. */
@@ -61,7 +63,11 @@ export async function observeBackup(
 }
 
 /** Reads a restore, and the backup that it names; undefined if it is gone. */
-export function observeRestore(key: ObjectKey, reader: Reader): Observed | undefined {
+export async function observeRestore(
+  key: ObjectKey,
+  reader: Reader,
+  port: Pick<RunPort, "recordedUid">,
+): Promise<Observed | undefined> {
   const restore = reader.get(RESTORES, key);
   if (restore === undefined) return undefined;
   const { spec, status } = restore;
@@ -75,7 +81,12 @@ export function observeRestore(key: ObjectKey, reader: Reader): Observed | undef
     backupJob: backup?.job,
   };
   const selection = (spec.classes ?? spec.collections) ? spec : (backup ?? {});
-  return observed(reader, { owner: ownerOf(restore, status?.restored), task, selection });
+  const owner = ownerOf(restore, status?.restored);
+  const found = observed(reader, { owner, task, selection });
+  const wasStarted = owner.status.acceptedGeneration === owner.metadata.generation;
+  if (!isReplacing(task) || wasStarted) return found;
+  const uid = await port.recordedUid(recordKey(owner), reader.signal);
+  return { ...found, isRecreated: uid !== undefined && uid !== owner.metadata.uid };
 }
 
 /** The objects of this kind in whose name the Job or pod runs. */

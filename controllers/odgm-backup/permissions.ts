@@ -19,4 +19,10 @@ export const permissions: readonly {
     verbs: ["list"],
     reason: "a schedule is not Ready while its target lacks one of these; only metadata is read",
   },
+  {
+    apiGroups: [""],
+    resources: ["configmaps"],
+    verbs: ["create", "get"],
+    reason: "a record keeps a recreated OdgmRestore from replacing objects a second time",
+  },
 ];

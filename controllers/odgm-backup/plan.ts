@@ -1,5 +1,6 @@
 // Which run is due, and which Jobs are no longer needed. One run at a time; of several that were
 // due meanwhile the last one is made.
+import { REASONS } from "#api/meta/index.ts";
 import type {
   BackupJobSettings,
   OdgmBackupSpec,
@@ -94,6 +95,8 @@ export interface Observed {
   readonly missingClasses?: readonly string[];
   /** What the next run of a schedule needs and does not exist. */
   readonly missing?: Need | undefined;
+  /** An earlier OdgmRestore of the same name has started to replace objects. */
+  readonly isRecreated?: boolean;
   /** From the oldest to the newest. */
   readonly runs: readonly ObservedRun[];
 }
@@ -119,7 +122,7 @@ export function plan(observed: Observed, now: Date): RunPlan {
   const idle = { start: undefined, nextMs: due.nextMs, refused: due.refused, held: undefined };
   const outdated = outdatedRuns(runs);
   if (due.refused !== undefined) return { ...idle, outdated };
-  const refused = lastingRefusal(observed);
+  const refused = lastingRefusal(observed) ?? repetitionRefusal(observed);
   if (refused !== undefined) return { ...idle, outdated, refused };
   // What was made already needs nothing any more.
   const isOver = due.dueMs === undefined && due.nextMs === undefined;
@@ -212,6 +215,16 @@ function heldBy({ task, collections, missingClasses = [] }: Observed): RunPlan["
 function lastingRefusal({ owner, task, runs }: Observed): RunPlan["refused"] {
   const hasRun = runs.some(({ generation }) => generation === owner.metadata.generation);
   return task.kind === "restore" && !hasRun ? owner.status.stalled : undefined;
+}
+
+function repetitionRefusal({ owner, isRecreated }: Observed): RunPlan["refused"] {
+  if (isRecreated !== true) return undefined;
+  const what = `an earlier OdgmRestore named ${owner.metadata.name} was started with Replace`;
+  const fix = "to discard the current objects, create an OdgmRestore with another name";
+  return {
+    reason: REASONS.AlreadyStarted,
+    message: `spec.existingObjects: ${what}, so this one has not run; ${fix}`,
+  };
 }
 
 function outdatedRuns(runs: readonly ObservedRun[]): RunPlan["outdated"] {

@@ -1,14 +1,17 @@
 // What these controllers ask of the world beside children and status.
 import type { Job } from "kubernetes-types/batch/v1.js";
+import type { ConfigMap } from "kubernetes-types/core/v1.js";
 
 import type { Rendered } from "#controllers/objects/index.ts";
 import type { Client, ExactObject, ObjectKey } from "#controllers/runtime/index.ts";
 import { deleteExactly, isStatus, KINDS } from "#controllers/runtime/index.ts";
 
 import type { Need } from "./plan.ts";
+import { RECORD_UID } from "./record.ts";
 
 /** Calls of a plan. */
 export type RunCall =
+  | { readonly kind: "record"; readonly record: Rendered<ConfigMap> }
   | { readonly kind: "start"; readonly job: Rendered<Job> }
   | { readonly kind: "remove"; readonly job: ExactObject };
 
@@ -17,16 +20,20 @@ export interface RunPort {
   /** One that is there already is left as it is. */
   start(job: Rendered<Job>): Promise<void>;
   remove(job: ExactObject): Promise<void>;
+  /** Creates the record of a restore, unless it exists. */
+  record(record: Rendered<ConfigMap>): Promise<void>;
+  /** The uid in the record of a restore; undefined if there is no record. */
+  recordedUid(key: ObjectKey, signal: AbortSignal): Promise<string | undefined>;
   /** Asks for metadata only, so that the data of a Secret never reaches the operator. */
   exists(kind: Need["kind"], key: ObjectKey, signal: AbortSignal): Promise<boolean>;
 }
 
 /** The port in an operator. */
 export class KubeRunPort implements RunPort {
-  readonly #client: Pick<Client, "create" | "delete" | "list">;
+  readonly #client: Pick<Client, "create" | "delete" | "get" | "list">;
   readonly #fieldManager: string;
 
-  constructor(client: Pick<Client, "create" | "delete" | "list">, fieldManager: string) {
+  constructor(client: Pick<Client, "create" | "delete" | "get" | "list">, fieldManager: string) {
     this.#client = client;
     this.#fieldManager = fieldManager;
   }
@@ -41,6 +48,19 @@ export class KubeRunPort implements RunPort {
 
   async remove(job: ExactObject): Promise<void> {
     await deleteExactly(this.#client, KINDS.Job, job);
+  }
+
+  async record(record: Rendered<ConfigMap>): Promise<void> {
+    try {
+      await this.#client.create(KINDS.ConfigMap, record, { fieldManager: this.#fieldManager });
+    } catch (cause: unknown) {
+      if (!isStatus(cause, 409)) throw cause;
+    }
+  }
+
+  async recordedUid(key: ObjectKey, signal: AbortSignal): Promise<string | undefined> {
+    const record = await this.#client.get<ConfigMap>(KINDS.ConfigMap, key, { signal });
+    return record && (record.data?.[RECORD_UID] ?? "");
   }
 
   async exists(kind: Need["kind"], key: ObjectKey, signal: AbortSignal): Promise<boolean> {

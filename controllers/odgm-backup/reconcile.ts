@@ -27,6 +27,7 @@ import { permissions } from "./permissions.ts";
 import type { Observed, RunPlan } from "./plan.ts";
 import { plan } from "./plan.ts";
 import type { RunCall, RunPort } from "./port.ts";
+import { isReplacing, renderRecord } from "./record.ts";
 import type { BackupDefaults } from "./render.ts";
 import { renderJob } from "./render.ts";
 import type { RunStatus } from "./status.ts";
@@ -78,7 +79,8 @@ function watches<T extends OdgmBackup | OdgmRestore>(kind: Kind<T>) {
   ];
 }
 
-function callsOf(
+/** The calls that carry out a plan, in their order. */
+export function callsOf(
   observed: Observed,
   { start, outdated }: RunPlan,
   defaults: BackupDefaults,
@@ -86,12 +88,21 @@ function callsOf(
   const { namespace } = observed.owner.metadata;
   const removed = outdated.map((job) => ({ kind: "remove" as const, job: { namespace, ...job } }));
   if (start === undefined) return removed;
-  return [...removed, { kind: "start", job: renderJob(observed, start.dueMs, defaults) }];
+  const job = renderJob(observed, start.dueMs, defaults);
+  // The record comes first, so that no Job runs without it.
+  const recorded: readonly RunCall[] = isReplacing(observed.task)
+    ? [{ kind: "record", record: renderRecord(observed.owner) }]
+    : [];
+  return [...removed, ...recorded, { kind: "start", job }];
 }
 
-async function act(calls: readonly RunCall[], port: RunPort): Promise<void> {
+/** Makes the calls one after the other, and stops at the first that fails. */
+export async function act(calls: readonly RunCall[], port: RunPort): Promise<void> {
   for (const call of calls) {
     switch (call.kind) {
+      case "record":
+        await port.record(call.record);
+        break;
       case "start":
         await port.start(call.job);
         break;

@@ -35,6 +35,8 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
   const runs = {
     start: () => Promise.reject(new Error(NOBODY)),
     remove: () => Promise.reject(new Error(NOBODY)),
+    record: () => Promise.reject(new Error(NOBODY)),
+    recordedUid: () => Promise.resolve(undefined),
     // A plan knows nothing of Secrets and claims.
     exists: () => Promise.resolve(true),
   };

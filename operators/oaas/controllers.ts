@@ -184,6 +184,8 @@ function runPort({ manager, options }: Parts, fieldManager: string): RunPort {
   return {
     start: (job) => port.start(applyUserIds(job, options.userIds)),
     remove: (job) => port.remove(job),
+    record: (record) => port.record(record),
+    recordedUid: (key, signal) => port.recordedUid(key, signal),
     exists: (kind, key, signal) => port.exists(kind, key, signal),
   };
 }
