@@ -1,7 +1,11 @@
 // Restores that are retried while backups and clients go on, on real members.
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, expect, it } from "@jest/globals";
+import { afterAll, afterEach, beforeAll, expect, it, jest } from "@jest/globals";
+
+import { FolderStore } from "#workloads/odgm/archive/folder-store.ts";
+import { isHeld } from "#workloads/odgm/archive/holds.ts";
 
 import { BackupBed } from "./backup-bed.ts";
 import { clearAll, scratch } from "./odgm-process.ts";
@@ -12,6 +16,10 @@ const folder = () => ({ kind: "folder", path: join(scratch(), "backups") }) as c
 
 beforeAll(async () => {
   bed = await BackupBed.start({ shardType: "Basic", members: 1, partitions: 2 });
+});
+
+afterEach(() => {
+  jest.restoreAllMocks();
 });
 
 afterAll(async () => {
@@ -35,4 +43,30 @@ it("a retry ignores newer backups, and never reports a backup that it has not lo
   expect(await bed.run(target, { restore: 1 })).toMatchObject({ refusal: "NotEmpty" });
   expect(await bed.run(target, { restore: 1, replace: true })).toEqual(newer);
   expect(await bed.data.get("a")).toEqual({ value: "new" });
+});
+
+it("a schedule does not prune the backup of an unfinished restore", async () => {
+  const target = folder();
+  const held = await bed.run(target, { keep: 1 });
+  const [id = ""] = readdirSync(target.path);
+  const job = { restore: 2, replace: true, finishedBy: new Date().toISOString() };
+  jest.spyOn(FolderStore.prototype, "read").mockImplementationOnce(() => {
+    throw new Error("the source is unreachable");
+  });
+  expect(await bed.run(target, job)).toEqual({ kind: "failed", message: expect.any(String) });
+  expect(await bed.run(target, { keep: 1 })).toMatchObject({ kind: "done" });
+  expect(readdirSync(target.path)).toContain(id);
+  const inEightDays = Date.now() + 8 * 24 * 3_600_000;
+  expect(await isHeld(new FolderStore(target.path), id, inEightDays)).toBe(false);
+
+  expect(await bed.run(target, job)).toEqual(held);
+  expect(await bed.run(target, { keep: 1 })).toMatchObject({ kind: "done" });
+  expect(readdirSync(target.path)).not.toContain(id);
+});
+
+it("a source that is read-only is restored from", async () => {
+  const target = folder();
+  const report = await bed.run(target, { keep: 1 });
+  jest.spyOn(FolderStore.prototype, "write").mockRejectedValue(new Error("read-only"));
+  expect(await bed.run(target, { restore: 3, replace: true })).toEqual({ ...report, kind: "done" });
 });

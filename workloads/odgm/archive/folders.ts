@@ -17,6 +17,7 @@ import {
   timeOfId,
 } from "#workloads/core/backup/index.ts";
 
+import { isHeld } from "./holds.ts";
 import type { BackupStore } from "./store.ts";
 import { textChunks } from "./store.ts";
 
@@ -97,6 +98,10 @@ export async function prune(
   for (const id of [...outdated, ...folders.unfinished].filter((one) => one !== newest.id)) {
     try {
       if (!outdated.includes(id) && !(await isAbandoned(user, id))) continue;
+      if (await isHeld(store, id, user.nowMs())) {
+        log.info("backup kept for a restore", { backup: id });
+        continue;
+      }
       await store.remove(id);
       log.info("backup removed", { backup: id });
     } catch (cause: unknown) {

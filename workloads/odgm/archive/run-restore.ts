@@ -7,12 +7,13 @@ import type { Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { JobReport } from "#api/workload/backup.ts";
 import { objectIdsOf } from "#api/workload/object-ids.ts";
-import type { BackupCollection } from "#workloads/core/backup/index.ts";
-import { describeHistories } from "#workloads/core/backup/index.ts";
+import type { BackupCollection, BackupManifest } from "#workloads/core/backup/index.ts";
+import { describeHistories, MANIFEST_NAME } from "#workloads/core/backup/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { checkDistinct, chooseCollection, chooseManifest, RefusedError } from "./choice.ts";
 import { readFolders } from "./folders.ts";
+import { hold, release } from "./holds.ts";
 import type { Members } from "./members.ts";
 import { checkFile, readPartition } from "./partition-file.ts";
 import { awaitObjectIds, checkObjectIds } from "./restore-ids.ts";
@@ -49,12 +50,33 @@ export async function runRestore(run: RestoreRun): Promise<JobReport & { readonl
   log.info("backups found", { histories: describeHistories(folders.backups, Infinity) });
   const manifest = chooseManifest(folders, { ...run, place: store.place });
   checkDistinct(manifest, run.collections);
+  await hold(run, manifest.id);
+  try {
+    const report = await restoreFrom(run, manifest);
+    await release(run, manifest.id);
+    return report;
+  } catch (cause: unknown) {
+    // After any other error the next attempt needs the backup.
+    if (cause instanceof RefusedError) await release(run, manifest.id);
+    throw cause;
+  }
+}
+
+async function restoreFrom(
+  run: RestoreRun,
+  manifest: BackupManifest,
+): Promise<JobReport & { readonly kind: "done" }> {
+  const { store, log } = run;
   const restore = importNumber(run.restore, manifest.id);
   const steps: Step[] = [];
   for (const members of run.collections) {
     const found = chooseCollection(manifest, members);
     for (const file of found.files) await checkFile(store, `${manifest.id}/${file.path}`, file);
     steps.push({ found, members, target: await targetOf({ ...run, restore }, members, found) });
+  }
+  // Pruning that began before the hold was written removes the manifest first.
+  if ((await store.readText(`${manifest.id}/${MANIFEST_NAME}`)) === undefined) {
+    throw new Error(`${store.place}: backup ${manifest.id} was removed while it was checked`);
   }
   await beginAll(steps);
   for (const { found, target } of steps) {

@@ -1,0 +1,48 @@
+// A restore puts a hold on the backup that it reads: a file in the backup's folder that tells every
+// schedule, also one of another namespace or cluster, not to prune it.
+import type { Logger } from "#api/base/index.ts";
+import { errorMessage } from "#api/base/index.ts";
+import { idOf, timeOfId } from "#workloads/core/backup/index.ts";
+
+import type { BackupStore } from "./store.ts";
+import { textChunks } from "./store.ts";
+
+/** A restore, as far as holds are concerned. */
+export interface Holder {
+  readonly store: BackupStore;
+  readonly restore: number;
+  readonly nowMs: () => number;
+  readonly log: Logger;
+}
+
+/** The hold of a restore that failed ends after this time. */
+const HOLD_MS = 7 * 24 * 3_600_000;
+/** The number of the restore, and the end of the hold. */
+const HOLD_NAME = /^restore-(\d+)-until-(\w+)$/;
+
+/** Holds the backup. A source that is read-only can still be restored from, without a hold. */
+export async function hold({ store, restore, nowMs, log }: Holder, backup: string): Promise<void> {
+  const path = `${backup}/restore-${restore}-until-${idOf(nowMs() + HOLD_MS)}`;
+  try {
+    await store.write(path, textChunks("A restore is reading this backup.\n"));
+  } catch (cause: unknown) {
+    log.warn("the backup is not protected from pruning", { backup, reason: errorMessage(cause) });
+  }
+}
+
+/** Removes the holds of all attempts of this restore. */
+export async function release({ store, restore, log }: Holder, backup: string): Promise<void> {
+  try {
+    for (const name of await store.files(backup)) {
+      if (HOLD_NAME.exec(name)?.[1] === `${restore}`) await store.removeFile(`${backup}/${name}`);
+    }
+  } catch (cause: unknown) {
+    log.warn("the hold stays until it expires", { backup, reason: errorMessage(cause) });
+  }
+}
+
+/** Whether a restore holds the backup. */
+export async function isHeld(store: BackupStore, backup: string, nowMs: number): Promise<boolean> {
+  const names = await store.files(backup);
+  return names.some((name) => (timeOfId(HOLD_NAME.exec(name)?.[2] ?? "") ?? 0) > nowMs);
+}
