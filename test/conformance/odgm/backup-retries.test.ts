@@ -6,6 +6,7 @@ import { afterAll, afterEach, beforeAll, expect, it, jest } from "@jest/globals"
 
 import { FolderStore } from "#workloads/odgm/archive/folder-store.ts";
 import { isHeld } from "#workloads/odgm/archive/holds.ts";
+import { RestoreTarget } from "#workloads/odgm/archive/restore-target.ts";
 
 import { BackupBed } from "./backup-bed.ts";
 import { clearAll, scratch } from "./odgm-process.ts";
@@ -69,4 +70,27 @@ it("a source that is read-only is restored from", async () => {
   const report = await bed.run(target, { keep: 1 });
   jest.spyOn(FolderStore.prototype, "write").mockRejectedValue(new Error("read-only"));
   expect(await bed.run(target, { restore: 3, replace: true })).toEqual({ ...report, kind: "done" });
+});
+
+it("an Mst retry without Replace keeps what clients wrote since the first attempt", async () => {
+  const mst = await BackupBed.start({ shardType: "Mst", members: 1, partitions: 1 });
+  try {
+    const target = folder();
+    const ids = ["a", "b", "c"];
+    for (const id of ids) await mst.data.set(id, { value: "backup" });
+    const report = await mst.run(target, { keep: 1 });
+    for (const id of ids) await mst.data.delete(id);
+    // The last object is written only when the import finishes.
+    jest.spyOn(RestoreTarget.prototype, "finish").mockRejectedValueOnce(new Error("pod died"));
+    expect(await mst.run(target, { restore: 4 })).toEqual({ kind: "failed", message: "pod died" });
+    await mst.data.setValue("a", "value", "client");
+    await mst.data.delete("b");
+    await mst.data.set("new", { value: "client" });
+
+    expect(await mst.run(target, { restore: 4 })).toEqual(report);
+    const found = await Promise.all([...ids, "new"].map((id) => mst.data.get(id)));
+    expect(found.map((one) => one?.["value"])).toEqual(["client", undefined, "backup", "client"]);
+  } finally {
+    mst.close();
+  }
 });

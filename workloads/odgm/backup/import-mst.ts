@@ -26,6 +26,8 @@ interface Progress {
   parts: number;
   /** Pieces of the last object so far. The next part may continue it. */
   pieces: readonly BackupRecord[];
+  /** Without `replace`: ids that any attempt has written. Clients may have changed them since. */
+  readonly written: Set<string> | undefined;
   isDone: boolean;
 }
 
@@ -49,7 +51,11 @@ export class MstImports {
     const known = this.#progress.get(shard);
     if (known?.restore === restore && known.isDone) return { done: true, parts: 0 };
     await this.check(shard, request);
-    this.#progress.set(shard, { restore, attempt, parts: 0, pieces: [], isDone: false });
+    const earlier = known?.restore === restore ? known.written : undefined;
+    const written = request.replace ? undefined : (earlier ?? new Set<string>());
+    this.#progress.set(shard, { restore, attempt, parts: 0, pieces: [], written, isDone: false });
+    // The partition was empty, so it holds only restored objects and those of clients.
+    if (!request.replace) return { done: false, parts: 0 };
     for (let after: string | undefined; ;) {
       const page = shard.listObjects({ prefix: "", after, limit: DELETE_MAX });
       if (page.length === 0) return { done: false, parts: 0 };
@@ -76,7 +82,15 @@ export class MstImports {
     }
     const open = request.last ? [] : (objects.pop() ?? []);
     const writes = objects.flatMap((pieces) => writeOf(pieces, systemClock.nowMs()) ?? []);
-    await Promise.all(writes.map((one) => write(shard, one)));
+    const { written } = progress;
+    await Promise.all(
+      writes.map(async (one) => {
+        if (written?.has(one.id) === true) return;
+        await write(shard, one);
+        written?.add(one.id);
+      }),
+    );
+    if (request.last) written?.clear();
     progress.parts = request.part;
     progress.pieces = open;
     progress.isDone = request.last;
