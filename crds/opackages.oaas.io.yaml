@@ -3324,6 +3324,10 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                classNames:
+                  description: The names of the classes, separated by commas, for `kubectl get`.
+                  type: string
+                  maxLength: 4096
                 classes:
                   description: The classes as resolved.
                   type: array
@@ -3428,6 +3432,10 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+                deploymentConditions:
+                  description: The distinct conditions of the deployments, separated by commas, for `kubectl get`.
+                  type: string
+                  maxLength: 64
                 deployments:
                   description: The deployments.
                   type: array
@@ -3569,10 +3577,10 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
         - name: Classes
           type: string
-          jsonPath: .spec.classes[*].name
+          jsonPath: .status.classNames
         - name: Deployments
           type: string
-          jsonPath: .status.deployments[*].condition
+          jsonPath: .status.deploymentConditions
         - name: Valid
           type: string
           priority: 1

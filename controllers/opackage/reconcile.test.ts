@@ -189,6 +189,24 @@ describe("quickstart", () => {
     expect(found?.status?.acceptedGeneration).toBe(found?.metadata.generation);
   });
 
+  it("lists every class and every condition of a deployment for kubectl get", async () => {
+    await ready();
+    const { classes = [], deployments = [] } = quickstart.spec;
+    const grown = packageWith({
+      classes: [...classes, ...classes.map((one) => ({ ...one, name: "Other" }))],
+      deployments: [
+        ...deployments,
+        ...deployments.map((one) => ({ ...one, name: "other", class: "Other" })),
+      ],
+    });
+    world.server.userApply(OPACKAGE, grown);
+    await world.settled();
+    expect(world.server.read(PACKAGES, key("quickstart"))?.status).toMatchObject({
+      classNames: "Counter,Other",
+      deploymentConditions: "Running,Deploying",
+    });
+  });
+
   it("writes nothing more once it is ready", async () => {
     await ready();
     await world.settled();

@@ -65,6 +65,7 @@ export function computeStatus(
   const valid = validCondition(plan);
   const planned = plannedCondition(plan, outcome);
   const deployed = deployedCondition(judged, leaving);
+  const deployments = [...judged.map((one) => one.status), ...leaving];
   return {
     fields: present({
       acceptedGeneration:
@@ -72,7 +73,9 @@ export function computeStatus(
           ? (observed.package.metadata.generation ?? 0)
           : observed.package.status?.acceptedGeneration,
       classes: nonEmpty(plan.classes.map(classStatus)),
-      deployments: nonEmpty([...judged.map((one) => one.status), ...leaving]),
+      deployments: nonEmpty(deployments),
+      classNames: columnText((observed.package.spec.classes ?? []).map(({ name }) => name)),
+      deploymentConditions: columnText(deployments.flatMap(({ condition }) => condition ?? [])),
       resourceRefs: nonEmpty(observed.runtimes.slice(0, REFS_MAX).map(refOf)),
     }),
     conditions: [
@@ -82,6 +85,11 @@ export function computeStatus(
       deployed,
     ],
   };
+}
+
+/** A printer column shows only the first match of its path, so lists are joined here. */
+function columnText(values: readonly string[]): string | undefined {
+  return nonEmpty([...new Set(values)])?.join(",");
 }
 
 function classStatus(resolution: PackagePlan["classes"][number]): ClassStatus {

@@ -39,8 +39,8 @@ import type {
  *   {name: "Version", type: "string", jsonPath: ".spec.version"},
  *   {name: "Ready", condition: "Ready"},
  *   {name: "Reason", condition: "Ready", field: "reason"},
- *   {name: "Classes", type: "string", jsonPath: ".spec.classes[*].name"},
- *   {name: "Deployments", type: "string", jsonPath: ".status.deployments[*].condition"},
+ *   {name: "Classes", type: "string", jsonPath: ".status.classNames"},
+ *   {name: "Deployments", type: "string", jsonPath: ".status.deploymentConditions"},
  *   {name: "Valid", condition: "Valid", priority: 1},
  *   {name: "Planned", condition: "Planned", priority: 1},
  *   {name: "Message", condition: "Ready", field: "message", priority: 1},
@@ -356,6 +356,18 @@ export interface OPackageStatus extends StatusBase {
    * @x-kubernetes-list-map-keys ["name"]
    */
   readonly deployments?: readonly DeploymentStatus[];
+  /**
+   * The names of the classes, separated by commas, for `kubectl get`.
+   *
+   * @maxLength 4096
+   */
+  readonly classNames?: string;
+  /**
+   * The distinct conditions of the deployments, separated by commas, for `kubectl get`.
+   *
+   * @maxLength 64
+   */
+  readonly deploymentConditions?: string;
   /**
    * Objects that the package made.
    *
