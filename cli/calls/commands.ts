@@ -4,7 +4,14 @@ import type { Command } from "commander";
 import { packageNameOf } from "../project.ts";
 import type { ObjectName } from "./object-name.ts";
 import { parseObjectName, requireObject } from "./object-name.ts";
-import { deleteObject, getObject, listObjects, parseFields, setFields } from "./objects.ts";
+import {
+  deleteObject,
+  getObject,
+  listObjects,
+  parseFields,
+  setFields,
+  typeChanges,
+} from "./objects.ts";
 import type { GatewayUse, TargetOptions } from "./target.ts";
 import { withGateway } from "./target.ts";
 
@@ -82,7 +89,11 @@ function addObjectCommands(objects: Command): void {
     .action(async (object: string, fields: readonly string[], options: TargetOptions) => {
       const name = requireObject(await nameOf(object));
       const values = parseFields(fields);
-      await writing(options, (gateway) => setFields(gateway, name, values));
+      await writing(options, async (gateway) => {
+        const warnings = await typeChanges(gateway, name, values);
+        await setFields(gateway, name, values);
+        for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`);
+      });
     });
   withTarget(objects.command("delete <object>").description("deletes an object"))
     .addHelpText("after", `\nobject: ${OBJECT}`)

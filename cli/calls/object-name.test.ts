@@ -1,8 +1,9 @@
-import { describe, expect, it } from "@jest/globals";
+import { describe, expect, it, jest } from "@jest/globals";
 
 import { Problem } from "../problem.ts";
+import { GatewayClient } from "./gateway.ts";
 import { parseObjectName, requireObject } from "./object-name.ts";
-import { parseFields } from "./objects.ts";
+import { parseFields, typeChanges } from "./objects.ts";
 
 describe("names of objects", () => {
   it.each([
@@ -37,6 +38,40 @@ describe("fields on the command line", () => {
       owner: "anna=b",
       empty: "",
     });
+  });
+
+  it.each([
+    ["balance=9007199254740993", "9007199254740993"],
+    ['balance={"a":[-9007199254740993]}', "-9007199254740993"],
+    ["balance=1e999", "1e999"],
+  ])("%s is refused, because the number would change", (text, number) => {
+    expect(() => parseFields([text])).toThrow(`field balance: ${number} is too large`);
+  });
+
+  it("keep large numbers that are quoted, safe or written with an exponent", () => {
+    const texts = ['a="9007199254740993"', "b=9007199254740991", "c=1e30", "d=9007199254740993x"];
+    expect(parseFields(texts)).toEqual({
+      a: "9007199254740993",
+      b: Number.MAX_SAFE_INTEGER,
+      c: 1e30,
+      d: "9007199254740993x",
+    });
+  });
+
+  it("cause a warning if they change the type of a stored value", async () => {
+    const gateway = new GatewayClient("", undefined);
+    const entry = (json: string): object => ({ data: btoa(json) });
+    const entries = { old: entry('"a"'), n: entry("1"), gone: entry("1"), none: entry("null") };
+    jest
+      .spyOn(gateway, "ask")
+      .mockResolvedValueOnce(JSON.stringify({ entries }))
+      .mockRejectedValueOnce(new Problem("object not found", ""));
+    const name = { cls: "shop.Cart", id: "anna" };
+    const fields = parseFields(["old=123", "n=2", "gone=null", "none=1", "added=1"]);
+    expect(await typeChanges(gateway, name, fields)).toEqual([
+      expect.stringMatching(/^field old changed from string to number.*old='"TEXT"'$/),
+    ]);
+    expect(await typeChanges(gateway, name, fields)).toEqual([]);
   });
 
   it.each(["count", "=3"])("%s is refused", (text) => {

@@ -26,6 +26,36 @@ export async function getObject(
   );
 }
 
+/**
+ * A warning for each field whose stored value has another JSON type than the new one. It is no
+ * refusal, because only the class knows which types a field accepts.
+ */
+export async function typeChanges(
+  gateway: GatewayClient,
+  name: ObjectName,
+  fields: Readonly<Record<string, unknown>>,
+): Promise<readonly string[]> {
+  const stored = await getObject(gateway, name).catch((cause: unknown) => {
+    // The object may be new or unreadable. The write reports the faults that also affect it.
+    if (cause instanceof Problem) return {};
+    throw cause;
+  });
+  return Object.entries(stored).flatMap(([field, old]: [string, unknown]) => {
+    const value = Object.hasOwn(fields, field) ? fields[field] : null;
+    const [before, after] = [jsonTypeOf(old), jsonTypeOf(value)];
+    if (old === null || value === null || before === after) return [];
+    const advice = before === "string" ? `; write text as ${field}='"TEXT"'` : "";
+    return [
+      `field ${field} changed from ${before} to ${after}, ` +
+        `and calls fail if its class expects the former${advice}`,
+    ];
+  });
+}
+
+function jsonTypeOf(value: unknown): string {
+  return Array.isArray(value) ? "array" : typeof value;
+}
+
 /** Writes these fields in one step; others stay. */
 export async function setFields(
   gateway: GatewayClient,
@@ -79,9 +109,30 @@ export function parseFields(texts: readonly string[]): Readonly<Record<string, u
     texts.map((text) => {
       const at = text.indexOf("=");
       if (at < 1) throw new Problem(`"${text}" is no field`, "write FIELD=VALUE, as in count=3");
-      return [text.slice(0, at), valueOf(text.slice(at + 1))];
+      const [field, value] = [text.slice(0, at), text.slice(at + 1)];
+      const [tooLarge] = oversizedNumbers(value);
+      if (tooLarge !== undefined) {
+        throw new Problem(
+          `field ${field}: ${tooLarge} is too large to be stored exactly as a number`,
+          `for a bigint or a string, put it in double quotes, as in FIELD='"${tooLarge}"'`,
+        );
+      }
+      return [field, valueOf(value)];
     }),
   );
+}
+
+/** The numbers of a JSON text that would be read as another integer or as Infinity. */
+function oversizedNumbers(text: string): readonly string[] {
+  if (typeof valueOf(text) === "string") return [];
+  const found: string[] = [];
+  JSON.parse(text, (_key, value: unknown, context?: { readonly source?: string }) => {
+    const source = context?.source ?? "";
+    const isExact = /^-?\d+$/.test(source) ? Number.isSafeInteger : Number.isFinite;
+    if (typeof value === "number" && !isExact(value)) found.push(source);
+    return value;
+  });
+  return found;
 }
 
 function valueOf(text: string): unknown {
