@@ -89,6 +89,7 @@ function loadContext(
     throw new Problem(text, "add its file to KUBECONFIG, or choose another one with --context");
   };
   const [cluster, user] = [referred("cluster"), referred("user")];
+  warnOfImpersonation(name, user);
   try {
     const document = {
       "current-context": name,
@@ -104,6 +105,14 @@ function loadContext(
     const text = `context "${name}" cannot be used: ${errorMessage(cause)}`;
     throw new Problem(text, "correct the kubeconfig", { cause });
   }
+}
+
+/** The client library sends only `as`, so the request may have fewer rights than with kubectl. */
+function warnOfImpersonation(context: string, { fields }: Entry): void {
+  const unsent = ["as-groups", "as-uid", "as-user-extra"].filter((key) => Boolean(fields[key]));
+  if (unsent.length === 0) return;
+  const text = `only "as" is used for impersonation, not ${unsent.join(", ")}`;
+  process.stderr.write(`warning: context "${context}": ${text}\n`);
 }
 
 function merge(files: readonly KubeconfigFile[], kind: Kind): ReadonlyMap<string, Entry> {

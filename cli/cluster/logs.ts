@@ -12,6 +12,7 @@ import type { KubeConfig, V1ContainerStatus, V1Pod } from "@kubernetes/client-no
 import { ApiException, CoreV1Api } from "@kubernetes/client-node";
 
 import { LABELS, labelValue } from "#api/meta/index.ts";
+import { RUNNER_PATHS } from "#api/workload/runner.ts";
 import { codeFunctionName } from "#controllers/opackage/plan/code.ts";
 
 import { command } from "../command.ts";
@@ -132,7 +133,9 @@ async function printRun(
   const response = await request(config, `${path}?${search.toString()}`);
   const { statusCode = 0 } = response;
   if (statusCode === 200) {
-    for await (const line of createInterface({ input: response })) show(shownLine(line, "/source"));
+    for await (const line of createInterface({ input: response })) {
+      show(shownLine(line, RUNNER_PATHS.compiled));
+    }
   } else {
     const refusal = new ApiException(statusCode, "no log", await readText(response), {});
     if (statusCode === 401 || statusCode === 403) throw refusal;

@@ -38,6 +38,10 @@ const api = createServer((request, response) => {
   if (items !== undefined) response.end(JSON.stringify({ items }));
   else if (pathname.endsWith("/pods") || pathname.includes("-gone0/")) {
     response.writeHead(404).end('{"message":"not found"}');
+  } else if (pathname.includes("-throw/")) {
+    const stack =
+      "Error: broken\n at Cart.add (/compiled/class.ts:47:9)\n at run (/app/main.js:1:1)";
+    response.end(JSON.stringify({ level: "error", message: "failed", error: { stack } }));
   } else
     response.end(`${searchParams.get("container")} previous=${searchParams.get("previous")}\n`);
 });
@@ -177,6 +181,13 @@ it("a refused port-forward names the right and the Role", async () => {
   expect(stderr).toMatch(/pods\/portforward in namespace oaas-system\n.*oaas-caller/);
 }, 120_000);
 
+it("warns of the fields for impersonation that are not sent", async () => {
+  const user = { as: "anna", "as-groups": ["shop"], "as-uid": "7" };
+  const { stderr } = await oaas(await kubeconfig("as", { user }), "object delete shop.Cart/anna");
+  expect(stderr).toMatch(/^warning: context "as": .* not as-groups, as-uid$/m);
+  expect(requests[0]?.headers["impersonate-user"]).toBe("anna");
+}, 120_000);
+
 const QUERY = { namespace: "shop", cls: "shop.Cart", follow: false, tail: 10 };
 
 it("requests go through HTTPS_PROXY", async () => {
@@ -200,6 +211,14 @@ function pod(name: string, serving: object, check: object = { ready: true }): ob
 const RUNNING = { state: { running: {} } };
 const WAITING = { state: { waiting: { reason: "PodInitializing" } } };
 const CRASH = { terminated: { containerID: "before", exitCode: 137, reason: "OOMKilled" } };
+
+it("logs shows the source line of an error", async () => {
+  podLists = [[pod("throw", RUNNING)]];
+  const lines: string[] = [];
+  const { config } = openCluster(undefined, { KUBECONFIG: await kubeconfig("plain", {}) });
+  await printLogs(config, QUERY, (line) => lines.push(line));
+  expect(lines).toEqual(["error: failed\n  Error: broken\n  at Cart.add (class.ts:47:9)"]);
+});
 
 it("logs shows crashes and failed checks, and bears pods that start or are gone", async () => {
   podLists = [
