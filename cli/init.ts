@@ -13,6 +13,7 @@ const COMPILER_OPTIONS = {
   module: "NodeNext",
   strict: true,
   noEmit: true,
+  allowImportingTsExtensions: true,
   skipLibCheck: true,
 };
 

@@ -55,6 +55,13 @@ function commands(programOf: ProgramOf): Command {
         });
       },
     );
+  program
+    .command("test [files...]")
+    .description("runs tests written with node:test; default: every *.test.ts below this folder")
+    .action(async (files: readonly string[]) => {
+      const { runTests } = await import("./tests/run.ts");
+      process.exitCode = await runTests(files, programOf("cli/tests/hook"));
+    });
   addClusterCommands(program, programOf);
   addCallCommands(program);
   return program;

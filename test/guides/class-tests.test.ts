@@ -1,0 +1,45 @@
+// The test in docs/guides/classes.md, run with `oaas test` in a new project.
+import { execFile } from "node:child_process";
+import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+
+import { afterAll, beforeAll, expect, it } from "@jest/globals";
+
+import { initClass } from "#cli/init.ts";
+import { readBlocks } from "#hack/operator/guide.ts";
+import { SHELL_ENV } from "#test/support/oaas-dev.ts";
+
+const run = promisify(execFile);
+const ROOT = join(import.meta.dirname, "..", "..");
+
+let folder: string;
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), "class-tests-"));
+  await initClass(folder, "shop.Cart");
+  await mkdir(join(folder, "node_modules"));
+  await symlink(ROOT, join(folder, "node_modules/oaas"));
+});
+
+afterAll(() => rm(folder, { recursive: true }));
+
+function oaasTest(...files: readonly string[]): Promise<{ readonly stdout: string }> {
+  const args = [join(ROOT, "bin/oaas.mjs"), "test", ...files];
+  return run(process.execPath, args, { cwd: folder, env: SHELL_ENV });
+}
+
+it("oaas test passes the guide's test, and fails with the line of a wrong one", async () => {
+  const guide = await readFile(join(ROOT, "docs/guides/classes.md"), "utf8");
+  const source = readBlocks(guide).find(({ info }) => info === "cart.test.ts")?.text ?? "";
+  await writeFile(join(folder, "cart.test.ts"), source);
+  expect((await oaasTest()).stdout).toContain("a cart keeps its items");
+
+  await writeFile(join(folder, "wrong.test.ts"), source.replace("tea: 1", "tea: 2"));
+  const line = source.split("\n").findIndex((text) => text.includes("tea: 1")) + 1;
+  await expect(oaasTest("wrong.test.ts")).rejects.toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining(`wrong.test.ts:${line}:`),
+  });
+}, 120_000);
