@@ -51,7 +51,7 @@ spec:
             readOnlyRootFilesystem: true
           resources:
             requests:
-              cpu: 20m
+              cpu: 100m
               memory: 256Mi
             limits:
               memory: 2Gi

@@ -77,7 +77,8 @@ spec:
             timeoutSeconds: 5
           resources:
             requests:
-              cpu: 10m
+              # Mounts and failovers wait for mds, so it needs its share of a busy node.
+              cpu: 100m
               memory: 96Mi
             limits:
               memory: 512Mi
