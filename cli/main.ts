@@ -60,7 +60,7 @@ function commands(programOf: ProgramOf): Command {
     .description("runs tests written with node:test; default: every *.test.ts below this folder")
     .action(async (files: readonly string[]) => {
       const { runTests } = await import("./tests/run.ts");
-      process.exitCode = await runTests(files, programOf("cli/tests/hook"));
+      process.exitCode = await runTests(files, programOf("cli/tests/hook/main"));
     });
   addClusterCommands(program, programOf);
   addCallCommands(program);

@@ -35,7 +35,7 @@ export class PackageError extends Error {
 }
 
 /** Programs that commands and other programs start, without `.ts`. */
-const PROGRAMS = ["cli/main", "cli/dev/class/main", "cli/tests/hook", "hack/gen/crd-main"];
+const PROGRAMS = ["cli/main", "cli/dev/class/main", "cli/tests/hook/main", "hack/gen/crd-main"];
 /** Where they are in the package; bin/start.mjs looks there. */
 const BUNDLES = "dist";
 
