@@ -158,6 +158,7 @@ export class VolumeIo {
         await this.#askUntilRoom(id, link, pending);
       } finally {
         pending.sendCount -= 1;
+        if (this.#refused.get(id) === target) this.#refused.delete(id);
       }
       this.take({ kind: "done", id, target, sentAtMs });
     } catch (cause: unknown) {
@@ -171,20 +172,16 @@ export class VolumeIo {
   async #askUntilRoom(id: OpId, link: CopyLink, pending: Pending): Promise<void> {
     const { state, time } = this.#parts;
     const { target } = link;
-    try {
-      for (;;) {
-        try {
-          await ask(link, pending);
-          return;
-        } catch (cause: unknown) {
-          if (failureOf(cause) !== "full" || !waitsForRoom(state, id, target)) throw cause;
-          this.#refused.set(id, target);
-          await pause(time, FULL_RETRY_MS);
-          if (!waitsForRoom(state, id, target)) throw cause;
-        }
+    for (;;) {
+      try {
+        await ask(link, pending);
+        return;
+      } catch (cause: unknown) {
+        if (failureOf(cause) !== "full" || !waitsForRoom(state, id, target)) throw cause;
+        this.#refused.set(id, target);
+        await pause(time, FULL_RETRY_MS);
+        if (!waitsForRoom(state, id, target)) throw cause;
       }
-    } finally {
-      if (this.#refused.get(id) === target) this.#refused.delete(id);
     }
   }
 
