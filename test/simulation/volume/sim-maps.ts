@@ -15,6 +15,8 @@ export class SimMaps {
   awayUntilMs = 0;
   /** As an mds of an earlier release. */
   ignoresSeenEpoch = false;
+  /** As an mds of an earlier release, which refuses to leave out a copy that it has forgotten. */
+  refusesForgotten = false;
   readonly cut = new Set<string>();
   readonly #time: SimTime;
   readonly #dice: Dice;
@@ -90,6 +92,11 @@ export class SimMaps {
   }
 
   #answer(sent: HolderChange): ChangeAnswer {
+    const isForgotten =
+      sent.kind === "leave-out" && !this.spec.copies.some(({ target }) => target === sent.target);
+    if (this.refusesForgotten && isForgotten && this.spec.lease?.holder === sent.holder) {
+      return { kind: "refused", reason: "NoCopy", message: "there is no such copy" };
+    }
     const change = this.ignoresSeenEpoch ? { ...sent, seenEpoch: this.spec.epoch } : sent;
     const outcome = this.change(change.kind === "correct" ? addressed(change) : change);
     if (outcome.kind !== "refused") return { kind: "ok", view: this.#view() };

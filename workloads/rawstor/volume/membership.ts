@@ -198,7 +198,7 @@ export class Membership {
       }
       if (change.kind === "leave-out") this.#expectRelease(change.target);
       try {
-        const answer = await maps.change({ ...change, seenEpoch: this.spec.epoch });
+        const answer = await this.#ask(change);
         this.isServiceAway = false;
         const isFenced = answer.kind === "refused" && answer.reason === "Fenced";
         if (isFenced && (await this.#retake(await maps.get(), onFailed))) continue;
@@ -214,6 +214,19 @@ export class Membership {
         await pause(time, RETRY_MS);
       }
     }
+  }
+
+  /** An older mds refuses to leave out a copy that it has forgotten, although that is done. */
+  async #ask(change: HolderChange): Promise<ChangeAnswer> {
+    const { maps, holder } = this.options;
+    const answer = await maps.change({ ...change, seenEpoch: this.spec.epoch });
+    const hasNoCopy = answer.kind === "refused" && answer.reason === "NoCopy";
+    if (change.kind !== "leave-out" || !hasNoCopy) return answer;
+    const view = await maps.get();
+    const isListed = view?.spec.copies.some(({ target }) => target === change.target) === true;
+    if (view?.spec.lease?.holder === holder && !isListed) return { kind: "ok", view };
+    // The map is outdated or has changed again; the caller repeats the request.
+    throw new RawstorError("RAWSTOR_REFUSED", answer.message);
   }
 
   /** The last current copy is never left out, and it alone can tell of another client. */
