@@ -106,6 +106,9 @@ export const REMEMBERED: ByProperty<string> = {
     nodes: "replicas that have gone are named to the sessions that wrote to them",
     replicas: SINCE_WHEN,
   },
+  OdgmBackup: {
+    schedule: "a backup without a schedule runs at once, and the finished Job is kept",
+  },
 };
 
 /** Properties that decide once: each value is tried on a new object. */

@@ -35,6 +35,8 @@ const SAMPLES: Readonly<Record<string, readonly [string, (length: number) => str
     "f",
     (n) => `p/${long("f", n - 2)}`,
   ],
+  "^[a-zA-Z_][a-zA-Z0-9_]*$": ["l", (n) => long("l", n)],
+  "^[!-~]+$": ["t", (n) => long("t", n)],
   "^[A-Za-z0-9._:-]+$": ["k", (n) => long("k", n)],
   "^(\\S+ ){4}\\S+$": ["0 3 * * *", () => "*/5 0-23 1,15 * *"],
   "^(\\$source|[A-Za-z0-9._:-]+)$": ["$source", (n) => long("o", n)],
