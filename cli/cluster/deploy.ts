@@ -94,7 +94,7 @@ export async function deploy(
     if (isReady && !(await isOldCodeCalled(config, document, options.classes))) return;
     const message = isReady
       ? "pods with the previous version are ending"
-      : (ready?.message ?? "the operator has not seen it yet");
+      : ((isSeen ? ready?.message : undefined) ?? "the operator has not seen it yet");
     if (isSeen && stalled?.status === "True") {
       throw new Problem(stalled.message ?? message, "correct it and deploy again");
     }

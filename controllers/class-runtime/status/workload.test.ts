@@ -52,7 +52,10 @@ describe("judgeWorkload", () => {
   });
 
   it("waits while the last old pod has not gone", () => {
-    expect(judgeWorkload(deployment({ ready: 2, updated: 1 }), []).settled).toBe(false);
+    expect(judgeWorkload(deployment({ ready: 2, updated: 1 }), [])).toMatchObject({
+      settled: false,
+      trouble: { message: "a rollout is in progress" },
+    });
   });
 
   it("says Pending before the Deployment is there", () => {

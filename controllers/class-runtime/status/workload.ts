@@ -77,11 +77,10 @@ function isWithoutImage({ spec, status }: Deployment, newest: Pod | undefined): 
 }
 
 function waiting(ready: number, replicas: number): Trouble {
-  return {
-    reason: REASONS.WaitingForPods,
-    message: `${ready} of ${replicas} pods are ready`,
-    failing: false,
-  };
+  // During a rollout the old pods count as ready, so the numbers alone would say that all is well.
+  const message =
+    ready >= replicas ? "a rollout is in progress" : `${ready} of ${replicas} pods are ready`;
+  return { reason: REASONS.WaitingForPods, message, failing: false };
 }
 
 /** The pods that stay. */
