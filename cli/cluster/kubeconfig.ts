@@ -88,7 +88,8 @@ function loadContext(
     const text = `context "${name}" names the ${kind} "${key}", which the kubeconfig does not have`;
     throw new Problem(text, "add its file to KUBECONFIG, or choose another one with --context");
   };
-  const [cluster, user] = [referred("cluster"), referred("user")];
+  const cluster = referred("cluster");
+  const user = isPlainHttp(cluster) ? { fields: {}, directory: "" } : referred("user");
   warnOfImpersonation(name, user);
   try {
     const document = {
@@ -128,12 +129,20 @@ function merge(files: readonly KubeconfigFile[], kind: Kind): ReadonlyMap<string
   return entries;
 }
 
+/** A server without TLS, such as `kubectl proxy`, gets no credentials unless the file opts in. */
+function isPlainHttp({ fields }: Entry): boolean {
+  const isHttp = textOf(fields["server"])?.startsWith("http:") === true;
+  return isHttp && fields["insecure-skip-tls-verify"] !== true;
+}
+
 function clusterFields(cluster: Entry, env: NodeJS.ProcessEnv): Fields {
   const { fields } = cluster;
   const server = textOf(fields["server"]) ?? "";
   if (!URL.canParse(server)) throw new Error(`its server "${server}" is not a URL`);
   return {
     ...fields,
+    // The client library refuses http: without this flag.
+    ...(isPlainHttp(cluster) ? { "insecure-skip-tls-verify": true } : {}),
     "certificate-authority": pathOf(cluster, "certificate-authority"),
     "proxy-url": textOf(fields["proxy-url"]) ?? proxyFor(new URL(server), env),
   };

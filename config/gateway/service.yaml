@@ -12,6 +12,7 @@ spec:
     - name: http
       port: 8080
       # A service mesh would otherwise go by the port's name and turn gRPC into HTTP/1.1.
+      # This port must stay first: Istio takes a pod's inbound protocol from the first one.
       appProtocol: kubernetes.io/h2c
       targetPort: http
     - name: http-80

@@ -303,7 +303,12 @@ describe("the timeout of a method", () => {
   });
 
   it("extends the grace period of the pods", () => {
-    const sources = ["setTimeout(f)", "@method({ timeout: 120_000 })"];
-    expect(sources.map((source) => timeoutsOf(source).grace)).toEqual([40, 915]);
+    const sources = [
+      "setTimeout(f); AbortSignal.timeout(5); // the timeout is short",
+      "@method({ timeout: 100 }) @method({ timeout: 120_000, readonly: true })",
+      "@method({ timeout: 2 * 60_000 })",
+      "@method({ timeout })",
+    ];
+    expect(sources.map((source) => timeoutsOf(source).grace)).toEqual([40, 135, 915, 915]);
   });
 });

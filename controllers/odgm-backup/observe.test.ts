@@ -78,6 +78,28 @@ it("a run has ended when its own container has, although a sidecar goes on", asy
   expect(fields.finished?.objects).toBe(3);
 });
 
+it.each([
+  ["2026-03-01T12:00:04Z", "succeeded"],
+  ["2026-02-28T12:00:04Z", "failed"],
+  ["2026-03-02T13:00:04Z", "failed"],
+])("a Job that lost its pod at its deadline, with a backup of %s, has %s", async (at, state) => {
+  const conditions = [
+    { type: "Failed", status: "True", lastTransitionTime: "2026-03-02T12:00:00Z" },
+  ];
+  const metadata = { name: "run", ownerReferences: [{ uid: "u" }] };
+  const job = {
+    kind: "Job",
+    metadata: { ...metadata, creationTimestamp: NOW.toISOString() },
+    status: { conditions },
+  };
+  const lastBackup = { name: "b", startedAt: at, objects: 1, bytes: 1 };
+  const owner = {
+    ...backup({ schedule: "@daily" }),
+    status: { observedGeneration: 1, lastBackup },
+  };
+  expect((await pass([owner, CART, job])).observed.runs).toMatchObject([{ state }]);
+});
+
 it("gauges tell the last good backup and when the next one was due", async () => {
   const lastBackup = { name: "", startedAt: "2026-03-03T00:00:04Z", objects: 1, bytes: 1 };
   const valuesOf = async (one: OdgmBackup): Promise<readonly (readonly string[])[]> => {

@@ -127,6 +127,7 @@ function observed(
     .list(KINDS.Job, { namespace, labels: { [LABELS.component]: BACKUP_COMPONENT } })
     .filter(({ metadata }) => metadata.ownerReferences?.some((one) => one.uid === uid) === true)
     .map((job) => observeRun(job, reader))
+    .map((run): ObservedRun => (hasSucceeded(run, of) ? { ...run, state: "succeeded" } : run))
     .toSorted((a, b) => a.dueMs - b.dueMs);
   const { classes = [], collections: named = [] } = selection;
   const ofClasses = reader
@@ -140,6 +141,22 @@ function observed(
     collections: [...names].map((name) => collectionOf(name, namespace, reader)),
     missingClasses: classes.filter((one) => !ofClasses.some(({ spec }) => spec.collection === one)),
   };
+}
+
+/**
+ * Whether the status has recorded the success of a run whose Job failed later. A sidecar keeps the
+ * Job running until its deadline, and Kubernetes then deletes the pod with the program's report.
+ */
+function hasSucceeded(
+  run: ObservedRun,
+  { owner, task }: Pick<Observed, "owner" | "task">,
+): boolean {
+  const { finished, acceptedGeneration, isUnready } = owner.status;
+  if (run.state !== "failed" || run.report !== undefined || finished === undefined) return false;
+  // A restore records when its backup began, not when it ran.
+  if (task.kind === "restore") return run.generation === acceptedGeneration && isUnready !== true;
+  const startedMs = Date.parse(finished.startedAt);
+  return startedMs >= run.dueMs && startedMs <= Date.parse(run.endedAt ?? "");
 }
 
 function collectionOf(name: string, namespace: string, reader: Reader): ObservedCollection {

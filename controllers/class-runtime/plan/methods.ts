@@ -84,13 +84,21 @@ export function routeTimeouts(
   return { timeoutMs, wakeTimeoutMs: Math.max(1, Math.min(wakeMs, hardMs - timeoutMs)) };
 }
 
+/** A property named `timeout`; the group is its value if that is a plain number. */
+const TIMEOUT_OPTION = /(?<![.\w])timeout["']?\s{0,9}(?::\s{0,9}(\d[\d_]{0,15})\s{0,9}[,}]|[:,}])/g;
+
 /**
  * How long a terminating pod may need for its calls. Its template is written before the methods are
- * reported, so a source that mentions a timeout gets the maximum. A pod ends when it is idle.
+ * reported, so the timeouts are read from the source; one that is computed counts as the maximum.
+ * A longer time than needed would delay the deletion of a namespace, which waits for half of it.
  */
 export function drainTimeoutOf(functionMs: number, source: string | undefined): number {
-  const maySetTimeout = source !== undefined && /\btimeout\b/.test(source);
-  return callTimeoutOf(maySetTimeout ? METHOD_TIMEOUT_MS_MAX : undefined, functionMs);
+  let longestMs = functionMs;
+  for (const [, digits] of (source ?? "").matchAll(TIMEOUT_OPTION)) {
+    const ms = digits === undefined ? Infinity : Number(digits.replaceAll("_", ""));
+    longestMs = Math.max(longestMs, callTimeoutOf(Math.min(ms, METHOD_TIMEOUT_MS_MAX), functionMs));
+  }
+  return longestMs;
 }
 
 function isReady(pod: Pod): boolean {

@@ -11,6 +11,7 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 
 import { afterAll, beforeAll, beforeEach, expect, it } from "@jest/globals";
+import { CoreV1Api } from "@kubernetes/client-node";
 
 import { openCluster } from "#cli/cluster/kubeconfig.ts";
 import { printLogs } from "#cli/cluster/logs.ts";
@@ -255,3 +256,18 @@ it("logs --follow picks up the pods of a rollout, each once", async () => {
   await expect(following).rejects.toThrow("not found");
   expect(lines).toEqual(["[first] function previous=false", "[later] function previous=false"]);
 }, 60_000);
+
+it("reaches a server without TLS, such as kubectl proxy, and sends it no credentials", async () => {
+  const path = join(folder, "proxy.json");
+  const document = {
+    "current-context": "proxy",
+    contexts: [{ name: "proxy", context: { cluster: "proxy", user: "admin" } }],
+    clusters: [{ name: "proxy", cluster: { server: address } }],
+    users: [{ name: "admin", user: { token: "secret" } }],
+  };
+  await writeFile(path, JSON.stringify(document));
+  const { config } = openCluster(undefined, { KUBECONFIG: path });
+  const { items } = await config.makeApiClient(CoreV1Api).listNamespacedPod({ namespace: "a" });
+  expect(items).toHaveLength(1);
+  expect(requests.map(({ headers }) => headers.authorization)).toEqual([undefined]);
+});

@@ -82,7 +82,7 @@ export async function reserveFolder({ store, owner, nowMs, log }: FolderUser): P
 
 /**
  * Removes the oldest backups of the history of `newest` beyond `keep`, and what failed runs of the
- * same OdgmBackup left. Returns a warning if the target refuses, as a locked bucket does.
+ * same OdgmBackup left. Returns a warning if the target refuses.
  */
 export async function prune(
   user: FolderUser,
