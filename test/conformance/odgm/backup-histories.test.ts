@@ -187,12 +187,19 @@ it("waiting events come back, and those of the discarded state do not", async ()
     await silent.whenBegun(3);
     expect(done(await from.run(target, { keep: 1 })).pendingCalls).toBeGreaterThan(0);
     done(await into.run(target, { restore: next(), replace: true }));
-    expect((await silent.whenBegun(4)).payload).toContain("kept");
-    for (const call of silent.begun) call.answer();
-    const isSettled = async (): Promise<boolean> =>
-      done(await into.run(folder(), { keep: 1 })).pendingCalls === 0;
+    // Delivery is at least once, so a discarded event may begin again until the restore ends.
+    const calls = (id: string): number =>
+      silent.begun.filter(({ payload }) => payload.includes(id)).length;
+    const discarded = calls("discarded");
+    await waitUntil(() => calls("kept") >= 2, { what: "the restored event", deadlineMs: 30_000 });
+    let answered = 0;
+    const isSettled = async (): Promise<boolean> => {
+      for (const call of silent.begun.slice(answered)) call.answer();
+      answered = silent.begun.length;
+      return done(await into.run(folder(), { keep: 1 })).pendingCalls === 0;
+    };
     await waitUntil(isSettled, { what: "no event waits", deadlineMs: 30_000 });
-    expect(silent.begun.filter(({ payload }) => payload.includes("discarded"))).toHaveLength(2);
+    expect(calls("discarded")).toBe(discarded);
   } finally {
     silent.close();
   }
