@@ -34,10 +34,12 @@ test.each([
   await expect(check(failure(message))).resolves.toBeUndefined();
 });
 
-test("a refusal to read stops the push only of a user who has not logged in", async () => {
+test("denied access stops the push only without a login, and a wrong password always", async () => {
   const denied = failure("reading manifest v1 in x: requested access to the resource is denied");
   await expect(check(denied, true)).resolves.toBeUndefined();
   await expect(check(denied, false)).rejects.toThrow("log in with");
+  const wrong = failure("reading manifest v1 in x: unauthorized: authentication required");
+  await expect(check(wrong, true)).rejects.toThrow("log in with");
 });
 
 test.each([

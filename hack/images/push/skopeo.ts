@@ -82,6 +82,7 @@ async function isAnswerAboutImage(access: RegistryAccess, error: string): Promis
   if (!/reading manifest|manifest unknown|name unknown|status code 404/i.test(error)) return false;
   if (!REFUSED.test(error)) return true;
   // Docker Hub answers "denied" for a repository that does not exist yet, also to its owner.
+  if (!/denied/i.test(error)) return false;
   const login = await access.runner.run(["skopeo", "login", "--get-login", access.registry]);
   return login.code === 0;
 }
