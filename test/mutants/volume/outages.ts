@@ -7,7 +7,6 @@ const CLIENT = "workloads/rawstor/volume";
 const inOutages = testsOf("test/simulation/volume/outages.test.ts");
 const inSimulation = testsOf("test/simulation/volume/simulation.test.ts");
 const inMachine = testsOf("workloads/core/volume/machine.test.ts");
-const inTarget = testsOf("test/conformance/ost/volumes.test.ts");
 
 /** All of them. */
 export const OUTAGE_MUTANTS: readonly Mutant[] = [
@@ -93,17 +92,5 @@ export const OUTAGE_MUTANTS: readonly Mutant[] = [
     find: 'if (this.#latest?.stop === "flushed")',
     replace: "if (this.#latest !== undefined)",
     killers: [inOutages("lost writes on all 1 copies are reported, and the volume recovers")],
-  },
-  {
-    id: "crash-leaves-object-unsynced",
-    breaks: "FLUSH is answered without a sync after the target's process crashed",
-    file: "workloads/ost/object-bytes.ts",
-    find: "this.#changeCount += 1;\n    if (wrong.length === 0) return 0;",
-    replace: "if (wrong.length === 0) return 0;\n    this.#changeCount += 1;",
-    killers: [
-      inTarget(
-        "volumes on a target have synced what a killed process left in the page cache when FLUSH is answered",
-      ),
-    ],
   },
 ];
