@@ -339,6 +339,14 @@ describe("status", () => {
     expect(stalled).toMatchObject({ type: "Stalled", status: "True", reason: "RunFailed" });
   });
 
+  it("stays Ready during the first run of a schedule, but not during a single backup", () => {
+    const first = run("2026-03-01T03:00:00Z", { state: "running", report: undefined });
+    expect(statusOf(backup({ schedule }, [first])).conditions).toEqual([
+      { type: "Ready", status: "True", reason: "Pending", message: "the first backup is running" },
+    ]);
+    expect(statusOf(backup({}, [first])).conditions[0]).toMatchObject({ status: "False" });
+  });
+
   it("is well while the next one of a schedule runs, and tells what holds it up", () => {
     const good = run("2026-02-28T03:00:00Z");
     const running = { state: "running", report: undefined } as const;

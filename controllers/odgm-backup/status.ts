@@ -104,6 +104,9 @@ function conditionsOf(observed: Observed, plan: RunPlan, known: Known): readonly
     // The last good one of a schedule counts until the next one has failed.
     const isGood = !isOnce && done !== undefined && observed.runs.at(-2)?.state !== "failed";
     if (isGood) return [ready("True", REASONS.Succeeded, done)];
+    // A schedule is Ready while it waits for its first run, and starting that run is no fault.
+    const isFirst = !isOnce && observed.runs.length === 1 && lastFailure === undefined;
+    if (isFirst) return [ready("True", REASONS.Pending, `the first ${what} is running`)];
     return working(REASONS.Progressing, `a ${what} is running`);
   }
   if (newest?.report?.kind === "failed" && newest.report.refusal !== undefined) {

@@ -71,6 +71,12 @@ function describeValues(place: Place): void {
     }
   });
 
+  it("are undefined after their field was removed with delete", async () => {
+    await object("forget").invoke("keep", "secret");
+    await object("forget").invoke("forget");
+    expect(await object("forget").get("value")).toBeUndefined();
+  });
+
   it("lose their type note when plain JSON is written over them", async () => {
     await object("over").invoke("keep", new Date(0));
     await object("over").setRaw("value", Buffer.from(JSON.stringify(RICH.text)));

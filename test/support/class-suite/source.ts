@@ -28,6 +28,7 @@ export default class Probe extends OaaSObject {
   @method() add({ by }: { by: number }) { return (this.count += by); }
   @method() divide() { this.count += 1; return { mean: [0 / 0] }; }
   @method() keepUrl() { this.value = { link: new URL("https://example.com/") }; }
+  @method() forget() { delete this.value; }
   @method() calls() { return ++this.#calls; }
   @method() fields() { return [this.token, this.created.getTime(), this.seen.size]; }
   @method() join() { this.settings.members.push(this.ref.id); return this.settings.members; }

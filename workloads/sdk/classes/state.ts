@@ -77,7 +77,9 @@ export class Fields {
   } {
     const changed: string[] = [];
     const entries = new Map<string, Encoded>();
-    for (const [name, value] of Object.entries(this.#fields)) {
+    // A field that the method has removed with `delete` is stored as undefined.
+    for (const name of new Set([...this.#before.keys(), ...Object.keys(this.#fields)])) {
+      const value = this.#fields[name];
       const [initial, before] = [this.#initial[name], this.#before.get(name)];
       assertType(name, initial, value);
       const allowsNaN = (): boolean => hasNaN(initial);
