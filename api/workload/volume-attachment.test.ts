@@ -100,9 +100,10 @@ it.each(["detach", "revoke", "fail"] as const)("a late %s spares the next attach
   expect(answer(again, { kind, ...ON_A, message: "late" })).toBe("same");
 });
 
-it("a failure stays until the volume is attached again", () => {
+it("a failure stays until it is cleared or the volume is attached again", () => {
   const failed = after(attached, { kind: "fail", ...ON_A, message: "x".repeat(2000) });
   expect(attachmentOf(failed)?.failure).toHaveLength(1024);
+  expect(after(failed, { kind: "fail", ...ON_A, message: "" })).toEqual(attached);
   expect(attachmentOf(after(failed, open("i", "a", NEW)))).toEqual({ node: "a", number: 3 });
 });
 

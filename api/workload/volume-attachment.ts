@@ -13,7 +13,7 @@ export type AttachmentId = Pick<MapAttachment, "node" | "number">;
 export type NodeChange =
   /** The node has stopped using the volume. Ends its lease too. */
   | ({ readonly kind: "detach" } & AttachmentId)
-  /** The mount on the node has failed. */
+  /** A mount on the node has failed; with an empty message, no failed mount is left. */
   | ({ readonly kind: "fail"; readonly message: string } & AttachmentId);
 
 /** Each does nothing if the attachment or revocation that it names has gone. */
@@ -109,8 +109,9 @@ export function changeAttachment(
       return lease?.background === true ? { ...free, lease } : free;
     case "fail": {
       const failure = change.message.slice(0, FAILURE_LENGTH_MAX);
-      if (present.failure === failure) return undefined;
-      return { ...spec, attachment: { ...present, failure } };
+      const { failure: before = "", ...working } = present;
+      if (before === failure) return undefined;
+      return { ...spec, attachment: failure === "" ? working : { ...working, failure } };
     }
     case "revoke": {
       const { node, pod, number } = present;

@@ -54,7 +54,9 @@ export async function startNode(sizeBytes: number): Promise<OneMapStore> {
 
 /** Starts the node's driver and resolves when it serves. */
 export function startDriver(): Promise<ChildProcess> {
-  return start("csi-driver", ["--mode", "node", "--node", "node-1", "--kubelet-dir", KUBELET]);
+  // The guest writes at the staging path, without a pod.
+  const flags = ["--kubelet-dir", KUBELET, "--unused-seconds", "3600"];
+  return start("csi-driver", ["--mode", "node", "--node", "node-1", ...flags]);
 }
 
 /** Ends a program and returns its exit code. */

@@ -114,7 +114,10 @@ async function fileSystem(type: string, grownMib: number): Promise<void> {
 async function crash(): Promise<void> {
   const writing = whileWriting(() => replaceDriver("SIGKILL"));
   if (isLinuxAtLeast(6, 9)) await writing;
-  else await assert.rejects(writing, /EIO|EROFS/);
+  else {
+    await assert.rejects(writing, /EIO|EROFS/);
+    await assert.rejects(unstage(), /cached writes may be lost/);
+  }
   await verify("ext4");
   passed("synced writes survive a crash of the driver");
 }

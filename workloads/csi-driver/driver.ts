@@ -1,5 +1,6 @@
 // The driver put together: CSI on a Unix socket, for the controller, for a node, or for both.
 import { rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
 
 import type { Logger } from "#api/base/index.ts";
 import { Controller, Identity, Node } from "#api/gen/csi_pb.ts";
@@ -19,7 +20,9 @@ import { identityService } from "./identity.ts";
 import { KeeperClient } from "./keeper/client.ts";
 import { startRegistration } from "./node/registration.ts";
 import { nodeService } from "./node/service.ts";
+import { watchUnused } from "./node/unused.ts";
 import { NodeVolumes } from "./node/volumes.ts";
+import { isDoneWithin } from "./node/within.ts";
 import { addPart } from "./services.ts";
 import { mdsOfCluster, openSource } from "./source.ts";
 import { SerialCalls } from "./serial-calls.ts";
@@ -39,6 +42,8 @@ export interface DriverOptions {
   readonly node: string;
   /** The kubelet's folder for sockets of plugins. Absent: it is told by another program. */
   readonly registry?: string | undefined;
+  /** A volume that no pod has had for so long is unstaged. */
+  readonly unusedSeconds: number;
   readonly log: Logger;
   /** Of the process: names the API server. */
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -93,6 +98,8 @@ async function serve(
   const registration =
     folder === undefined ? undefined : await startRegistration({ folder, endpoint, log });
   const unwatch = mode === "node" || kube === undefined ? undefined : watchShortages(kube, log);
+  const unusedMs = options.unusedSeconds * 1000;
+  const stopUnstaging = volumes && watchUnused({ volumes, serial, log, unusedMs });
   return {
     notReady: () => {
       const waiting = volumes?.adopting ?? [];
@@ -105,11 +112,13 @@ async function serve(
         registration?.close(CALLS_END_MS),
         server.close(volumes === undefined ? CALLS_END_MS : MOUNTS_END_MS),
         calls.ended(MOUNTS_END_MS),
+        stopUnstaging && isDoneWithin(MOUNTS_END_MS, stopUnstaging()),
       ]);
       // Not beside the calls: an open sync would make their unmount fail.
       const leftMs = untilMs - performance.now();
       if (leftMs >= WRITE_BACK_MIN_MS) await volumes?.writeBack(leftMs);
-      abortGuarded(log);
+      const aborted = abortGuarded(log);
+      await volumes?.abandon(aborted);
       await calls.ended(ABORTED_END_MS);
       await volumes?.leave();
     },
@@ -126,6 +135,7 @@ async function restoredVolumes(options: DriverOptions): Promise<NodeVolumes> {
     attachments:
       env["KUBERNETES_SERVICE_HOST"] === undefined ? undefined : new NodeAttachments(mds),
     log,
+    storeFile: join(dirname(keeperSocket), "volumes.json"),
   });
   const watchdog = new WatchdogClient(watchdogSocket(keeperSocket), log);
   useWatchdog(watchdog);

@@ -20,6 +20,7 @@ export interface CsiOptions {
   readonly node: string;
   readonly registry?: string;
   readonly absenceSeconds: string;
+  readonly unusedSeconds: number;
   readonly healthListen?: { readonly host: string; readonly port: number };
 }
 
@@ -50,6 +51,12 @@ export function parseCommandLine(args: readonly string[]): CsiOptions {
       "keeper: volumes end when the driver is away for longer",
       String(CSI_ABSENCE_SECONDS),
     )
+    .option(
+      "--unused-seconds <count>",
+      "node: a volume that no pod has had for so long is unstaged",
+      parseSeconds,
+      120,
+    )
     .parse(args, { from: "user" })
     .opts<Flags>();
   const folder = join(kubeletDir, "plugins", CSI_DRIVER_NAME);
@@ -58,6 +65,11 @@ export function parseCommandLine(args: readonly string[]): CsiOptions {
     keeperSocket: join(folder, csiPaths.keeperSocket),
     ...flags,
   };
+}
+
+function parseSeconds(text: string): number {
+  if (!/^[1-9]\d*$/.test(text)) throw new InvalidArgumentError("expected a whole number above 0");
+  return Number(text);
 }
 
 function parseListen(text: string): NonNullable<CsiOptions["healthListen"]> {

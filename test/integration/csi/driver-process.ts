@@ -30,7 +30,8 @@ export class NodeOfTest {
 
   /** Resolves when it answers and has begun to take over what the keeper holds. */
   driver(flags: readonly string[] = []): Promise<ChildProcess> {
-    return this.#start("all", flags);
+    // Most tests write at the staging path, without a pod.
+    return this.#start("all", ["--unused-seconds=3600", ...flags]);
   }
 
   async #start(mode: string, flags: readonly string[] = []): Promise<ChildProcess> {

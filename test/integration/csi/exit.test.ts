@@ -15,11 +15,12 @@ import { Node, VolumeCapability_AccessMode_Mode as Mode } from "#api/gen/csi_pb.
 import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { publishedVolumes } from "#workloads/csi-driver/controller/published.ts";
+import { mountAt } from "#workloads/csi-driver/node/mount-table.ts";
 import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
 
 import type { OstProcess } from "../../conformance/ost/ost-process.ts";
-import { NodeOfTest } from "./driver-process.ts";
+import { end, NodeOfTest } from "./driver-process.ts";
 
 const MAIN = join(import.meta.dirname, "..", "..", "..", "workloads", "csi-driver", "main.ts");
 const PATIENT = { timeoutMs: 60_000 };
@@ -82,8 +83,8 @@ describe("a driver with a mounted volume", () => {
     return (relay.address() as AddressInfo).port;
   }
 
-  async function startAndStage(): Promise<void> {
-    driver = await node.driver();
+  async function startAndStage(flags: readonly string[] = []): Promise<void> {
+    driver = await node.driver(flags);
     client = createGrpcClient(Node, { address: `unix:${node.socket}` });
     const volumeCapability = {
       accessMode: { mode: Mode.SINGLE_NODE_WRITER },
@@ -157,5 +158,27 @@ describe("a driver with a mounted volume", () => {
     target.kill("SIGCONT");
     await startAndStage();
     expect(await readFile(`${volume.stagingTargetPath}/synced`, "utf8")).toBe("kept");
+  });
+
+  it("leaves a write-back that outlasts SIGTERM to the next driver, which reports it", async () => {
+    await beginUnmount("aborted");
+    await end(driver, "SIGTERM");
+    target.kill("SIGCONT");
+    // This one learns of the loss and ends before the kubelet asks.
+    await end(await node.driver(), "SIGTERM");
+    driver = await node.driver();
+    client = createGrpcClient(Node, { address: `unix:${node.socket}` });
+    await expect(client.nodeUnstageVolume(volume, PATIENT)).rejects.toThrow(
+      /cached writes may be lost: the driver had to exit/,
+    );
+    await client.nodeUnstageVolume(volume, PATIENT);
+  }, 90_000);
+
+  it("unstages a volume that no pod has had for --unused-seconds", async () => {
+    client.close();
+    await end(driver, "SIGTERM");
+    await startAndStage(["--unused-seconds=1"]);
+    const isGone = async () => (await mountAt(volume.stagingTargetPath)) === undefined;
+    expect(await waitUntil(isGone, { ...SOON, what: "the unstage" })).toBe(true);
   });
 });

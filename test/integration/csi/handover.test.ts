@@ -16,7 +16,9 @@ import { waitUntil } from "#test/support/wait.ts";
 import { KeeperClient } from "#workloads/csi-driver/keeper/client.ts";
 import type { RunningKeeper } from "#workloads/csi-driver/keeper/keeper.ts";
 import { startKeeper } from "#workloads/csi-driver/keeper/keeper.ts";
+import { readMounts } from "#workloads/csi-driver/node/mount-table.ts";
 import { nodeService } from "#workloads/csi-driver/node/service.ts";
+import { watchUnused } from "#workloads/csi-driver/node/unused.ts";
 import { NodeVolumes } from "#workloads/csi-driver/node/volumes.ts";
 import { SerialCalls } from "#workloads/csi-driver/serial-calls.ts";
 import { openSource } from "#workloads/csi-driver/source.ts";
@@ -29,6 +31,7 @@ jest.setTimeout(120_000);
 
 const volumeId = "shop/data";
 const context = {} as ServerContext;
+const ABNORMAL = { volumeCondition: { abnormal: true }, usage: [expect.anything()] };
 const run = promisify(execFile);
 const until = <T>(what: string, look: () => T | Promise<T>) =>
   waitUntil(look, { what, deadlineMs: 60_000 });
@@ -36,6 +39,10 @@ const until = <T>(what: string, look: () => T | Promise<T>) =>
 /** The driver and the keeper of one node. */
 class TestNode {
   volumes!: NodeVolumes;
+  /** The file system, or `block`. */
+  type = "ext4";
+  readonly serial = new SerialCalls();
+  #stopUnstaging: (() => Promise<void>) | undefined;
   readonly #name: string;
   readonly #folder: string;
   readonly #pods = new Set<string>();
@@ -63,19 +70,38 @@ class TestNode {
       log: silentLogger,
       patienceMs: 3000,
       lookMs: 10,
+      shownMs: 50,
+      storeFile: join(this.#folder, "volumes.json"),
     });
     const { volumes } = this;
-    this.#service = nodeService({ nodeName: this.#name, volumes, serial: new SerialCalls() });
+    this.#service = nodeService({ nodeName: this.#name, volumes, serial: this.serial });
     await volumes.restore();
   }
 
+  unstageUnused(unusedMs: number): void {
+    const { volumes, serial } = this;
+    this.#stopUnstaging = watchUnused({ volumes, serial, log: silentLogger, unusedMs });
+  }
+
+  /** Whether the driver would unstage the volume if no time had to pass. */
+  async isUnused(): Promise<boolean> {
+    this.volumes.touch(volumeId);
+    return this.volumes.unused(await readMounts(), 0).has(volumeId);
+  }
+
+  async stopKeeper(): Promise<void> {
+    await this.#keeper?.close();
+    this.#keeper = undefined;
+  }
+
   async stopDriver(): Promise<void> {
+    await this.#stopUnstaging?.();
     const known = await this.volumes.find(volumeId);
     await this.volumes.leave();
     if (known?.kind === "served") closeSync(known.attachment.fuse);
   }
 
-  async stage(fsType = "ext4"): Promise<void> {
+  async stage(fsType = this.type): Promise<void> {
     const request = create(csi.NodeStageVolumeRequestSchema, this.#request(fsType));
     await this.#service.nodeStageVolume?.(request, context);
   }
@@ -83,7 +109,7 @@ class TestNode {
   /** The path at which the pod has the volume. */
   async publish(pod: string): Promise<string> {
     const targetPath = join(this.#folder, pod);
-    const wanted = { ...this.#request("ext4"), targetPath };
+    const wanted = { ...this.#request(this.type), targetPath };
     await this.#service.nodePublishVolume?.(
       create(csi.NodePublishVolumeRequestSchema, wanted),
       context,
@@ -92,12 +118,25 @@ class TestNode {
     return targetPath;
   }
 
+  async unpublish(targetPath: string): Promise<void> {
+    const request = create(csi.NodeUnpublishVolumeRequestSchema, { volumeId, targetPath });
+    await this.#service.nodeUnpublishVolume?.(request, context);
+  }
+
+  async stats(volumePath: string): Promise<csi.NodeGetVolumeStatsResponse | undefined> {
+    const request = create(csi.NodeGetVolumeStatsRequestSchema, { volumeId, volumePath });
+    return await this.#service.nodeGetVolumeStats?.(request, context);
+  }
+
+  async capabilities(): Promise<readonly unknown[] | undefined> {
+    const request = create(csi.NodeGetCapabilitiesRequestSchema);
+    const answer = await this.#service.nodeGetCapabilities?.(request, context);
+    return answer?.capabilities.map(({ type }) => type.value?.type);
+  }
+
   /** Ends all pods, then unstages. */
   async unstage(): Promise<void> {
-    for (const targetPath of this.#pods) {
-      const request = create(csi.NodeUnpublishVolumeRequestSchema, { volumeId, targetPath });
-      await this.#service.nodeUnpublishVolume?.(request, context);
-    }
+    for (const targetPath of this.#pods) await this.unpublish(targetPath);
     const wanted = { volumeId, stagingTargetPath: this.staged };
     await this.#service.nodeUnstageVolume?.(
       create(csi.NodeUnstageVolumeRequestSchema, wanted),
@@ -105,23 +144,25 @@ class TestNode {
     );
   }
 
-  async healthReasons(): Promise<readonly string[]> {
-    const request = create(csi.NodeGetVolumeHealthRequestSchema, { volumeId });
+  async healthReasons(volumePublishPath = ""): Promise<readonly string[]> {
+    const request = create(csi.NodeGetVolumeHealthRequestSchema, { volumeId, volumePublishPath });
     const answer = await this.#service.nodeGetVolumeHealth?.(request, context);
     return answer?.volumeHealth?.healthStatuses.map(({ reason }) => reason) ?? ["no answer"];
   }
 
   async clear(): Promise<void> {
+    await this.#stopUnstaging?.();
     await until("the unstage", () => this.unstage().then(() => true));
     await this.volumes.leave();
     await this.#keeper?.close();
   }
 
   #request(fsType: string) {
-    const volumeCapability = {
+    const volumeCapability = create(csi.VolumeCapabilitySchema, {
       accessMode: { mode: csi.VolumeCapability_AccessMode_Mode.SINGLE_NODE_WRITER },
-      accessType: { case: "mount" as const, value: { fsType } },
-    };
+      accessType:
+        fsType === "block" ? { case: "block", value: {} } : { case: "mount", value: { fsType } },
+    });
     const volumeContext = { volumeId: ID };
     return { volumeId, stagingTargetPath: this.staged, volumeCapability, volumeContext };
   }
@@ -151,6 +192,16 @@ async function write(pod: string, text: string, how: "cached" | "synced"): Promi
 
 async function read(pod: string): Promise<string> {
   return (await run("cat", [join(pod, "file")])).stdout;
+}
+
+function failure(): string | undefined {
+  return bed.spec().attachment?.failure;
+}
+
+/** Another client on node a fences its driver off. */
+async function failMount(): Promise<void> {
+  await (await openVolume({ mds: bed.mds, volumeId: ID, node: "a" })).close();
+  await until("the failure in the map", failure);
 }
 
 it("a second node waits, also through a restart of the driver, and then reads every byte", async () => {
@@ -191,21 +242,37 @@ it("a restarted driver does not resume a volume that another node has written", 
   await until("the failure", async () => (await a.healthReasons()).includes("MountFailed"));
   await expect(write(pod, "stale", "synced")).rejects.toThrow();
   // The kubelet believes the volume staged.
-  expect(await read(await a.publish("replacement"))).toBe("by b");
-  expect(await a.healthReasons()).toEqual([]);
+  const replacement = await a.publish("replacement");
+  expect(await read(replacement)).toBe("by b");
+  expect(await a.healthReasons(replacement)).toEqual([]);
+  expect(await a.healthReasons(pod)).toEqual(["MountFailed"]);
 });
 
-it("a failed mount shows in the map until a new pod gets a working one", async () => {
+it("a failed mount shows in the map while a pod has it, and a new pod gets a working one", async () => {
   await a.stage();
   const pod = await a.publish("old");
   await write(pod, "kept", "synced");
-  await (await openVolume({ mds: bed.mds, volumeId: ID, node: "a" })).close();
-  await until("the failure in the map", () => bed.spec().attachment?.failure);
+  await failMount();
   await expect(write(pod, "lost", "synced")).rejects.toThrow();
   const replacement = await a.publish("replacement");
   expect(await read(replacement)).toBe("kept");
   await write(replacement, "new", "synced");
-  expect(bed.spec().attachment).toEqual({ node: "a", number: bed.spec().lease?.epoch });
+  expect(failure()).toContain(pod);
+  const number = bed.spec().lease?.epoch;
+
+  await a.stopDriver();
+  await a.startDriver();
+  await write(replacement, "newer", "synced");
+  expect(await a.stats(pod)).toMatchObject(ABNORMAL);
+  expect(await a.stats(replacement)).toMatchObject({ volumeCondition: { abnormal: false } });
+  expect(await a.healthReasons()).toEqual(["MountFailed"]);
+  expect(failure()).toContain(pod);
+  await a.unpublish(replacement);
+  expect(await a.isUnused()).toBe(false);
+
+  await a.unpublish(pod);
+  await until("the end of the failure", () => failure() === undefined);
+  expect(bed.spec().attachment).toEqual({ node: "a", number });
 });
 
 it("an unstage answers while the copy is away, and writes the cached data when it is back", async () => {
@@ -231,4 +298,77 @@ it("a failed stage and a reboot leave no attachment behind", async () => {
   await a.startDriver();
   await until("the release", () => bed.spec().attachment === undefined);
   expect(bed.spec().lease).toBeUndefined();
+});
+
+it.each(["ext4", "block"])(
+  "%s is unstaged if the kubelet forgets to, and can be published again",
+  async (type) => {
+    a.type = type;
+    await a.stage();
+    const pod = await a.publish("old");
+    const fileOf = (path: string): string => (type === "block" ? path : join(path, "file"));
+    await run("sh", ["-c", 'printf cached > "$0"', fileOf(pod)]);
+    await a.stopDriver();
+    await a.startDriver();
+    await a.volumes.find(volumeId);
+    expect(await a.isUnused()).toBe(false);
+
+    await a.unpublish(pod);
+    a.unstageUnused(500);
+    await until("the release", () => bed.spec().attachment === undefined);
+    // The kubelet believes the volume staged.
+    const found = await run("head", ["-c6", fileOf(await a.publish("late"))]);
+    expect(found.stdout).toBe("cached");
+  },
+);
+
+it("a volume stays staged if its first publish was ahead in the queue", async () => {
+  await a.stage();
+  const { attachment } = bed.spec();
+  expect(a.volumes.unused(await readMounts(), 600_000).size).toBe(0);
+  const gate = Promise.withResolvers<void>();
+  const slow = a.serial.take(volumeId, () => gate.promise);
+  const publishing = a.publish("slow");
+  const take = jest.spyOn(a.serial, "take");
+  a.unstageUnused(20);
+  await until("the unstage to be queued", () => take.mock.calls.length > 0);
+  gate.resolve();
+  await Promise.all([slow, publishing, take.mock.results[0]?.value]);
+  expect(bed.spec().attachment).toEqual(attachment);
+});
+
+it("kubelets 1.31 to 1.34 get the volume condition of a failed mount", async () => {
+  expect(await a.capabilities()).toEqual(expect.arrayContaining([4, 7]));
+  await a.stage();
+  const pod = await a.publish("old");
+  expect(await a.stats(pod)).toMatchObject({ volumeCondition: { abnormal: false } });
+  await failMount();
+  expect(await a.stats(pod)).toMatchObject(ABNORMAL);
+});
+
+it("a volume that was lost with the keeper stays failed through restarts of the driver", async () => {
+  await a.stage();
+  const pod = await a.publish("old");
+  await a.stopDriver();
+  await a.stopKeeper();
+  await a.startDriver();
+  await until("the failure in the map", failure);
+  await a.stopDriver();
+  await a.startDriver();
+  expect(await a.stats(pod)).toMatchObject(ABNORMAL);
+  expect(await a.isUnused()).toBe(false);
+  await expect(a.unstage()).rejects.toThrow("cached writes may be lost");
+  expect(bed.spec().attachment).toBeUndefined();
+});
+
+it("a write-back that fails shows in the map before the volume is detached", async () => {
+  await a.stage();
+  const known = await a.volumes.find(volumeId);
+  if (known?.kind !== "served") throw new Error("the volume is not served");
+  jest.spyOn(known.attachment, "guarded").mockRejectedValueOnce(new Error("EIO"));
+  const failures: (string | undefined)[] = [];
+  bed.store.watch(() => failures.push(failure()));
+  await expect(a.unstage()).rejects.toThrow("cached writes may be lost");
+  expect(failures).toContainEqual(expect.stringMatching(/write-back failed: EIO.*may be lost/));
+  expect(bed.spec().attachment).toBeUndefined();
 });

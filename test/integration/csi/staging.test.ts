@@ -50,7 +50,9 @@ beforeEach(async () => {
 
 afterEach(async () => {
   if ((await mountAt(pod)) !== undefined) await unmount(pod);
-  await unstage(volumes, volumeId, staged);
+  const hasFailed = (await volumes.health(volumeId))?.kind === "failed";
+  const unstaging = unstage(volumes, volumeId, staged);
+  await (hasFailed ? expect(unstaging).rejects.toThrow("may be lost") : unstaging);
   await volumes.leave();
   await running.close();
   await rm(folder, { recursive: true });

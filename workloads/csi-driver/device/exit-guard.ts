@@ -29,10 +29,11 @@ export async function guarded<T>(volume: Guarded, use: () => Promise<T>): Promis
   }
 }
 
-/** Fails the volumes of all running operations, which then end. */
-export function abortGuarded(log: Logger): void {
+/** Fails the volumes of all running operations, which then end. Returns their names. */
+export function abortGuarded(log: Logger): readonly string[] {
   for (const { abort, name } of running) {
     log.error("an operation keeps the driver from exiting: its volume fails", { volume: name });
     writeSync(abort, "1");
   }
+  return [...running].map(({ name }) => name);
 }

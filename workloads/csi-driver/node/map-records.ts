@@ -1,5 +1,7 @@
 // Keeps the maps true to this node: releases attachments that have no device here, and records
-// failed mounts. What mds does not take now is tried again, so no CSI call depends on it.
+// failed mounts. What mds does not take now is tried again, so no working mount depends on it.
+import { setTimeout as delay } from "node:timers/promises";
+
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 
@@ -17,7 +19,7 @@ export type Recorded = Pick<Held, "context" | "attachmentNumber">;
 export class MapRecords {
   readonly #attachments: Attachments;
   readonly #log: Logger;
-  readonly #reported = new WeakSet<Recorded>();
+  readonly #reported = new WeakMap<Recorded, { readonly text: string; readonly atMs: number }>();
   #sweepAtMs = 0;
   #lastError: string | undefined;
 
@@ -35,14 +37,23 @@ export class MapRecords {
     if (!isDone || attachmentNumber === undefined) this.#sweepAtMs = 0;
   }
 
-  /** Records the failure, unless that has been done for this `volume` object. */
-  async report(volume: Recorded, reason: string): Promise<void> {
+  /** Records a failure, once per `volume` object; an empty text clears it. False if mds refuses. */
+  async report(volume: Recorded, text: string): Promise<boolean> {
     const { [VOLUME_ID_KEY]: id } = volume.context;
-    if (id === undefined || this.#reported.has(volume)) return;
+    if (id === undefined || this.#reported.get(volume)?.text === text) return true;
     const isDone = await this.#tell(() =>
-      this.#attachments.fail(id, volume.attachmentNumber, reason),
+      this.#attachments.fail(id, volume.attachmentNumber, text),
     );
-    if (isDone) this.#reported.add(volume);
+    if (isDone) this.#reported.set(volume, { text, atMs: performance.now() });
+    return isDone;
+  }
+
+  /** {@link report}, then waits until the map has shown the failure for `shownMs`. */
+  async show(volume: Recorded, text: string, shownMs: number): Promise<boolean> {
+    if (!(await this.report(volume, text))) return false;
+    const atMs = this.#reported.get(volume)?.atMs ?? -Infinity;
+    await delay(Math.max(0, atMs + shownMs - performance.now()));
+    return true;
   }
 
   /**

@@ -38,11 +38,15 @@ export async function otherMounts(
   device: string,
   paths: readonly string[],
 ): Promise<readonly string[]> {
+  return pathsOfDevice(await readMounts(), device).filter((path) => !paths.includes(path));
+}
+
+/** Where a block device is mounted, or itself bound to. A node in a container has /dev on tmpfs. */
+export function pathsOfDevice(mounts: readonly MountPoint[], device: string): readonly string[] {
   const node = device.slice("/dev".length);
-  return (await readMounts())
-    .filter(({ source, root, type }) => source === device || (type === "devtmpfs" && root === node))
-    .map(({ path }) => path)
-    .filter((path) => !paths.includes(path));
+  const isBound = ({ root, type }: MountPoint): boolean =>
+    ["devtmpfs", "tmpfs"].includes(type) && root.replace(/\/\/deleted$/, "").endsWith(node);
+  return mounts.filter((one) => one.source === device || isBound(one)).map(({ path }) => path);
 }
 
 /** The lines of /proc/self/mountinfo (proc(5)), lowest mounts first. */

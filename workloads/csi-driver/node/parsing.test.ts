@@ -5,7 +5,7 @@ import { fileSystemOf } from "./device-content.ts";
 import { xfsFeatureOptions } from "./file-system.ts";
 import { fileSystemBytes } from "./growth.ts";
 import { mountOptions } from "./mount-options.ts";
-import { parseMounts } from "./mount-table.ts";
+import { parseMounts, pathsOfDevice } from "./mount-table.ts";
 
 const device = (...written: readonly (readonly [at: number, bytes: Buffer])[]): Buffer => {
   const all = Buffer.alloc(128 * 1024);
@@ -106,4 +106,16 @@ it.each([
   { given: ['context="a:b:s0:c1,c2"'], want: { flags: 0, data: 'context="a:b:s0:c1,c2"' } },
 ])("the mount options $given mean what they mean to mount(8)", ({ given, want }) => {
   expect(mountOptions(given)).toEqual({ readOnly: false, ...want });
+});
+
+it("finds a block device in pods, whether /dev is devtmpfs or tmpfs", () => {
+  const lines = [
+    "1 0 7:1 / /staged rw - ext4 /dev/loop1 rw",
+    "2 0 0:5 /loop1 /host rw - devtmpfs udev rw",
+    "3 0 0:6 /loop1 /container rw - tmpfs tmpfs rw",
+    "4 0 0:5 /loop11 /other rw - devtmpfs udev rw",
+    "5 0 8:1 /loop1 /folder rw - ext4 /dev/sda1 rw",
+  ];
+  const found = pathsOfDevice(parseMounts(lines.join("\n")), "/dev/loop1");
+  expect(found).toEqual(["/staged", "/host", "/container"]);
 });

@@ -8,6 +8,7 @@ import { create } from "@bufbuild/protobuf";
 import type {
   Node,
   NodeExpandVolumeRequest,
+  NodeGetVolumeHealthRequest,
   NodeGetVolumeHealthResponse,
   NodeGetVolumeStatsRequest,
   NodeGetVolumeStatsResponse,
@@ -38,6 +39,7 @@ import { notFound, notNow, required, requiredUsage } from "../refusals.ts";
 import type { SerialCalls } from "../serial-calls.ts";
 import type { FileSystem } from "./file-system.ts";
 import { FILE_SYSTEMS } from "./file-system.ts";
+import type { MountHealth } from "./health.ts";
 import { mountAt, otherMounts } from "./mount-table.ts";
 import { growFileSystem } from "./mount-volume.ts";
 import type { Staging } from "./staging.ts";
@@ -56,6 +58,7 @@ const CAPABILITIES = [
   Capability.STAGE_UNSTAGE_VOLUME,
   Capability.EXPAND_VOLUME,
   Capability.GET_VOLUME_STATS,
+  Capability.VOLUME_CONDITION,
   Capability.GET_VOLUME_HEALTH,
   Capability.SINGLE_NODE_MULTI_WRITER,
 ];
@@ -90,7 +93,7 @@ export function nodeService(options: NodeServiceOptions): Partial<ServiceHandler
       return create(NodeExpandVolumeResponseSchema, { capacityBytes: BigInt(size) });
     },
     nodeGetVolumeStats: (request) => stats(volumes, request),
-    nodeGetVolumeHealth: ({ volumeId }) => health(volumes, required(volumeId, "volume_id")),
+    nodeGetVolumeHealth: (request) => health(volumes, request),
     nodeGetCapabilities: () =>
       Promise.resolve(
         create(NodeGetCapabilitiesResponseSchema, {
@@ -124,7 +127,8 @@ async function publish(volumes: NodeVolumes, request: NodePublishVolumeRequest):
   const { path: staged, usage } = staging;
   // A pod that runs already would not see a new mount.
   if ((await mountAt(target)) !== undefined) return;
-  // The kubelet skips NodeStage while it believes the volume staged, even if that mount has failed.
+  // The kubelet skips NodeStage while it believes the volume staged, even if that mount has failed
+  // or was unstaged as unused.
   const attachment = await stage(volumes, staging);
   const [other] = usage.isExclusive ? await otherMounts(attachment.path, [staged, target]) : [];
   if (other !== undefined) throw notNow(`another pod has the volume, at ${other}`);
@@ -172,13 +176,17 @@ async function stats(
   const id = required(request.volumeId, "volume_id");
   const path = required(request.volumePath, "volume_path");
   const known = await volumes.find(id);
-  if (known?.kind === "lost") throw notNow(known.reason);
+  const state = await healthAt(volumes, id, path);
+  if (state === undefined) throw notFound(`${id} is not at ${path}`);
+  const abnormal = state.kind !== "serving";
+  const volumeCondition = { abnormal, message: abnormal ? state.reason : "the mount works" };
+  const total = BigInt(known?.kind === "served" ? known.attachment.sizeBytes : 0);
+  const sizeOnly = { usage: [{ total, unit: Unit.BYTES }], volumeCondition };
+  // The kubelet drops the condition of an error, and of an answer without usage.
+  if (state.kind === "failed") return create(NodeGetVolumeStatsResponseSchema, sizeOnly);
   const found = await blockingCall(() => stat(path)).catch(ignoreMissing);
-  if (known === undefined || found === undefined) throw notFound(`${id} is not at ${path}`);
-  if (!found.isDirectory()) {
-    const total = BigInt(known.attachment.sizeBytes);
-    return create(NodeGetVolumeStatsResponseSchema, { usage: [{ total, unit: Unit.BYTES }] });
-  }
+  if (found === undefined) throw notFound(`${id} is not at ${path}`);
+  if (!found.isDirectory()) return create(NodeGetVolumeStatsResponseSchema, sizeOnly);
   const { blocks, bfree, bavail, bsize, files, ffree } = await blockingCall(() =>
     statfs(path, { bigint: true }),
   );
@@ -192,14 +200,28 @@ async function stats(
       },
       { unit: Unit.INODES, total: files, available: ffree, used: files - ffree },
     ],
+    volumeCondition,
   });
+}
+
+/** Of the mount at `path`; with an empty path, of the worst mount on this node. */
+async function healthAt(
+  volumes: NodeVolumes,
+  volumeId: string,
+  path: string,
+): Promise<MountHealth | undefined> {
+  const current = await volumes.health(volumeId);
+  if (current?.kind === "failed") return current;
+  const dead = (await volumes.deadMounts(volumeId)).find((one) => path === "" || one.path === path);
+  return dead === undefined ? current : { kind: "failed", reason: dead.reason };
 }
 
 async function health(
   volumes: NodeVolumes,
-  volumeId: string,
+  request: NodeGetVolumeHealthRequest,
 ): Promise<NodeGetVolumeHealthResponse> {
-  const found = await volumes.health(volumeId);
+  const volumeId = required(request.volumeId, "volume_id");
+  const found = await healthAt(volumes, volumeId, request.volumePublishPath);
   if (found === undefined) throw notFound(`${volumeId} is not on this node`);
   const healthStatuses = [];
   if (found.kind !== "serving") {

@@ -30,11 +30,22 @@ export interface Staging {
  * it keep their errors. Throws FAILED_PRECONDITION while another node has the volume.
  */
 export async function stage(volumes: NodeVolumes, staging: Staging): Promise<Attachment> {
+  try {
+    return await stageWorking(volumes, staging);
+  } finally {
+    volumes.touch(staging.volumeId);
+  }
+}
+
+async function stageWorking(volumes: NodeVolumes, staging: Staging): Promise<Attachment> {
   const { volumeId, path, usage } = staging;
   const known = await volumes.find(volumeId);
-  const isFailed = (await volumes.health(volumeId))?.kind === "failed";
-  const working = known?.kind === "served" && !isFailed ? known : undefined;
-  if (isFailed) await remove(volumes, volumeId, path);
+  const health = await volumes.health(volumeId);
+  const working = known?.kind === "served" && health?.kind !== "failed" ? known : undefined;
+  if (known !== undefined && health?.kind === "failed") {
+    if (!(await volumes.announceFailure(known, health.reason))) throw unreported(volumeId);
+    await remove(volumes, volumeId, path, health.reason);
+  }
   const { attachment } = working ?? (await attach(volumes, staging));
   if (usage.kind === "block") return attachment;
   try {
@@ -42,7 +53,8 @@ export async function stage(volumes: NodeVolumes, staging: Staging): Promise<Att
   } catch (cause: unknown) {
     // The kubelet does not unstage after a refusal, even if an earlier call made the device.
     const isUnused = working === undefined || (await otherMounts(attachment.path, [])).length === 0;
-    if (isUnused) await remove(volumes, volumeId, path);
+    const [dead] = await volumes.deadMounts(volumeId);
+    if (isUnused) await remove(volumes, volumeId, path, dead?.reason);
     throw cause;
   }
   return attachment;
@@ -50,35 +62,60 @@ export async function stage(volumes: NodeVolumes, staging: Staging): Promise<Att
 
 /**
  * Writes back, unmounts and detaches. While the copies do not answer it throws UNAVAILABLE and
- * changes nothing, so the cached data is written when they return. If the write-back fails, the
- * volume is unstaged all the same, and the error is thrown afterwards.
+ * changes nothing, so the cached data is written when they return. If the mount has failed or the
+ * write-back fails, that is reported, the volume is unstaged, and the error is thrown afterwards.
  */
 export async function unstage(volumes: NodeVolumes, volumeId: string, path: string): Promise<void> {
   const known = await volumes.find(volumeId);
-  const health = await volumes.health(volumeId);
-  if (known?.kind !== "served" || health?.kind === "failed") {
+  if (known === undefined) {
     await remove(volumes, volumeId, path);
     return;
   }
-  if (!(await isAnswering(known, volumes.patienceMs))) {
+  const health = await volumes.health(volumeId);
+  let failure = health?.kind === "failed" ? health.reason : undefined;
+  if (known.kind === "served") failure ??= await writeBackAndUnmount(volumes, known, path);
+  if (failure === undefined) return;
+  if (!(await volumes.announceFailure(known, failure))) throw unreported(volumeId);
+  await remove(volumes, volumeId, path);
+  throw new Error(`${volumeId} is unstaged, but cached writes may be lost: ${failure}`);
+}
+
+/** Detaches the volume, or returns why its data could not be written. */
+async function writeBackAndUnmount(
+  volumes: NodeVolumes,
+  served: Served,
+  path: string,
+): Promise<string | undefined> {
+  const { volumeId } = served.held;
+  if (!(await isAnswering(served, volumes.patienceMs))) {
     const now = await volumes.health(volumeId);
     const why = now?.kind === "waiting" ? now.reason : "its copies do not answer";
     throw unavailable(`${volumeId} stays mounted until its data can be written: ${why}`);
   }
-  const errors: unknown[] = [];
-  await writeBack(known).catch((cause: unknown) => errors.push(cause));
-  await volumes.detach(volumeId, async (attachment) => {
-    await unmountVolume(attachment, path);
-    await known.device.flush().catch((cause: unknown) => errors.push(cause));
-  });
-  if (errors.length === 0) return;
-  const message = `${volumeId} is unstaged, but cached writes may be lost`;
-  throw new Error(`${message}: ${errorMessage(errors[0])}`, { cause: errors[0] });
+  let failure: string | undefined;
+  const fail = (cause: unknown): never => {
+    failure = `the write-back failed: ${errorMessage(cause)}`;
+    throw cause;
+  };
+  try {
+    await writeBack(served).catch(fail);
+    await volumes.detach(volumeId, async (attachment) => {
+      await unmountVolume(attachment, path);
+      await served.device.flush().catch(fail);
+    });
+  } catch (cause: unknown) {
+    if (failure === undefined) throw cause;
+  }
+  return failure;
 }
 
-async function attach(volumes: NodeVolumes, { volumeId, context }: Staging): Promise<Served> {
+function unreported(volumeId: string): Error {
+  return unavailable(`the mount of ${volumeId} has failed, and stays until mds has recorded that`);
+}
+
+async function attach(volumes: NodeVolumes, { volumeId, context, path }: Staging): Promise<Served> {
   try {
-    const served = await volumes.attach(volumeId, context);
+    const served = await volumes.attach(volumeId, context, path);
     if (served === undefined) throw notFound(`there is no volume ${volumeId}`);
     return served;
   } catch (cause: unknown) {
@@ -87,9 +124,16 @@ async function attach(volumes: NodeVolumes, { volumeId, context }: Staging): Pro
   }
 }
 
-/** Ends a mount that has nothing to write back, also if it is busy. */
-function remove(volumes: NodeVolumes, volumeId: string, path: string): Promise<void> {
-  return volumes.detach(volumeId, (attachment) =>
-    unmountVolume(attachment, path, { detach: true }),
+/** Ends a mount that has nothing to write back, also if it is busy. `failure` as for `detach`. */
+function remove(
+  volumes: NodeVolumes,
+  volumeId: string,
+  path: string,
+  failure?: string,
+): Promise<void> {
+  return volumes.detach(
+    volumeId,
+    (attachment) => unmountVolume(attachment, path, { detach: true }),
+    failure,
   );
 }

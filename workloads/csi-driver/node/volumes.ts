@@ -23,8 +23,16 @@ import type { MountHealth } from "./health.ts";
 import { deviceFailure, observeHealth } from "./health.ts";
 import { MapRecords } from "./map-records.ts";
 import type { MountPoint } from "./mount-table.ts";
-import { readMounts } from "./mount-table.ts";
+import { pathsOfDevice, readMounts } from "./mount-table.ts";
 import type { Attachments, OpenVolume, VolumeContext } from "./source-ports.ts";
+import type { DeadMount } from "./volume-store.ts";
+import {
+  deadMountsOf,
+  endedFields,
+  podPathsOf,
+  stagingPathOf,
+  VolumeStore,
+} from "./volume-store.ts";
 import { isDoneWithin } from "./within.ts";
 import { writeBackUnused } from "./write-back.ts";
 
@@ -35,6 +43,10 @@ export interface NodeVolumesOptions {
   /** Absent: there is no mds. */
   readonly attachments?: Attachments | undefined;
   readonly log: Logger;
+  /** Where the next driver finds what the keeper does not hold. Absent: nowhere. */
+  readonly storeFile?: string;
+  /** Least time that the map shows a failure, for the operator's Event. Default: five seconds. */
+  readonly shownMs?: number;
   /** Longest wait of a call for a volume whose copies do not answer. Default: ten seconds. */
   readonly patienceMs?: number;
   /** How often failures and attachments are compared with the maps. Default: five seconds. */
@@ -49,6 +61,7 @@ const RETRY_MS = 1000;
 const KEEPER_START_MS = 120_000;
 /** Limit of each optional step of leaving, during which all volumes stall. */
 const LEAVE_STEP_MS = 2000;
+const UNSYNCED = "writes that were not synced may be lost";
 
 interface Adopting {
   readonly kind: "adopting";
@@ -68,6 +81,9 @@ export class NodeVolumes {
   /** A running look at a mount would make its unmount fail with EBUSY. */
   readonly #looks = new SerialCalls();
   readonly #records: MapRecords | undefined;
+  readonly #store: VolumeStore;
+  /** When each volume was last staged, or seen in a pod. */
+  readonly #usedAtMs = new Map<string, number>();
   readonly #timers: NodeJS.Timeout[];
   #isLooking = false;
   #stopped = false;
@@ -75,6 +91,7 @@ export class NodeVolumes {
   constructor(options: NodeVolumesOptions) {
     this.#options = options;
     this.#records = options.attachments && new MapRecords(options.attachments, options.log);
+    this.#store = new VolumeStore(options.storeFile, options.log);
     this.#timers = [setInterval(() => void this.#remind(), options.keeperMs ?? KEEPER_MS).unref()];
   }
 
@@ -93,7 +110,15 @@ export class NodeVolumes {
    * the keeper for a while, because both start at the same time on a new node.
    */
   async restore(): Promise<void> {
-    for (const held of await this.#firstList(performance.now() + KEEPER_START_MS)) {
+    const kept = await this.#firstList(performance.now() + KEEPER_START_MS);
+    const mounts = await readMounts();
+    for (const { held, failure } of await this.#store.load()) {
+      if (kept.some(({ volumeId }) => volumeId === held.volumeId)) continue;
+      if (failure === undefined && pathsOfDevice(mounts, held.path).length === 0) {
+        await this.#store.delete(held.volumeId);
+      } else await this.#lose(held, failure ?? "neither a driver nor the keeper held the volume");
+    }
+    for (const held of kept) {
       this.#volumes.set(held.volumeId, { kind: "adopting", held, done: this.#adopt(held) });
     }
     // Not earlier: until now, every attachment of the node would look unused.
@@ -102,7 +127,11 @@ export class NodeVolumes {
   }
 
   /** Attaches a volume that has no block device here. Undefined: there is no such volume. */
-  async attach(volumeId: string, context: VolumeContext): Promise<Served | undefined> {
+  async attach(
+    volumeId: string,
+    context: VolumeContext,
+    stagingPath?: string,
+  ): Promise<Served | undefined> {
     const opening = { context };
     this.#opening.add(opening);
     let number: Pick<Held, "attachmentNumber"> = {};
@@ -118,12 +147,17 @@ export class NodeVolumes {
         await attachment.detach();
         throw cause;
       });
+      await this.#store.set(held, { stagingPath, failure: undefined, hasEnded: false });
       const served: Served = { kind: "served", held, device, attachment };
       this.#volumes.set(volumeId, served);
       this.#options.log.info("attached", { volumeId, path, ...number });
+      await this.#reportDeadMounts(held);
       return served;
     } catch (cause: unknown) {
-      await this.#records?.release({ context, ...number });
+      const known = this.#volumes.get(volumeId);
+      // Pods have a dead mount, which the attachment goes on showing; it may be a new one by now.
+      if (known?.kind === "lost") await this.#lose({ ...known.held }, known.reason);
+      else await this.#records?.release({ context, ...number });
       throw cause;
     } finally {
       this.#opening.delete(opening);
@@ -150,6 +184,8 @@ export class NodeVolumes {
       case "lost":
         return { kind: "failed", reason: known.reason };
       case "served": {
+        const { failure } = this.#store.get(volumeId) ?? {};
+        if (failure !== undefined) return { kind: "failed", reason: failure };
         const table = mounts ?? (await readMounts());
         const health = await this.#looks.take(volumeId, () =>
           observeHealth(known, this.#isServed(known) ? table : []),
@@ -161,12 +197,60 @@ export class NodeVolumes {
     }
   }
 
-  /** Calls `unmount`, then ends the block device and the attachment. Remaining users get errors. */
+  /** The mounts of earlier block devices of the volume that pods still have. */
+  async deadMounts(volumeId: string): Promise<readonly DeadMount[]> {
+    const stored = this.#store.get(volumeId);
+    if (stored === undefined || stored.deadMounts.length === 0) return [];
+    return deadMountsOf(stored, await readMounts());
+  }
+
+  /** Restarts the time after which the volume counts as unused. */
+  touch(volumeId: string): void {
+    if (this.#volumes.has(volumeId)) this.#usedAtMs.set(volumeId, performance.now());
+  }
+
+  /** The staging paths, by volume id, of the volumes that no pod has had for `limitMs`. */
+  unused(mounts: readonly MountPoint[], limitMs: number): ReadonlyMap<string, string> {
+    const found = new Map<string, string>();
+    for (const [volumeId, { kind }] of this.#volumes) {
+      const stored = this.#store.get(volumeId);
+      if (kind === "adopting" || stored === undefined) continue;
+      const usedAtMs = this.#usedAtMs.get(volumeId);
+      const users = [...podPathsOf(stored, mounts), ...deadMountsOf(stored, mounts)];
+      if (usedAtMs === undefined || users.length > 0) this.touch(volumeId);
+      else if (performance.now() - usedAtMs >= limitMs) {
+        found.set(volumeId, stagingPathOf(stored, mounts));
+      }
+    }
+    return found;
+  }
+
+  /**
+   * Logs that the mount has failed, and shows it in the map long enough for an Event. False if mds
+   * has yet to take it. The volume stays failed, also for the next driver, until it is detached.
+   */
+  async announceFailure({ held }: Served | Lost, cause: string): Promise<boolean> {
+    const { volumeId } = held;
+    const failure = this.#store.get(volumeId)?.failure ?? cause;
+    await this.#store.set(held, { failure });
+    this.#options.log.error(`the mount has failed: ${UNSYNCED}`, { volumeId, reason: failure });
+    const shownMs = this.#options.shownMs ?? 5000;
+    const isShown = await this.#records?.show(held, `${failure}; ${UNSYNCED}`, shownMs);
+    // Without a number, mds may be too old to store failures.
+    return isShown !== false || held.attachmentNumber === undefined;
+  }
+
+  /**
+   * Calls `unmount`, then ends the block device and the attachment. Remaining users get errors.
+   * With `failure`, the volume stays attached as a lost one if pods have dead mounts of it.
+   */
   async detach(
     volumeId: string,
     unmount: (attachment?: Attachment) => Promise<void>,
+    failure?: string,
   ): Promise<void> {
     const known = await this.find(volumeId);
+    if (this.#stopped) throw unavailable(`the driver is ending; the next one takes ${volumeId}`);
     this.#ending.add(volumeId);
     try {
       await this.#looks.take(volumeId, () => Promise.resolve());
@@ -176,7 +260,15 @@ export class NodeVolumes {
         await this.#options.keeper.drop(known.held.name);
         await known.attachment.detach();
       }
+      if (known !== undefined && failure !== undefined) {
+        // Its reports go to whichever attachment this node has, also after a failed attach.
+        const { attachmentNumber: _, ...held } = known.held;
+        await this.#lose(held, failure);
+        if ((await this.deadMounts(volumeId)).length > 0) return;
+      }
       this.#volumes.delete(volumeId);
+      this.#usedAtMs.delete(volumeId);
+      await this.#store.delete(volumeId);
     } finally {
       this.#ending.delete(volumeId);
     }
@@ -189,6 +281,14 @@ export class NodeVolumes {
   async writeBack(limitMs: number): Promise<void> {
     const all = this.#served().map((one) => writeBackUnused(one, this.#options.log));
     await isDoneWithin(limitMs, Promise.all(all));
+  }
+
+  /** Detaches nothing from now on, and leaves the aborted devices to the next driver to report. */
+  async abandon(abortedNames: readonly string[]): Promise<void> {
+    this.#stopped = true;
+    const failure = "the driver had to exit while it mounted or wrote back the volume";
+    const aborted = this.#served().filter(({ held }) => abortedNames.includes(held.name));
+    await Promise.all(aborted.map(({ held }) => this.#store.set(held, { failure })));
   }
 
   /** Leaves every volume to the next process. The attachments stay. */
@@ -249,8 +349,32 @@ export class NodeVolumes {
   async #adopt(held: Held): Promise<void> {
     const { keeper, open } = this.#options;
     const settings = this.#settings(held.volumeId);
-    const adopted = await adopt(held, { keeper, open, settings, isStopped: () => this.#stopped });
-    if (adopted !== undefined) this.#volumes.set(held.volumeId, adopted);
+    const stored = this.#store.get(held.volumeId);
+    // An ended device is not the one that the keeper holds.
+    const failure = (stored?.hasEnded === true ? undefined : stored?.failure) ?? held.failure;
+    const parts = { keeper, open, settings, isStopped: () => this.#stopped };
+    const adopted = await adopt({ ...held, failure }, parts);
+    if (adopted === undefined) return;
+    await this.#store.set(adopted.held, { failure, hasEnded: false });
+    if (adopted.kind === "lost") await this.#lose(adopted.held, adopted.reason);
+    else this.#volumes.set(held.volumeId, adopted);
+  }
+
+  async #lose(held: Held, reason: string): Promise<void> {
+    const stored = this.#store.get(held.volumeId) ?? { held, deadMounts: [] };
+    await this.#store.set(held, endedFields(stored, await readMounts(), reason));
+    this.#volumes.set(held.volumeId, { kind: "lost", held, reason });
+  }
+
+  /** The attachment of a working device shows a failure for as long as a pod has a dead mount. */
+  async #reportDeadMounts(held: Held): Promise<void> {
+    const stored = this.#store.get(held.volumeId);
+    if (stored === undefined || stored.deadMounts.length === 0) return;
+    const [dead] = await this.deadMounts(held.volumeId);
+    const text = dead === undefined ? "" : `${dead.reason} (only older pods, as at ${dead.path})`;
+    const isReported = (await this.#records?.report(held, text)) !== false;
+    if (dead !== undefined || !isReported || this.#store.get(held.volumeId) !== stored) return;
+    await this.#store.set(held, { deadMounts: [] });
   }
 
   async #look(): Promise<void> {
@@ -265,9 +389,13 @@ export class NodeVolumes {
       const mounts = all.length === 0 ? [] : await readMounts();
       for (const [volumeId, known] of all) {
         const health = await this.health(volumeId, mounts);
-        if (health?.kind !== "failed" || this.#volumes.get(volumeId) !== known) continue;
-        await this.#records.report(known.held, health.reason);
-        if (known.kind === "served") await this.#remind();
+        if (this.#volumes.get(volumeId) !== known) continue;
+        if (health?.kind === "failed") {
+          await this.#records.report(known.held, `${health.reason}; ${UNSYNCED}`);
+          if (known.kind === "served") await this.#remind();
+        } else if (known.kind === "served" && this.#isServed(known)) {
+          await this.#reportDeadMounts(known.held);
+        }
       }
     } catch (cause: unknown) {
       this.#options.log.warn("cannot check the mounts", { error: errorMessage(cause) });

@@ -1,0 +1,145 @@
+// What a driver must know of this node's volumes after the keeper has let them go: where they are
+// staged, why they have failed, and which pods still have a failed mount. One JSON file.
+import { readFile, rename, writeFile } from "node:fs/promises";
+
+import type { Logger } from "#api/base/index.ts";
+import { errorMessage } from "#api/base/index.ts";
+
+import type { Held } from "../keeper/held.ts";
+import type { MountPoint } from "./mount-table.ts";
+import { pathsOfDevice } from "./mount-table.ts";
+
+/** A pod's mount of a block device that has ended. */
+export interface DeadMount {
+  readonly path: string;
+  readonly device: string;
+  readonly reason: string;
+}
+
+/** A volume from its attach to its unstage. */
+export interface StoredVolume {
+  readonly held: Held;
+  /** Absent: an older driver staged it. */
+  readonly stagingPath?: string | undefined;
+  /** Why the device of `held` must not be used again. */
+  readonly failure?: string | undefined;
+  /** The device of `held` has ended, so its path may belong to another volume. */
+  readonly hasEnded?: boolean;
+  /** Some may have been unmounted since. */
+  readonly deadMounts: readonly DeadMount[];
+}
+
+interface Content {
+  readonly bootId: string;
+  readonly volumes: readonly StoredVolume[];
+}
+
+/** No method rejects: the volumes must also work on a node whose own disk is full. */
+export class VolumeStore {
+  readonly #file: string | undefined;
+  readonly #log: Logger;
+  readonly #volumes = new Map<string, StoredVolume>();
+  #bootId = "";
+  #saved: Promise<void> = Promise.resolve();
+
+  /** Without a file, the next driver learns nothing. */
+  constructor(file: string | undefined, log: Logger) {
+    this.#file = file;
+    this.#log = log;
+  }
+
+  /** Reads the file. Only failures outlast a reboot, so that they are still reported. */
+  async load(): Promise<readonly StoredVolume[]> {
+    if (this.#file === undefined) return [];
+    try {
+      this.#bootId = (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim();
+      const { bootId, volumes } = JSON.parse(await readFile(this.#file, "utf8")) as Content;
+      for (const one of volumes) {
+        const { volumeId } = one.held;
+        if (bootId === this.#bootId) this.#volumes.set(volumeId, one);
+        else if (one.failure !== undefined) {
+          this.#volumes.set(volumeId, { ...one, hasEnded: true, deadMounts: [] });
+        }
+      }
+    } catch (cause: unknown) {
+      if ((cause as NodeJS.ErrnoException).code !== "ENOENT") this.#logError("read", cause);
+    }
+    return [...this.#volumes.values()];
+  }
+
+  get(volumeId: string): StoredVolume | undefined {
+    return this.#volumes.get(volumeId);
+  }
+
+  /** Changes the given fields, or adds the volume. */
+  set(held: Held, fields: Partial<Omit<StoredVolume, "held">> = {}): Promise<void> {
+    const before = this.#volumes.get(held.volumeId);
+    this.#volumes.set(held.volumeId, { deadMounts: [], ...before, ...fields, held });
+    return this.#save();
+  }
+
+  delete(volumeId: string): Promise<void> {
+    return this.#volumes.delete(volumeId) ? this.#save() : Promise.resolve();
+  }
+
+  #save(): Promise<void> {
+    const file = this.#file;
+    if (file === undefined) return Promise.resolve();
+    this.#saved = this.#saved
+      .then(async () => {
+        const content: Content = { bootId: this.#bootId, volumes: [...this.#volumes.values()] };
+        await writeFile(`${file}.new`, JSON.stringify(content), { mode: 0o600, flush: true });
+        await rename(`${file}.new`, file);
+      })
+      .catch((cause: unknown) => this.#logError("write", cause));
+    return this.#saved;
+  }
+
+  #logError(verb: string, cause: unknown): void {
+    const effect = "a restarted driver may not report failed mounts";
+    this.#log.error(`cannot ${verb} the list of volumes: ${effect}`, {
+      file: this.#file,
+      error: errorMessage(cause),
+    });
+  }
+}
+
+/** Where the volume is staged. Without a stored path, the kubelet's name for such a mount tells. */
+export function stagingPathOf(volume: StoredVolume, mounts: readonly MountPoint[]): string {
+  const paths = pathsOfDevice(mounts, volume.held.path);
+  return volume.stagingPath ?? paths.find((path) => path.endsWith("/globalmount")) ?? "";
+}
+
+/** Where pods have the volume's current block device. */
+export function podPathsOf(volume: StoredVolume, mounts: readonly MountPoint[]): readonly string[] {
+  if (volume.hasEnded === true) return [];
+  const staged = stagingPathOf(volume, mounts);
+  return pathsOfDevice(mounts, volume.held.path).filter((path) => path !== staged);
+}
+
+/** The dead mounts that pods still have. */
+export function deadMountsOf(
+  volume: StoredVolume,
+  mounts: readonly MountPoint[],
+): readonly DeadMount[] {
+  const current = podPathsOf(volume, mounts);
+  return volume.deadMounts.filter(
+    ({ path, device }) => !current.includes(path) && pathsOfDevice(mounts, device).includes(path),
+  );
+}
+
+/** The fields of a volume whose block device ends: the mounts of its pods are dead. */
+export function endedFields(
+  volume: StoredVolume,
+  mounts: readonly MountPoint[],
+  reason: string,
+): Required<Omit<StoredVolume, "held">> {
+  const device = volume.held.path;
+  const added = podPathsOf(volume, mounts).map((path) => ({ path, device, reason }));
+  return {
+    stagingPath: stagingPathOf(volume, mounts),
+    failure: reason,
+    hasEnded: true,
+    deadMounts: [...deadMountsOf(volume, mounts), ...added],
+  };
+}
