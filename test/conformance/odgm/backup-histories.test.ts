@@ -161,7 +161,7 @@ it("a restored alarm fires, also where it has fired for the discarded state", as
   }
 });
 
-it("waiting events come back, and no event is left once the function answers", async () => {
+it("waiting events come back, and those of the discarded state do not", async () => {
   // The function never answers, so its events keep waiting.
   const silent = await HeldFunction.start();
   const functions = [{ name: "told", url: silent.url }];
@@ -187,9 +187,9 @@ it("waiting events come back, and no event is left once the function answers", a
     await silent.whenBegun(3);
     expect(done(await from.run(target, { keep: 1 })).pendingCalls).toBeGreaterThan(0);
     done(await into.run(target, { restore: next(), replace: true }));
-    // @NOTE A discarded event that is being delivered during the restore can be delivered again.
     const calls = (id: string): number =>
       silent.begun.filter(({ payload }) => payload.includes(id)).length;
+    const discarded = calls("discarded");
     await waitUntil(() => calls("kept") >= 2, { what: "the restored event", deadlineMs: 30_000 });
     let answered = 0;
     const isSettled = async (): Promise<boolean> => {
@@ -198,6 +198,7 @@ it("waiting events come back, and no event is left once the function answers", a
       return done(await into.run(folder(), { keep: 1 })).pendingCalls === 0;
     };
     await waitUntil(isSettled, { what: "no event waits", deadlineMs: 30_000 });
+    expect(calls("discarded")).toBe(discarded);
   } finally {
     silent.close();
   }

@@ -23,7 +23,7 @@ export {
   slotOfEvent,
 } from "./event.ts";
 export type { EventId, EventKind, EventTarget, GridEvent, StoredEvent } from "./event.ts";
-export { Outbox, readDeadLetters, readEvents, readTimers } from "./outbox.ts";
+export { isStillWaiting, Outbox, readDeadLetters, readEvents, readTimers } from "./outbox.ts";
 export type { DeadLetter, OutboxMoment, OutboxReader, OutboxWriter, WriteSeen } from "./outbox.ts";
 export { eventCallKey, eventInfo, eventPayload } from "./payload.ts";
 export type { EventSource, PayloadForm } from "./payload.ts";

@@ -14,6 +14,7 @@ import type {
   StoreRange,
   StoreValue,
 } from "#workloads/core/store/index.ts";
+import { compareBytes } from "#workloads/core/store/index.ts";
 
 import type { EntriesBefore } from "./changes.ts";
 import { changeEvents, changesOf, endEvents } from "./changes.ts";
@@ -251,6 +252,12 @@ export function readEvents(
   return read(reader, EVENT_RECORD.waiting, after, limit).map(({ key, value }) => {
     return { id: eventIdOf(key), event: decodeEvent(value) };
   });
+}
+
+/** Whether this very event waits. A restore can put another event under the same id. */
+export function isStillWaiting(reader: OutboxReader, { id, event }: StoredEvent): boolean {
+  const found = reader.get(eventRecord(reader.number, EVENT_RECORD.waiting, id));
+  return found !== undefined && compareBytes(found.value, encodeEvent(event)) === 0;
 }
 
 /** At most `limit` events that were given up, in their order, after this one. */

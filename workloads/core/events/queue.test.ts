@@ -67,17 +67,15 @@ describe("a queue of events", () => {
     expect(fateOf("refused", 1)).toEqual({ kind: "dead" });
   });
 
-  it("forgets what is elsewhere by now, but for one that is being tried", () => {
+  it("forgets what is elsewhere by now, also an event that is being tried", () => {
     const queue = new EventQueue();
     const [a1, a2, b3, c4] = [event(1, "a"), event(2, "a"), event(3, "b"), event(4, "c")];
     for (const each of [a1, a2, b3, c4]) queue.add(each);
     queue.take(0, 1);
     const isHere = ({ event: { object } }: StoredEvent): boolean => object === "c";
     queue.keepOnly(isHere);
-    expect(queue.size).toBe(2);
-    queue.tried(a1, "unreached", 0);
-    queue.keepOnly(isHere);
-    expect(names(queue.take(RETRY_MS, 10))).toBe("c4");
+    expect(queue.size).toBe(1);
+    expect(names(queue.take(0, 1))).toBe("c4");
     // The slot may come back.
     queue.add(a1);
     expect(names(queue.take(RETRY_MS, 10))).toBe("a1");

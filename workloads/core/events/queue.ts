@@ -69,16 +69,17 @@ export class EventQueue {
   }
 
   /**
-   * Forgets those of which this does not hold, but for one that is being tried: that one goes when
-   * it has been.
+   * Forgets the events of which this does not hold, also those that are being tried: their results
+   * must not be passed to {@link tried}.
    */
   keepOnly(isHere: (stored: StoredEvent) => boolean): void {
     for (const lane of this.lanes.values()) {
       const [first] = lane.events;
       // All of a lane are of one object.
       if (first === undefined || isHere(first)) continue;
-      for (const stored of lane.events.splice(lane.isRunning ? 1 : 0)) this.settled(stored);
-      if (!lane.isRunning) this.lanes.delete(lane.name);
+      for (const stored of lane.events) this.settled(stored);
+      if (lane.isRunning) this.running -= 1;
+      this.lanes.delete(lane.name);
     }
   }
 

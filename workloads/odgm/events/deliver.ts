@@ -66,7 +66,7 @@ export function gatewayInvoker(address: string, functions: Pick<FunctionPool, "c
 export function deliver(
   routes: DeliveryRoutes,
   source: EventSource,
-  { stored, answers, policy }: Attempt & { readonly policy: EffectiveEvents },
+  { stored, answers, isWanted, policy }: Attempt & { readonly policy: EffectiveEvents },
   done: Delivered,
 ): void {
   const { target, depth } = stored.event;
@@ -84,7 +84,8 @@ export function deliver(
     [IDEMPOTENCY_HEADER]: id,
     ...(credential === undefined ? {} : { [CALLER_HEADER]: credential }),
   };
-  invoker.invoke({ ...target, ...payload, id, timeoutMs: policy.timeoutMs, headers }, (outcome) => {
+  const { timeoutMs } = policy;
+  invoker.invoke({ ...target, ...payload, id, timeoutMs, headers, isWanted }, (outcome) => {
     const { verdict, why } = verdictOf(outcome);
     done(verdict, why);
   });

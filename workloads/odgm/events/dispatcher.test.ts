@@ -1,11 +1,12 @@
-// Events of a replica whose records nobody else has, on a disk of which some have rotted.
-import { expect, it } from "@jest/globals";
+// Events of a replica whose records nobody else has, when records rot or a restore replaces them.
+import { describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
 import { effectiveEvents } from "#api/oaas/v1alpha1/index.ts";
-import type { Verdict } from "#workloads/core/events/index.ts";
+import type { StoredEvent, Verdict } from "#workloads/core/events/index.ts";
 import {
   EVENT_RECORD,
+  eventRanges,
   readDeadLetters,
   readEvents,
   rulesText,
@@ -15,6 +16,7 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 import { keyBytes } from "../raft/keys.ts";
 import { TestDisk, VirtualTime } from "../raft/testing/grid.ts";
 import { LocalEvents } from "../shards/local-events.ts";
+import type { Attempt } from "./dispatcher.ts";
 import { Dispatcher } from "./dispatcher.ts";
 
 const SHARD = 3;
@@ -34,7 +36,10 @@ class Lone {
   readonly disk = new TestDisk();
   readonly heard: string[] = [];
   readonly told: string[] = [];
+  readonly attempts: Attempt[] = [];
   dead = 0;
+  answerMs = 1;
+  isServing = true;
   /** What the function answers for this object. */
   verdictOf: (object: string) => Verdict = () => "taken";
   readonly events: LocalEvents;
@@ -55,7 +60,7 @@ class Lone {
       },
       whenDurable: (done) => void this.time.at(1, done),
       triggersOf: () => undefined,
-      isHere: () => true,
+      isHere: () => this.isServing,
     });
     this.events.judgeBy(RULES);
   }
@@ -66,6 +71,24 @@ class Lone {
     for (const object of objects) {
       this.events.run({ kind: "ended", object, depth: 0, end }, () => undefined);
     }
+  }
+
+  /** Goes out of service, has its events replaced, and serves again from 50 ms on. */
+  restore(replace: (waiting: readonly StoredEvent[]) => readonly StoredEvent[]): void {
+    const { events } = this;
+    this.time.at(10, () => {
+      this.isServing = false;
+      events.placesChanged();
+      const waiting = readEvents(events.reader, undefined, 10);
+      const taken = eventRanges(waiting.map(({ id }) => id));
+      events.run({ kind: "settle", taken, dead: [], forgotten: [] }, () => {
+        events.take(replace(waiting), () => undefined);
+      });
+    });
+    this.time.at(50, () => {
+      this.isServing = true;
+      events.placesChanged();
+    });
   }
 
   /** The n-th record of this kind rots. */
@@ -85,10 +108,11 @@ class Lone {
     const dispatcher = new Dispatcher({
       events: this.events,
       policy: () => effectiveEvents({ logging: false }),
-      deliver: ({ stored: { event } }, _policy, done) => {
-        const object = event.object ?? "";
+      deliver: (attempt, _policy, done) => {
+        const object = attempt.stored.event.object ?? "";
+        this.attempts.push(attempt);
         this.heard.push(object);
-        time.at(1, () => done(this.verdictOf(object), "why"));
+        time.at(this.answerMs, () => done(this.verdictOf(object), "why"));
       },
       time: { clock, timers: { after, every: after, endOfTurn } },
       log: { ...silentLogger, error: (text) => this.told.push(text) },
@@ -135,4 +159,44 @@ it("an event that rots while it is tried cannot become a dead letter, and the ot
   await lone.handOut();
   expect(lone.heard).toEqual(["a", "b"]);
   expect(readEvents(lone.events.reader, undefined, 10)).toEqual([]);
+});
+
+describe("an event that is in flight during a restore", () => {
+  it.each(["unreached", "failed", "refused"] as const)(
+    "is dropped when it ends %s",
+    async (how) => {
+      const lone = new Lone();
+      lone.answerMs = 100;
+      lone.verdictOf = () => how;
+      lone.happen("discarded");
+      lone.restore(() => []);
+      await lone.handOut();
+      expect(lone.heard).toEqual(["discarded"]);
+      expect(lone.dead).toBe(0);
+    },
+  );
+
+  it("is withdrawn from a call that waits for its target", async () => {
+    const lone = new Lone();
+    const wanted: (boolean | undefined)[] = [];
+    lone.answerMs = 100;
+    lone.happen("discarded");
+    lone.restore(() => []);
+    for (const ms of [5, 60]) lone.time.at(ms, () => wanted.push(lone.attempts[0]?.isWanted()));
+    await lone.handOut();
+    expect(wanted).toEqual([true, false]);
+  });
+
+  it.each([30, 100])("does not settle a restored event of its id after %d ms", async (ms) => {
+    const lone = new Lone();
+    lone.answerMs = ms;
+    lone.verdictOf = (object) => (object === "restored" ? "unreached" : "taken");
+    lone.happen("discarded");
+    lone.restore((waiting) =>
+      waiting.map(({ id, event }) => ({ id, event: { ...event, object: "restored" } })),
+    );
+    await lone.handOut();
+    expect(lone.heard).toContain("restored");
+    expect(readEvents(lone.events.reader, undefined, 10)).toHaveLength(1);
+  });
 });

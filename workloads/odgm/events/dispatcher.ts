@@ -15,6 +15,7 @@ import {
   eventIdText,
   EventQueue,
   eventRanges,
+  isStillWaiting,
   readDeadLetters,
   readEvents,
 } from "#workloads/core/events/index.ts";
@@ -28,6 +29,8 @@ import { DamageGuard } from "../storage/damage-guard.ts";
 export interface Attempt {
   readonly stored: StoredEvent;
   readonly answers: number;
+  /** False once a move or a restore has taken the event away: the call must not be retried. */
+  readonly isWanted: () => boolean;
 }
 
 /** How a try went, and why unless it was taken. */
@@ -62,12 +65,17 @@ const AGAIN_MS = 500;
 interface Stint {
   readonly queue: EventQueue;
   readonly dead: EventId[];
+  /**
+   * Events that are being tried or whose result is not recorded yet. An event leaves the set early
+   * when its slot goes out of service: a move takes it along, and a restore discards it.
+   */
+  readonly open: Set<StoredEvent>;
   after: EventId | undefined;
   /** There may be events that were not read. */
   isBehind: boolean;
 }
 
-/** See the top of the file. */
+/** Delivers the events of one partition while this replica is their origin. */
 export class Dispatcher {
   readonly #options: DispatcherOptions;
   readonly #guard: DamageGuard;
@@ -128,7 +136,17 @@ export class Dispatcher {
   #readAnew(stint: Stint | undefined): void {
     if (stint === undefined) return;
     stint.after = undefined;
-    stint.queue.keepOnly(this.#isHere);
+    this.#forgetAbsent(stint);
+  }
+
+  /** Forgets events whose slot is out of service. They are read again if they return with it. */
+  #forgetAbsent({ queue, open }: Stint): void {
+    queue.keepOnly(this.#isHere);
+    for (const stored of open) {
+      if (this.#isHere(stored)) continue;
+      open.delete(stored);
+      queue.settled(stored);
+    }
   }
 
   readonly #isHere = ({ event: { object } }: StoredEvent): boolean =>
@@ -139,6 +157,7 @@ export class Dispatcher {
     return {
       queue: new EventQueue(),
       dead: dead.map(({ id }) => id),
+      open: new Set(),
       after: undefined,
       isBehind: true,
     };
@@ -180,9 +199,16 @@ export class Dispatcher {
   #try(stint: Stint, stored: StoredEvent, policy: EffectiveEvents): void {
     const { deliver, observer, time, log } = this.#options;
     const { event } = stored;
+    const isWanted = (): boolean => this.#stint === stint && stint.open.has(stored);
     const told = (verdict: Verdict, why: string): void => {
       if (this.#stint !== stint) return;
       observer.eventTried(verdict);
+      if (!this.#isHere(stored)) this.#forgetAbsent(stint);
+      if (!isWanted()) {
+        if (verdict === "taken") this.#taken.push(stored);
+        this.#soon();
+        return;
+      }
       const fate = stint.queue.tried(stored, verdict, time.clock.monotonicMs());
       if (policy.logging) {
         const { kind, object, key, fn, target } = event;
@@ -192,22 +218,23 @@ export class Dispatcher {
         log.info(`event ${verdict}`, { event: id, kind, object, key, fn, called, ...result });
       }
       if (fate.kind === "taken") this.#taken.push(stored);
-      else if (!this.#isHere(stored)) {
-        // Its slot has gone meanwhile: it is tried there.
-        stint.queue.settled(stored);
-        stint.queue.keepOnly(this.#isHere);
-      } else if (fate.kind === "dead") this.#given.push({ stored, why });
+      else if (fate.kind === "dead") this.#given.push({ stored, why });
       this.#soon();
     };
+    stint.open.add(stored);
     const answers = stint.queue.answersTo(stored);
-    if (event.depth <= policy.maxDepth) deliver({ stored, answers }, policy, told);
+    if (event.depth <= policy.maxDepth) deliver({ stored, answers, isWanted }, policy, told);
     else told("refused", `a chain of triggered events is longer than ${policy.maxDepth}`);
   }
 
   /** Puts on record what became of events, all of a turn together. */
   #settle(stint: Stint): void {
-    if (this.#isSettling || this.#taken.length + this.#given.length === 0) return;
+    if (this.#isSettling) return;
     const { events, time, log } = this.#options;
+    const { open, queue } = stint;
+    this.#taken = this.#taken.filter((one) => open.has(one) || isStillWaiting(events.reader, one));
+    this.#given = this.#given.filter(({ stored }) => open.has(stored));
+    if (this.#taken.length + this.#given.length === 0) return;
     const taken = this.#taken.splice(0, PAGE);
     const given = this.#given.splice(0, PAGE);
     const undone = (): void => {
@@ -218,8 +245,9 @@ export class Dispatcher {
       this.#isSettling = false;
       if (this.#stint !== stint) return;
       if (failure === undefined) {
-        for (const stored of taken) stint.queue.settled(stored);
-        for (const { stored } of given) stint.queue.settled(stored);
+        for (const stored of [...taken, ...given.map((one) => one.stored)]) {
+          if (open.delete(stored)) queue.settled(stored);
+        }
         this.#tellDead(stint, given);
         this.#soon();
         return;

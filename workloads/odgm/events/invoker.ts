@@ -32,6 +32,8 @@ export interface OwnInvocation {
   readonly timeoutMs: number;
   /** Trace context, handed on to the function. */
   readonly headers?: Readonly<Record<string, string>>;
+  /** See {@link DataCall.isWanted}. */
+  readonly isWanted?: DataCall["isWanted"];
 }
 
 /** How it ended. */
@@ -68,6 +70,7 @@ export class Invoker {
       forwarded: false,
       isFromMember: false,
       isOwn: true,
+      isWanted: invocation.isWanted,
       headers: { ...invocation.headers },
       identity: this.#remembers(invocation.cls) ? { kind: "key", key: invocation.id } : undefined,
     };

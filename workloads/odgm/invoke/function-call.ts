@@ -48,7 +48,7 @@ export function callerIn(callers: Callers, headers: DataCall["headers"]): string
 
 /** A call of a function that may run. */
 export interface Job {
-  readonly call: Pick<DataCall, "method" | "request" | "headers" | "timeoutMs">;
+  readonly call: Pick<DataCall, "method" | "request" | "headers" | "timeoutMs" | "isWanted">;
   readonly fn: CollectionFunction;
   /** Longest time of the call. */
   readonly bound: number;

@@ -7,7 +7,7 @@ import type { GrpcFailure, ReplyExtras, Responder } from "#workloads/platform/in
 import { withPartition } from "#workloads/core/rest/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
-import { toFailure } from "../base/errors.ts";
+import { refuse, toFailure } from "../base/errors.ts";
 import type { RetryWaits } from "./retry-waits.ts";
 
 /** A slot is on its way for a few round trips; a member that starts takes seconds. */
@@ -99,6 +99,7 @@ class RetriedCall implements Responder {
   #next(call: DataCall): void {
     const timeoutMs = Math.max(1, this.#endsAtMs - performance.now());
     try {
+      if (call.isWanted?.() === false) throw refuse("SLOT_MOVING", "the call was withdrawn");
       this.start({ ...call, timeoutMs });
     } catch (cause: unknown) {
       this.#respond.fail(toFailure(cause));

@@ -11,7 +11,7 @@ import type {
   InvocationOutcome,
   InvocationResult,
 } from "#workloads/core/invocations/index.ts";
-import { findInvocation } from "#workloads/core/invocations/index.ts";
+import { findInvocation, isCurrentAttempt } from "#workloads/core/invocations/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/rest/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
@@ -157,7 +157,9 @@ export class DurableRun {
     }
     const method = object === undefined ? Method.INVOKE_FN : Method.INVOKE_OBJ;
     const headers = this.#stage({ ...this.#call.headers, [INVOCATION_HEADER]: id });
-    const call = { method, request: this.#request(), headers, timeoutMs: bound };
+    const isWanted = (): boolean =>
+      isCurrentAttempt(this.#call.invocations.reader, { id, attempt }, systemClock.nowMs());
+    const call = { method, request: this.#request(), headers, timeoutMs: bound, isWanted };
     const { spec } = collection;
     callFunction(this.#host, { call, fn, bound, spec }, (answer, fate) => {
       this.#answered(attempt, answer, fate);

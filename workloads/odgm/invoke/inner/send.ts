@@ -28,7 +28,7 @@ export function send({ routes, log }: InnerHost, job: InnerJob, done: CallEnded)
   const object = objectId === "" ? undefined : objectId;
   const timeoutMs = Math.min(job.call.timeoutMs, job.bound);
   const what = { cls, partition, object, fn, payload, options: others, id, timeoutMs, headers };
-  invoker.invoke(what, (outcome) => {
+  invoker.invoke({ ...what, isWanted: job.call.isWanted }, (outcome) => {
     if (outcome.kind === "failed") {
       const { failure, again } = outcome;
       if (!again) log.error("a sent call was refused", { ...target, reason: failure.message });
