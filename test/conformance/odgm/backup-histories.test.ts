@@ -176,11 +176,7 @@ it("waiting events come back, and those of the discarded state do not", async ()
     await data.raw.set({ ...data.to(id), object: { entries: values({ a: "1" }), event } }, options);
   };
   try {
-    // A new Raft group fires an object's own triggers only from feature level 4 on, which it
-    // reaches just after its election. A restore with Replace waits for a higher level.
-    const [empty, target] = [folder(), folder()];
-    done(await from.run(empty, { keep: 1 }));
-    done(await into.run(empty, { restore: next(), replace: true }));
+    const target = folder();
     await fire(from, "kept");
     await fire(into, "discarded-1");
     await fire(into, "discarded-2");

@@ -1,9 +1,11 @@
 // By which rules the writes of a Raft partition are judged: three members under one virtual clock,
 // whose leaders change.
+import { create, toBinary } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 
 import { assert, utf8Encode } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
+import { ObjectEventSchema } from "#api/gen/oprc-data_pb.ts";
 import { readEvents, rulesText } from "#workloads/core/events/index.ts";
 import type { GroupId, MemberId } from "#workloads/core/raft/index.ts";
 import { FEATURE_LEVEL } from "#workloads/core/raft/index.ts";
@@ -25,6 +27,19 @@ function callsOf(target: string): string {
   });
 }
 
+/** Triggers of an object that call `hear`. */
+const TRIGGERS = toBinary(
+  ObjectEventSchema,
+  create(ObjectEventSchema, {
+    dataTrigger: {
+      v: {
+        onCreate: [{ clsId: "things", fnId: "hear" }],
+        onUpdate: [{ clsId: "things", fnId: "hear" }],
+      },
+    },
+  }),
+);
+
 /** The feature level that groups reach by themselves. */
 const LEVEL = DEFAULT_GROUP_SETTINGS.raft.levelUnasked ?? 0;
 
@@ -33,17 +48,20 @@ class Town {
   readonly grid = new TestGrid(seededRng(1));
   readonly shards = new Map<MemberId, RaftShard>();
 
-  constructor() {
-    for (const id of ABC) this.start(id);
+  /** `supports` is the feature level of the third member's release. */
+  constructor(supports = FEATURE_LEVEL) {
+    for (const id of ABC) this.start(id, id === ABC[2] ? supports : FEATURE_LEVEL);
   }
 
-  private start(id: MemberId): void {
+  private start(id: MemberId, supports: number): void {
+    const settings = { raft: { ...DEFAULT_GROUP_SETTINGS.raft, supports } };
     const { host } = this.grid.start(id);
     const shard = new RaftShard({
       ...{ partition: 0, number: 1, self: id, history: "h" },
       settings: { wanted: { generation: 1n, members: ABC }, leaseReads: false },
       timers: host.world.timers,
-      open: (parts) => host.open({ ...parts, group: 1 as GroupId, name: "p0", founders: ABC }),
+      open: (parts) =>
+        host.open({ ...parts, group: 1 as GroupId, name: "p0", founders: ABC, settings }),
       onChange: () => undefined,
     });
     this.shards.set(id, shard);
@@ -77,11 +95,11 @@ class Town {
     return this.led();
   }
 
-  async write(shard: RaftShard): Promise<WriteOutcome | undefined> {
+  async write(shard: RaftShard, event?: Uint8Array): Promise<WriteOutcome | undefined> {
     let outcome: WriteOutcome | undefined;
     const sets = [{ key: "v", value: utf8Encode("1") }];
     const asked = { kind: "mutate" as const, id: "one", sets, deletes: [], create: true };
-    shard.write(asked, { mayGrow: true, view: false }, (told) => (outcome = told));
+    shard.write({ ...asked, event }, { mayGrow: true, view: false }, (told) => (outcome = told));
     await this.grid.time.until(() => outcome !== undefined, "the outcome of a write");
     return outcome;
   }
@@ -133,17 +151,40 @@ describe("a write to a Raft partition", () => {
     expect(called(next)).toEqual(["hear"]);
   });
 
-  it("is not taken before all replicas are known to understand what it calls", async () => {
+  it.each([
+    ["class", callsOf("hear"), undefined],
+    ["object", rulesText("things", {}), TRIGGERS],
+  ])("waits for the level of a new group to fire a trigger of its %s", async (_, rules, own) => {
+    const town = new Town();
+    town.judgeBy(rules);
+    const first = await town.led();
+    expect(first.view().level).toBe(1);
+    expect(await town.write(first, own)).toMatchObject({ kind: "done" });
+    expect(called(first)).toEqual(["hear"]);
+  });
+
+  it("is refused if it has triggers and a member of an older release holds the level", async () => {
+    const town = new Town(3);
+    town.judgeBy(rulesText("things", {}));
+    const leader = await town.led();
+    const refused = { kind: "refused", failure: { code: "SHARD_NOT_READY" } };
+    expect(await town.write(leader, TRIGGERS)).toMatchObject(refused);
+    expect(leader.get("one")).toBeUndefined();
+
+    // Triggers are stored while events are switched off, and count for later writes.
+    town.judgeBy("");
+    expect(await town.write(leader, TRIGGERS)).toMatchObject({ kind: "done" });
+    town.judgeBy(rulesText("things", {}));
+    expect(await town.write(leader)).toMatchObject(refused);
+  });
+
+  it("that waits for the level is refused when its shard closes", async () => {
     const town = new Town();
     town.judgeBy(callsOf("hear"));
     const first = await town.led();
-    expect(first.view().level).toBeLessThan(LEVEL);
-    const failure = { code: "SHARD_NOT_READY" };
-    expect(await town.write(first)).toMatchObject({ kind: "refused", failure });
-
-    const settled = await town.settled();
-    expect(await town.write(settled)).toMatchObject({ kind: "done" });
-    expect(called(settled)).toEqual(["hear"]);
+    const outcome = town.write(first);
+    first.close();
+    expect(await outcome).toMatchObject({ failure: { code: "SHUTTING_DOWN" } });
   });
 
   it("is taken at once if it can call nothing", async () => {
@@ -167,7 +208,8 @@ class ScriptedLog {
       view: () => ({ role: "leader", term: this.term }),
       propose: (_data, done) => void this.proposed.push(done),
     };
-    this.events = new RaftEvents(group, new MachineEvents(() => true), () => {
+    const timers = { after: () => () => undefined };
+    this.events = new RaftEvents(group, new MachineEvents(() => true), timers, () => {
       throw new Error("nobody asked");
     });
     this.events.judgeBy(callsOf("hear"));

@@ -24,6 +24,7 @@ import { eventKey } from "#workloads/core/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
+import type { StopTimer, Timers } from "../../base/timers.ts";
 import type {
   CommandOutcome,
   Group,
@@ -39,6 +40,8 @@ const OUTBOX = 32;
 const CAUSED = 33;
 /** The feature level of a group from which these commands may be proposed. */
 const EVENTS_LEVEL = 4;
+/** How long a write waits for that level. A new group reaches it just after its first election. */
+const LEVEL_WAIT_MS = 2_000;
 
 /** A command without what is said of events. */
 export type OpenedCommand =
@@ -132,6 +135,13 @@ interface ProposedRules {
   readonly behind: ((outcome: CommandOutcome) => void)[];
 }
 
+/** A write that waits for the feature level of events. */
+interface HeldWrite {
+  readonly propose: () => void;
+  readonly refuse: (reason: "level" | "closed") => void;
+  readonly stopTimer: StopTimer;
+}
+
 /** The group, as far as it matters here. */
 export interface EventsGroup extends Pick<
   Group,
@@ -140,12 +150,14 @@ export interface EventsGroup extends Pick<
   view(): Pick<GroupView, "role" | "term">;
 }
 
-/** See the top of the file. */
+/** The events of one Raft replica. Its leader proposes the rules ahead of the writes. */
 export class RaftEvents implements ShardEvents {
   readonly reader: GroupReader;
   private readonly group: EventsGroup;
   private readonly machine: MachineEvents;
   private readonly refusal: (outcome: Exclude<CommandOutcome, { kind: "applied" }>) => GrpcFailure;
+  private readonly timers: Pick<Timers, "after">;
+  private readonly held = new Set<HeldWrite>();
   private wanted: string | undefined;
   /** The class has triggers of entries. */
   private isCalling = false;
@@ -153,7 +165,13 @@ export class RaftEvents implements ShardEvents {
   private seen: string | undefined;
   private proposed: ProposedRules | undefined;
 
-  constructor(group: EventsGroup, machine: MachineEvents, refusal: RaftEvents["refusal"]) {
+  constructor(
+    group: EventsGroup,
+    machine: MachineEvents,
+    timers: Pick<Timers, "after">,
+    refusal: RaftEvents["refusal"],
+  ) {
+    this.timers = timers;
     this.reader = damageReportingReader(group);
     this.group = group;
     this.machine = machine;
@@ -162,11 +180,6 @@ export class RaftEvents implements ShardEvents {
 
   get isOrigin(): boolean {
     return this.group.isLeading;
-  }
-
-  /** A write would call nothing although the class wants it: some replica may not know how. */
-  get areMute(): boolean {
-    return this.isCalling && this.group.level < EVENTS_LEVEL;
   }
 
   judgeBy(text: string): void {
@@ -221,6 +234,59 @@ export class RaftEvents implements ShardEvents {
       // The outcome for the rules is unknown, but this was surely not logged.
       else done({ kind: "refused", reason: "no-leader", leader: undefined });
     });
+  }
+
+  /**
+   * Like {@link propose}, for the command of this write. Below the feature level of events it would
+   * fire nothing, so a write that may fire a trigger waits for the level, and is refused if the
+   * level does not come. Throws STORE_DAMAGED.
+   */
+  proposeWrite(
+    write: ObjectWrite,
+    command: Rope,
+    depth: number,
+    done: (outcome: CommandOutcome) => void,
+  ): void {
+    const { group } = this;
+    this.releaseWrites();
+    const propose = (): void => this.propose(command, depth, done);
+    if (group.level >= EVENTS_LEVEL || group.view().role !== "leader" || !this.mayFire(write)) {
+      propose();
+      return;
+    }
+    const held: HeldWrite = {
+      propose,
+      refuse: (reason) => {
+        this.held.delete(held);
+        held.stopTimer();
+        done({ kind: "refused", reason, leader: undefined });
+      },
+      stopTimer: this.timers.after(LEVEL_WAIT_MS, () => held.refuse("level")),
+    };
+    this.held.add(held);
+  }
+
+  /** Proposes the waiting writes, in their order, if the group has reached the level. */
+  releaseWrites(): void {
+    if (this.held.size === 0 || this.group.level < EVENTS_LEVEL) return;
+    for (const held of this.held) {
+      this.held.delete(held);
+      held.stopTimer();
+      held.propose();
+    }
+  }
+
+  /** Refuses the waiting writes. */
+  close(): void {
+    for (const held of this.held) held.refuse("closed");
+  }
+
+  /** The class or the object has triggers, and events are not switched off. */
+  private mayFire(write: ObjectWrite): boolean {
+    if (this.wanted === undefined || this.wanted === "") return false;
+    if (this.isCalling) return true;
+    const own = write.kind === "mutate" ? write.event : undefined;
+    return ((own ?? triggersOf(this.reader, write.id))?.byteLength ?? 0) > 0;
   }
 
   listens(fn: string, object: string | undefined): boolean {

@@ -31,6 +31,7 @@ export function refusalOfCommand(
     case "failed":
       return refuse("STORE_DAMAGED", `${text}: ${at.standingMessage}`);
     case "level":
+      return refuse("SHARD_NOT_READY", `${text}: this write needs all replicas upgraded`);
     case "change-pending":
     case "change-invalid":
       return refuse("SHARD_NOT_READY", `${text}: ${outcome.reason}`);

@@ -108,7 +108,7 @@ export class RaftShard implements Shard {
     });
     this.source = timedSource(this.group, this.machine);
     this.slots = this.makeSlots();
-    this.events = new RaftEvents(this.group, this.machine.events, (outcome) =>
+    this.events = new RaftEvents(this.group, this.machine.events, options.timers, (outcome) =>
       refusalOfCommand(outcome, this.at),
     );
     this.invocations = this.makeInvocations();
@@ -318,6 +318,7 @@ export class RaftShard implements Shard {
   }
 
   private caughtUp(index: LogIndex): void {
+    this.events.releaseWrites();
     for (const behind of this.behind) {
       if (behind.index > index) continue;
       this.behind.delete(behind);
@@ -336,16 +337,9 @@ export class RaftShard implements Shard {
       done({ kind: "refused", failure: this.releaseBefore("such writes are rejected") });
       return;
     }
-    if (this.events.areMute) {
-      done({
-        kind: "refused",
-        failure: this.releaseBefore("writes that call functions are rejected"),
-      });
-      return;
-    }
     const { identity, token, depth } = options;
     const command = encodeCommand({ kind: "write", write, identity, token });
-    this.events.propose(command, depth ?? 0, (outcome) => {
+    this.events.proposeWrite(write, command, depth ?? 0, (outcome) => {
       const decided = this.decided(outcome);
       if ("code" in decided) {
         done({ kind: "refused", failure: decided });
@@ -486,6 +480,7 @@ export class RaftShard implements Shard {
   }
 
   private failBehind(): void {
+    this.events.close();
     for (const { stop, done } of this.behind) {
       stop();
       done(refuse("SHUTTING_DOWN", `partition ${this.partition} is being closed here`));
