@@ -522,6 +522,10 @@ spec:
                     - degraded
                     - lost
                     - whole
+                size:
+                  description: Size that clients see, such as 10Gi. Less than spec.size while the volume grows.
+                  type: string
+                  maxLength: 32
                 sizeBytes:
                   description: Size that clients see, in bytes.
                   type: integer
@@ -545,7 +549,7 @@ spec:
       additionalPrinterColumns:
         - name: Size
           type: string
-          jsonPath: .spec.size
+          jsonPath: .status.size
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status

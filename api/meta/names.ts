@@ -67,6 +67,8 @@ export const ANNOTATIONS = {
   claim: "rawstor.io/claim",
   /** On such a RawstorVolume, with its uid as the value: the driver has deleted the volume. */
   deleteData: "rawstor.io/delete-data",
+  /** On a retained RawstorMap: the namespace whose RawstorVolumes may adopt it. */
+  adoptableBy: "rawstor.io/adoptable-by",
   /** RFC 3339 end of the certificate in such a Secret. */
   certificateExpiry: "oaas.io/certificate-expiry",
   /** Changes when a pod template must roll though nothing else in it did. */

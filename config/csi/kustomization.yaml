@@ -10,6 +10,7 @@ resources:
   - driver.yaml
   - storage-class.yaml
   - rbac.yaml
+  - map-protection.yaml
   - certificates.yaml
   - keeper.yaml
   - node.yaml

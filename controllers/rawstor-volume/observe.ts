@@ -1,7 +1,7 @@
 // Reads everything that the plan needs, from caches.
 import type { Node, PersistentVolume } from "kubernetes-types/core/v1.js";
 
-import { conditions } from "#api/meta/index.ts";
+import { ANNOTATIONS, conditions } from "#api/meta/index.ts";
 import type { OstTarget, RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import {
   effectiveOstTarget,
@@ -13,6 +13,7 @@ import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, keyOf, KINDS } from "#controllers/runtime/index.ts";
 
+import { isMdsAway } from "./mds.ts";
 import { mapIdOf, provisionedVolumeOf } from "./persistent-volumes.ts";
 import { diskFreeText } from "./plan/full-disks.ts";
 import { nodeStateOf } from "./plan/handover.ts";
@@ -32,12 +33,14 @@ export function observe(key: ObjectKey, reader: Reader): Observed | undefined {
   const volume = reader.get(VOLUME, key);
   if (volume === undefined) return undefined;
   const map = reader.get(MAP, { namespace: "", name: volumeIdOf(volume) });
+  const adoptableBy = map?.metadata.annotations?.[ANNOTATIONS.adoptableBy];
   const seen =
     map === undefined
       ? undefined
       : {
           spec: map.spec,
           isGoing: map.metadata.deletionTimestamp !== undefined,
+          ...(adoptableBy === undefined ? {} : { adoptableBy }),
           ...(map.status === undefined ? {} : { status: map.status }),
         };
   const name = map && attachmentOf(map.spec)?.node;
@@ -48,6 +51,7 @@ export function observe(key: ObjectKey, reader: Reader): Observed | undefined {
   return {
     volume,
     places: placesOf(reader),
+    isMdsAway: isMdsAway(reader),
     ...(provisioned === undefined ? {} : { provisioned }),
     ...(seen === undefined ? {} : { map: seen }),
     ...(name === undefined
@@ -130,6 +134,14 @@ export function volumesOfNode(node: Live<Node>, reader: Reader): readonly Object
   return reader
     .list(MAP)
     .filter(({ spec }) => attachmentOf(spec)?.node === node.metadata.name)
+    .flatMap((map) => volumesOfMap(map, reader));
+}
+
+/** Volumes that are attached to any node. */
+export function attachedVolumes(reader: Reader): readonly ObjectKey[] {
+  return reader
+    .list(MAP)
+    .filter(({ spec }) => attachmentOf(spec) !== undefined)
     .flatMap((map) => volumesOfMap(map, reader));
 }
 

@@ -1,14 +1,21 @@
 // Declaration of the RawstorVolume controller for the framework.
-import type { Node, PersistentVolume } from "kubernetes-types/core/v1.js";
+import type { Node, PersistentVolume, Pod } from "kubernetes-types/core/v1.js";
 
-import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS } from "#api/meta/index.ts";
+import {
+  ANNOTATIONS,
+  FIELD_MANAGERS,
+  FINALIZERS,
+  RAWSTOR_SYSTEM_NAMESPACE,
+} from "#api/meta/index.ts";
 import type { OstTarget, RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
 import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
 
 import { served } from "./fields.ts";
+import { isServing, MDS_SELECTOR } from "./mds.ts";
 import {
   adoptersOf,
+  attachedVolumes,
   MAP,
   nodeMatters,
   observe,
@@ -54,6 +61,13 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
       watch<OstTarget>({ kind: TARGET, wakes: volumesOfTarget, matters: targetMatters }),
       watch<Node>({ kind: KINDS.Node, wakes: volumesOfNode, matters: nodeMatters }),
       watch<PersistentVolume>({ ...PERSISTENT_VOLUMES, wakes: adoptersOf }),
+      watch<Pod>({
+        kind: KINDS.Pod,
+        namespaces: [defaults.namespace ?? RAWSTOR_SYSTEM_NAMESPACE],
+        labelSelector: MDS_SELECTOR,
+        wakes: (_pod, reader) => attachedVolumes(reader),
+        matters: (pod, before) => isServing(pod) !== isServing(before),
+      }),
     ],
     permissions,
     served,

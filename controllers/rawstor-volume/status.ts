@@ -5,7 +5,7 @@ import type { MapCopy, RawstorMapSpec, RawstorVolumeStatus } from "#api/rawstor/
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { copiesIn, IO_WAITS } from "#api/workload/volume-map.ts";
 import type { Warning } from "#controllers/objects/index.ts";
-import { present, warningsOf } from "#controllers/objects/index.ts";
+import { canonicalQuantity, present, warningsOf } from "#controllers/objects/index.ts";
 
 import { fullTargets, leastDiskFree } from "./plan/full-disks.ts";
 import { sizeText } from "./plan/placement.ts";
@@ -14,6 +14,8 @@ import { servedCopies, volumeIdOf } from "./plan/plan.ts";
 
 /** Everything in status but what the framework adds. */
 export type VolumeFields = Omit<RawstorVolumeStatus, "conditions" | "observedGeneration">;
+
+const KIB = 1024;
 
 type Word = Omit<ConditionDraft, "type">;
 
@@ -68,6 +70,7 @@ function fieldsOf({ volume, map, places }: Observed): VolumeFields {
   const isWhole = current >= policy.copies;
   return present({
     volumeId: volumeIdOf(volume),
+    size: epoch === 0 ? undefined : canonicalQuantity(`${sizeBytes / KIB}Ki`),
     sizeBytes: epoch === 0 ? undefined : sizeBytes,
     chunks: 1,
     targets: copies.length,
@@ -201,10 +204,29 @@ function readyWord(observed: Observed, allocated: Word): Word {
     return { status: "False", reason: REASONS.StorageFull, message };
   }
   const use = useWord(node, observed);
-  return use.status === "True" ? { ...use, message: `${use.message}${growthText(map)}` } : use;
+  if (use.status !== "True") return use;
+  return mdsWord(observed, map) ?? { ...use, message: `${use.message}${growthText(map)}` };
 }
 
-/** The column Size shows `spec.size`, so the message has the real size until they agree. */
+/** A client writes without a copy only after mds has recorded that the copy is out. */
+function mdsWord(observed: Observed, { spec }: ObservedMap): Word | undefined {
+  const node = attachmentOf(spec)?.node;
+  if (node === undefined || observed.isMdsAway !== true) return undefined;
+  const away = spec.copies
+    .filter(({ state }) => state !== "Out")
+    .map(({ target }) => target)
+    .filter((name) => {
+      const place = observed.places.find(({ target }) => target === name);
+      return place === undefined || place.downSinceMs !== undefined;
+    });
+  if (away.length === 0) return undefined;
+  const message =
+    `writes on node ${node} wait for mds: the copy on ${away.join(", ")} is unavailable, and no ` +
+    "pod of rawstor-mds is Ready to record that";
+  return { status: "False", reason: REASONS.Unreachable, message };
+}
+
+/** Why the size is not yet that of the spec. */
 function growthText({ spec, status }: ObservedMap): string {
   if (spec.growToBytes === undefined) return "";
   const why = status?.work?.trouble;
@@ -231,7 +253,7 @@ function useWord(node: string | undefined, observed: Observed): Word {
   }
   const message =
     `it is attached to node ${node}, which is not Ready; it is released once its pods there are ` +
-    "evicted or deleted, or the node is tainted out-of-service";
+    "deleted and their grace period is over, or the node is tainted out-of-service";
   return { status: "False", reason: REASONS.NodeNotReady, message };
 }
 

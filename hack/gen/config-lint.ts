@@ -193,7 +193,7 @@ function roleProblems(manifest: Manifest): readonly string[] {
 }
 
 function bindingProblems(manifest: Manifest): readonly string[] {
-  if (!manifest.kind.endsWith("Binding")) return [];
+  if (!manifest.kind.endsWith("RoleBinding")) return [];
   const { name } = manifest["roleRef"] as { readonly name: string };
   const subjects = (manifest["subjects"] ?? []) as readonly {
     readonly kind: string;

@@ -48,12 +48,14 @@ export function keepAttachments(manager: Manager, parts: VisitParts): void {
         }
         const told = last?.told ?? new Set<string>();
         const visit = new NodeVisit({ manager, reader, node, told, signal }, parts);
+        const startMs = parts.clock.nowMs();
         const isSettled = await visit.run().catch((cause: unknown) => {
           const fields = { node, error: errorMessage(cause) };
           if (!signal.aborted) parts.log.warn("checking the volumes of a node failed", fields);
           return false;
         });
-        const dueMs = isSettled ? Infinity : parts.clock.nowMs() + REVISIT_MS;
+        const revisitMs = Math.min(parts.clock.nowMs() + REVISIT_MS, visit.nextGraceEndMs(startMs));
+        const dueMs = isSettled ? Infinity : revisitMs;
         next.set(node, { state, dueMs, told });
       }
       visited = next;

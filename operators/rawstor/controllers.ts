@@ -44,7 +44,10 @@ export function controllersOf(
       { image, namespace, clusterUid, allowedPathPrefixes, imagePullSecrets, priorityClassName },
       ports.target,
     ),
-    rawstorVolumeController({ replaceAfterMs: replaceAfterSeconds * 1_000 }, ports.volume),
+    rawstorVolumeController(
+      { replaceAfterMs: replaceAfterSeconds * 1_000, namespace },
+      ports.volume,
+    ),
   ];
 }
 

@@ -1,14 +1,14 @@
 // The RawstorVolume controller's port to its maps. mds changes them, too, so every change is made
 // on what is there and stored by compare-and-swap.
 import { PlatformError } from "#api/base/index.ts";
-import { FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
+import { ANNOTATIONS, FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import type { MapChange } from "#api/workload/volume-map.ts";
 import { changeMap, MAP_FINALIZER } from "#api/workload/volume-map.ts";
 import type { VolumeCall } from "#controllers/rawstor-volume/plan/plan.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
-import type { Client } from "#controllers/runtime/index.ts";
+import type { Client, Live } from "#controllers/runtime/index.ts";
 import { defineKind, isStatus } from "#controllers/runtime/index.ts";
 
 const MAPS = defineKind<RawstorMap>(RAWSTOR_MAP);
@@ -20,6 +20,13 @@ const ATTEMPTS = 5;
 class MapRefusedError extends PlatformError {
   override readonly name = "MapRefusedError";
   override readonly code = "MAP_REFUSED";
+}
+
+/** A map that loses its RawstorVolume records that volume's namespace in the same write. */
+function metadataAfter({ metadata, spec }: Live<RawstorMap>, change: MapChange): Live["metadata"] {
+  if (change.kind !== "disown" || spec.volume === undefined) return metadata;
+  const annotations = { ...metadata.annotations, [ANNOTATIONS.adoptableBy]: spec.volume.namespace };
+  return { ...metadata, annotations };
 }
 
 /** See the head of this file. */
@@ -63,7 +70,7 @@ export class OperatorVolumePort implements VolumePort {
       const outcome = changeMap(map.spec, change);
       if (outcome.kind === "same") return;
       if (outcome.kind === "refused") throw new MapRefusedError(outcome.message);
-      const next = { ...map, spec: outcome.spec };
+      const next = { ...map, metadata: metadataAfter(map, change), spec: outcome.spec };
       try {
         await this.#client.replace(MAPS, next, { fieldManager, signal });
         return;

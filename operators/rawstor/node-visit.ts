@@ -12,6 +12,7 @@ import { bindingsOf } from "#controllers/rawstor-volume/persistent-volumes.ts";
 import type { NodeState, PodVerdict } from "#controllers/rawstor-volume/plan/handover.ts";
 import {
   claimsOf,
+  graceEndMs,
   judgePod,
   lostFromMs,
   nodeStateOf,
@@ -85,6 +86,11 @@ export class NodeVisit {
     return isSettled;
   }
 
+  /** The first end of a grace period after `ms` among the pods that {@link run} listed. */
+  nextGraceEndMs(ms: number): number {
+    return Math.min(...this.#pods.map(graceEndMs).filter((endMs) => endMs > ms));
+  }
+
   async #listPods(): Promise<readonly Live<Pod>[]> {
     const { manager, node, signal } = this.#context;
     const fieldSelector = `spec.nodeName=${node}`;
@@ -130,7 +136,7 @@ export class NodeVisit {
       this.#hidden.has(id) ||
       (pod !== undefined && !isWatched(this.#parts, pod.split("/")[0] ?? ""));
     const users = this.#usersOf(map);
-    const cause = revocationCause(state, isHidden ? undefined : users);
+    const cause = revocationCause(state, isHidden ? undefined : users, this.#parts.clock.nowMs());
     if (cause === undefined) return false;
     const change = { kind: "revoke", node, number } as const;
     await this.#parts.port.change({ kind: "change-map", id, change }, this.#context.signal);
@@ -145,8 +151,8 @@ export class NodeVisit {
   /** False if the pod has to be looked at again. */
   async #remove(pod: Live<Pod>, revoked: readonly Live<RawstorMap>[]): Promise<boolean> {
     const { manager, node, told, signal } = this.#context;
-    const { uid, deletionTimestamp } = pod.metadata;
-    if (deletionTimestamp === undefined) return false;
+    const { uid } = pod.metadata;
+    if (graceEndMs(pod) > this.#parts.clock.nowMs()) return false;
     // It was force-deleted, and finalizers hold it.
     if (told.has(uid)) return true;
     const verdict = await this.#judge(pod);

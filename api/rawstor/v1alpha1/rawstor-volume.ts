@@ -26,7 +26,7 @@ import type { CopyState } from "./rawstor-map.ts";
  *   scope: "Namespaced",
  * }
  * @printcolumns [
- *   {name: "Size", type: "string", jsonPath: ".spec.size"},
+ *   {name: "Size", type: "string", jsonPath: ".status.size"},
  *   {name: "Ready", condition: "Ready"},
  *   {name: "Reason", condition: "Ready", field: "reason"},
  *   {name: "Redundant", condition: "Redundant"},
@@ -191,6 +191,12 @@ export interface RawstorVolumeStatus extends StatusBase {
   readonly chunks?: Int64;
   /** Targets that hold some of them. */
   readonly targets?: Int32;
+  /**
+   * Size that clients see, such as 10Gi. Less than spec.size while the volume grows.
+   *
+   * @maxLength 32
+   */
+  readonly size?: string;
   /** Size that clients see, in bytes. */
   readonly sizeBytes?: Int64;
   /** Node that it is attached to. */

@@ -16,6 +16,8 @@ spec:
       namespace: "*"
   clusterResourceWhitelist:
     - { group: "", kind: Namespace }
+    - { group: admissionregistration.k8s.io, kind: ValidatingAdmissionPolicy }
+    - { group: admissionregistration.k8s.io, kind: ValidatingAdmissionPolicyBinding }
     - { group: apiextensions.k8s.io, kind: CustomResourceDefinition }
     - { group: rbac.authorization.k8s.io, kind: ClusterRole }
     - { group: rbac.authorization.k8s.io, kind: ClusterRoleBinding }

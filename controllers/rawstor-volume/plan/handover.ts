@@ -28,14 +28,18 @@ export type NodeState =
   | { readonly kind: "ready" | "deleted" | "out-of-service" }
   | { readonly kind: "not-ready"; readonly sinceMs: number };
 
-/** A node that has not reported yet counts as ready. */
+/**
+ * A node that has not reported yet counts as ready. As in Kubernetes' pod garbage collector, the
+ * taint out-of-service counts only while the node is not Ready.
+ */
 export function nodeStateOf(node: Node | undefined): NodeState {
   if (node === undefined) return { kind: "deleted" };
+  const ready = node.status?.conditions?.find(({ type }) => type === "Ready");
+  if (ready?.status === "True") return { kind: "ready" };
   if (node.spec?.taints?.some(({ key }) => key === OUT_OF_SERVICE) === true) {
     return { kind: "out-of-service" };
   }
-  const ready = node.status?.conditions?.find(({ type }) => type === "Ready");
-  if (ready?.lastTransitionTime === undefined || ready.status === "True") return { kind: "ready" };
+  if (ready?.lastTransitionTime === undefined) return { kind: "ready" };
   return { kind: "not-ready", sinceMs: Date.parse(ready.lastTransitionTime) };
 }
 
@@ -65,6 +69,7 @@ function claimOf({ metadata }: Pod, volume: Volume): string | undefined {
 export function revocationCause(
   state: NodeState,
   users: readonly Pod[] | undefined,
+  nowMs: number,
 ): string | undefined {
   switch (state.kind) {
     case "ready":
@@ -74,15 +79,20 @@ export function revocationCause(
     case "out-of-service":
       return "the node is out of service";
     case "not-ready":
-      return users?.every(isLeaving) === true
+      return users?.every((pod) => hasEnded(pod) || graceEndMs(pod) <= nowMs) === true
         ? "the node is not Ready, and no pod there needs the volume any more"
         : undefined;
   }
 }
 
-function isLeaving({ metadata, status }: Pod): boolean {
-  const hasEnded = status?.phase === "Succeeded" || status?.phase === "Failed";
-  return hasEnded || metadata?.deletionTimestamp !== undefined;
+function hasEnded({ status }: Pod): boolean {
+  return status?.phase === "Succeeded" || status?.phase === "Failed";
+}
+
+/** Until this time a deleted pod may still write; Infinity for a pod that is not deleted. */
+export function graceEndMs({ metadata }: Pod): number {
+  const time = metadata?.deletionTimestamp;
+  return time === undefined ? Infinity : Date.parse(time);
 }
 
 /** `wait`: the targets have not confirmed the fence yet. */

@@ -40,6 +40,8 @@ export interface ObservedMap {
   readonly status?: RawstorMapStatus;
   /** It has been deleted and waits for its objects to go. */
   readonly isGoing: boolean;
+  /** The namespace that may adopt it; undefined if its origin is not recorded. */
+  readonly adoptableBy?: string;
 }
 
 /** The PersistentVolume that owns the data of a claim. Tenants cannot edit it. */
@@ -59,6 +61,8 @@ export interface Observed {
   readonly node?: NodeState;
   /** Looked up only for a volume that is being deleted or would adopt its map. */
   readonly provisioned?: ProvisionedVolume;
+  /** No pod of mds is Ready. */
+  readonly isMdsAway?: boolean;
 }
 
 /** One call outside of server-side apply. */
@@ -88,6 +92,8 @@ export interface VolumePlan {
 export interface VolumeDefaults {
   /** A target that does not serve for so long is replaced. */
   readonly replaceAfterMs: number;
+  /** Where mds runs. Default rawstor-system. */
+  readonly namespace?: string;
 }
 
 /** Sizes of objects are multiples of this. */
@@ -240,14 +246,32 @@ function foreign({ volume, map, provisioned }: Observed): Problem | undefined {
     const message = `it is used by RawstorVolume ${owner.namespace}/${owner.name}`;
     return { reason: REASONS.InUse, path: "spec.volumeId", message };
   }
-  const isAdopting = owner === undefined && provisioned !== undefined;
-  if (isAdopting && provisioned.namespace !== volume.metadata.namespace) {
-    const message =
-      `it belongs to PersistentVolume ${provisioned.name} of another namespace: ` +
-      "bind that to a claim in this namespace";
-    return { reason: REASONS.InUse, path: "spec.volumeId", message };
+  const obstacle = owner === undefined ? adoptionObstacle(volume, map, provisioned) : undefined;
+  if (obstacle !== undefined) {
+    return { reason: REASONS.InUse, path: "spec.volumeId", message: obstacle };
   }
   if (wantedBytes(volume) >= sizeBytes) return undefined;
   const message = `the volume has ${sizeText(sizeBytes)}, and volumes only grow`;
   return { reason: REASONS.Invalid, path: "spec.size", message };
+}
+
+/** Why the volume's namespace may not adopt a retained map. A PersistentVolume takes precedence. */
+function adoptionObstacle(
+  volume: ObservedVolume,
+  { adoptableBy }: ObservedMap,
+  provisioned: ProvisionedVolume | undefined,
+): string | undefined {
+  const { namespace = "" } = volume.metadata;
+  if (provisioned !== undefined) {
+    if (provisioned.namespace === namespace) return undefined;
+    return (
+      `it belongs to PersistentVolume ${provisioned.name} of another namespace: ` +
+      "bind that to a claim in this namespace"
+    );
+  }
+  if (adoptableBy === undefined || adoptableBy === namespace) return undefined;
+  return (
+    "it belongs to another namespace; a cluster administrator can hand it over: kubectl annotate " +
+    `--overwrite rmap ${volumeIdOf(volume)} ${ANNOTATIONS.adoptableBy}=${namespace}`
+  );
 }

@@ -119,6 +119,31 @@ it("a deleted RawstorVolume of a bound claim comes back with its data", async ()
   expect(await kubectl("get", "rvol", "-n", NS, "-o", "wide")).toMatch(/ n1 .* Degraded +0 of 2/);
 });
 
+it("the column Size has the size that clients see", async () => {
+  await kubectl("patch", "rvol", NAME, "-n", NS, "--type=merge", "-p", '{"spec":{"size":"2Gi"}}');
+  expect(await kubectl("get", "rvol", "-n", NS)).toMatch(/pvc-data +1Gi /);
+});
+
+it("a map that a PersistentVolume names cannot be deleted, and another map can", async () => {
+  const refusal = `holds the data of PersistentVolume ${NAME}`;
+  await expect(kubectl("delete", "rmap", id)).rejects.toThrow(refusal);
+  const all = `/apis/${RAWSTOR}/rawstormaps`;
+  await expect(kubectl("delete", "--raw", all)).rejects.toThrow(refusal);
+  const { volume: _, attachment: __, ...spec } = (await map())?.spec ?? {};
+  const name = "0190aaaa-bbbb-7ccc-8ddd-000000000001";
+  const local = { accessModes: ["ReadWriteOnce"], capacity: { storage: "1Gi" } };
+  await world.apply(
+    { apiVersion: RAWSTOR, kind: "RawstorMap", metadata: { name }, spec },
+    {
+      apiVersion: "v1",
+      kind: "PersistentVolume",
+      metadata: { name: "local" },
+      spec: { ...local, hostPath: { path: "/nowhere" } },
+    },
+  );
+  await kubectl("delete", "rmap", name);
+});
+
 it("the terminating pod of a lost node goes after the fence, and not before", async () => {
   const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
   const spec = { nodeName: "n1", containers: [{ name: "app", image: "app" }], volumes };
@@ -128,7 +153,7 @@ it("the terminating pod of a lost node goes after the fence, and not before", as
     metadata: { namespace: NS, name: "app" },
     spec,
   });
-  await kubectl("delete", "pod", "app", "-n", NS, "--wait=false");
+  await kubectl("delete", "pod", "app", "-n", NS, "--wait=false", "--grace-period=3");
   await reportNode("Unknown", "2020-01-01T00:00:00Z");
   await eventually("the revocation", async () => (await map())?.spec.revocation);
   expect(await world.get("pod", "app", NS)).toBeDefined();
@@ -146,6 +171,7 @@ it("the terminating pod of a lost node goes after the fence, and not before", as
 it("the deletion of the namespace keeps the data, and DeleteVolume removes it", async () => {
   await kubectl("delete", "namespace", NS, "--timeout=90s");
   expect((await map())?.spec.epoch).toBe(3);
+  await expect(kubectl("delete", "rmap", id)).rejects.toThrow("holds the data");
   const kube = await controllerClient();
   const path = `/apis/${RAWSTOR}/rawstormaps/${id}`;
   const body = { preconditions: { resourceVersion: "1" } };

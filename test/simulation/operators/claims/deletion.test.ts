@@ -128,7 +128,7 @@ it("DeleteVolume removes the data of a RawstorVolume that has lost its labels", 
   expect(isDeleted()).toBe(true);
 });
 
-it("another namespace adopts a claim's data only when its PersistentVolume is gone", async () => {
+it("another namespace adopts a claim's data only when an administrator allows it", async () => {
   const other = { namespace: "other", name: "mine" };
   await adopt(other, id);
   world.server.userDelete(RAWSTOR_VOLUME, KEY);
@@ -140,7 +140,21 @@ it("another namespace adopts a claim's data only when its PersistentVolume is go
   expect(JSON.stringify(status)).toContain("belongs to PersistentVolume pvc-data");
   world.server.userDelete(KINDS.PersistentVolume, { namespace: "", name: "pvc-data" });
   await world.wait();
+  expect(world.map(id)?.spec.volume).toBeUndefined();
+  const advice = `rmap ${id} ${ANNOTATIONS.adoptableBy}=other`;
+  expect(JSON.stringify(world.server.read(VOLUME, other)?.status)).toContain(advice);
+  const annotations = { [ANNOTATIONS.adoptableBy]: "other" };
+  world.server.userPatch(MAP, { namespace: "", name: id }, { metadata: { annotations } });
+  await world.wait();
   expect(world.map(id)?.spec.volume).toMatchObject(other);
+});
+
+it("a map whose origin is not recorded, as after mds reconstruct, can be adopted", async () => {
+  await world.deleteWithNamespace("data");
+  world.server.userDelete(KINDS.PersistentVolume, { namespace: "", name: "pvc-data" });
+  world.server.userPatch(MAP, { namespace: "", name: id }, { metadata: { annotations: null } });
+  await adopt({ namespace: "other", name: "mine" }, id);
+  expect(world.map(id)?.spec.volume?.namespace).toBe("other");
 });
 
 it("DeleteVolume goes by the PersistentVolume, not by a RawstorVolume of its name", async () => {

@@ -125,3 +125,36 @@ it("pods of a namespace that is not watched are not taken for gone", async () =>
   await loseNode();
   expect(nodeOf(id)).toBe("n1");
 });
+
+it("a pod keeps its volume until its grace period ends", async () => {
+  const id = await begin();
+  world.node("Unknown");
+  world.evict("app", 302);
+  await world.wait(301);
+  expect(nodeOf(id)).toBe("n1");
+  await world.wait(2);
+  expect(nodeOf(id)).toBeUndefined();
+});
+
+it("a fenced pod is not force-deleted within its grace period", async () => {
+  const id = await begin();
+  world.node("Unknown", [OUT_OF_SERVICE]);
+  world.evict("app", 60);
+  await world.wait();
+  await fence(id);
+  await world.wait(45);
+  expect(world.forced).toEqual([]);
+  await world.wait(15);
+  expect(world.forced).toEqual(["app"]);
+});
+
+it("the taint out-of-service counts only once the node is not Ready", async () => {
+  const id = await begin();
+  world.node("True", [OUT_OF_SERVICE]);
+  world.evict("app");
+  await world.wait(120);
+  expect(nodeOf(id)).toBe("n1");
+  world.node("Unknown", [OUT_OF_SERVICE]);
+  await world.wait(2);
+  expect(nodeOf(id)).toBeUndefined();
+});

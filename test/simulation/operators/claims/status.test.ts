@@ -1,10 +1,11 @@
 // What status and Events say about failed mounts, waiting I/O and full disks.
 import { afterEach, beforeEach, expect, it } from "@jest/globals";
 
-import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
+import { RAWSTOR_MAP, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
 import { IO_WAITS } from "#api/workload/volume-map.ts";
+import { KINDS } from "#controllers/runtime/index.ts";
 
-import { ClaimWorld, GIB } from "./world.ts";
+import { ClaimWorld, GIB, MDS_POD, SHOP } from "./world.ts";
 
 let world: ClaimWorld;
 let id: string;
@@ -69,4 +70,31 @@ it("full disks show in conditions, an Event and the free space", async () => {
   for (const name of ["a", "b"]) world.target(name);
   await world.wait();
   expect(world.said("data", "DiskFull")).toBeUndefined();
+});
+
+it("writes wait for mds while it is away and a copy is not yet left out", async () => {
+  const ready = async (): Promise<string | undefined> => {
+    await world.wait();
+    return world.said("data", "Ready");
+  };
+  const waits = /^False Unreachable: writes on node n1 wait for mds: the copy on a /;
+  world.mds("False");
+  expect(await ready()).toMatch(/^True/);
+  world.target("a", { isDown: true });
+  expect(await ready()).toMatch(waits);
+  world.mds("True");
+  expect(await ready()).toMatch(/^True/);
+  world.server.userDelete(KINDS.Pod, MDS_POD);
+  expect(await ready()).toMatch(waits);
+  await world.change(id, { kind: "leave-out", holder: "h", target: "a" });
+  expect(await ready()).toMatch(/^True/);
+});
+
+it("status has the size that clients see while a growth waits", async () => {
+  const key = { namespace: SHOP, name: "pvc-data" };
+  world.server.userPatch(RAWSTOR_VOLUME, key, { spec: { size: "1536Mi" } });
+  await world.wait();
+  expect(world.volume("data")?.status?.size).toBe("1Gi");
+  await world.change(id, { kind: "grown", holder: "h", sizeBytes: 1.5 * GIB });
+  expect(world.volume("data")?.status?.size).toBe("1536Mi");
 });

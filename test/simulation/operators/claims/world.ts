@@ -23,6 +23,8 @@ import { KubeError } from "#workloads/platform/kube/index.ts";
 export const GIB = 2 ** 30;
 /** The namespace of all claims. */
 export const SHOP = "shop";
+/** The pod that {@link ClaimWorld.mds} writes. */
+export const MDS_POD = { namespace: "rawstor-system", name: "mds" };
 
 /** A cluster with the targets `a` and `b`, and the ready node `n1`. */
 export class ClaimWorld {
@@ -34,6 +36,8 @@ export class ClaimWorld {
   readonly csi = rawstorVolumes((request) => this.#ask(request));
   /** Names of the pods that were deleted without a grace period. */
   readonly forced: string[] = [];
+  /** The fake server knows no grace periods, so lists of pods get these deletionTimestamps. */
+  readonly #graceEnds = new Map<string, string>();
   readonly #stopping = new AbortController();
   readonly #running: Promise<void>;
 
@@ -57,6 +61,7 @@ export class ClaimWorld {
     keepAttachments(manager, { ...parts, forceDeletePods });
     restoreClaimVolumes(manager, parts);
     server.intercept = ({ method, path, body }) => {
+      if (method === "GET" && path === "/api/v1/pods") return this.#listPods();
       const { gracePeriodSeconds } = (body ?? {}) as { readonly gracePeriodSeconds?: number };
       if (method !== "DELETE" || gracePeriodSeconds !== 0) return undefined;
       const name = path.slice(path.lastIndexOf("/") + 1);
@@ -66,6 +71,7 @@ export class ClaimWorld {
     };
     for (const name of ["a", "b"]) this.target(name);
     this.node("True");
+    this.mds("True");
     this.#running = manager.run(this.#stopping.signal);
   }
 
@@ -99,6 +105,14 @@ export class ClaimWorld {
     this.server.userApply(KINDS.Node, { ...head, spec: { taints } } as KubeObject);
     const status = { conditions: [this.#condition("Ready", ready)] };
     this.server.userPatch(KINDS.Node, { namespace: "", name: "n1" }, { status }, "status");
+  }
+
+  /** The only pod of mds. */
+  mds(ready: "True" | "False"): void {
+    const metadata = { ...MDS_POD, labels: { "app.kubernetes.io/name": "rawstor-mds" } };
+    this.server.userApply(KINDS.Pod, { apiVersion: "v1", kind: "Pod", metadata });
+    const status = { conditions: [this.#condition("Ready", ready)] };
+    this.server.userPatch(KINDS.Pod, MDS_POD, { status }, "status");
   }
 
   /** A Bound claim as the release f6dca688 provisioned it; answers the id of its map. */
@@ -164,7 +178,8 @@ export class ClaimWorld {
     } as KubeObject);
   }
 
-  evict(name: string): void {
+  evict(name: string, graceSeconds = 0): void {
+    this.#graceEnds.set(name, new Date(this.clock.nowMs() + graceSeconds * 1_000).toISOString());
     this.server.userDelete(KINDS.Pod, { namespace: SHOP, name });
   }
 
@@ -209,6 +224,14 @@ export class ClaimWorld {
     this.#stopping.abort();
     for (let turn = 0; turn < 40; turn += 1) await this.wait(1);
     await this.#running;
+  }
+
+  #listPods(): { readonly kind: "answer"; readonly status: number; readonly body: object } {
+    const items = this.server.readAll(KINDS.Pod).map((pod) => {
+      const deletionTimestamp = this.#graceEnds.get(pod.metadata.name);
+      return { ...pod, metadata: { ...pod.metadata, deletionTimestamp } };
+    });
+    return { kind: "answer", status: 200, body: { metadata: { resourceVersion: "1" }, items } };
   }
 
   #condition(type: string, status: string): object {

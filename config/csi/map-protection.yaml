@@ -1,0 +1,44 @@
+# mds releases the objects of a map as soon as the map has a deletionTimestamp, and a deletion cannot
+# be undone. A finalizer is therefore too late: the request itself is refused.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: rawstor-map-protection
+spec:
+  failurePolicy: Fail
+  paramKind:
+    apiVersion: v1
+    kind: PersistentVolume
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [rawstor.io]
+        apiVersions: ["*"]
+        resources: [rawstormaps]
+        operations: [DELETE]
+  matchConditions:
+    # DeleteVolume, and the deletionPolicy of a RawstorVolume that was not provisioned.
+    - name: not-rawstor
+      expression: >-
+        !(request.userInfo.username in [
+        'system:serviceaccount:rawstor-csi:csi-controller',
+        'system:serviceaccount:rawstor-system:rawstor-operator'])
+  validations:
+    - expression: >-
+        params.spec.?csi.?driver.orValue('') != 'csi.rawstor.io' ||
+        params.spec.csi.?volumeAttributes.?volumeId.orValue('') != oldObject.metadata.name
+      messageExpression: >-
+        'this map holds the data of PersistentVolume ' + params.metadata.name +
+        '. To delete the data, delete its claim; if the PersistentVolume stays, delete it too, and then the map'
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: rawstor-map-protection
+spec:
+  policyName: rawstor-map-protection
+  validationActions: [Deny]
+  # The policy is evaluated once for each PersistentVolume.
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow

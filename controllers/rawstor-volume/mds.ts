@@ -1,0 +1,20 @@
+// Whether mds is available, read from its pods.
+import type { Pod } from "kubernetes-types/core/v1.js";
+
+import { LABELS } from "#api/meta/index.ts";
+import type { Live, Reader } from "#controllers/runtime/index.ts";
+import { KINDS } from "#controllers/runtime/index.ts";
+
+/** Selects the pods of mds. */
+export const MDS_SELECTOR = `${LABELS.name}=rawstor-mds`;
+
+/** Whether the Service of mds sends requests to this pod. */
+export function isServing({ metadata, status }: Live<Pod>): boolean {
+  const ready = status?.conditions?.find(({ type }) => type === "Ready");
+  return ready?.status === "True" && metadata.deletionTimestamp === undefined;
+}
+
+/** The reader must hold only the pods of {@link MDS_SELECTOR}. */
+export function isMdsAway(reader: Reader): boolean {
+  return !reader.list(KINDS.Pod).some(isServing);
+}
