@@ -37,7 +37,8 @@ async function expectRest(): Promise<void> {
   await world.wait(30);
   world.server.log.length = 0;
   await world.wait(120);
-  expect(world.server.log).toEqual([]);
+  // Watches are renewed every few minutes.
+  expect(world.server.log.filter(({ watch }) => watch !== true)).toEqual([]);
 }
 
 it("a node that is not Ready keeps a volume until all its pods are evicted", async () => {
