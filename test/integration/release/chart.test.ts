@@ -153,6 +153,10 @@ describe("values", () => {
       data: { "class.json": expect.stringContaining('"legendFormat": "{{function}}"') },
     });
     expect(find("StorageClass", "rawstor")).toMatchObject({ parameters: { copies: "3" } });
+    expect(find("ValidatingAdmissionPolicyBinding", "rawstor-map-protection")).toHaveProperty(
+      "spec.paramRef.selector",
+      {},
+    );
   });
 });
 
