@@ -93,10 +93,13 @@ export class Outbox {
     return this.current !== undefined;
   }
 
-  /** Whether the end of this function calls something; `triggers` are those of the object. */
-  listens(fn: string, triggers: Uint8Array | undefined): boolean {
-    if (this.current === undefined) return false;
-    const rules = [...this.current.functions, ...objectRules(triggers).functions];
+  /**
+   * Whether the end of this function fires a trigger. `triggers` are those of the object; `ofClass`
+   * defaults to the rules in force.
+   */
+  listens(fn: string, triggers: Uint8Array | undefined, ofClass = this.current): boolean {
+    if (ofClass === undefined) return false;
+    const rules = [...ofClass.functions, ...objectRules(triggers).functions];
     return rules.some(({ source }) => source === fn);
   }
 

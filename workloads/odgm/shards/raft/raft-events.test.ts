@@ -178,6 +178,19 @@ describe("a write to a Raft partition", () => {
     expect(await town.write(leader)).toMatchObject(refused);
   });
 
+  it("stores function triggers that count before the group has logged its rules", async () => {
+    const town = new Town();
+    const leader = await town.led();
+    const funcTrigger = { pay: { onComplete: [{ clsId: "things", fnId: "hear" }] } };
+    const triggers = toBinary(ObjectEventSchema, create(ObjectEventSchema, { funcTrigger }));
+    expect(await town.write(leader, triggers)).toMatchObject({ kind: "done" });
+    expect(leader.events.listens("pay", "one")).toBe(false);
+
+    town.judgeBy(rulesText("things", {}));
+    expect(leader.events.listens("pay", "one")).toBe(true);
+    expect(leader.events.listens("other", "one")).toBe(false);
+  });
+
   it("that waits for the level is refused when its shard closes", async () => {
     const town = new Town();
     town.judgeBy(callsOf("hear"));

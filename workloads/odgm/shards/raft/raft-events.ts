@@ -291,7 +291,12 @@ export class RaftEvents implements ShardEvents {
 
   listens(fn: string, object: string | undefined): boolean {
     const triggers = object === undefined ? undefined : triggersOf(this.reader, object);
-    return this.machine.outbox.listens(fn, triggers);
+    const { outbox } = this.machine;
+    if (outbox.listens(fn, triggers)) return true;
+    // A new group logs its rules ahead of its first command, and a restore adds objects earlier.
+    const { wanted } = this;
+    if (wanted === undefined || wanted === outbox.rulesText) return false;
+    return outbox.listens(fn, triggers, parseRules(wanted));
   }
 
   isHere(object: string): boolean {
