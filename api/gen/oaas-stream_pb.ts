@@ -389,7 +389,7 @@ export type GroupMessage = Message<"oaas.GroupMessage"> & {
   to: string;
 
   /**
-   * Encoded by the shard's core (workloads/core/{mst,raft}/codec.ts).
+   * Encoded by the shard's core (workloads/core/grid/{mst,raft}/codec.ts).
    *
    * @generated from field: bytes payload = 5;
    */

@@ -9,8 +9,8 @@ import { setTimeout as delay } from "node:timers/promises";
 
 import { errorMessage } from "#api/base/index.ts";
 import { NAMESPACE_HEADER } from "#api/workload/class-address.ts";
-import { IDEMPOTENCY_HEADER } from "#workloads/core/demand/index.ts";
-import { STATUS_HEADER } from "#workloads/core/rest/headers.ts";
+import { IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { STATUS_HEADER } from "#workloads/core/net/rest/headers.ts";
 
 import { command } from "../command.ts";
 import { Problem } from "../problem.ts";

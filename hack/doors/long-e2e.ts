@@ -58,14 +58,14 @@ export const LONG_TESTS: readonly LongTest[] = [
   },
   {
     name: "ost-target",
-    areas: ["controllers/ost-target", "workloads/ost", "workloads/core/ost", "api/rawstor"],
+    areas: ["controllers/ost-target", "workloads/ost", "workloads/core/rawstor/ost", "api/rawstor"],
   },
   {
     name: "deletion",
     areas: ["controllers/runtime", "controllers/odgm-collection/plan", "docs/runbooks"],
   },
   { name: "backup", areas: BACKUPS },
-  { name: "disaster", areas: [...BACKUPS, "workloads/core/backup"] },
+  { name: "disaster", areas: [...BACKUPS, "workloads/core/grid/backup"] },
   { name: "goals", areas: ["controllers/class-runtime/plan/goals", "operators/oaas/goals"] },
   { name: "scale-to-zero", areas: ["operators/oaas/zero", "api/workload/function-use.ts"] },
   { name: "tenants", areas: ["operators/oaas", "api/workload/class-address.ts"] },

@@ -47,7 +47,7 @@ function readSyntax(path: string, text: string): SyntaxFacts {
     exportedValues: exportedValuesOf(file),
     undocumentedExports: undocumentedExportsOf(file),
     comments: commentsOf(file, text),
-    opensWithComment: /^(#![^\n]*\n)?\s*\/[/*]/.test(text),
+    hasHeader: /^(#![^\n]*\n)?\s*\/[/*]/.test(text) || hasHeaderOnExport(file),
   };
 }
 
@@ -177,6 +177,17 @@ function undocumentedExportsOf(file: ts.SourceFile): readonly Located[] {
     }
     return [{ text: name, line: lineOf(file, statement) }];
   });
+}
+
+/** An export has a doc comment of several lines, or the only exported class or function has one. */
+function hasHeaderOnExport(file: ts.SourceFile): boolean {
+  const exported = file.statements.filter((one) => hasModifier(one, ts.SyntaxKind.ExportKeyword));
+  const docOf = (one: ts.Node): string => ts.getJSDocCommentsAndTags(one)[0]?.getText(file) ?? "";
+  const main = exported.filter(
+    (one) => ts.isClassDeclaration(one) || ts.isFunctionDeclaration(one),
+  );
+  if (main.length === 1 && main.every((one) => docOf(one) !== "")) return true;
+  return exported.some((one) => docOf(one).includes("\n"));
 }
 
 function exportedValuesOf(file: ts.SourceFile): readonly ValueFact[] {

@@ -67,8 +67,8 @@ export interface SyntaxFacts {
   /** Exported declarations without a doc comment. */
   readonly undocumentedExports: readonly Located[];
   readonly comments: readonly Located[];
-  /** True if the file begins with a comment. */
-  readonly opensWithComment: boolean;
+  /** True if the file begins with a comment, or its header stands on its main export. */
+  readonly hasHeader: boolean;
 }
 
 /** A text at a line, counted from 1. */

@@ -114,7 +114,7 @@ describe("composite projects", () => {
     {
       project: "controllers/objects/tsconfig.json",
       path: "controllers/objects/probe.ts",
-      text: 'import "#workloads/core/ost/protocol.ts";',
+      text: 'import "#workloads/core/rawstor/ost/protocol.ts";',
     },
     {
       project: "workloads/core/tsconfig.json",

@@ -29,7 +29,7 @@ describe("layers", () => {
     ["controllers/opackage/reconcile.ts", "controllers/opackage/render.ts"],
     ["controllers/opackage/observe.ts", "controllers/runtime/index.ts"],
     ["operators/oaas/main.ts", "controllers/opackage/reconcile.ts"],
-    ["workloads/odgm/main.ts", "workloads/core/raft/index.ts"],
+    ["workloads/odgm/main.ts", "workloads/core/grid/raft/index.ts"],
     ["workloads/s3-gateway/main.ts", "workloads/rawstor/index.ts"],
     ["workloads/sdk/samples/echo/main.ts", "workloads/sdk/index.ts"],
     ["controllers/runtime/a.test.ts", "controllers/runtime/testing/b.ts"],
@@ -53,7 +53,7 @@ describe("layers", () => {
     ["controllers/opackage/render.ts", "controllers/opackage/observe.ts"],
     ["controllers/opackage/render.ts", "controllers/runtime/index.ts"],
     ["controllers/opackage/reconcile.ts", "controllers/class-runtime/render.ts"],
-    ["controllers/opackage/reconcile.ts", "workloads/core/raft/index.ts"],
+    ["controllers/opackage/reconcile.ts", "workloads/core/grid/raft/index.ts"],
     ["controllers/runtime/a.ts", "controllers/runtime/testing/b.ts"],
     ["controllers/runtime/a.ts", "controllers/runtime/b.test.ts"],
     ["controllers/runtime/cache/a.ts", "controllers/runtime/lifecycle/b.ts"],
@@ -63,7 +63,7 @@ describe("layers", () => {
     ["workloads/odgm/process/a.ts", "workloads/odgm/new-folder/b.ts"],
     ["operators/oaas/main.ts", "operators/rawstor/options.ts"],
     ["operators/oaas/main.ts", "workloads/platform/grpc/client.ts"],
-    ["workloads/core/raft/a.ts", "workloads/platform/files/b.ts"],
+    ["workloads/core/grid/raft/a.ts", "workloads/platform/files/b.ts"],
     ["workloads/platform/a.ts", "workloads/odgm/b.ts"],
     ["workloads/odgm/a.ts", "workloads/gateway/b.ts"],
     ["workloads/odgm/a.ts", "operators/oaas/options.ts"],
@@ -182,14 +182,19 @@ describe("sizes", () => {
     expect(tidy({ "api/a.ts": longFunction })).toEqual([
       "api/a.ts:2 function-length: f: 71, at most 70",
     ]);
-    expect(tidy({ "api/a.ts": "\n".repeat(500) })).toEqual([
+    expect(tidy({ "api/a.ts": "g();\n".repeat(501) })).toEqual([
       "api/a.ts:1 file-length: file: 501, at most 500",
     ]);
   });
 
   it("lets tests be long, and accepts the limits themselves", () => {
     expect(tidy({ "api/a.test.ts": `// ${"x".repeat(98)}\n${longFunction}` })).toEqual([]);
-    expect(tidy({ "api/a.ts": `// ${"x".repeat(97)}\n${"\n".repeat(498)}` })).toEqual([]);
+    expect(tidy({ "api/a.ts": `// ${"x".repeat(97)}\n${"g();\n".repeat(500)}` })).toEqual([]);
+  });
+
+  it("counts neither comments nor blank lines", () => {
+    const step = "  /**\n   * Why.\n   */\n\n  // How.\n  g();\n";
+    expect(tidy({ "api/a.ts": `function f() {\n${step.repeat(68)}}\n`.repeat(7) })).toEqual([]);
   });
 });
 
@@ -267,6 +272,22 @@ describe("comments", () => {
     };
     expect(of("api/a.ts")).toBe(1);
     expect(of("api/a.test.ts")).toBe(0);
+  });
+
+  it.each([
+    ["/** Why. */\nexport class A {}\n", 0],
+    ["/** Why. */\nexport class A {}\n/** How. */\nexport class B {}\n", 1],
+    ["/**\n * Why.\n */\nexport class A {}\n/** How. */\nexport class B {}\n", 0],
+  ])("accepts the header on the main export: %j", (text, count) => {
+    const findings = checkFiles([readFacts("api/a.ts", `const a = 1;\n${text}`)], MANIFEST);
+    expect(findings.filter(({ rule }) => rule === "opening")).toHaveLength(count);
+  });
+
+  it("refuses a comment that only points at the header", () => {
+    const pointer = ["See the", "top of the file."].join(" ");
+    expect(tidy({ "api/a.ts": `/** ${pointer} */\nexport class A {}\n` })).toEqual([
+      "api/a.ts:2 markers: move the file's header onto this declaration",
+    ]);
   });
 });
 

@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { errorMessage } from "#api/base/index.ts";
-import { parseObjectId } from "#workloads/core/ost/index.ts";
+import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { OstClient } from "#workloads/rawstor/index.ts";
 
 import { readWholeLines } from "#test/support/whole-lines.ts";

@@ -16,7 +16,7 @@ import { kustomize } from "#hack/release/config.ts";
 import { writeRelease } from "#hack/release/write.ts";
 import type { ReleaseAt } from "#test/support/release-at.ts";
 import { releaseAt, UPGRADE_FROM } from "#test/support/release-at.ts";
-import type { ObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { OstClient } from "#workloads/rawstor/index.ts";
 
 import { Collection } from "./support/collection.ts";

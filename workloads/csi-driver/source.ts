@@ -1,8 +1,8 @@
 // Where the data of a volume is, from what CSI carries of it.
 import { MDS_ADDRESS, MDS_TLS_FOLDER, MDS_TOKEN_FILE } from "#api/workload/mds.ts";
 import type { AttachRequest } from "#api/workload/volume-attachment.ts";
-import type { ObjectId } from "#workloads/core/ost/index.ts";
-import { parseObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import type { NodeAttachmentsOptions, TargetAddress } from "#workloads/rawstor/index.ts";
 import { openTargetDevice, openVolume, RawstorError } from "#workloads/rawstor/index.ts";
 

@@ -5,7 +5,7 @@ import { Registry } from "prom-client";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { ClsRoutingSchema } from "#api/gen/oprc-route_pb.ts";
-import { GrpcCode } from "#workloads/core/rest/index.ts";
+import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 
 import { FunctionMetrics } from "./function-metrics.ts";
 import type { ClassRoute } from "./routing/class-route.ts";

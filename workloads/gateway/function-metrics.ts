@@ -4,7 +4,7 @@
 import type { Registry } from "prom-client";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import type { CallFault } from "#workloads/core/rest/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import type { Line } from "#workloads/platform/metrics/index.ts";
 import { addMeasured, Timing } from "#workloads/platform/metrics/index.ts";
 

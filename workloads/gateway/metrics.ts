@@ -4,8 +4,8 @@ import { collectDefaultMetrics, Counter, Gauge, Registry } from "prom-client";
 
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
 import { MethodSchema } from "#api/gen/oaas-stream_pb.ts";
-import type { CallFault } from "#workloads/core/rest/index.ts";
-import { GrpcCode } from "#workloads/core/rest/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 import type { Ending } from "#workloads/platform/metrics/index.ts";
 import { Endings, LazyMap } from "#workloads/platform/metrics/index.ts";
 

@@ -1,12 +1,12 @@
 // Whose failure a call is: the function's own answer, or trouble on the way. Goals count only the
 // latter, and the time of neither.
-import type { CallFault } from "#workloads/core/rest/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import {
   GrpcCode,
   responseStatus,
   restFromCall,
   restFromResponseStatus,
-} from "#workloads/core/rest/index.ts";
+} from "#workloads/core/net/rest/index.ts";
 
 /** How a call has ended, as the label `outcome` says it. */
 export type Outcome = "ok" | "function_error" | "system_error";

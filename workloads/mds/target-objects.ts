@@ -1,7 +1,7 @@
 // Objects of volumes on targets, by the volume protocol: made closed to clients without the key.
 import type { MapCopy } from "#api/rawstor/v1alpha1/index.ts";
-import type { ObjectId, VolumeTarget } from "#workloads/core/ost/index.ts";
-import { parseObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId, VolumeTarget } from "#workloads/core/rawstor/ost/index.ts";
+import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 import { connectWith } from "#workloads/rawstor/volume/open-volume.ts";
 

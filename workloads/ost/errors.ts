@@ -1,7 +1,7 @@
 // Failures of the target, and what the wire says about them.
 import type { OstRefusal } from "#api/workload/ost.ts";
 import { PlatformError } from "#api/base/index.ts";
-import { errno } from "#workloads/core/ost/index.ts";
+import { errno } from "#workloads/core/rawstor/ost/index.ts";
 import { FilesError } from "#workloads/platform/files/index.ts";
 
 /** The disk is not ours to serve; the process ends with the exit code of `reason`. */

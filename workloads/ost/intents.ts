@@ -13,7 +13,7 @@ import { closeSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 
 import { assert } from "#api/base/index.ts";
-import type { ObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import {
   GroupSync,
   openOrCreate,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { xxh3 } from "#workloads/platform/hash/index.ts";
-import type { ObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 import {
   BLOCK_BYTES,

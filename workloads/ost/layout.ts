@@ -21,8 +21,8 @@
 // hole in the page describes holes in the data. Checksums lie beside their data in one file, so
 // that one fdatasync makes both durable.
 import type { Hasher } from "#api/base/index.ts";
-import type { ObjectId } from "#workloads/core/ost/index.ts";
-import { parseObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 /** Version of a disk without volumes, and of object files. */
 export const FORMAT_VERSION = 1;

@@ -2,8 +2,8 @@
 // Prometheus asks.
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 
-import type { CommandName, VolumeCommand } from "#workloads/core/ost/index.ts";
-import { commandNumbers, volumeCommands } from "#workloads/core/ost/index.ts";
+import type { CommandName, VolumeCommand } from "#workloads/core/rawstor/ost/index.ts";
+import { commandNumbers, volumeCommands } from "#workloads/core/rawstor/ost/index.ts";
 
 /** What the store can tell at any time. */
 export interface StoreGauges {

@@ -4,7 +4,7 @@
 import { closeSync, constants, openSync } from "node:fs";
 
 import { assert } from "#api/base/index.ts";
-import type { ObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import {
   FilesError,
   punchHole,

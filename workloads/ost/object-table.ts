@@ -3,7 +3,7 @@
 import { join } from "node:path";
 
 import type { Logger } from "#api/base/index.ts";
-import type { ListPage, ObjectId } from "#workloads/core/ost/index.ts";
+import type { ListPage, ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { GroupSync, syncDirectory } from "#workloads/platform/files/index.ts";
 
 import type { DiskContext } from "./context.ts";

@@ -5,7 +5,7 @@
 //
 // Order of a write: group announced durably -> checksums and data to the page cache -> for a sync
 // write, one fdatasync of the file, shared with all others that wait.
-import type { FillToken, ObjectId } from "#workloads/core/ost/index.ts";
+import type { FillToken, ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { GroupSync } from "#workloads/platform/files/index.ts";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 

@@ -4,7 +4,7 @@
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 
-import type { ObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 import { OstError } from "./errors.ts";
 import type { ObjectTable } from "./object-table.ts";

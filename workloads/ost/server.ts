@@ -6,8 +6,8 @@ import { createServer } from "node:net";
 import { hostToBind } from "#api/base/index.ts";
 import type { Logger } from "#api/base/index.ts";
 import type { OstEndpoint } from "#api/workload/ost.ts";
-import type { ServerLimits } from "#workloads/core/ost/index.ts";
-import { VOLUME_MAGIC } from "#workloads/core/ost/index.ts";
+import type { ServerLimits } from "#workloads/core/rawstor/ost/index.ts";
+import { VOLUME_MAGIC } from "#workloads/core/rawstor/ost/index.ts";
 import { onBytes } from "#workloads/platform/sockets/index.ts";
 
 import type { BufferPool } from "./buffers.ts";

@@ -13,7 +13,7 @@ import type {
   ServerInput,
   ServerLimits,
   ServerState,
-} from "#workloads/core/ost/index.ts";
+} from "#workloads/core/rawstor/ost/index.ts";
 import {
   encodeHandshakeRefusal,
   RequestDecoder,
@@ -21,7 +21,7 @@ import {
   startServerSession,
   stepServer,
   writeResponseHead,
-} from "#workloads/core/ost/index.ts";
+} from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 import { corkTurn } from "#workloads/platform/sockets/index.ts";
 

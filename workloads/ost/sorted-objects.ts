@@ -1,5 +1,5 @@
 // The objects of a target by id, in the order in which LIST shows them.
-import type { ListPage, ObjectId } from "#workloads/core/ost/index.ts";
+import type { ListPage, ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 /** A map whose keys can be paged in ascending order. */
 export class SortedObjects<Value> {

@@ -8,13 +8,13 @@ import { assertNever, errorMessage } from "#api/base/index.ts";
 import type { Logger } from "#api/base/index.ts";
 import type { OstStatus } from "#api/workload/ost.ts";
 import { OST_DAMAGE_LISTED_MAX } from "#api/workload/ost.ts";
-import type { ObjectId, StoreOperation, StoreOutcome } from "#workloads/core/ost/index.ts";
+import type { ObjectId, StoreOperation, StoreOutcome } from "#workloads/core/rawstor/ost/index.ts";
 import {
   encodeListPage,
   encodeLocationInfo,
   encodeSpec,
   errno,
-} from "#workloads/core/ost/index.ts";
+} from "#workloads/core/rawstor/ost/index.ts";
 import { syncDirectory } from "#workloads/platform/files/index.ts";
 
 import type { BufferPool } from "./buffers.ts";

@@ -7,14 +7,14 @@ import type {
   ObjectId,
   OstCall,
   OstResponse,
-} from "#workloads/core/ost/index.ts";
+} from "#workloads/core/rawstor/ost/index.ts";
 import {
   decodeListPage,
   decodeLocationInfo,
   decodeSpec,
   errno,
   ID_ZERO,
-} from "#workloads/core/ost/index.ts";
+} from "#workloads/core/rawstor/ost/index.ts";
 import { systemClock, systemRng } from "#workloads/platform/clock/index.ts";
 
 import type { ConnectionTimeouts, TargetAddress } from "./connection.ts";

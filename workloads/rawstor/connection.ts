@@ -12,13 +12,13 @@ import type {
   ClientState,
   OstCall,
   OstResponse,
-} from "#workloads/core/ost/index.ts";
+} from "#workloads/core/rawstor/ost/index.ts";
 import {
   encodeRequest,
   ResponseDecoder,
   startClientSession,
   stepClient,
-} from "#workloads/core/ost/index.ts";
+} from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { corkTurn, onBytes, openSocket } from "#workloads/platform/sockets/index.ts";
 

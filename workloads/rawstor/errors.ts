@@ -1,7 +1,7 @@
 // Failures of the Rawstor client.
 import type { Retry } from "#api/base/index.ts";
 import { PlatformError } from "#api/base/index.ts";
-import { errno } from "#workloads/core/ost/index.ts";
+import { errno } from "#workloads/core/rawstor/ost/index.ts";
 
 /**
  * - RAWSTOR_UNREACHABLE: no connection, or it broke, and the attempts are used up.

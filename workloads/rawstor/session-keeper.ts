@@ -1,8 +1,8 @@
 // Keeps a connection to a target: opens it when needed, binds the object if there is one, tries
 // again with backoff when it breaks. A refusal (-EBUSY apart) is an answer and not tried again.
 import type { Clock, Rng } from "#api/base/index.ts";
-import type { ObjectId, OstCall, OstResponse } from "#workloads/core/ost/index.ts";
-import { errno } from "#workloads/core/ost/index.ts";
+import type { ObjectId, OstCall, OstResponse } from "#workloads/core/rawstor/ost/index.ts";
+import { errno } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { CallOutcome, ConnectionTimeouts, TargetAddress } from "./connection.ts";
 import { Connection } from "./connection.ts";

@@ -1,7 +1,7 @@
 // One object of one target as a block device, through the published protocol. Every write is synced
 // before it returns: the protocol cannot tell whether a target that was restarted has lost writes
 // that were not, so that a flush after a restart could promise nothing.
-import type { ObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { DeviceHealth, RemoteDevice } from "./block-device.ts";
 import type { OstClientOptions } from "./client.ts";

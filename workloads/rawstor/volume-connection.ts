@@ -3,12 +3,16 @@
 // the target still does with that call is unknown.
 import type { Socket } from "node:net";
 
-import type { VolumeRequest, VolumeResponse, VolumeTarget } from "#workloads/core/ost/index.ts";
+import type {
+  VolumeRequest,
+  VolumeResponse,
+  VolumeTarget,
+} from "#workloads/core/rawstor/ost/index.ts";
 import {
   decodeBody,
   encodeVolumeRequest,
   VolumeResponseDecoder,
-} from "#workloads/core/ost/index.ts";
+} from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { corkTurn, onBytes, openSocket } from "#workloads/platform/sockets/index.ts";
 

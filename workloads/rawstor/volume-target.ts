@@ -1,4 +1,4 @@
-// A copy of a volume on a target, over TCP. The contract stands in workloads/core/ost/README.md.
+// A copy of a volume on a target, over TCP. The contract stands in workloads/core/rawstor/ost/README.md.
 import { randomBytes } from "node:crypto";
 
 import type {
@@ -14,7 +14,7 @@ import type {
   VolumeResponse,
   VolumesAnswer,
   VolumeTarget,
-} from "#workloads/core/ost/index.ts";
+} from "#workloads/core/rawstor/ost/index.ts";
 import {
   decodeBody,
   decodeRegions,
@@ -22,7 +22,7 @@ import {
   encodeRegions,
   ID_ZERO,
   VOLUME_PROTOCOL_VERSION,
-} from "#workloads/core/ost/index.ts";
+} from "#workloads/core/rawstor/ost/index.ts";
 import { isSameProof, volumeProof } from "#workloads/platform/hash/index.ts";
 
 import type { ConnectionTimeouts, TargetAddress } from "./connection.ts";

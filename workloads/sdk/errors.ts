@@ -1,7 +1,7 @@
 // What can go wrong in a function, and how it reaches the caller.
 import { PlatformError } from "#api/base/index.ts";
 import type { Reason } from "#api/workload/reasons.ts";
-import { GrpcCode } from "#workloads/core/rest/index.ts";
+import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 /** Codes of {@link FunctionError}; each is a ResponseStatus of the wire. */

@@ -4,8 +4,8 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { createHash, randomUUID } from "node:crypto";
 
-import { CALLER_HEADER, chainOf, EXCLUSIVE_HEADER } from "#workloads/core/demand/index.ts";
-import { INVOCATION_HEADER } from "#workloads/core/rest/index.ts";
+import { CALLER_HEADER, chainOf, EXCLUSIVE_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 
 const HANDED_ON = ["traceparent", "tracestate", EXCLUSIVE_HEADER, CALLER_HEADER] as const;
 

@@ -15,7 +15,7 @@ import {
 } from "#api/gen/oprc-data_pb.ts";
 import type { LaterCallSchema } from "#api/gen/oprc-data_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
-import { GrpcCode } from "#workloads/core/rest/index.ts";
+import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 

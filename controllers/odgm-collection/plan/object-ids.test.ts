@@ -5,7 +5,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { MemberStatusSchema, ShardState, StoreState } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
 import { objectIdsOf } from "#api/workload/object-ids.ts";
-import { checkTransition } from "#workloads/core/meta/index.ts";
+import { checkTransition } from "#workloads/core/grid/meta/index.ts";
 
 import { computeStatus } from "../status.ts";
 import { encodeIdentity, parseIdentity } from "./identity.ts";

@@ -11,6 +11,8 @@ const SILENCERS = [
   { pattern: /@ts-expect-error\s*$/m, message: "@ts-expect-error without a reason" },
   { pattern: /eslint-disable(?!.*-- \S)/, message: "eslint-disable without `-- reason`" },
 ] as const;
+/** A comment that only points at the header says nothing in an editor's hover. */
+const POINTER = /\bSee the (top|head) of (the|this) file\b/;
 
 /** Findings in comments. */
 export function checkComments(files: readonly FileFacts[]): readonly Finding[] {
@@ -28,6 +30,7 @@ function markers(file: FileFacts): readonly Finding[] {
     const findings = SILENCERS.filter(({ pattern }) => pattern.test(text)).map(({ message }) =>
       found(message),
     );
+    if (POINTER.test(text)) findings.push(found("move the file's header onto this declaration"));
     const marker = MARKER.exec(text)?.[1];
     if (marker !== undefined) {
       findings.push(found(`${marker}: the markers are @NOTE and @TODO(#issue)`));
@@ -39,8 +42,8 @@ function markers(file: FileFacts): readonly Finding[] {
 }
 
 function opening(file: FileFacts): readonly Finding[] {
-  if (file.syntax === undefined || isTestOnly(file.path) || file.syntax.opensWithComment) return [];
-  const message = "a file opens with a short paragraph: what problem, what idea";
+  if (file.syntax === undefined || isTestOnly(file.path) || file.syntax.hasHeader) return [];
+  const message = "describe the file in a paragraph, at its top or on its main export";
   return [{ rule: "opening", path: file.path, line: 1, message }];
 }
 

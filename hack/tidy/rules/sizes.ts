@@ -1,10 +1,12 @@
-// Limits on length. Tests and golden data may be as long as they need to be.
+// Limits on length. Blank lines and comments do not count, so a limit is never a reason to shorten
+// an explanation. Tests and golden data have no limit.
 import type { FileFacts, Finding, RuleName } from "../model.ts";
 import { isTestOnly } from "./layers.ts";
 
 const LINE_COLUMNS_MAX = 100;
 const FUNCTION_LINES_MAX = 70;
 const FILE_LINES_MAX = 500;
+const BLANK_OR_COMMENT = /^\s*($|\/\/|\/\*|\*([ /]|$))/;
 
 /** Lines, functions and files that are too long. */
 export function checkSizes(files: readonly FileFacts[]): readonly Finding[] {
@@ -23,17 +25,21 @@ function longLines(file: FileFacts): readonly Finding[] {
 }
 
 function longFunctions(file: FileFacts): readonly Finding[] {
-  return (file.syntax?.functions ?? [])
-    .filter(({ lineCount }) => lineCount > FUNCTION_LINES_MAX)
-    .map(({ name, line, lineCount }) =>
-      tooLong("function-length", file.path, line, name, lineCount, FUNCTION_LINES_MAX),
-    );
+  return (file.syntax?.functions ?? []).flatMap(({ name, line, lineCount }) => {
+    const size = countCodeLines(file.lines.slice(line - 1, line - 1 + lineCount));
+    if (size <= FUNCTION_LINES_MAX) return [];
+    return [tooLong("function-length", file.path, line, name, size, FUNCTION_LINES_MAX)];
+  });
 }
 
 function longFile(file: FileFacts): readonly Finding[] {
-  const lineCount = file.lines.at(-1) === "" ? file.lines.length - 1 : file.lines.length;
-  if (lineCount <= FILE_LINES_MAX) return [];
-  return [tooLong("file-length", file.path, 1, "file", lineCount, FILE_LINES_MAX)];
+  const size = countCodeLines(file.lines);
+  if (size <= FILE_LINES_MAX) return [];
+  return [tooLong("file-length", file.path, 1, "file", size, FILE_LINES_MAX)];
+}
+
+function countCodeLines(lines: readonly string[]): number {
+  return lines.filter((line) => !BLANK_OR_COMMENT.test(line)).length;
 }
 
 function tooLong(

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { parseArgs } from "node:util";
 
-import type { KvEngine, Store, StoreWrite } from "#workloads/core/store/index.ts";
+import type { KvEngine, Store, StoreWrite } from "#workloads/core/grid/store/index.ts";
 import { openLmdbStore, openLogStore } from "#workloads/platform/kv/index.ts";
 
 const { values } = parseArgs({

@@ -2,7 +2,7 @@
 // Only the core runs, no network and no disk; messages are counted as they would be on the wire.
 import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { Documents, ObjectState } from "#workloads/core/merge/index.ts";
+import type { Documents, ObjectState } from "#workloads/core/grid/merge/index.ts";
 import {
   cellKey,
   decodeObject,
@@ -10,9 +10,9 @@ import {
   mergeObjects,
   STAMP_EPOCH_MS,
   timeOfMs,
-} from "#workloads/core/merge/index.ts";
-import type { MstEffect, MstMessage } from "#workloads/core/mst/index.ts";
-import { encodeMstMessage, HybridClock, MstReplica } from "#workloads/core/mst/index.ts";
+} from "#workloads/core/grid/merge/index.ts";
+import type { MstEffect, MstMessage } from "#workloads/core/grid/mst/index.ts";
+import { encodeMstMessage, HybridClock, MstReplica } from "#workloads/core/grid/mst/index.ts";
 import { xxh128Text } from "#workloads/platform/hash/index.ts";
 
 import { recordId } from "./mixes.ts";

@@ -12,7 +12,7 @@ import {
   SetObjectRequestSchema,
   SingleObjectRequestSchema,
 } from "#api/gen/oprc-data_pb.ts";
-import { encodeCursor } from "#workloads/core/store/index.ts";
+import { encodeCursor } from "#workloads/core/grid/store/index.ts";
 import type { StreamCall, WireReply } from "#workloads/platform/index.ts";
 import { silentLogger, StreamClient } from "#workloads/platform/index.ts";
 

@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 
-import type { ObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import type { RemoteObject } from "#workloads/rawstor/index.ts";
 import { OstClient } from "#workloads/rawstor/index.ts";
 

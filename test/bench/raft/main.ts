@@ -12,7 +12,7 @@ import type {
   MemberId,
   NodeEffects,
   Outbox,
-} from "#workloads/core/raft/index.ts";
+} from "#workloads/core/grid/raft/index.ts";
 import {
   decodeFrame,
   DEFAULT_SETTINGS,
@@ -22,7 +22,7 @@ import {
   makeConfiguration,
   MemoryLog,
   RaftNode,
-} from "#workloads/core/raft/index.ts";
+} from "#workloads/core/grid/raft/index.ts";
 
 const MEMBERS = ["n1", "n2", "n3"] as MemberId[];
 const [LEADER] = MEMBERS as [MemberId];

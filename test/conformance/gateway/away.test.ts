@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { errorMessage } from "#api/base/index.ts";
 import { DataService } from "#api/gen/oprc-data_pb.ts";
-import { slotOf } from "#workloads/core/slots/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 

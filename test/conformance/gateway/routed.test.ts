@@ -18,7 +18,7 @@ import {
   OprcFunction,
 } from "#api/gen/oprc-invoke_pb.ts";
 import { AccessModifier } from "#api/gen/oprc-route_pb.ts";
-import { GrpcCode } from "#workloads/core/rest/index.ts";
+import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";

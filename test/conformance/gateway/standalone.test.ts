@@ -20,7 +20,7 @@ import {
   StatsRequestSchema,
 } from "#api/gen/oprc-data_pb.ts";
 import { ObjectInvocationRequestSchema, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import { GrpcCode } from "#workloads/core/rest/index.ts";
+import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";

@@ -1,5 +1,5 @@
 // The real gateway before the real odgm: weak spots of upstream on this path (those of Mst shards are
-// in workloads/core/mst/weak-spots.test.ts), and retries and read-your-writes of outside clients.
+// in workloads/core/grid/mst/weak-spots.test.ts), and retries and read-your-writes of outside clients.
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { BatchSetValuesRequestSchema, DataService } from "#api/gen/oprc-data_pb.ts";
 import { openGrpcJs } from "#test/support/grpc-js.ts";
-import { encodeSessionToken } from "#workloads/core/demand/index.ts";
+import { encodeSessionToken } from "#workloads/core/grid/demand/index.ts";
 import { methodPath, same } from "#workloads/platform/grpc/index.ts";
 
 import type { GatewayProgram, Program } from "./support/process.ts";

@@ -9,7 +9,7 @@ import { beforeAll, describe, expect, it } from "@jest/globals";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { check } from "#hack/cluster/run.ts";
 import { buildGoProgram } from "#test/support/go-program.ts";
-import { encodeFields } from "#workloads/core/http2/index.ts";
+import { encodeFields } from "#workloads/core/net/http2/index.ts";
 import { Http2Transport } from "#workloads/platform/http2/index.ts";
 
 import { startServer } from "./server.ts";

@@ -9,8 +9,8 @@ import { createServer } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import type { FieldList } from "#workloads/core/http2/hpack/index.ts";
-import { HpackDecoder, HpackEncoder } from "#workloads/core/http2/hpack/index.ts";
+import type { FieldList } from "#workloads/core/net/http2/hpack/index.ts";
+import { HpackDecoder, HpackEncoder } from "#workloads/core/net/http2/hpack/index.ts";
 
 const PREFACE_BYTES = 24;
 const HEADER_BYTES = 9;

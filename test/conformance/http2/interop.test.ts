@@ -8,8 +8,8 @@ import { pipeline } from "node:stream/promises";
 
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "@jest/globals";
 
-import type { FieldList, Stream, StreamListener } from "#workloads/core/http2/index.ts";
-import { encodeFields, fieldOf } from "#workloads/core/http2/index.ts";
+import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
+import { encodeFields, fieldOf } from "#workloads/core/net/http2/index.ts";
 
 import type { SmallServer } from "./server.ts";
 import { startServer } from "./server.ts";

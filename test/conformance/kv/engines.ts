@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import type { KvEngine, Store } from "#workloads/core/store/index.ts";
+import type { KvEngine, Store } from "#workloads/core/grid/store/index.ts";
 import type { EngineLimits, OpenOutcome } from "#workloads/platform/kv/index.ts";
 import { openLmdbStore, openLogStore } from "#workloads/platform/kv/index.ts";
 import { memoryGround, openMemoryEngine } from "#workloads/platform/kv/testing/memory-engine.ts";

@@ -1,8 +1,8 @@
 // What every engine promises, on every engine.
 import { afterAll, describe, expect, it } from "@jest/globals";
 
-import type { KvEngine, Store, StoreSnapshot } from "#workloads/core/store/index.ts";
-import { compareBytes, SnapshotError } from "#workloads/core/store/index.ts";
+import type { KvEngine, Store, StoreSnapshot } from "#workloads/core/grid/store/index.ts";
+import { compareBytes, SnapshotError } from "#workloads/core/grid/store/index.ts";
 
 import {
   bytes,

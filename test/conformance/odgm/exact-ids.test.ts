@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { waitUntil } from "#test/support/wait.ts";
-import { compareText } from "#workloads/core/store/index.ts";
+import { compareText } from "#workloads/core/grid/store/index.ts";
 
 import { startGatewayProgram } from "../gateway/support/process.ts";
 import { explicitClass, writeRoutes } from "../gateway/support/routes.ts";

@@ -13,7 +13,7 @@ import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { SingleObjectRequestSchema } from "#api/gen/oprc-data_pb.ts";
 import type { InvocationRequest, InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
 import { OprcFunction, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { slotOf } from "#workloads/core/slots/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { TlsFolder } from "#workloads/platform/index.ts";
 import { createGrpcClient, silentLogger, StreamClient } from "#workloads/platform/index.ts";

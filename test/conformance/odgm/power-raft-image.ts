@@ -5,8 +5,8 @@ import { fromBinary } from "@bufbuild/protobuf";
 
 import { assert } from "#api/base/index.ts";
 import { ValDataSchema } from "#api/gen/oprc-data_pb.ts";
-import type { GroupId, MemberId, Term } from "#workloads/core/raft/index.ts";
-import { foundingBase } from "#workloads/core/raft/index.ts";
+import type { GroupId, MemberId, Term } from "#workloads/core/grid/raft/index.ts";
+import { foundingBase } from "#workloads/core/grid/raft/index.ts";
 import type { GroupCommitter } from "#workloads/odgm/raft/ports.ts";
 import { decodeCommands } from "#workloads/odgm/raft/commands.ts";
 import { stateNumbers } from "#workloads/odgm/raft/keys.ts";

@@ -7,7 +7,7 @@ import { expect } from "@jest/globals";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { Partitioning } from "#api/gen/oprc-route_pb.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { makeSlotTable, slotOf } from "#workloads/core/slots/index.ts";
+import { makeSlotTable, slotOf } from "#workloads/core/grid/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { GatewayProgram } from "../gateway/support/process.ts";

@@ -15,7 +15,7 @@ import { join } from "node:path";
 import { afterAll, describe, expect, it } from "@jest/globals";
 import { status } from "@grpc/grpc-js";
 
-import { systemKey } from "#workloads/core/store/index.ts";
+import { systemKey } from "#workloads/core/grid/store/index.ts";
 import { openLmdbStore } from "#workloads/platform/kv/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
 

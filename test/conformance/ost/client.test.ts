@@ -6,8 +6,8 @@ import type { AddressInfo, Server, Socket } from "node:net";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 
-import type { ObjectId, OstRequest, OstResponse } from "#workloads/core/ost/index.ts";
-import { encodeResponse, RequestDecoder } from "#workloads/core/ost/index.ts";
+import type { ObjectId, OstRequest, OstResponse } from "#workloads/core/rawstor/ost/index.ts";
+import { encodeResponse, RequestDecoder } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { OstClient } from "#workloads/rawstor/index.ts";
 

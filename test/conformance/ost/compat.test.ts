@@ -6,7 +6,7 @@ import { join } from "node:path";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 
-import type { ObjectId, VolumeId } from "#workloads/core/ost/index.ts";
+import type { ObjectId, VolumeId } from "#workloads/core/rawstor/ost/index.ts";
 import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
 import { connectVolumeTarget, OstClient } from "#workloads/rawstor/index.ts";
 

@@ -2,7 +2,7 @@
 // survives a killed process; what a power loss takes is in power.test.ts.)
 import { afterEach, describe, expect, it } from "@jest/globals";
 
-import type { ObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { OstClient } from "#workloads/rawstor/index.ts";
 
 import { allIds, Scratch, startOst } from "./ost-process.ts";

@@ -5,8 +5,8 @@ import { join } from "node:path";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 
-import type { ObjectId } from "#workloads/core/ost/index.ts";
-import { encodeRequest } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { encodeRequest } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { OstProcess } from "./ost-process.ts";

@@ -17,7 +17,7 @@ import { afterEach, describe, expect, it } from "@jest/globals";
 
 import type { OstStatus } from "#api/workload/ost.ts";
 import { ostExitCodes } from "#api/workload/ost.ts";
-import type { ObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { StartOptions } from "./ost-process.ts";
 import { runOst, Scratch, startOst, stopOst } from "./ost-process.ts";

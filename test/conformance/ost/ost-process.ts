@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import type { ObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import type { OstClient } from "#workloads/rawstor/index.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");

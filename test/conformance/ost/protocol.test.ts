@@ -2,8 +2,8 @@
 // OST", against the real process.
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 
-import type { ObjectId } from "#workloads/core/ost/index.ts";
-import { decodeListPage, ID_ZERO, parseObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { decodeListPage, ID_ZERO, parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { OstClient } from "#workloads/rawstor/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 

@@ -2,8 +2,8 @@
 import { connect } from "node:net";
 import type { Socket } from "node:net";
 
-import type { OstCall, OstResponse } from "#workloads/core/ost/index.ts";
-import { encodeRequest, ResponseDecoder } from "#workloads/core/ost/index.ts";
+import type { OstCall, OstResponse } from "#workloads/core/rawstor/ost/index.ts";
+import { encodeRequest, ResponseDecoder } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 /** Every call gets a cid of its own and is answered whenever the server does. */

@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 
 import { expect, it } from "@jest/globals";
 
-import { encodeRequest, RequestDecoder } from "#workloads/core/ost/index.ts";
+import { encodeRequest, RequestDecoder } from "#workloads/core/rawstor/ost/index.ts";
 import { onBytes } from "#workloads/platform/sockets/index.ts";
 
 const LENGTHS = [1 << 20, 1, 65_536, 3 << 20, 0, 131_073, 4_096, 1 << 20, 200_000];

@@ -2,7 +2,7 @@
 import { afterEach, expect, it } from "@jest/globals";
 
 import { waitUntil } from "#test/support/wait.ts";
-import type { ObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { OstClient, openTargetDevice } from "#workloads/rawstor/index.ts";
 
 import { Scratch, startOst } from "./ost-process.ts";

@@ -1,13 +1,13 @@
 // The volume protocol against the real process: each rule of the contract in
-// workloads/core/ost/README.md.
+// workloads/core/rawstor/ost/README.md.
 import { readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 
 import { waitUntil } from "#test/support/wait.ts";
-import type { ObjectId, VolumeId, VolumeTarget } from "#workloads/core/ost/index.ts";
-import { decodeBody, encodeBody, ID_ZERO } from "#workloads/core/ost/index.ts";
+import type { ObjectId, VolumeId, VolumeTarget } from "#workloads/core/rawstor/ost/index.ts";
+import { decodeBody, encodeBody, ID_ZERO } from "#workloads/core/rawstor/ost/index.ts";
 import { volumeKeyOf, volumeProof, xxh3 } from "#workloads/platform/hash/index.ts";
 import { connectVolumeTarget, listVolumes } from "#workloads/rawstor/index.ts";
 import { VolumeConnection } from "#workloads/rawstor/volume-connection.ts";

@@ -7,10 +7,10 @@ import { createServer } from "node:net";
 import { afterAll, expect, it } from "@jest/globals";
 
 import { waitUntil } from "#test/support/wait.ts";
-import { BatchCutter, withLength } from "#workloads/core/zenoh/batches.ts";
-import { encodeMessage } from "#workloads/core/zenoh/network.ts";
-import type { TransportMessage } from "#workloads/core/zenoh/transport.ts";
-import { decodeBatch, encodeTransport } from "#workloads/core/zenoh/transport.ts";
+import { BatchCutter, withLength } from "#workloads/core/net/zenoh/batches.ts";
+import { encodeMessage } from "#workloads/core/net/zenoh/network.ts";
+import type { TransportMessage } from "#workloads/core/net/zenoh/transport.ts";
+import { decodeBatch, encodeTransport } from "#workloads/core/net/zenoh/transport.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 import { ZenohClient } from "#workloads/platform/zenoh/index.ts";
 

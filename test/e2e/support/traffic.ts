@@ -10,7 +10,7 @@ import type { Operation } from "#test/support/linearizability.ts";
 import { checkLinearizable, tellViolation } from "#test/support/linearizability.ts";
 import type { VersionedInput, VersionedOutput } from "#test/support/versioned-register.ts";
 import { readOutput, versionedModel } from "#test/support/versioned-register.ts";
-import { evenSlots, makeSlotTable, slotOf } from "#workloads/core/slots/index.ts";
+import { evenSlots, makeSlotTable, slotOf } from "#workloads/core/grid/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { eventually } from "./kube.ts";

@@ -1,7 +1,7 @@
 // csi-sanity, the conformance suite of CSI drivers, whole, against the real driver, keeper and target.
 // Objects of one target cannot grow: test/e2e/claim.test.ts has that, on a cluster.
 // Long: about a minute, and two more to build it the first time. Run it when workloads/csi-driver,
-// workloads/core/fuse or workloads/platform/kernel changed.
+// workloads/core/rawstor/fuse or workloads/platform/kernel changed.
 import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 

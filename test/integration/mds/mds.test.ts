@@ -12,7 +12,7 @@ import { MAP_FINALIZER, newMap } from "#api/workload/volume-map.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { parseObjectId } from "#workloads/core/ost/index.ts";
+import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import type { RunningMds } from "#workloads/mds/program.ts";
 import { startMds } from "#workloads/mds/program.ts";
 import type { RunningOst } from "#workloads/ost/ost.ts";

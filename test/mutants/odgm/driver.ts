@@ -109,7 +109,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     id: "level-raised-early",
     breaks: "a group uses what a member of the release before does not know",
-    file: "workloads/core/raft/leader.ts",
+    file: "workloads/core/grid/raft/leader.ts",
     find: "lowest = Math.min(lowest, supports);",
     replace: "lowest = Math.max(lowest, supports);",
     killers: [SEEDS],
@@ -206,7 +206,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     id: "learns-nothing-from-who-was-alone",
     breaks: "a replica that comes back never serves if the others were one",
-    file: "workloads/core/mst/replica.ts",
+    file: "workloads/core/grid/mst/replica.ts",
     find: "Math.max(ack, cut) < this.#mark.cut",
     replace: "Math.min(ack, cut) < this.#mark.cut",
     killers: [RETURNING],
@@ -262,7 +262,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     id: "session-that-does-not-see-its-write",
     breaks: "a replica answers a session before the session's last write has come",
-    file: "workloads/core/mst/acks.ts",
+    file: "workloads/core/grid/mst/acks.ts",
     find: "    return time <= Math.max(this.#promises.get(member) ?? 0, this.ack());",
     replace: "    return time >= 0;",
     killers: [MERGING],
@@ -270,7 +270,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     id: "fresh-without-having-asked",
     breaks: "a replica that has not asked the others lately answers a read with a bound",
-    file: "workloads/core/mst/replica.ts",
+    file: "workloads/core/grid/mst/replica.ts",
     find: "      return startedMs !== undefined && monotonicMs - startedMs <= boundMs;",
     replace: "      return startedMs !== undefined && boundMs >= 0;",
     killers: [MERGING],

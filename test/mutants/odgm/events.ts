@@ -3,7 +3,7 @@ import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
 
-const EVENTS = "workloads/core/events";
+const EVENTS = "workloads/core/grid/events";
 const inEvents = testsOf(`${EVENTS}/events.test.ts`);
 const inQueue = testsOf(`${EVENTS}/queue.test.ts`);
 const inRaft = testsOf("workloads/odgm/shards/raft/raft-events.test.ts");

@@ -3,9 +3,9 @@ import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
 
-const ACCESS = "workloads/core/entries/access.ts";
+const ACCESS = "workloads/core/grid/entries/access.ts";
 const LINE = "workloads/platform/functions/line.ts";
-const inEntries = testsOf("workloads/core/entries/entries.test.ts");
+const inEntries = testsOf("workloads/core/grid/entries/entries.test.ts");
 const inLine = testsOf("workloads/platform/functions/line.test.ts");
 
 /** Access of entries, limits of calls. */

@@ -4,9 +4,9 @@ import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
 
-const BOOK = "workloads/core/invocations/book.ts";
+const BOOK = "workloads/core/grid/invocations/book.ts";
 const MACHINE = "workloads/odgm/shards/raft/raft-machine.ts";
-const inBook = testsOf("workloads/core/invocations/book.test.ts");
+const inBook = testsOf("workloads/core/grid/invocations/book.test.ts");
 const inMachine = testsOf("workloads/odgm/shards/raft/raft-machine.test.ts");
 const AGAIN = "an invocation that comes again";
 const LEAVES = inMachine(
@@ -14,7 +14,7 @@ const LEAVES = inMachine(
     "attempt and token alone",
 );
 
-/** Everything in workloads/core/invocations, and who runs it. */
+/** Everything in workloads/core/grid/invocations, and who runs it. */
 export const INVOCATION_MUTANTS: readonly Mutant[] = [
   {
     id: "any-attempt-ends-an-invocation",

@@ -3,10 +3,10 @@ import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
 
-const CELLS = "workloads/core/merge/cells.ts";
-const OBJECT = "workloads/core/merge/object.ts";
-const WRITE = "workloads/core/merge/write.ts";
-const inMerge = testsOf("workloads/core/merge/object.test.ts");
+const CELLS = "workloads/core/grid/merge/cells.ts";
+const OBJECT = "workloads/core/grid/merge/object.ts";
+const WRITE = "workloads/core/grid/merge/write.ts";
+const inMerge = testsOf("workloads/core/grid/merge/object.test.ts");
 const LAWS = inMerge(
   "laws of the join is commutative, associative and idempotent on every state that writes can reach",
 );
@@ -24,7 +24,7 @@ export const MERGE_MUTANTS: readonly Mutant[] = [
   {
     id: "register-tie-by-arrival",
     breaks: "two writes of one moment end differently on two replicas",
-    file: "workloads/core/merge/stamp.ts",
+    file: "workloads/core/grid/merge/stamp.ts",
     find: "  return a.node < b.node ? -1 : 1;",
     replace: "  return 0;",
     killers: [inMerge("register takes the later write, and the greater node of one time")],
@@ -94,7 +94,7 @@ export const MERGE_MUTANTS: readonly Mutant[] = [
   {
     id: "version-forgets",
     breaks: "the version goes back when a tombstone is merged away",
-    file: "workloads/core/merge/join.ts",
+    file: "workloads/core/grid/merge/join.ts",
     find: "    modified: laterStamp(a.modified, b.modified) ?? a.modified,",
     replace: "    modified: a.modified,",
     killers: [LAWS],
@@ -110,7 +110,7 @@ export const MERGE_MUTANTS: readonly Mutant[] = [
   {
     id: "document-edits-overwrite",
     breaks: "of two lives of a document only one is shown",
-    file: "workloads/core/merge/view.ts",
+    file: "workloads/core/grid/merge/view.ts",
     find: "      return all.reduce((a, b) => documents.merge(a, b));",
     replace: "      return all.reduce((a) => a);",
     killers: [

@@ -3,7 +3,7 @@ import type { Killer, Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
 
-const MOVES = "workloads/core/moves";
+const MOVES = "workloads/core/grid/moves";
 const LEDGER = `${MOVES}/ledger.ts`;
 const COPY = `${MOVES}/copy.ts`;
 const inMoves = testsOf(`${MOVES}/moves.test.ts`);
@@ -11,7 +11,7 @@ const inMover = testsOf("workloads/odgm/moves/slot-mover.test.ts");
 const ORDER: Killer = inMoves("a ledger takes parts of the newest attempt only, in their order");
 const AGAIN: Killer = inMoves("a move of slots sends again what is written behind the copy");
 
-/** Everything in workloads/core/moves, and who may run it. */
+/** Everything in workloads/core/grid/moves, and who may run it. */
 export const MOVES_MUTANTS: readonly Mutant[] = [
   {
     id: "slots-served-without-all-parts",
@@ -73,11 +73,11 @@ export const MOVES_MUTANTS: readonly Mutant[] = [
     id: "event-before-those-that-came",
     breaks:
       "a function hears of a change at the new partition before it hears of those at the old one",
-    file: "workloads/core/events/outbox.ts",
+    file: "workloads/core/grid/events/outbox.ts",
     find: "    const order = this.base + at.index;\n",
     replace: "    const order = at.index;\n",
     killers: [
-      testsOf("workloads/core/events/events.test.ts")(
+      testsOf("workloads/core/grid/events/events.test.ts")(
         "an outbox puts what happens behind what has come with its slot, also after a restart",
       ),
     ],

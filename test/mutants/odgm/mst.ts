@@ -3,14 +3,14 @@ import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
 
-const TREE = "workloads/core/mst/tree.ts";
-const HLC = "workloads/core/mst/hlc.ts";
-const ACKS = "workloads/core/mst/acks.ts";
-const REPLICA = "workloads/core/mst/replica.ts";
-const PULL = "workloads/core/mst/pull.ts";
-const inTree = testsOf("workloads/core/mst/tree.test.ts");
-const inClock = testsOf("workloads/core/mst/hlc.test.ts");
-const inGroup = testsOf("workloads/core/mst/group.test.ts");
+const TREE = "workloads/core/grid/mst/tree.ts";
+const HLC = "workloads/core/grid/mst/hlc.ts";
+const ACKS = "workloads/core/grid/mst/acks.ts";
+const REPLICA = "workloads/core/grid/mst/replica.ts";
+const PULL = "workloads/core/grid/mst/pull.ts";
+const inTree = testsOf("workloads/core/grid/mst/tree.test.ts");
+const inClock = testsOf("workloads/core/grid/mst/hlc.test.ts");
+const inGroup = testsOf("workloads/core/grid/mst/group.test.ts");
 const SHAPE = inTree(
   "a tree, deep has the same root for the same keys, whatever was added and removed before",
 );
@@ -19,7 +19,7 @@ const PURGES = inGroup(
 );
 const COMINGS = inGroup("members that come and go lose nothing and bring nothing back");
 
-/** Everything in workloads/core/mst. */
+/** Everything in workloads/core/grid/mst. */
 export const MST_MUTANTS: readonly Mutant[] = [
   {
     id: "page-hash-kept",
@@ -121,7 +121,7 @@ export const MST_MUTANTS: readonly Mutant[] = [
     find: "if (isMoving && header.ack === 0)",
     replace: "if (isMoving && header.ack < 0)",
     killers: [
-      testsOf("workloads/core/mst/replica.test.ts")(
+      testsOf("workloads/core/grid/mst/replica.test.ts")(
         "a member that learns everything anew is taught once a purge has ended, or it would bring back what that has removed",
       ),
     ],

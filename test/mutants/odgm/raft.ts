@@ -3,7 +3,7 @@ import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
 
-const FOLDER = "workloads/core/raft";
+const FOLDER = "workloads/core/grid/raft";
 const ELECTION = `${FOLDER}/election.ts`;
 const FOLLOWER = `${FOLDER}/follower.ts`;
 const LOG = `${FOLDER}/log.ts`;
@@ -29,7 +29,7 @@ const READ = inPaper(
   "clients (8) a read waits for the leader's own term and for a majority's answers",
 );
 
-/** Everything in workloads/core/raft. */
+/** Everything in workloads/core/grid/raft. */
 export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     id: "acknowledges-before-the-disk",

@@ -94,7 +94,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
   {
     id: "reads-for-too-long",
     breaks: "a client that was cut off reads what another one has overwritten",
-    file: "workloads/core/volume/machine.ts",
+    file: "workloads/core/rawstor/volume/machine.ts",
     find: "export const READ_LEASE_MS = 6_000;",
     replace: "export const READ_LEASE_MS = 60_000;",
     killers: [inSimulation("goes on without a copy only when no client can read it any more")],

@@ -7,12 +7,12 @@ import { CLIENT_MUTANTS } from "./client.ts";
 import { OUTAGE_MUTANTS } from "./outages.ts";
 
 const MAP = "api/workload/volume-map.ts";
-const MACHINE = "workloads/core/volume/machine.ts";
+const MACHINE = "workloads/core/rawstor/volume/machine.ts";
 const PLACEMENT = "controllers/rawstor-volume/plan/placement.ts";
 const PLAN = "controllers/rawstor-volume/plan/plan.ts";
 const COPIES = "controllers/rawstor-volume/plan/copies.ts";
 const inMap = testsOf("api/workload/volume-map.test.ts");
-const inMachine = testsOf("workloads/core/volume/machine.test.ts");
+const inMachine = testsOf("workloads/core/rawstor/volume/machine.test.ts");
 const inPlacement = testsOf("controllers/rawstor-volume/plan/placement.test.ts");
 const inController = testsOf("controllers/rawstor-volume/reconcile.test.ts");
 

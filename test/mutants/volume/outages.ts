@@ -6,7 +6,7 @@ import { testsOf } from "../killer.ts";
 const CLIENT = "workloads/rawstor/volume";
 const inOutages = testsOf("test/simulation/volume/outages.test.ts");
 const inSimulation = testsOf("test/simulation/volume/simulation.test.ts");
-const inMachine = testsOf("workloads/core/volume/machine.test.ts");
+const inMachine = testsOf("workloads/core/rawstor/volume/machine.test.ts");
 
 /** All of them. */
 export const OUTAGE_MUTANTS: readonly Mutant[] = [
@@ -48,7 +48,7 @@ export const OUTAGE_MUTANTS: readonly Mutant[] = [
   {
     id: "open-requests-hide-loss",
     breaks: "a flush that is under way when the loss is found succeeds",
-    file: "workloads/core/volume/machine.ts",
+    file: "workloads/core/rawstor/volume/machine.ts",
     find: 'if (!isChange(op)) this.#reject(op, "in-doubt");',
     replace: 'if (op.lacking.size > 0) this.#reject(op, "in-doubt");',
     killers: [

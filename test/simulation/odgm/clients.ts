@@ -2,15 +2,15 @@
 // time each, ask again when they hear nothing, and so need the exactly-once sessions. The state
 // machine is a map of keys in front of which the sessions stand; as all members apply the same
 // entries in the same order, which the cluster checks, it is computed once per entry.
-import type { ClusterClients } from "#workloads/core/raft/testing/cluster.ts";
+import type { ClusterClients } from "#workloads/core/grid/raft/testing/cluster.ts";
 import type {
   Entry,
   LogIndex,
   MemberId,
   ProposalOutcome,
   RequestId,
-} from "#workloads/core/raft/index.ts";
-import { DEFAULT_SESSION_SETTINGS, SessionTable } from "#workloads/core/raft/index.ts";
+} from "#workloads/core/grid/raft/index.ts";
+import { DEFAULT_SESSION_SETTINGS, SessionTable } from "#workloads/core/grid/raft/index.ts";
 
 import type { CasInput, CasOutput, Operation } from "../../support/linearizability.ts";
 

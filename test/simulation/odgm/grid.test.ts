@@ -3,7 +3,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { GroupId } from "#workloads/core/raft/index.ts";
+import type { GroupId } from "#workloads/core/grid/raft/index.ts";
 
 import type { ReadMachine } from "./grid/events.ts";
 import { EventWatch } from "./grid/events.ts";

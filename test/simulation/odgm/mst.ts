@@ -1,9 +1,9 @@
 // An Mst group under faults: which one a seed gets, and that it ends equal to everything that was
 // acknowledged, with nothing brought back.
 import { assert } from "#api/base/index.ts";
-import { CLOCK_BOUND_MS } from "#workloads/core/mst/index.ts";
-import { chaos } from "#workloads/core/mst/testing/chaos.ts";
-import { Group } from "#workloads/core/mst/testing/group.ts";
+import { CLOCK_BOUND_MS } from "#workloads/core/grid/mst/index.ts";
+import { chaos } from "#workloads/core/grid/mst/testing/chaos.ts";
+import { Group } from "#workloads/core/grid/mst/testing/group.ts";
 
 import type { Recorder } from "./recorder.ts";
 

@@ -1,7 +1,7 @@
 // What a target has on its disk and in its memory: blocks of 4 KiB, marks, epoch and map. A loss of
 // power takes what was not flushed, in part and torn.
-import type { VolumeMapDocument } from "#workloads/core/ost/index.ts";
-import { CHECKSUM_BLOCK_BYTES, REGION_BYTES } from "#workloads/core/ost/index.ts";
+import type { VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
+import { CHECKSUM_BLOCK_BYTES, REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 

@@ -1,4 +1,4 @@
-// A target as the volume protocol describes it (workloads/core/ost/README.md), over a simulated
+// A target as the volume protocol describes it (workloads/core/rawstor/ost/README.md), over a simulated
 // disk and a network that loses, delays and cuts.
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import type {
@@ -7,8 +7,8 @@ import type {
   TargetObject,
   VolumeMapDocument,
   VolumeTarget,
-} from "#workloads/core/ost/index.ts";
-import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/ost/index.ts";
+} from "#workloads/core/rawstor/ost/index.ts";
+import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import type { RawstorErrorCode } from "#workloads/rawstor/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 

@@ -3,8 +3,8 @@
 import { createHash } from "node:crypto";
 
 import { csiParameters } from "#api/workload/csi.ts";
-import type { ObjectId } from "#workloads/core/ost/index.ts";
-import { parseObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import { OstClient, RawstorError } from "#workloads/rawstor/index.ts";
 

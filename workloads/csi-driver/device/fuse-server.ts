@@ -5,7 +5,7 @@ import { writevSync } from "node:fs";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import type { FuseRequest, KernelFeatures } from "#workloads/core/fuse/index.ts";
+import type { FuseRequest, KernelFeatures } from "#workloads/core/rawstor/fuse/index.ts";
 import {
   decodeRequest,
   encodeHead,
@@ -15,7 +15,7 @@ import {
   featuresOf,
   fuseErrno,
   replyAtOnce,
-} from "#workloads/core/fuse/index.ts";
+} from "#workloads/core/rawstor/fuse/index.ts";
 import type { Readiness } from "#workloads/platform/kernel/index.ts";
 import { readFuse } from "#workloads/platform/kernel/index.ts";
 import type { BlockDevice } from "#workloads/rawstor/index.ts";

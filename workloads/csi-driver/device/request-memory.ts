@@ -1,6 +1,6 @@
 // The memory of FUSE requests, shared by all volumes of a node. A payload that was handed to a
 // device is never written to again, so it stays valid while a socket or a retry refers to it.
-import { REQUEST_BYTES_MAX, TRANSFER_BYTES_MAX } from "#workloads/core/fuse/index.ts";
+import { REQUEST_BYTES_MAX, TRANSFER_BYTES_MAX } from "#workloads/core/rawstor/fuse/index.ts";
 
 const SHARED_BYTES = 128 << 20;
 /** What a volume may always use, so that stalled volumes do not stall the others. */

@@ -1,7 +1,7 @@
 // A call on its way through the gateway.
 import type { ObjectIds } from "#api/workload/object-ids.ts";
-import type { CallHeaders } from "#workloads/core/demand/index.ts";
-import type { CallFault } from "#workloads/core/rest/index.ts";
+import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
 
 import type { ClassSubject } from "../routing/find.ts";
 import type { CallSubject } from "../routing/resolve.ts";

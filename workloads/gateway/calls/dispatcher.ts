@@ -7,8 +7,8 @@ import { create, toBinary } from "@bufbuild/protobuf";
 
 import { Method, SessionRequestSchema } from "#api/gen/oaas-stream_pb.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
-import type { CallFault } from "#workloads/core/rest/index.ts";
-import { GrpcCode, withFunction } from "#workloads/core/rest/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode, withFunction } from "#workloads/core/net/rest/index.ts";
 import type { StreamCall, WireReply } from "#workloads/platform/stream/index.ts";
 import { failedReply } from "#workloads/platform/stream/index.ts";
 

@@ -1,7 +1,7 @@
 // What the gateway's calls work with.
 import type { Hasher } from "#api/base/index.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
-import type { CallFault } from "#workloads/core/rest/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import type { FunctionPool } from "#workloads/platform/functions/index.ts";
 
 import type { Caller } from "../routing/find.ts";

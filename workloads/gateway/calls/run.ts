@@ -6,20 +6,20 @@ import type { Rope } from "#api/base/index.ts";
 import { assert, joined } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { isNotDone, isPassing } from "#api/workload/reasons.ts";
-import type { CallIdentity, ReadDemand } from "#workloads/core/demand/index.ts";
+import type { CallIdentity, ReadDemand } from "#workloads/core/grid/demand/index.ts";
 import {
   CALLER_HEADER,
   encodeSessionToken,
   MARKS_MAX,
   mergeMarks,
-} from "#workloads/core/demand/index.ts";
-import type { CallFault } from "#workloads/core/rest/index.ts";
+} from "#workloads/core/grid/demand/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import {
   GrpcCode,
   partitionField,
   refusedBy,
   withDefaultArgs,
-} from "#workloads/core/rest/index.ts";
+} from "#workloads/core/net/rest/index.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 import type { StreamCall, WireReply } from "#workloads/platform/stream/index.ts";
 

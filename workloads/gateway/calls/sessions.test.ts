@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { CallFault } from "#workloads/core/rest/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import type { Turn } from "./sessions.ts";
 import { ClientSessions } from "./sessions.ts";
 

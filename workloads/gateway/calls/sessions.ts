@@ -3,9 +3,9 @@
 // be sent again and is carried out once.
 import { randomUUID } from "node:crypto";
 
-import type { CallIdentity } from "#workloads/core/demand/index.ts";
-import type { CallFault } from "#workloads/core/rest/index.ts";
-import { GrpcCode } from "#workloads/core/rest/index.ts";
+import type { CallIdentity } from "#workloads/core/grid/demand/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 
 /** A partition of a class. */
 export interface PartitionName {

@@ -1,6 +1,6 @@
 // What a failure says of a write that was sent.
-import type { CallFault } from "#workloads/core/rest/index.ts";
-import { GrpcCode } from "#workloads/core/rest/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 
 /**
  * Whether the failure was decided by the partition itself, which knows the write by its identity:

@@ -4,9 +4,9 @@ import { AccessModifier, Partitioning } from "#api/gen/oprc-route_pb.ts";
 import { namespaceOfMember } from "#api/workload/class-address.ts";
 import type { Condition } from "#api/workload/condition.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
-import { conditionOf, encodeDefaultArgs } from "#workloads/core/rest/index.ts";
-import type { SlotTable } from "#workloads/core/slots/index.ts";
-import { makeSlotTable } from "#workloads/core/slots/index.ts";
+import { conditionOf, encodeDefaultArgs } from "#workloads/core/net/rest/index.ts";
+import type { SlotTable } from "#workloads/core/grid/slots/index.ts";
+import { makeSlotTable } from "#workloads/core/grid/slots/index.ts";
 
 /** Who may call a function. */
 export type FunctionAccess = "Public" | "Internal" | "Private";

@@ -1,8 +1,8 @@
 // Which class a call means where several namespaces have one of the same name. Pure.
 import { classPath } from "#api/workload/class-address.ts";
-import { packageOf } from "#workloads/core/demand/index.ts";
-import type { CallFault } from "#workloads/core/rest/index.ts";
-import { GrpcCode } from "#workloads/core/rest/index.ts";
+import { packageOf } from "#workloads/core/grid/demand/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 
 import type { ClassRoute } from "./class-route.ts";
 import type { Routes } from "./table.ts";

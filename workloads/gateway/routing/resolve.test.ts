@@ -3,7 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { AccessModifier, ClsRoutingSchema, Partitioning } from "#api/gen/oprc-route_pb.ts";
-import { slotOf } from "#workloads/core/slots/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 

@@ -3,10 +3,10 @@
 import type { Hasher } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { parseId } from "#api/workload/object-ids.ts";
-import { mayCall } from "#workloads/core/demand/index.ts";
-import type { CallFault } from "#workloads/core/rest/index.ts";
-import { GrpcCode } from "#workloads/core/rest/index.ts";
-import { slotOf } from "#workloads/core/slots/index.ts";
+import { mayCall } from "#workloads/core/grid/demand/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode } from "#workloads/core/net/rest/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
 
 import type { ClassRoute, FunctionTarget, ReplicaLink } from "./class-route.ts";
 import type { Caller, ClassSubject } from "./find.ts";

@@ -4,7 +4,7 @@
 // to ask.
 import type { ClsRouting } from "#api/gen/oprc-route_pb.ts";
 import type { Logger } from "#api/base/index.ts";
-import { packageOf } from "#workloads/core/demand/index.ts";
+import { packageOf } from "#workloads/core/grid/demand/index.ts";
 
 import type { ClassRoute } from "./class-route.ts";
 import { indexClass } from "./class-route.ts";

@@ -1,5 +1,5 @@
 // Base64 of Node, strict on the way in.
-import type { Base64 } from "#workloads/core/rest/index.ts";
+import type { Base64 } from "#workloads/core/net/rest/index.ts";
 import { bufferOf } from "#workloads/platform/bytes/index.ts";
 
 /** Standard base64 with padding. */

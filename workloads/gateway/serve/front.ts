@@ -5,7 +5,7 @@ import type { AddressInfo, Server, Socket } from "node:net";
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons, hostToBind } from "#api/base/index.ts";
 import type { HostPort } from "#api/workload/gateway.ts";
-import { PREFACE } from "#workloads/core/http2/index.ts";
+import { PREFACE } from "#workloads/core/net/http2/index.ts";
 import type { OnStream, Reader } from "#workloads/platform/http2/index.ts";
 import { Http2Connections, UnreadAnswers } from "#workloads/platform/http2/index.ts";
 

@@ -1,9 +1,9 @@
 // The gateway's side of a gRPC call: what the caller says beside the request, and answers in the
 // terms of the gateway's other edge.
-import type { CallHeadersResult } from "#workloads/core/demand/index.ts";
-import { readCallHeaders, SESSION_HEADER } from "#workloads/core/demand/index.ts";
-import type { CallFault } from "#workloads/core/rest/index.ts";
-import { REPEATED_HEADER, TIMEOUT_MS_MAX } from "#workloads/core/rest/index.ts";
+import type { CallHeadersResult } from "#workloads/core/grid/demand/index.ts";
+import { readCallHeaders, SESSION_HEADER } from "#workloads/core/grid/demand/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
+import { REPEATED_HEADER, TIMEOUT_MS_MAX } from "#workloads/core/net/rest/index.ts";
 import type { GrpcMethod, ServerCall } from "#workloads/platform/grpc/index.ts";
 import { GrpcFailure, unaryMethod } from "#workloads/platform/grpc/index.ts";
 

@@ -1,7 +1,7 @@
 // One REST request over HTTP/1.1 and its response, on the two messages of node:http.
 import type { ServerResponse } from "node:http";
 
-import type { HeaderSource } from "#workloads/core/rest/index.ts";
+import type { HeaderSource } from "#workloads/core/net/rest/index.ts";
 import type { BodyResult } from "#workloads/platform/bytes/index.ts";
 import { RequestBody } from "#workloads/platform/bytes/index.ts";
 

@@ -5,7 +5,7 @@ import type { ServerResponse } from "node:http";
 import { Server, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 
-import { renderFault, restFault } from "#workloads/core/rest/index.ts";
+import { renderFault, restFault } from "#workloads/core/net/rest/index.ts";
 import type { Reader } from "#workloads/platform/http2/index.ts";
 
 import type { Exchange } from "./exchange.ts";

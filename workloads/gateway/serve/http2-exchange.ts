@@ -1,7 +1,7 @@
 // One REST request over HTTP/2 and its response.
-import type { FieldList, Stream, StreamListener } from "#workloads/core/http2/index.ts";
-import { encodeFields, fieldOf, joinedValues } from "#workloads/core/http2/index.ts";
-import type { HeaderSource } from "#workloads/core/rest/index.ts";
+import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
+import { encodeFields, fieldOf, joinedValues } from "#workloads/core/net/http2/index.ts";
+import type { HeaderSource } from "#workloads/core/net/rest/index.ts";
 import type { BodyResult } from "#workloads/platform/bytes/index.ts";
 import { RequestBody } from "#workloads/platform/bytes/index.ts";
 

@@ -16,9 +16,9 @@ import {
   InvocationResponseSchema,
   ObjectInvocationRequestSchema,
 } from "#api/gen/oprc-invoke_pb.ts";
-import type { CallHeaders } from "#workloads/core/demand/index.ts";
-import { isIdempotencyKey, NO_DEMAND } from "#workloads/core/demand/index.ts";
-import type { RestScope } from "#workloads/core/rest/index.ts";
+import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
+import { isIdempotencyKey, NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
+import type { RestScope } from "#workloads/core/net/rest/index.ts";
 import {
   FUNCTION_HEADER,
   INVOCATION_HEADER,
@@ -32,7 +32,7 @@ import {
   restFromResponseStatus,
   resultHeaders,
   STATUS_HEADER,
-} from "#workloads/core/rest/index.ts";
+} from "#workloads/core/net/rest/index.ts";
 
 import type { ApiRoute, RestCall } from "./rest.ts";
 import { encoded, headerOf, reader } from "./rest.ts";

@@ -19,14 +19,14 @@ import {
   ValueResponseSchema,
 } from "#api/gen/oprc-data_pb.ts";
 import { NAMESPACE_HEADER } from "#api/workload/class-address.ts";
-import { CALLER_HEADER } from "#workloads/core/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import type {
   CallFault,
   EntityTag,
   FoundObject,
   JsonDecoded,
   ObjectPlace,
-} from "#workloads/core/rest/index.ts";
+} from "#workloads/core/net/rest/index.ts";
 import {
   decodeBatch,
   decodeValData,
@@ -46,7 +46,7 @@ import {
   restFault,
   valDataToJson,
   withMetadata,
-} from "#workloads/core/rest/index.ts";
+} from "#workloads/core/net/rest/index.ts";
 
 import { base64 } from "./base64.ts";
 import { objectIdsAt, withCheckedId } from "./rest-ids.ts";

@@ -1,5 +1,5 @@
 // The REST edge: a request becomes one call of the data service or of a function, its answer
-// becomes a response. What a path, header, query or body means is decided by workloads/core/rest;
+// becomes a response. What a path, header, query or body means is decided by workloads/core/net/rest;
 // here they are only put together.
 import type { DescMessage, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
@@ -7,9 +7,14 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { assertNever, errorMessage } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { NAMESPACE_HEADER } from "#api/workload/class-address.ts";
-import type { CallHeaders } from "#workloads/core/demand/index.ts";
-import { readCallHeaders, SESSION_HEADER } from "#workloads/core/demand/index.ts";
-import type { CallFault, CorsPolicy, RestFault, RestRoute } from "#workloads/core/rest/index.ts";
+import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
+import { readCallHeaders, SESSION_HEADER } from "#workloads/core/grid/demand/index.ts";
+import type {
+  CallFault,
+  CorsPolicy,
+  RestFault,
+  RestRoute,
+} from "#workloads/core/net/rest/index.ts";
 import {
   corsHeaders,
   isPreflight,
@@ -20,7 +25,7 @@ import {
   REPEATED_HEADER,
   restFault,
   restFromCall,
-} from "#workloads/core/rest/index.ts";
+} from "#workloads/core/net/rest/index.ts";
 import { GrpcFailure, inflateInTurn } from "#workloads/platform/grpc/index.ts";
 
 import type { Caller, ReplyAbout } from "../calls/call.ts";

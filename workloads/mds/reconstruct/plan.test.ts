@@ -2,7 +2,7 @@
 import { expect, it } from "@jest/globals";
 
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import type { ObjectId, VolumeRecord } from "#workloads/core/ost/index.ts";
+import type { ObjectId, VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { TargetRecords } from "./plan.ts";
 import { planMaps } from "./plan.ts";

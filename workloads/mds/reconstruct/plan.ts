@@ -8,8 +8,8 @@ import type {
   RawstorMapSpec,
 } from "#api/rawstor/v1alpha1/index.ts";
 import type { NewerMap } from "#api/workload/volume-map.ts";
-import type { VolumeRecord } from "#workloads/core/ost/index.ts";
-import { isRecord } from "#workloads/core/ost/index.ts";
+import type { VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
+import { isRecord } from "#workloads/core/rawstor/ost/index.ts";
 import { storedAttachment } from "#workloads/rawstor/volume/stored-attachment.ts";
 
 import { RELEASED } from "../target-objects.ts";

@@ -1,7 +1,7 @@
 // Which backup a restore takes, and which of its collections goes where. What is unclear is
 // refused, because a wrong guess would restore other data and report success.
 import type { JobRefusal } from "#api/workload/backup.ts";
-import type { BackupCollection, BackupManifest } from "#workloads/core/backup/index.ts";
+import type { BackupCollection, BackupManifest } from "#workloads/core/grid/backup/index.ts";
 import {
   byHistory,
   chooseBackup,
@@ -9,7 +9,7 @@ import {
   MANIFEST_NAME,
   timeOfId,
   UNRECORDED_HISTORY,
-} from "#workloads/core/backup/index.ts";
+} from "#workloads/core/grid/backup/index.ts";
 
 import type { Folders } from "./folders.ts";
 import type { Members } from "./members.ts";

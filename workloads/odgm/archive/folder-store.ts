@@ -4,7 +4,7 @@ import { createReadStream } from "node:fs";
 import { mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
-import { MANIFEST_NAME } from "#workloads/core/backup/index.ts";
+import { MANIFEST_NAME } from "#workloads/core/grid/backup/index.ts";
 
 import type { BackupStore } from "./store.ts";
 

@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import type { BackupOwner } from "#api/workload/backup.ts";
-import type { BackupManifest } from "#workloads/core/backup/index.ts";
+import type { BackupManifest } from "#workloads/core/grid/backup/index.ts";
 import {
   idOf,
   MANIFEST_NAME,
@@ -15,7 +15,7 @@ import {
   ownerKey,
   parseManifest,
   timeOfId,
-} from "#workloads/core/backup/index.ts";
+} from "#workloads/core/grid/backup/index.ts";
 
 import { isHeld } from "./holds.ts";
 import type { BackupStore } from "./store.ts";

@@ -2,7 +2,7 @@
 // schedule, also one of another namespace or cluster, not to prune it.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import { idOf, timeOfId } from "#workloads/core/backup/index.ts";
+import { idOf, timeOfId } from "#workloads/core/grid/backup/index.ts";
 
 import type { BackupStore } from "./store.ts";
 import { textChunks } from "./store.ts";

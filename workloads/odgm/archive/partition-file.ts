@@ -9,7 +9,7 @@ import { sizeDelimitedDecodeStream, sizeDelimitedEncode } from "@bufbuild/protob
 
 import type { ExportEnd, ExportPart } from "#api/gen/oaas-backup_pb.ts";
 import { ExportPartSchema } from "#api/gen/oaas-backup_pb.ts";
-import type { BackupFile } from "#workloads/core/backup/index.ts";
+import type { BackupFile } from "#workloads/core/grid/backup/index.ts";
 
 import type { BackupStore } from "./store.ts";
 

@@ -3,9 +3,9 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { BackupRecord } from "#api/gen/oaas-backup_pb.ts";
 import { utf8Decode } from "#api/base/index.ts";
-import { slotOfCall, storeKeyOf } from "#workloads/core/backup/index.ts";
-import type { SlotTable } from "#workloads/core/slots/index.ts";
-import { makeSlotTable, slotOf } from "#workloads/core/slots/index.ts";
+import { slotOfCall, storeKeyOf } from "#workloads/core/grid/backup/index.ts";
+import type { SlotTable } from "#workloads/core/grid/slots/index.ts";
+import { makeSlotTable, slotOf } from "#workloads/core/grid/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 

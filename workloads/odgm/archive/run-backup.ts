@@ -2,7 +2,11 @@
 // the manifest that makes a backup of them. Then the oldest backups of its history are removed.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { JobReport } from "#api/workload/backup.ts";
-import type { BackupCollection, BackupFile, BackupManifest } from "#workloads/core/backup/index.ts";
+import type {
+  BackupCollection,
+  BackupFile,
+  BackupManifest,
+} from "#workloads/core/grid/backup/index.ts";
 import {
   encodeManifest,
   formatOf,
@@ -12,7 +16,7 @@ import {
   partitionPath,
   sizeOf,
   storeKey,
-} from "#workloads/core/backup/index.ts";
+} from "#workloads/core/grid/backup/index.ts";
 
 import type { FolderUser } from "./folders.ts";
 import { prune, readFolders, reserveFolder } from "./folders.ts";

@@ -7,8 +7,8 @@ import type { Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { JobReport } from "#api/workload/backup.ts";
 import { objectIdsOf } from "#api/workload/object-ids.ts";
-import type { BackupCollection, BackupManifest } from "#workloads/core/backup/index.ts";
-import { describeHistories, MANIFEST_NAME } from "#workloads/core/backup/index.ts";
+import type { BackupCollection, BackupManifest } from "#workloads/core/grid/backup/index.ts";
+import { describeHistories, MANIFEST_NAME } from "#workloads/core/grid/backup/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { checkDistinct, chooseCollection, chooseManifest, RefusedError } from "./choice.ts";

@@ -11,7 +11,7 @@ import {
 import { Upload } from "@aws-sdk/lib-storage";
 
 import { errorMessage } from "#api/base/index.ts";
-import { MANIFEST_NAME } from "#workloads/core/backup/index.ts";
+import { MANIFEST_NAME } from "#workloads/core/grid/backup/index.ts";
 
 import type { S3Credentials, S3Place } from "./s3-client.ts";
 import { createS3Client } from "./s3-client.ts";

@@ -6,16 +6,16 @@ import { create } from "@bufbuild/protobuf";
 
 import type { ExportPart, ExportRequest } from "#api/gen/oaas-backup_pb.ts";
 import { BackupRecordSchema, ExportPartSchema } from "#api/gen/oaas-backup_pb.ts";
-import { callRanges, isPendingCall, slotOfCall } from "#workloads/core/backup/index.ts";
-import { decodeObject, objectExists } from "#workloads/core/merge/index.ts";
-import type { StoreSnapshot, StoreWrite } from "#workloads/core/store/index.ts";
+import { callRanges, isPendingCall, slotOfCall } from "#workloads/core/grid/backup/index.ts";
+import { decodeObject, objectExists } from "#workloads/core/grid/merge/index.ts";
+import type { StoreSnapshot, StoreWrite } from "#workloads/core/grid/store/index.ts";
 import {
   afterShard,
   decodeRecord,
   firstObject,
   parseKey,
   RECORD_KIND,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { refuse } from "../base/errors.ts";

@@ -4,10 +4,10 @@
 // Mst partitions have no order of writes in which to stop serving, so readers see the restore
 // progress.
 import type { BackupRecord, BeginImportRequest, ImportRequest } from "#api/gen/oaas-backup_pb.ts";
-import { storeKeyOf } from "#workloads/core/backup/index.ts";
-import { decodeObject, endTimes, objectAsOf } from "#workloads/core/merge/index.ts";
-import type { ObjectWrite } from "#workloads/core/store/index.ts";
-import { parseKey } from "#workloads/core/store/index.ts";
+import { storeKeyOf } from "#workloads/core/grid/backup/index.ts";
+import { decodeObject, endTimes, objectAsOf } from "#workloads/core/grid/merge/index.ts";
+import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import { parseKey } from "#workloads/core/grid/store/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 
 import { refuse } from "../base/errors.ts";

@@ -12,17 +12,22 @@ import type {
 } from "#api/gen/oaas-backup_pb.ts";
 import { BeginImportResponseSchema } from "#api/gen/oaas-backup_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
-import { callRanges, slotOfCall, storeKeyOf } from "#workloads/core/backup/index.ts";
-import { isWaitingEvent } from "#workloads/core/events/index.ts";
-import { isInvocationRecord } from "#workloads/core/invocations/index.ts";
+import { callRanges, slotOfCall, storeKeyOf } from "#workloads/core/grid/backup/index.ts";
+import { isWaitingEvent } from "#workloads/core/grid/events/index.ts";
+import { isInvocationRecord } from "#workloads/core/grid/invocations/index.ts";
 import type {
   IncomingMove,
   MoveCommand,
   MoveOutcome,
   PartChange,
   SlotSpan,
-} from "#workloads/core/moves/index.ts";
-import { afterShard, firstObject, parseKey, RECORD_KIND } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/moves/index.ts";
+import {
+  afterShard,
+  firstObject,
+  parseKey,
+  RECORD_KIND,
+} from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 

@@ -5,7 +5,7 @@ import type { Reason } from "#api/workload/reasons.ts";
 import { REASON_ROWS } from "#api/workload/reasons.ts";
 import type { FailureFields } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
-import { StoreError } from "#workloads/core/store/index.ts";
+import { StoreError } from "#workloads/core/grid/store/index.ts";
 
 export type { Reason };
 

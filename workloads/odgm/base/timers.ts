@@ -1,7 +1,7 @@
 // Time as everything here sees it, so that a simulation can have its own; and the time of this
 // process, whose timers do not keep it alive.
 import type { Clock } from "#api/base/index.ts";
-import type { Now } from "#workloads/core/mst/index.ts";
+import type { Now } from "#workloads/core/grid/mst/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 
 /** Ends a timer; may be called again. */

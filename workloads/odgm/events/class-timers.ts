@@ -3,8 +3,8 @@
 // time calls once, whichever member dies; times that no replica saw are made up for by one call.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { timerDue } from "#api/oaas/v1alpha1/index.ts";
-import type { OutboxCommand } from "#workloads/core/events/index.ts";
-import { eventTarget, readTimers } from "#workloads/core/events/index.ts";
+import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
+import { eventTarget, readTimers } from "#workloads/core/grid/events/index.ts";
 
 import type { ClassEvents } from "../shards/class-events.ts";
 import type { ShardEvents } from "../shards/shard-events.ts";

@@ -12,7 +12,7 @@ import {
   encodeEventId,
   eventInfo,
   readDeadLetters,
-} from "#workloads/core/events/index.ts";
+} from "#workloads/core/grid/events/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";

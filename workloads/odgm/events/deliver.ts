@@ -3,9 +3,9 @@
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { EffectiveEvents } from "#api/oaas/v1alpha1/index.ts";
-import { CALLER_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/demand/index.ts";
-import type { EventSource, Verdict } from "#workloads/core/events/index.ts";
-import { eventCallKey, eventPayload, eventTrace } from "#workloads/core/events/index.ts";
+import { CALLER_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
+import type { EventSource, Verdict } from "#workloads/core/grid/events/index.ts";
+import { eventCallKey, eventPayload, eventTrace } from "#workloads/core/grid/events/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { FunctionPool } from "#workloads/platform/functions/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";

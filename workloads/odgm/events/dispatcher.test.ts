@@ -3,14 +3,14 @@ import { describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
 import { effectiveEvents } from "#api/oaas/v1alpha1/index.ts";
-import type { StoredEvent, Verdict } from "#workloads/core/events/index.ts";
+import type { StoredEvent, Verdict } from "#workloads/core/grid/events/index.ts";
 import {
   EVENT_RECORD,
   eventRanges,
   readDeadLetters,
   readEvents,
   rulesText,
-} from "#workloads/core/events/index.ts";
+} from "#workloads/core/grid/events/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { keyBytes } from "../raft/keys.ts";

@@ -9,7 +9,7 @@ import type {
   OutboxCommand,
   StoredEvent,
   Verdict,
-} from "#workloads/core/events/index.ts";
+} from "#workloads/core/grid/events/index.ts";
 import {
   eventIdOf,
   eventIdText,
@@ -18,7 +18,7 @@ import {
   isStillWaiting,
   readDeadLetters,
   readEvents,
-} from "#workloads/core/events/index.ts";
+} from "#workloads/core/grid/events/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { StopTimer, Time } from "../base/timers.ts";

@@ -6,8 +6,8 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { errorMessage } from "#api/base/index.ts";
 import { GroupMessageSchema, Method } from "#api/gen/oaas-stream_pb.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
-import type { OutboxCommand } from "#workloads/core/events/index.ts";
-import { decodeOutboxCommand, encodeOutboxCommand } from "#workloads/core/events/index.ts";
+import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
+import { decodeOutboxCommand, encodeOutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";

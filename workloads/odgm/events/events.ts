@@ -2,9 +2,9 @@
 // the ends of functions on their way into the outboxes.
 import type { Logger } from "#api/base/index.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import type { FunctionEnd } from "#workloads/core/events/index.ts";
-import { eventDepth } from "#workloads/core/events/index.ts";
-import { scanFields } from "#workloads/core/store/index.ts";
+import type { FunctionEnd } from "#workloads/core/grid/events/index.ts";
+import { eventDepth } from "#workloads/core/grid/events/index.ts";
+import { scanFields } from "#workloads/core/net/protobuf/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { DataCall } from "../base/call.ts";

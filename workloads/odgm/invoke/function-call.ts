@@ -6,8 +6,8 @@ import type { Condition } from "#api/workload/condition.ts";
 import { readCondition } from "#api/workload/condition.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
-import { CALLER_HEADER } from "#workloads/core/demand/index.ts";
-import { encodeDefaultArgs, refusedBy, withDefaultArgs } from "#workloads/core/rest/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { encodeDefaultArgs, refusedBy, withDefaultArgs } from "#workloads/core/net/rest/index.ts";
 import type {
   FunctionCall,
   FunctionPool,

@@ -10,11 +10,15 @@ import type { Logger } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
-import { EXCLUSIVE_HEADER, mayCall, renderExclusiveToken } from "#workloads/core/demand/index.ts";
-import type { Invocation } from "#workloads/core/invocations/index.ts";
-import { SEND_FUNCTION } from "#workloads/core/invocations/index.ts";
-import { withFunction } from "#workloads/core/rest/index.ts";
-import { decodeInvokeRequest } from "#workloads/core/store/index.ts";
+import {
+  EXCLUSIVE_HEADER,
+  mayCall,
+  renderExclusiveToken,
+} from "#workloads/core/grid/demand/index.ts";
+import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
+import { SEND_FUNCTION } from "#workloads/core/grid/invocations/index.ts";
+import { withFunction } from "#workloads/core/net/rest/index.ts";
+import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 

@@ -9,7 +9,7 @@ import {
   newChain,
   withChain,
   withoutLockNames,
-} from "#workloads/core/demand/index.ts";
+} from "#workloads/core/grid/demand/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { withChain, withLockName } from "#workloads/core/demand/index.ts";
+import { withChain, withLockName } from "#workloads/core/grid/demand/index.ts";
 
 import type { ReleaseLock } from "./object-locks.ts";
 import { ObjectLocks } from "./object-locks.ts";

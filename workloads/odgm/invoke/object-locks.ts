@@ -8,7 +8,7 @@ import {
   EXCLUSIVE_HEADER,
   lockNames,
   withLockName,
-} from "#workloads/core/demand/index.ts";
+} from "#workloads/core/grid/demand/index.ts";
 
 /** Calls that wait for one object; beyond, further ones are refused. */
 export const WAITING_MAX = 256;

@@ -4,7 +4,7 @@
 // answer as well as any other.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { CollectionFunction, CollectionMember } from "#api/gen/oaas-admin_pb.ts";
-import { EMPTY_RESPONSE } from "#workloads/core/store/index.ts";
+import { EMPTY_RESPONSE } from "#workloads/core/grid/store/index.ts";
 
 import type { ServedCollection } from "../member/collection.ts";
 import type { Peers } from "../member/peers.ts";

@@ -10,13 +10,13 @@ import type {
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
 import { objectIdsOf } from "#api/workload/object-ids.ts";
-import { PARTITIONS_MAX } from "#workloads/core/meta/index.ts";
-import type { SlotSpan } from "#workloads/core/moves/index.ts";
-import { slotSet } from "#workloads/core/moves/index.ts";
-import type { GroupId } from "#workloads/core/raft/index.ts";
-import type { SlotTable } from "#workloads/core/slots/index.ts";
-import { makeSlotTable, slotOf } from "#workloads/core/slots/index.ts";
-import type { Store } from "#workloads/core/store/index.ts";
+import { PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
+import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
+import { slotSet } from "#workloads/core/grid/moves/index.ts";
+import type { GroupId } from "#workloads/core/grid/raft/index.ts";
+import type { SlotTable } from "#workloads/core/grid/slots/index.ts";
+import { makeSlotTable, slotOf } from "#workloads/core/grid/slots/index.ts";
+import type { Store } from "#workloads/core/grid/store/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";

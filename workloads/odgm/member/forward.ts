@@ -4,7 +4,7 @@ import { assert } from "#api/base/index.ts";
 import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
-import { withPartition } from "#workloads/core/rest/index.ts";
+import { withPartition } from "#workloads/core/net/rest/index.ts";
 import type { LeaderHint, Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, isEmptyListing, replyFailure, status } from "#workloads/platform/index.ts";
 

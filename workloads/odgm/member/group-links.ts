@@ -2,7 +2,7 @@
 // their incarnation among all generations that this process has seen: a group may still need one
 // that the newest generation does not name.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import type { MemberId } from "#workloads/core/raft/index.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import type { GroupLinks } from "../raft/ports.ts";
 import { encodeGroupMessage } from "./group-message.ts";

@@ -1,7 +1,7 @@
 // oaas.GroupMessage as bytes, written field by field: replicas send thousands a second, and large
 // values in the payload are not copied.
 import type { Rope } from "#api/base/index.ts";
-import { WireWriter } from "#workloads/core/store/index.ts";
+import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 
 /** A message between replicas of a partition, with sender and receiver. */
 export interface GroupMessageFields {

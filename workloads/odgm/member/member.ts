@@ -2,10 +2,10 @@
 // may ask of it. An empty store serves nothing but the admin service until it is formatted.
 import { assert, errorReasons } from "#api/base/index.ts";
 import type { CollectionSpec, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
-import { checkSpec } from "#workloads/core/meta/index.ts";
-import type { KvEngine, StoreRange, StoreSnapshot } from "#workloads/core/store/index.ts";
-import { systemKey } from "#workloads/core/store/index.ts";
-import type { MemberId } from "#workloads/core/raft/index.ts";
+import { checkSpec } from "#workloads/core/grid/meta/index.ts";
+import type { KvEngine, StoreRange, StoreSnapshot } from "#workloads/core/grid/store/index.ts";
+import { systemKey } from "#workloads/core/grid/store/index.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import { systemClock, systemRng } from "#workloads/platform/clock/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 

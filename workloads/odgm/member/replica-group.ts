@@ -2,7 +2,7 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import type { SlotTable } from "#workloads/core/slots/index.ts";
+import type { SlotTable } from "#workloads/core/grid/slots/index.ts";
 
 import { assignmentOf, replicasOf, retiringOf } from "../meta/replicas.ts";
 import { joinMoveMessage } from "../shards/mst/mst-slots.ts";

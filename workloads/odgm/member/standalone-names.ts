@@ -1,7 +1,7 @@
 // The collections of a store without an operator, by name. Their order is part of the shards'
 // numbers: a new one comes last, and none is taken out.
-import type { Store } from "#workloads/core/store/index.ts";
-import { systemKey } from "#workloads/core/store/index.ts";
+import type { Store } from "#workloads/core/grid/store/index.ts";
+import { systemKey } from "#workloads/core/grid/store/index.ts";
 
 const KEY = "collections";
 

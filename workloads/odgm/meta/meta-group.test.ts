@@ -6,8 +6,8 @@ import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema, RaftRole } from "#api/gen/oaas-admin_pb.ts";
-import type { MemberId } from "#workloads/core/raft/index.ts";
-import { systemKey } from "#workloads/core/store/index.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
+import { systemKey } from "#workloads/core/grid/store/index.ts";
 
 import { TestGrid } from "../raft/testing/grid.ts";
 import { MetaGroup } from "./meta-group.ts";

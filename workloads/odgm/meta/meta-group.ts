@@ -4,16 +4,16 @@
 // first releases kept as a record of ordinal 0 is taken over when the group is founded.
 import { assert } from "#api/base/index.ts";
 import type { CollectionSpec, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
-import type { MetaCommand } from "#workloads/core/meta/index.ts";
+import type { MetaCommand } from "#workloads/core/grid/meta/index.ts";
 import {
   checkSpec,
   checkTransition,
   decodeOutcome,
   encodeCommand,
-} from "#workloads/core/meta/index.ts";
-import type { MemberId } from "#workloads/core/raft/index.ts";
-import type { Store } from "#workloads/core/store/index.ts";
-import { systemKey } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/meta/index.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
+import type { Store } from "#workloads/core/grid/store/index.ts";
+import { systemKey } from "#workloads/core/grid/store/index.ts";
 
 import { refuse } from "../base/errors.ts";
 import type { CommandOutcome, Group, WantedGroup } from "../raft/group.ts";

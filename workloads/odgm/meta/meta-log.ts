@@ -1,6 +1,6 @@
 // The port that the admin service asks for the next generation.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { SpecProblem } from "#workloads/core/meta/index.ts";
+import type { SpecProblem } from "#workloads/core/grid/meta/index.ts";
 
 /** How a proposal ended. */
 export type ProposeOutcome =

@@ -1,7 +1,7 @@
 // The applied state of a meta group, fed by the log of its Raft group.
 import { assert } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { MetaState } from "#workloads/core/meta/index.ts";
+import type { MetaState } from "#workloads/core/grid/meta/index.ts";
 import {
   applyMeta,
   decodeCommand,
@@ -10,8 +10,8 @@ import {
   encodeOutcome,
   encodeState,
   isBootstrapped,
-} from "#workloads/core/meta/index.ts";
-import { objectKey } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/meta/index.ts";
+import { objectKey } from "#workloads/core/grid/store/index.ts";
 
 import type { GroupCommand, GroupMachine, GroupReader, GroupWriter } from "../raft/group.ts";
 import { decodeSpec } from "./spec.ts";

@@ -1,5 +1,5 @@
 // The content of a generation as it is stored and compared; what may be in it is in
-// workloads/core/meta.
+// workloads/core/grid/meta.
 import { createHash } from "node:crypto";
 
 import { clone, create, fromBinary, toBinary, toJson } from "@bufbuild/protobuf";

@@ -5,13 +5,13 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { errorMessage } from "#api/base/index.ts";
 import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
 import { GroupMessageSchema, Method } from "#api/gen/oaas-stream_pb.ts";
-import type { MoveCommand, MoveOutcome } from "#workloads/core/moves/index.ts";
+import type { MoveCommand, MoveOutcome } from "#workloads/core/grid/moves/index.ts";
 import {
   decodeMoveCommand,
   decodeMoveOutcome,
   encodeMoveCommand,
   encodeMoveOutcome,
-} from "#workloads/core/moves/index.ts";
+} from "#workloads/core/grid/moves/index.ts";
 import type { Responder, StreamClient } from "#workloads/platform/index.ts";
 import { GrpcFailure, replyFailure } from "#workloads/platform/index.ts";
 

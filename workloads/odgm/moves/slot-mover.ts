@@ -1,21 +1,21 @@
 // Carries out the moves that a generation names, for the partitions that this member leads: copies
 // slots to the leader of the target, gives them up, sees them served there, deletes what is left.
 // One move of a partition after the other. All that matters is in the states of the two partitions
-// (workloads/core/moves); the next leader begins a new attempt from what is there.
+// (workloads/core/grid/moves); the next leader begins a new attempt from what is there.
 import type { Logger } from "#api/base/index.ts";
 import { assertNever, errorReasons } from "#api/base/index.ts";
 import type { SlotMove } from "#api/gen/oaas-admin_pb.ts";
 import { SlotMoveProgress, SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
-import type { OutboxCommand, StoredEvent } from "#workloads/core/events/index.ts";
-import { eventRanges, readEvents } from "#workloads/core/events/index.ts";
+import type { OutboxCommand, StoredEvent } from "#workloads/core/grid/events/index.ts";
+import { eventRanges, readEvents } from "#workloads/core/grid/events/index.ts";
 import type {
   MoveCommand,
   MoveOutcome,
   PartChange,
   RecordReader,
-} from "#workloads/core/moves/index.ts";
-import { SlotCopy, slotSet } from "#workloads/core/moves/index.ts";
-import { slotOf } from "#workloads/core/slots/index.ts";
+} from "#workloads/core/grid/moves/index.ts";
+import { SlotCopy, slotSet } from "#workloads/core/grid/moves/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 

@@ -2,7 +2,7 @@
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from "prom-client";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import type { Verdict } from "#workloads/core/events/index.ts";
+import type { Verdict } from "#workloads/core/grid/events/index.ts";
 import { statusName } from "#workloads/platform/index.ts";
 import type { Count } from "#workloads/platform/metrics/index.ts";
 import { Counts, LazyMap } from "#workloads/platform/metrics/index.ts";

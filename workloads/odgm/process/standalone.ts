@@ -5,7 +5,7 @@ import { create } from "@bufbuild/protobuf";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import { nearestName, PlatformError } from "#api/base/index.ts";
-import { PARTITIONS_MAX } from "#workloads/core/meta/index.ts";
+import { PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
 
 /** The JSON is not what it should be; the message names the path. */
 export class CollectionsError extends PlatformError {

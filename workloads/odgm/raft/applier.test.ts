@@ -2,7 +2,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { utf8Encode } from "#api/base/index.ts";
-import type { Entry, MemberId } from "#workloads/core/raft/index.ts";
+import type { Entry, MemberId } from "#workloads/core/grid/raft/index.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 
 import type { ApplierReplica } from "./applier.ts";

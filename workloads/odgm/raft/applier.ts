@@ -2,7 +2,7 @@
 // for nor their messages stand behind a long queue; the digests by which replicas compare theirs;
 // and the end of entries that the state on disk has made needless.
 import { assert } from "#api/base/index.ts";
-import type { Entry, LogIndex, MemberId, RaftNode } from "#workloads/core/raft/index.ts";
+import type { Entry, LogIndex, MemberId, RaftNode } from "#workloads/core/grid/raft/index.ts";
 import type { Hasher } from "#api/base/index.ts";
 
 import { decodeCommands } from "./commands.ts";

@@ -4,7 +4,7 @@
 //
 //   | version u8 | time varint | count varint | { bytes } |
 import type { Rope } from "#api/base/index.ts";
-import { ByteReader, ByteWriter } from "#workloads/core/raft/index.ts";
+import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 
 /** Largest data of one command. */
 export const COMMAND_BYTES_MAX = 1 << 20;

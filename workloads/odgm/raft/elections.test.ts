@@ -3,8 +3,8 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { GroupId, MemberId } from "#workloads/core/raft/index.ts";
-import { DEFAULT_SETTINGS } from "#workloads/core/raft/index.ts";
+import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
+import { DEFAULT_SETTINGS } from "#workloads/core/grid/raft/index.ts";
 
 import type { Group } from "./group.ts";
 import type { GridDelays } from "./testing/grid.ts";

@@ -1,7 +1,7 @@
 // Who counts as there: one case per rule.
 import { expect, it } from "@jest/globals";
 
-import type { MemberId } from "#workloads/core/raft/index.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import { FailureDetector } from "./failure-detector.ts";
 

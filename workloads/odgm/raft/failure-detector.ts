@@ -2,7 +2,7 @@
 // at least every 250 ms; a member that sends nothing for a second is down. After a message without
 // an answer the member is asked at once, and is down if it does not answer that either, so that
 // the death of a leader's process costs no election timeout.
-import type { MemberId } from "#workloads/core/raft/index.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import type { DiskRoom } from "../storage/disk-guard.ts";
 import type { PeerNote } from "./frames.ts";

@@ -10,8 +10,8 @@
 //   chunk    | group varint | snapshot text | { key bytes, flag u8, index varint, value bytes } |
 //   end      | group varint | snapshot text | record bytes | frame bytes |
 import type { Rope } from "#api/base/index.ts";
-import type { GroupId, GroupMessage, LogIndex } from "#workloads/core/raft/index.ts";
-import { ByteReader, ByteWriter, GROUP_ID_MAX } from "#workloads/core/raft/index.ts";
+import type { GroupId, GroupMessage, LogIndex } from "#workloads/core/grid/raft/index.ts";
+import { ByteReader, ByteWriter, GROUP_ID_MAX } from "#workloads/core/grid/raft/index.ts";
 
 import type { DiskRoom } from "../storage/disk-guard.ts";
 

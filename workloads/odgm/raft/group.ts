@@ -10,9 +10,9 @@ import type {
   RefusalReason,
   Role,
   Term,
-} from "#workloads/core/raft/index.ts";
-import { DIGEST_INTERVAL_ENTRIES } from "#workloads/core/raft/index.ts";
-import type { StoreItem, StoreRange, StoreValue } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/raft/index.ts";
+import { DIGEST_INTERVAL_ENTRIES } from "#workloads/core/grid/raft/index.ts";
+import type { StoreItem, StoreRange, StoreValue } from "#workloads/core/grid/store/index.ts";
 
 /**
  * The number of the meta group of a member's collection. Numbers of partitions are below; every
@@ -22,7 +22,7 @@ export const META_GROUP = 0x7fff_fffe as GroupId;
 
 /**
  * The applied state of a group: everything committed that was applied here, durable or not. Keys
- * are those of workloads/core/store with `number` as the shard. It changes when a snapshot of
+ * are those of workloads/core/grid/store with `number` as the shard. It changes when a snapshot of
  * another member replaces the state, so keys are made anew for every use.
  */
 export interface GroupReader {

@@ -3,8 +3,8 @@ import { describe, expect, it } from "@jest/globals";
 
 import { assert, utf8Encode } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { GroupId, MemberId } from "#workloads/core/raft/index.ts";
-import { objectKey, shardKey } from "#workloads/core/store/index.ts";
+import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
+import { objectKey, shardKey } from "#workloads/core/grid/store/index.ts";
 
 import type { CommandOutcome, Group, GroupOptions, ReadReady } from "./group.ts";
 import { baseKey, hardKey, indexOf, logKey, logRange } from "./keys.ts";

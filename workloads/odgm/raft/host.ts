@@ -10,7 +10,7 @@ import type {
   NodePersist,
   Outbox,
   RequestId,
-} from "#workloads/core/raft/index.ts";
+} from "#workloads/core/grid/raft/index.ts";
 import {
   decodeFrame,
   DEFAULT_SETTINGS,
@@ -18,8 +18,8 @@ import {
   LAG_MS_MAX,
   membersOf,
   RaftNode,
-} from "#workloads/core/raft/index.ts";
-import type { StoreWrite } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/raft/index.ts";
+import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
 
 import type { StopTimer } from "../base/timers.ts";
 import type { DiskRoom } from "../storage/disk-guard.ts";

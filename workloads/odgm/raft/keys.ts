@@ -7,9 +7,9 @@
 //   | u32 BE number | 0x00 | 0xf1 |                  hard state
 //   | u32 BE number | 0x00 | 0xf2 |                  base, and which prefix the state has
 import { assert } from "#api/base/index.ts";
-import type { GroupId, LogIndex } from "#workloads/core/raft/index.ts";
-import type { StoreRange } from "#workloads/core/store/index.ts";
-import { afterShard, byteText, shardKey } from "#workloads/core/store/index.ts";
+import type { GroupId, LogIndex } from "#workloads/core/grid/raft/index.ts";
+import type { StoreRange } from "#workloads/core/grid/store/index.ts";
+import { afterShard, byteText, shardKey } from "#workloads/core/grid/store/index.ts";
 
 const LOG = 0xf0;
 const HARD = 0xf1;

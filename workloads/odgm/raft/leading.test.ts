@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { MemberId, RaftNode } from "#workloads/core/raft/index.ts";
-import { makeConfiguration } from "#workloads/core/raft/index.ts";
+import type { MemberId, RaftNode } from "#workloads/core/grid/raft/index.ts";
+import { makeConfiguration } from "#workloads/core/grid/raft/index.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 
 import type { GroupStanding, GroupView, ReadReady } from "./group.ts";

@@ -9,8 +9,8 @@ import type {
   MemberId,
   RaftNode,
   RequestId,
-} from "#workloads/core/raft/index.ts";
-import { isQuorum, membersOf } from "#workloads/core/raft/index.ts";
+} from "#workloads/core/grid/raft/index.ts";
+import { isQuorum, membersOf } from "#workloads/core/grid/raft/index.ts";
 
 import type { DiskRoom } from "../storage/disk-guard.ts";
 import type { FailureDetector } from "./failure-detector.ts";

@@ -3,7 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { GroupId, MemberId } from "#workloads/core/raft/index.ts";
+import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import type { Group, ReadReady } from "./group.ts";
 import { TestGrid } from "./testing/grid.ts";

@@ -2,8 +2,8 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
-import type { Entry, GroupId, MemberId, Persist } from "#workloads/core/raft/index.ts";
-import { foundingBase, makeConfiguration } from "#workloads/core/raft/index.ts";
+import type { Entry, GroupId, MemberId, Persist } from "#workloads/core/grid/raft/index.ts";
+import { foundingBase, makeConfiguration } from "#workloads/core/grid/raft/index.ts";
 
 import { logKey } from "./keys.ts";
 import { GroupLog } from "./log.ts";

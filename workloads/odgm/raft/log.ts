@@ -12,7 +12,7 @@ import type {
   LogView,
   Persist,
   Term,
-} from "#workloads/core/raft/index.ts";
+} from "#workloads/core/grid/raft/index.ts";
 import {
   ByteReader,
   ByteWriter,
@@ -21,9 +21,9 @@ import {
   encodeRecord,
   entryBytes,
   joiningBase,
-} from "#workloads/core/raft/index.ts";
-import type { Store, StoreWrite } from "#workloads/core/store/index.ts";
-import { isDamage, StoreError } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/raft/index.ts";
+import type { Store, StoreWrite } from "#workloads/core/grid/store/index.ts";
+import { isDamage, StoreError } from "#workloads/core/grid/store/index.ts";
 
 import { baseKey, copyOf, hardKey, indexOf, logKey, logRange } from "./keys.ts";
 

@@ -1,7 +1,7 @@
 // The last entry of a group's log that every member has on its disk. Entries up to there can be
 // cut: a log is short while all members are up, and kept for those that fall behind. The leader
 // knows the index from its members; they hear it when the leader cuts its own log.
-import type { GroupId, LogIndex, MemberId } from "#workloads/core/raft/index.ts";
+import type { GroupId, LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import type { HostMessage } from "./frames.ts";
 import type { ReplicaHost } from "./replica-host.ts";

@@ -1,8 +1,8 @@
 // What the driver of Raft groups asks of the world. The program gives it timers, links and its
 // store; a simulation gives it its own.
 import type { Clock, Hasher, Logger, Rng, Rope } from "#api/base/index.ts";
-import type { MemberId } from "#workloads/core/raft/index.ts";
-import type { Store, StoreWrite } from "#workloads/core/store/index.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
+import type { Store, StoreWrite } from "#workloads/core/grid/store/index.ts";
 
 import type { Timers } from "../base/timers.ts";
 

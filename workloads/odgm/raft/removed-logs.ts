@@ -1,6 +1,6 @@
 // What is left of replicas that were removed just now. Until the removal is durable the store
 // still shows their log and state, and no new replica may begin with those.
-import type { GroupId } from "#workloads/core/raft/index.ts";
+import type { GroupId } from "#workloads/core/grid/raft/index.ts";
 
 import type { FoundLog, LogStore } from "./log.ts";
 import { GroupLog } from "./log.ts";

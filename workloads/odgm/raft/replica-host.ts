@@ -1,6 +1,6 @@
 // The host as its replicas see it.
-import type { MemberId, RaftNode, RequestId } from "#workloads/core/raft/index.ts";
-import type { StoreWrite } from "#workloads/core/store/index.ts";
+import type { MemberId, RaftNode, RequestId } from "#workloads/core/grid/raft/index.ts";
+import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
 
 import type { DiskRoom } from "../storage/disk-guard.ts";
 import type { FailureDetector } from "./failure-detector.ts";

@@ -2,16 +2,21 @@
 // are found when it starts, replaced by a snapshot, and given up when they cannot be relied on.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import type { Configuration, GroupId, HardState, Persist } from "#workloads/core/raft/index.ts";
-import type { LogIndex, MemberId } from "#workloads/core/raft/index.ts";
+import type {
+  Configuration,
+  GroupId,
+  HardState,
+  Persist,
+} from "#workloads/core/grid/raft/index.ts";
+import type { LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";
 import {
   foundingBase,
   joiningBase,
   makeConfiguration,
   membersOf,
-} from "#workloads/core/raft/index.ts";
-import type { StoreWrite } from "#workloads/core/store/index.ts";
-import { isDamage } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/raft/index.ts";
+import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
+import { isDamage } from "#workloads/core/grid/store/index.ts";
 
 import type { GroupMachine, GroupOptions } from "./group.ts";
 import { stateNumbers } from "./keys.ts";

@@ -16,10 +16,10 @@ import type {
   RoleChange,
   Term,
   Trace,
-} from "#workloads/core/raft/index.ts";
-import { DEFAULT_SETTINGS, makeConfiguration, membersOf } from "#workloads/core/raft/index.ts";
-import type { StoreWrite } from "#workloads/core/store/index.ts";
-import { isDamage } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/raft/index.ts";
+import { DEFAULT_SETTINGS, makeConfiguration, membersOf } from "#workloads/core/grid/raft/index.ts";
+import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
+import { isDamage } from "#workloads/core/grid/store/index.ts";
 
 import { Applier } from "./applier.ts";
 import { COMMAND_BYTES_MAX } from "./commands.ts";

@@ -9,7 +9,7 @@ import type {
   ReadOutcome,
   RequestId,
   Term,
-} from "#workloads/core/raft/index.ts";
+} from "#workloads/core/grid/raft/index.ts";
 
 import { encodeCommands } from "./commands.ts";
 import type { CommandOutcome, ReadReady } from "./group.ts";

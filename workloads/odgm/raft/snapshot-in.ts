@@ -2,8 +2,8 @@
 // not have, and when everything is there and has the digest that it should have, the core may take
 // it over with one record.
 import type { Logger } from "#api/base/index.ts";
-import type { GroupId, SnapshotHandle } from "#workloads/core/raft/index.ts";
-import { shardKey } from "#workloads/core/store/index.ts";
+import type { GroupId, SnapshotHandle } from "#workloads/core/grid/raft/index.ts";
+import { shardKey } from "#workloads/core/grid/store/index.ts";
 
 import type { HostMessage } from "./frames.ts";
 import { copyOf, withNumber } from "./keys.ts";

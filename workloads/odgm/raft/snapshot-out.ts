@@ -10,10 +10,10 @@ import type {
   MemberId,
   SnapshotHandle,
   SnapshotRequest,
-} from "#workloads/core/raft/index.ts";
-import { encodeFrame, snapshotMessage } from "#workloads/core/raft/index.ts";
-import type { StoreRange } from "#workloads/core/store/index.ts";
-import { isDamage, shardKey } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/raft/index.ts";
+import { encodeFrame, snapshotMessage } from "#workloads/core/grid/raft/index.ts";
+import type { StoreRange } from "#workloads/core/grid/store/index.ts";
+import { isDamage, shardKey } from "#workloads/core/grid/store/index.ts";
 
 import type { HostMessage, SnapshotItem } from "./frames.ts";
 import { FRAME_BYTES_MAX, itemBytes } from "./frames.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { shardKey } from "#workloads/core/store/index.ts";
+import { shardKey } from "#workloads/core/grid/store/index.ts";
 
 import { GroupState } from "./state.ts";
 

@@ -8,11 +8,11 @@
 // nothing of it is missing.
 import type { Hasher } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
-import type { LogIndex } from "#workloads/core/raft/index.ts";
-import { ByteReader, ByteWriter } from "#workloads/core/raft/index.ts";
-import type { Store, StoreItem, StoreRange, StoreValue } from "#workloads/core/store/index.ts";
-import type { StoreWrite } from "#workloads/core/store/index.ts";
-import { shardKey } from "#workloads/core/store/index.ts";
+import type { LogIndex } from "#workloads/core/grid/raft/index.ts";
+import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
+import type { Store, StoreItem, StoreRange, StoreValue } from "#workloads/core/grid/store/index.ts";
+import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
+import { shardKey } from "#workloads/core/grid/store/index.ts";
 
 import type { GroupWriter } from "./group.ts";
 import { copyOf, keyText } from "./keys.ts";

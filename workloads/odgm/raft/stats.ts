@@ -1,5 +1,5 @@
 // Numbers of all groups of a member together, for metrics.
-import type { RaftNode } from "#workloads/core/raft/index.ts";
+import type { RaftNode } from "#workloads/core/grid/raft/index.ts";
 
 import type { FailureDetector } from "./failure-detector.ts";
 import type { Replica } from "./replica.ts";

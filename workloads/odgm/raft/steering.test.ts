@@ -1,8 +1,8 @@
 // What a leader does next: one case per rule.
 import { describe, expect, it } from "@jest/globals";
 
-import type { Configuration, MemberId } from "#workloads/core/raft/index.ts";
-import { makeConfiguration } from "#workloads/core/raft/index.ts";
+import type { Configuration, MemberId } from "#workloads/core/grid/raft/index.ts";
+import { makeConfiguration } from "#workloads/core/grid/raft/index.ts";
 
 import type { GroupView } from "./group.ts";
 import type { Step } from "./steering.ts";

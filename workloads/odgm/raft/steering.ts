@@ -1,8 +1,8 @@
 // What the leader of a group does next to bring it to its wanted members: learners for those that
 // are missing, then one change that makes them voters and lets go of the others, then the wanted
 // leader. One step at a time, each safe by itself; a pure function of what the leader sees.
-import type { ConfigChange, MemberChange, MemberId } from "#workloads/core/raft/index.ts";
-import { isJoint } from "#workloads/core/raft/index.ts";
+import type { ConfigChange, MemberChange, MemberId } from "#workloads/core/grid/raft/index.ts";
+import { isJoint } from "#workloads/core/grid/raft/index.ts";
 
 import type { GroupView } from "./group.ts";
 

@@ -1,6 +1,6 @@
 // Removes states that are not used any more, one after the other and a slice per commit, so that
 // no write waits for it.
-import type { StoreRange } from "#workloads/core/store/index.ts";
+import type { StoreRange } from "#workloads/core/grid/store/index.ts";
 
 import { copyOf, keyAfter, stateRanges } from "./keys.ts";
 import { damagedKeyOf } from "./log.ts";

@@ -1,7 +1,7 @@
 // What the core tells of a group, as lines of the log.
 import type { Logger } from "#api/base/index.ts";
 import { assertNever } from "#api/base/index.ts";
-import type { Trace } from "#workloads/core/raft/index.ts";
+import type { Trace } from "#workloads/core/grid/raft/index.ts";
 
 /** Logs it at the level that it deserves. */
 export function logTrace(log: Logger, trace: Trace): void {

@@ -5,8 +5,8 @@ import { describe, expect, it } from "@jest/globals";
 
 import { assert, utf8Encode } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { GroupId, MemberId } from "#workloads/core/raft/index.ts";
-import { objectKey } from "#workloads/core/store/index.ts";
+import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
+import { objectKey } from "#workloads/core/grid/store/index.ts";
 
 import type { Group, WantedGroup } from "./group.ts";
 import { keyText } from "./keys.ts";

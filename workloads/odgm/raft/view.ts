@@ -1,6 +1,6 @@
 // A replica as others see it.
-import type { GroupStatus, LogIndex, MemberId } from "#workloads/core/raft/index.ts";
-import { makeConfiguration } from "#workloads/core/raft/index.ts";
+import type { GroupStatus, LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";
+import { makeConfiguration } from "#workloads/core/grid/raft/index.ts";
 
 import type { GroupMemberView, GroupStanding, GroupView, WantedGroup } from "./group.ts";
 import type { GroupState } from "./state.ts";

@@ -1,8 +1,12 @@
 // Reads and writes of one object on the shard that owns it.
 import { assertNever } from "#api/base/index.ts";
-import type { HiddenEntries } from "#workloads/core/entries/index.ts";
-import { pageWithDefaults, withDefaults, withoutHidden } from "#workloads/core/entries/index.ts";
-import type { Addressed, Entry, ObjectWrite } from "#workloads/core/store/index.ts";
+import type { HiddenEntries } from "#workloads/core/grid/entries/index.ts";
+import {
+  pageWithDefaults,
+  withDefaults,
+  withoutHidden,
+} from "#workloads/core/grid/entries/index.ts";
+import type { Addressed, Entry, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import {
   EMPTY_RESPONSE,
   encodeCursor,
@@ -10,7 +14,7 @@ import {
   encodeValueEnvelope,
   encodeValueResponse,
   responseWithNumbers,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import { refuse, toFailure } from "../base/errors.ts";

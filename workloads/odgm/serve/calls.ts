@@ -3,9 +3,9 @@
 // or refused, never handed on again.
 import type { Logger } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { eventDepth } from "#workloads/core/events/index.ts";
-import type { Addressed } from "#workloads/core/store/index.ts";
-import { EMPTY_RESPONSE, encodeCapabilities } from "#workloads/core/store/index.ts";
+import { eventDepth } from "#workloads/core/grid/events/index.ts";
+import type { Addressed } from "#workloads/core/grid/store/index.ts";
+import { EMPTY_RESPONSE, encodeCapabilities } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";

@@ -2,9 +2,9 @@ import { create } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
-import { CALLER_HEADER } from "#workloads/core/demand/index.ts";
-import { NOTHING_HIDDEN } from "#workloads/core/entries/index.ts";
-import type { ObjectWrite } from "#workloads/core/store/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { NOTHING_HIDDEN } from "#workloads/core/grid/entries/index.ts";
+import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 
 import { hiddenFromCaller, withClassRules } from "./class-state.ts";
 

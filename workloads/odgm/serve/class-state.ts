@@ -1,8 +1,8 @@
 // What the class of a collection says about its entries, read once per generation.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { SYSTEM_ENTRY } from "#api/workload/code.ts";
-import { CALLER_HEADER } from "#workloads/core/demand/index.ts";
-import type { ClassState, HiddenEntries } from "#workloads/core/entries/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import type { ClassState, HiddenEntries } from "#workloads/core/grid/entries/index.ts";
 import {
   checkWrite,
   classStateOf,
@@ -10,8 +10,8 @@ import {
   hiddenIn,
   NOTHING_HIDDEN,
   SINGLETON_ID,
-} from "#workloads/core/entries/index.ts";
-import type { ObjectWrite } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/entries/index.ts";
+import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { DataCall } from "../base/call.ts";

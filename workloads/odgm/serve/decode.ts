@@ -4,8 +4,8 @@ import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
 import { LATER_MAX, LATER_MS_MAX } from "#api/workload/write-limits.ts";
-import type { SlotSpan } from "#workloads/core/moves/index.ts";
-import { ByteReader, ByteWriter } from "#workloads/core/raft/index.ts";
+import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
+import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import type {
   Addressed,
   CursorScope,
@@ -13,7 +13,7 @@ import type {
   ListRequest,
   ObjectRequest,
   ObjectWrite,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 import {
   decodeBatchRequest,
   decodeCursor,
@@ -25,7 +25,7 @@ import {
   decodeSetRequest,
   pageLimit,
   parseEntryKey,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 
 import { refuse } from "../base/errors.ts";
 import type { NameSettings } from "../base/request-checks.ts";

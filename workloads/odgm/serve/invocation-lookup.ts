@@ -4,8 +4,8 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { errorMessage } from "#api/base/index.ts";
 import type { GetInvocationRequest } from "#api/gen/oaas-invocation_pb.ts";
 import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
-import { NO_DEMAND } from "#workloads/core/demand/index.ts";
-import { findInvocation } from "#workloads/core/invocations/index.ts";
+import { NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
+import { findInvocation } from "#workloads/core/grid/invocations/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 

@@ -10,9 +10,10 @@ import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ObjectMetaEnvelopeSchema } from "#api/gen/oprc-data_pb.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
-import type { SlotSpan } from "#workloads/core/moves/index.ts";
-import type { ObjectItem } from "#workloads/core/store/index.ts";
-import { encodeCursor, WireWriter } from "#workloads/core/store/index.ts";
+import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
+import type { ObjectItem } from "#workloads/core/grid/store/index.ts";
+import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
+import { encodeCursor } from "#workloads/core/grid/store/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 

@@ -1,13 +1,13 @@
 // Pages of ListObjects (of all partitions of a hashed collection: list-everywhere.ts), and Stats.
 // If a member cannot be asked the answer is a failure, never a part.
-import type { SlotSpan } from "#workloads/core/moves/index.ts";
-import type { ObjectItem } from "#workloads/core/store/index.ts";
+import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
+import type { ObjectItem } from "#workloads/core/grid/store/index.ts";
 import {
   compareText,
   encodeCursor,
   encodeObjectEnvelope,
   encodeStats,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";

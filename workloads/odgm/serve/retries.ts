@@ -4,7 +4,7 @@
 // gateways route by themselves and are told instead.
 import { isPassing } from "#api/workload/reasons.ts";
 import type { GrpcFailure, ReplyExtras, Responder } from "#workloads/platform/index.ts";
-import { withPartition } from "#workloads/core/rest/index.ts";
+import { withPartition } from "#workloads/core/net/rest/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";

@@ -14,7 +14,7 @@ import {
   mergeMarks,
   readCallHeaders,
   SESSION_HEADER,
-} from "#workloads/core/demand/index.ts";
+} from "#workloads/core/grid/demand/index.ts";
 import type {
   GrpcMethod,
   GrpcServices,

@@ -1,7 +1,7 @@
 // Reads and writes of an exclusive call that is remembered: of its object they see and change what
 // the call has staged, at the member where it runs.
-import type { HeldToken } from "#workloads/core/demand/index.ts";
-import type { ObjectWrite } from "#workloads/core/store/index.ts";
+import type { HeldToken } from "#workloads/core/grid/demand/index.ts";
+import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";

@@ -3,8 +3,8 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { ClassBody, EffectiveEvents, Timer } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveEvents } from "#api/oaas/v1alpha1/index.ts";
 import type { OdgmConfig } from "#api/workload/odgm.ts";
-import type { EventSource } from "#workloads/core/events/index.ts";
-import { rulesText } from "#workloads/core/events/index.ts";
+import type { EventSource } from "#workloads/core/grid/events/index.ts";
+import { rulesText } from "#workloads/core/grid/events/index.ts";
 
 import type { Shard } from "./shard.ts";
 

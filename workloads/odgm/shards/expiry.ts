@@ -1,6 +1,6 @@
-// Objects of a shard of which something may have ended; see workloads/core/store/expiry.ts.
-import type { StoreItem, StoreRange } from "#workloads/core/store/index.ts";
-import { dueIdOf, dueKey } from "#workloads/core/store/index.ts";
+// Objects of a shard of which something may have ended; see workloads/core/grid/store/expiry.ts.
+import type { StoreItem, StoreRange } from "#workloads/core/grid/store/index.ts";
+import { dueIdOf, dueKey } from "#workloads/core/grid/store/index.ts";
 
 import type { GroupReader } from "../raft/group.ts";
 import type { ObjectSource } from "./objects.ts";

@@ -1,8 +1,11 @@
 // What a shard that remembers invocations offers to the code that calls functions for it.
-import type { ExclusiveToken } from "#workloads/core/demand/index.ts";
-import type { InvocationCommand, InvocationOutcome } from "#workloads/core/invocations/index.ts";
-import type { RecordReader } from "#workloads/core/moves/index.ts";
-import type { ObjectWrite } from "#workloads/core/store/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type {
+  InvocationCommand,
+  InvocationOutcome,
+} from "#workloads/core/grid/invocations/index.ts";
+import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
+import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";

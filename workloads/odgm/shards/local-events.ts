@@ -7,11 +7,11 @@ import type {
   OutboxReader,
   OutboxWriter,
   StoredEvent,
-} from "#workloads/core/events/index.ts";
-import { isOutboxItem, Outbox, readEvents } from "#workloads/core/events/index.ts";
-import type { MoveCommand } from "#workloads/core/moves/index.ts";
-import { changesPlaces } from "#workloads/core/moves/index.ts";
-import type { ObjectWrite, StoreWrite } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/events/index.ts";
+import { isOutboxItem, Outbox, readEvents } from "#workloads/core/grid/events/index.ts";
+import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
+import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
+import type { ObjectWrite, StoreWrite } from "#workloads/core/grid/store/index.ts";
 
 import type { OnEvents, ShardEvents } from "./shard-events.ts";
 

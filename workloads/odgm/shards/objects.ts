@@ -1,7 +1,7 @@
 // Reading the objects of a shard out of records, whatever holds these: records, entries and
-// triggers under the keys of workloads/core/store.
+// triggers under the keys of workloads/core/grid/store.
 import { assert, assertNever } from "#api/base/index.ts";
-import type { RecordWriter } from "#workloads/core/moves/index.ts";
+import type { RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import type {
   Entry,
   ObjectChange,
@@ -12,7 +12,7 @@ import type {
   StoreItem,
   StoreRange,
   StoreValue,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 import {
   afterObject,
   afterShard,
@@ -29,7 +29,7 @@ import {
   parseKey,
   RECORD_KIND,
   recordAsOf,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 
 import type { PageOf, StoredObject } from "./shard.ts";
 import { PAGE_BYTES_MAX } from "./shard.ts";

@@ -1,7 +1,7 @@
 // Which writes wait for the disk.
 import { describe, expect, it } from "@jest/globals";
 
-import type { Store } from "#workloads/core/store/index.ts";
+import type { Store } from "#workloads/core/grid/store/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { Committer } from "../storage/committer.ts";

@@ -1,6 +1,6 @@
 // What a shard offers to the code that hands out its events: the outbox that lies in its records,
 // and the commands that change it, decided where its writes are.
-import type { OutboxCommand, OutboxReader } from "#workloads/core/events/index.ts";
+import type { OutboxCommand, OutboxReader } from "#workloads/core/grid/events/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 /** The events of one shard. */

@@ -1,7 +1,12 @@
 // What every kind of shard offers to the calls: one partition as this member keeps it.
-import type { ExclusiveToken, ReadDemand, SessionMark } from "#workloads/core/demand/index.ts";
-import type { RequestIdentity } from "#workloads/core/raft/index.ts";
-import type { Entry, ObjectItem, ObjectWrite, WritePlan } from "#workloads/core/store/index.ts";
+import type { ExclusiveToken, ReadDemand, SessionMark } from "#workloads/core/grid/demand/index.ts";
+import type { RequestIdentity } from "#workloads/core/grid/raft/index.ts";
+import type {
+  Entry,
+  ObjectItem,
+  ObjectWrite,
+  WritePlan,
+} from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { ShardInvocations } from "./invocations.ts";

@@ -8,7 +8,7 @@ import type {
   RecordSlots,
   SlotLedger,
   SlotMark,
-} from "#workloads/core/moves/index.ts";
+} from "#workloads/core/grid/moves/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";

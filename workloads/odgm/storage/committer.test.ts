@@ -2,7 +2,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { joined } from "#api/base/index.ts";
-import type { Store, StoreValue, StoreWrite } from "#workloads/core/store/index.ts";
+import type { Store, StoreValue, StoreWrite } from "#workloads/core/grid/store/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { BasicShard } from "../shards/basic/basic-shard.ts";

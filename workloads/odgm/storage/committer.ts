@@ -3,8 +3,8 @@
 // its transaction is durable.
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
-import type { CommitOptions, Store, StoreWrite, Timers } from "#workloads/core/store/index.ts";
-import { byteText, writeBytes } from "#workloads/core/store/index.ts";
+import type { CommitOptions, Store, StoreWrite, Timers } from "#workloads/core/grid/store/index.ts";
+import { byteText, writeBytes } from "#workloads/core/grid/store/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 
 /** What takes part in a commit. */

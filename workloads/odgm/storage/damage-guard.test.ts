@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { StoreError } from "#workloads/core/store/index.ts";
+import { StoreError } from "#workloads/core/grid/store/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { VirtualTime } from "../raft/testing/grid.ts";

@@ -5,7 +5,7 @@
 // that can do without it takes it out of the way.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import { isDamage } from "#workloads/core/store/index.ts";
+import { isDamage } from "#workloads/core/grid/store/index.ts";
 
 /** See the top of the file. */
 export class DamageGuard {

@@ -14,8 +14,8 @@ import { join } from "node:path";
 
 import type { Logger } from "#api/base/index.ts";
 import { assert, errorMessage, errorReasons, PlatformError } from "#api/base/index.ts";
-import type { KvEngine, StoreValue } from "#workloads/core/store/index.ts";
-import { RESERVED_KEYS_START, StoreError, systemKey } from "#workloads/core/store/index.ts";
+import type { KvEngine, StoreValue } from "#workloads/core/grid/store/index.ts";
+import { RESERVED_KEYS_START, StoreError, systemKey } from "#workloads/core/grid/store/index.ts";
 import {
   lockExclusive,
   networkFileSystem,

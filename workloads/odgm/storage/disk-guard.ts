@@ -4,8 +4,8 @@ import { statfs } from "node:fs/promises";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
-import type { KvEngine, Store, StoreWrite } from "#workloads/core/store/index.ts";
-import { writeBytes } from "#workloads/core/store/index.ts";
+import type { KvEngine, Store, StoreWrite } from "#workloads/core/grid/store/index.ts";
+import { writeBytes } from "#workloads/core/grid/store/index.ts";
 
 import { Ballast } from "./ballast.ts";
 import { Housekeeping } from "./housekeeping.ts";

@@ -2,7 +2,7 @@
 // is looked at once a day, slowly, so that rot is known before its value is needed.
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
-import type { KvEngine } from "#workloads/core/store/index.ts";
+import type { KvEngine } from "#workloads/core/grid/store/index.ts";
 
 const SWEEP_MS = 10_000;
 const SCRUB_MS = 24 * 60 * 60 * 1000;

@@ -2,7 +2,7 @@
 import type { Registry } from "prom-client";
 import { Gauge } from "prom-client";
 
-import type { KvEngine, KvStats } from "#workloads/core/store/index.ts";
+import type { KvEngine, KvStats } from "#workloads/core/grid/store/index.ts";
 
 interface StoreGauge {
   readonly name: string;

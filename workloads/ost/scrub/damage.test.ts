@@ -1,7 +1,7 @@
 // The table of damaged blocks, and the comparison of one group on a medium with bad sectors.
 import { expect, it } from "@jest/globals";
 
-import type { ObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { toFilesError } from "#workloads/platform/files/index.ts";
 
 import { dataPosition, GROUP_BYTES, sumsPosition } from "../layout.ts";

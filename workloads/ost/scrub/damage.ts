@@ -1,7 +1,7 @@
 // The blocks of a disk that are known to be damaged. Reads and the scrub add them; a write or a
 // discard of the block removes it.
 import type { OstDamage } from "#api/workload/ost.ts";
-import type { ObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 /** 256 MiB. A disk with more damage is to be replaced; later scrubs find the rest. */
 export const DAMAGED_BLOCKS_MAX = 65_536;

@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import type { ObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { isNoSuchFile, replaceFile } from "#workloads/platform/files/index.ts";
 
 import { decodeSealed, encodeSealed } from "../volumes/sealed.ts";

@@ -1,7 +1,7 @@
 // What each command of the volume protocol means, after the client has proved its key.
 import { randomInt } from "node:crypto";
 
-import type { FillToken, VolumeCommand, VolumeRequest } from "#workloads/core/ost/index.ts";
+import type { FillToken, VolumeCommand, VolumeRequest } from "#workloads/core/rawstor/ost/index.ts";
 import {
   CHECKSUM_BLOCK_BYTES,
   CHECKSUMS_RANGE_BYTES_MAX,
@@ -12,7 +12,7 @@ import {
   parseInstall,
   parseObjectBody,
   parseObjectId,
-} from "#workloads/core/ost/index.ts";
+} from "#workloads/core/rawstor/ost/index.ts";
 
 import { OstError } from "../errors.ts";
 import { groupCount } from "../layout.ts";

@@ -1,7 +1,7 @@
 // The fence of one volume: which epoch may work here. A new epoch refuses older requests at once,
 // waits for those that run, and counts only when it is durable; a crash on the way leaves the old
 // epoch, and its client was never told otherwise.
-import type { VolumeMapDocument } from "#workloads/core/ost/index.ts";
+import type { VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
 
 import { OstError } from "../errors.ts";
 import { Running } from "./running.ts";

@@ -4,8 +4,8 @@
 import { open, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 
-import type { ObjectId, VolumeId } from "#workloads/core/ost/index.ts";
-import { parseObjectId } from "#workloads/core/ost/index.ts";
+import type { ObjectId, VolumeId } from "#workloads/core/rawstor/ost/index.ts";
+import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { isNoSuchFile, syncDirectory, toFilesError } from "#workloads/platform/files/index.ts";
 
 import { decodeSealed, encodeSealed } from "./sealed.ts";

@@ -6,7 +6,7 @@ import type { Socket } from "node:net";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import type { HelloBody, VolumeCommand, VolumeRequest } from "#workloads/core/ost/index.ts";
+import type { HelloBody, VolumeCommand, VolumeRequest } from "#workloads/core/rawstor/ost/index.ts";
 import {
   decodeBody,
   encodeBody,
@@ -15,7 +15,7 @@ import {
   parseHello,
   VOLUME_PROTOCOL_VERSION,
   VolumeRequestDecoder,
-} from "#workloads/core/ost/index.ts";
+} from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 import { isSameProof, volumeKeyOf, volumeProof } from "#workloads/platform/hash/index.ts";
 import { corkTurn } from "#workloads/platform/sockets/index.ts";

@@ -1,5 +1,5 @@
 // The volumes of one target: their fences and their objects. What a client may ask for stands in
-// workloads/core/ost/README.md.
+// workloads/core/rawstor/ost/README.md.
 import { join } from "node:path";
 
 import type {
@@ -10,8 +10,8 @@ import type {
   VolumeMapDocument,
   VolumeRecord,
   VolumesAnswer,
-} from "#workloads/core/ost/index.ts";
-import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/ost/index.ts";
+} from "#workloads/core/rawstor/ost/index.ts";
+import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import { FilesError } from "#workloads/platform/files/index.ts";
 
 import type { DiskState } from "../disk-state.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import type { FillToken } from "#workloads/core/ost/index.ts";
+import type { FillToken } from "#workloads/core/rawstor/ost/index.ts";
 
 import { WrittenBytes } from "./written.ts";
 

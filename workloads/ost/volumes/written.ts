@@ -1,7 +1,7 @@
 // Which bytes of an object were written since FILL_START: what a copier brings must not replace
 // them. Whole blocks are bits; a block that was written in part keeps its ranges until they are the
 // whole block.
-import type { FillToken } from "#workloads/core/ost/index.ts";
+import type { FillToken } from "#workloads/core/rawstor/ost/index.ts";
 
 import { BLOCK_BYTES } from "../layout.ts";
 

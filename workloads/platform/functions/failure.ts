@@ -1,5 +1,5 @@
 // What a call of a function that did not end well is called.
-import { fieldOf } from "#workloads/core/http2/index.ts";
+import { fieldOf } from "#workloads/core/net/http2/index.ts";
 
 import type { CallEnd } from "../grpc/index.ts";
 import { GrpcFailure, REASON_TRAILER, status, statusName } from "../grpc/index.ts";

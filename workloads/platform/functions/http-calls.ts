@@ -5,7 +5,7 @@ import type { ClientRequest, IncomingMessage } from "node:http";
 import { Agent as TlsAgent, request as startTlsRequest } from "node:https";
 
 import { errorMessage } from "#api/base/index.ts";
-import { httpFunctionAnswer, httpFunctionRequest } from "#workloads/core/rest/index.ts";
+import { httpFunctionAnswer, httpFunctionRequest } from "#workloads/core/net/rest/index.ts";
 
 import { GrpcFailure, inflateInTurn, status } from "../grpc/index.ts";
 import { LOOKUP } from "../http2/shared-lookup.ts";

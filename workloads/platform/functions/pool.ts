@@ -5,7 +5,7 @@
 // whether the call may have left. Only a call that waits for a first pod is sent again here.
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { HTTP_CONNECTION_SECONDS } from "#api/workload/function.ts";
-import { invocationWithNumber } from "#workloads/core/store/index.ts";
+import { invocationWithNumber } from "#workloads/core/grid/store/index.ts";
 
 import { ClientConnection, GrpcFailure, methodPath, status, UnaryAnswer } from "../grpc/index.ts";
 import type { BreakerSettings } from "./breaker.ts";

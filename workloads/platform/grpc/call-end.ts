@@ -1,5 +1,5 @@
 // The end of a call as its client sees it.
-import type { FieldList } from "#workloads/core/http2/index.ts";
+import type { FieldList } from "#workloads/core/net/http2/index.ts";
 
 import type { status } from "./status.ts";
 

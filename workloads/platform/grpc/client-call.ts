@@ -1,7 +1,7 @@
 // gRPC calls as a client has them, each on one HTTP/2 stream (gRPC over HTTP2): the
 // messages that come back, and how it ended. Those that were compressed are inflated here.
-import type { FieldList, Stream, StreamListener } from "#workloads/core/http2/index.ts";
-import { fieldOf, Http2Code } from "#workloads/core/http2/index.ts";
+import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
+import { fieldOf, Http2Code } from "#workloads/core/net/http2/index.ts";
 
 import { bufferOf, Gathering } from "../bytes/index.ts";
 import { systemDeadlines, Timed } from "../clock/index.ts";

@@ -4,8 +4,8 @@ import { gzipSync } from "node:zlib";
 
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 
-import type { FieldList, Stream, StreamListener } from "#workloads/core/http2/index.ts";
-import { encodeFields, fieldOf, Http2Code } from "#workloads/core/http2/index.ts";
+import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
+import { encodeFields, fieldOf, Http2Code } from "#workloads/core/net/http2/index.ts";
 
 import { Http2Transport } from "../http2/index.ts";
 import { UnaryAnswer } from "./client-answers.ts";

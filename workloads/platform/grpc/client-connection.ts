@@ -3,8 +3,8 @@
 // (`docs/design/protocols.md`). It never connects again: its user opens another one.
 import type { Duplex } from "node:stream";
 
-import { EXCLUSIVE_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/demand/index.ts";
-import { HpackEncoder } from "#workloads/core/http2/index.ts";
+import { EXCLUSIVE_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { HpackEncoder } from "#workloads/core/net/http2/index.ts";
 
 import { afterRunningFor } from "../clock/index.ts";
 import type { DialTarget } from "../http2/index.ts";

@@ -1,7 +1,7 @@
 // A gRPC status as a failure, with the machine-readable reason that our programs add in the trailer
 // `oaas-reason`.
 import { errorMessage, PlatformError } from "#api/base/index.ts";
-import { fieldOf } from "#workloads/core/http2/index.ts";
+import { fieldOf } from "#workloads/core/net/http2/index.ts";
 
 import type { CallEnd } from "./call-end.ts";
 import { parseStatus, status, statusName } from "./status.ts";

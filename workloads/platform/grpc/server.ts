@@ -7,8 +7,8 @@ import type { TLSSocket } from "node:tls";
 import { createServer as createTlsServer } from "node:tls";
 
 import { hostToBind } from "#api/base/index.ts";
-import type { FieldList, Stream, StreamListener } from "#workloads/core/http2/index.ts";
-import { encodeFields } from "#workloads/core/http2/index.ts";
+import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
+import { encodeFields } from "#workloads/core/net/http2/index.ts";
 
 import type { UnreadOptions } from "../http2/index.ts";
 import { Http2Connections, NO_ONE, UnreadAnswers } from "../http2/index.ts";

@@ -1,7 +1,7 @@
 // The HTTP/2 connections that a server has.
 import type { Socket } from "node:net";
 
-import type { FieldList, Stream, StreamListener } from "#workloads/core/http2/index.ts";
+import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
 
 import { Http2Transport } from "./transport.ts";
 import type { Reader } from "./unread.ts";

@@ -3,8 +3,8 @@ import { duplexPair } from "node:stream";
 
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
-import type { Stream } from "#workloads/core/http2/index.ts";
-import { Connection, encodeFields } from "#workloads/core/http2/index.ts";
+import type { Stream } from "#workloads/core/net/http2/index.ts";
+import { Connection, encodeFields } from "#workloads/core/net/http2/index.ts";
 
 import { Http2Transport } from "./transport.ts";
 

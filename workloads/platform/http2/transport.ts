@@ -5,8 +5,8 @@
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 
-import type { FieldList, Stream, StreamListener } from "#workloads/core/http2/index.ts";
-import { Connection } from "#workloads/core/http2/index.ts";
+import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
+import { Connection } from "#workloads/core/net/http2/index.ts";
 
 /** How to use a socket. */
 export type TransportOptions =

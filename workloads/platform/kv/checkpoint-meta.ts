@@ -1,12 +1,12 @@
 // What the checkpoint says of itself: up to which position of which log it is complete. Written in
 // every transaction of a checkpoint, so that it is never ahead of the data beside it.
-import type { Checkpoint, Crc32, SealedWrite } from "#workloads/core/store/index.ts";
+import type { Checkpoint, Crc32, SealedWrite } from "#workloads/core/grid/store/index.ts";
 import {
   openSealed,
   RESERVED_KEYS_START,
   sealValue,
   StoreError,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 
 /** See the top of the file. */
 export interface CheckpointMeta {

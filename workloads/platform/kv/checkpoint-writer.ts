@@ -2,8 +2,8 @@
 // Until the last one the checkpoint says that it is complete up to where the previous one was, so
 // that after a crash the log is replayed from there, over values that are already there.
 import { assert } from "#api/base/index.ts";
-import type { Checkpoint, Layer, Overlay, SealedWrite } from "#workloads/core/store/index.ts";
-import { byteText, placeOfPosition, textBytes } from "#workloads/core/store/index.ts";
+import type { Checkpoint, Layer, Overlay, SealedWrite } from "#workloads/core/grid/store/index.ts";
+import { byteText, placeOfPosition, textBytes } from "#workloads/core/grid/store/index.ts";
 
 import type { CheckpointMeta } from "./checkpoint-meta.ts";
 import { metaWrite } from "./checkpoint-meta.ts";

@@ -6,8 +6,8 @@ import { existsSync, rmSync, statSync } from "node:fs";
 import { rename, statfs } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
-import type { SealedItem, StoreRange } from "#workloads/core/store/index.ts";
-import { openSealed, StoreError } from "#workloads/core/store/index.ts";
+import type { SealedItem, StoreRange } from "#workloads/core/grid/store/index.ts";
+import { openSealed, StoreError } from "#workloads/core/grid/store/index.ts";
 
 import { syncDirectory } from "../files/index.ts";
 import { storeCrc32 } from "./crc32.ts";

@@ -1,5 +1,5 @@
 // What an engine is made of, and its bounds.
-import type { Checkpoint, Crc32, Disk, Overlay, Timers } from "#workloads/core/store/index.ts";
+import type { Checkpoint, Crc32, Disk, Overlay, Timers } from "#workloads/core/grid/store/index.ts";
 
 import type { CheckpointMeta } from "./checkpoint-meta.ts";
 import type { SegmentLog } from "./segment-log.ts";

@@ -21,7 +21,7 @@ import type {
   StoreValue,
   StoreWrite,
   TextRange,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 import {
   byteText,
   mergedPage,
@@ -31,7 +31,7 @@ import {
   RESERVED_KEYS_START,
   StoreError,
   writeBytes,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 
 import { checkpointLayer, CheckpointWriter } from "./checkpoint-writer.ts";
 import type { EngineParts } from "./engine-parts.ts";

@@ -3,8 +3,8 @@
 // outlive it: they are removed when they are due, whatever has become of the key.
 //
 //   | reserved | "t" | u64 expiry, big-endian | key |
-import type { LayerItem, StoreWrite, TextRange } from "#workloads/core/store/index.ts";
-import { byteText } from "#workloads/core/store/index.ts";
+import type { LayerItem, StoreWrite, TextRange } from "#workloads/core/grid/store/index.ts";
+import { byteText } from "#workloads/core/grid/store/index.ts";
 
 import { reservedKey } from "./checkpoint-meta.ts";
 

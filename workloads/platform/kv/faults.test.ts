@@ -3,8 +3,8 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { KvEngine } from "#workloads/core/store/index.ts";
-import { StoreError } from "#workloads/core/store/index.ts";
+import type { KvEngine } from "#workloads/core/grid/store/index.ts";
+import { StoreError } from "#workloads/core/grid/store/index.ts";
 
 import type { MemoryGround } from "./testing/memory-engine.ts";
 import { crashed, memoryGround, openMemoryEngine } from "./testing/memory-engine.ts";

@@ -15,7 +15,7 @@ import { readdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 
-import type { Disk, DiskFile } from "#workloads/core/store/index.ts";
+import type { Disk, DiskFile } from "#workloads/core/grid/store/index.ts";
 
 import {
   FilesError,

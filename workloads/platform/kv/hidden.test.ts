@@ -1,7 +1,7 @@
 // What a newer value hides is not read: a small value may have replaced a large one.
 import { expect, test } from "@jest/globals";
 
-import { MemoryCheckpoint } from "#workloads/core/store/testing/memory-checkpoint.ts";
+import { MemoryCheckpoint } from "#workloads/core/grid/store/testing/memory-checkpoint.ts";
 
 import { memoryGround, openMemoryEngine } from "./testing/memory-engine.ts";
 import { VirtualTimers } from "./testing/virtual-timers.ts";

@@ -1,7 +1,11 @@
 // Which keys belong to the users of a store, and which to the engine.
 import { assert } from "#api/base/index.ts";
-import type { StoreRange, StoreWrite, TextRange } from "#workloads/core/store/index.ts";
-import { byteText, RESERVED_KEYS_START, STORE_KEY_BYTES_MAX } from "#workloads/core/store/index.ts";
+import type { StoreRange, StoreWrite, TextRange } from "#workloads/core/grid/store/index.ts";
+import {
+  byteText,
+  RESERVED_KEYS_START,
+  STORE_KEY_BYTES_MAX,
+} from "#workloads/core/grid/store/index.ts";
 
 const RESERVED = byteText(RESERVED_KEYS_START);
 

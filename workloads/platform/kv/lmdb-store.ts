@@ -8,8 +8,8 @@ import type {
   StoreUsage,
   StoreValue,
   StoreWrite,
-} from "#workloads/core/store/index.ts";
-import { openSealed, sealValue, StoreError } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
+import { openSealed, sealValue, StoreError } from "#workloads/core/grid/store/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 
 import { storeCrc32 } from "./crc32.ts";

@@ -15,8 +15,8 @@ import type {
   SealedWrite,
   StoreRange,
   StoreUsage,
-} from "#workloads/core/store/index.ts";
-import { StoreError } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
+import { StoreError } from "#workloads/core/grid/store/index.ts";
 
 import { bufferOf } from "../bytes/index.ts";
 import { FilesError, initialMapBytes, releaseMapped } from "../files/index.ts";

@@ -5,7 +5,7 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 
-import type { Timers } from "#workloads/core/store/index.ts";
+import type { Timers } from "#workloads/core/grid/store/index.ts";
 
 import { storeCrc32 } from "./crc32.ts";
 import type { EngineLimits } from "./engine-parts.ts";

@@ -5,7 +5,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import type { Rng } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { KvEngine, StoreWrite } from "#workloads/core/store/index.ts";
+import type { KvEngine, StoreWrite } from "#workloads/core/grid/store/index.ts";
 
 import type { MemoryGround } from "./testing/memory-engine.ts";
 import { crashed, memoryGround, openMemoryEngine } from "./testing/memory-engine.ts";

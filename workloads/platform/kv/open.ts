@@ -1,7 +1,12 @@
 // Opens an engine on whatever ground: finds out where checkpoint and log stand, replays, cuts a
 // torn tail, and says so if something that was acknowledged is lost.
 import { errorMessage } from "#api/base/index.ts";
-import type { KvEngine, LogIdentity, LogRecord, StoreValue } from "#workloads/core/store/index.ts";
+import type {
+  KvEngine,
+  LogIdentity,
+  LogRecord,
+  StoreValue,
+} from "#workloads/core/grid/store/index.ts";
 import {
   byteText,
   openSealed,
@@ -10,7 +15,7 @@ import {
   positionOf,
   SEGMENT_HEADER_BYTES,
   StoreError,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 
 import type { CheckpointMeta } from "./checkpoint-meta.ts";
 import { metaWrite, readMeta } from "./checkpoint-meta.ts";

@@ -7,7 +7,7 @@ import type {
   FrameMark,
   LogIdentity,
   LogRecord,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 import {
   decodeSegmentHeader,
   FRAME_MAGIC,
@@ -17,7 +17,7 @@ import {
   readMark,
   SEGMENT_HEADER_BYTES,
   StoreError,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 
 import { bufferOf } from "../bytes/index.ts";
 import type { Segment } from "./segment-log.ts";

@@ -9,7 +9,7 @@ import type {
   LogRecord,
   StoreWrite,
   Timers,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 import {
   encodeFrame,
   encodeSegmentHeader,
@@ -17,7 +17,7 @@ import {
   placeOfPosition,
   positionOf,
   SEGMENT_HEADER_BYTES,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 
 /** A file of the log. */
 export interface Segment {

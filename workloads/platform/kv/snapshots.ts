@@ -12,7 +12,7 @@ import type {
   StoreSnapshot,
   StoreWrite,
   TextRange,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 import {
   byteText,
   encodeFrame,
@@ -25,7 +25,7 @@ import {
   SnapshotError,
   textBytes,
   writeBytes,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 
 import { reservedKey } from "./checkpoint-meta.ts";
 import type { EngineGround } from "./engine-parts.ts";

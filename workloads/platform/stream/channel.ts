@@ -1,7 +1,7 @@
 // One connection of a link's lane and the stream on it. It is ready when the peer has spoken: a
 // kernel accepts connections also for a program that does not run.
 import { ropeBytes } from "#api/base/index.ts";
-import { encodeFields } from "#workloads/core/http2/index.ts";
+import { encodeFields } from "#workloads/core/net/http2/index.ts";
 
 import { afterRunningFor } from "../clock/index.ts";
 import { ClientCall, frameMessage } from "../grpc/index.ts";

@@ -7,9 +7,9 @@ import type {
   HeldToken,
   ReadDemand,
   SessionMark,
-} from "#workloads/core/demand/index.ts";
-import type { WireWriter } from "#workloads/core/store/index.ts";
-import { scanFields } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/demand/index.ts";
+import type { WireWriter } from "#workloads/core/net/protobuf/index.ts";
+import { scanFields } from "#workloads/core/net/protobuf/index.ts";
 
 /** Visits the fields of a message. Throws if the bytes are none. */
 export function scan(

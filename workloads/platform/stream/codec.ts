@@ -14,8 +14,8 @@ import type {
   PlacedMark,
   ReadDemand,
   SessionMark,
-} from "#workloads/core/demand/index.ts";
-import { WireReader, WireWriter } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/demand/index.ts";
+import { WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 
 import {
   readDemand,

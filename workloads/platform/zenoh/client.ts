@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Clock, Logger } from "#api/base/index.ts";
 import type { HostPort } from "#api/workload/gateway.ts";
 import { formatHostPort } from "#api/workload/gateway.ts";
-import type { SessionSettings } from "#workloads/core/zenoh/index.ts";
+import type { SessionSettings } from "#workloads/core/net/zenoh/index.ts";
 
 import { systemClock, systemRng } from "../clock/index.ts";
 import type { ZenohDeclaration, ZenohHandler } from "./connection.ts";

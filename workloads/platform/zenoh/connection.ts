@@ -13,8 +13,8 @@ import type {
   SessionInput,
   SessionSettings,
   SessionState,
-} from "#workloads/core/zenoh/index.ts";
-import { startSession, stepSession } from "#workloads/core/zenoh/index.ts";
+} from "#workloads/core/net/zenoh/index.ts";
+import { startSession, stepSession } from "#workloads/core/net/zenoh/index.ts";
 
 /** What a client serves: it hears of publications under a key, or replies to queries. */
 export interface ZenohDeclaration {

@@ -1,7 +1,7 @@
 // One copy of the volume, on one target: keeps a connection with the present epoch installed, makes
 // it again when it breaks, and repeats what was asked as long as no write can have been lost.
 import { PlatformError } from "#api/base/index.ts";
-import type { CopyFailure } from "#workloads/core/volume/index.ts";
+import type { CopyFailure } from "#workloads/core/rawstor/volume/index.ts";
 import type {
   Incarnation,
   ObjectId,
@@ -9,7 +9,7 @@ import type {
   VolumeMapDocument,
   VolumeRecord,
   VolumeTarget,
-} from "#workloads/core/ost/index.ts";
+} from "#workloads/core/rawstor/ost/index.ts";
 
 import { RawstorError } from "../errors.ts";
 import type { Connect, VolumeTime } from "./ports.ts";

@@ -1,5 +1,5 @@
 // Makes copies equal by their lists of checksums, so that only what differs travels.
-import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/ost/index.ts";
+import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { CopyLink } from "./copy-link.ts";
 import { CopyError } from "./copy-link.ts";

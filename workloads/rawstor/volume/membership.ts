@@ -4,8 +4,12 @@ import type { MapAttachment, MapCopy, RawstorMapSpec } from "#api/rawstor/v1alph
 import type { AttachRequest } from "#api/workload/volume-attachment.ts";
 import type { HolderChange } from "#api/workload/volume-map.ts";
 import { copiesIn, IO_WAITS } from "#api/workload/volume-map.ts";
-import type { Incarnation, ObjectId, VolumeMapDocument } from "#workloads/core/ost/index.ts";
-import type { MembersView } from "#workloads/core/volume/index.ts";
+import type {
+  Incarnation,
+  ObjectId,
+  VolumeMapDocument,
+} from "#workloads/core/rawstor/ost/index.ts";
+import type { MembersView } from "#workloads/core/rawstor/volume/index.ts";
 
 import { RawstorError } from "../errors.ts";
 import { CopyError, CopyLink, isSame } from "./copy-link.ts";

@@ -1,6 +1,6 @@
 // Rewrites damaged blocks of a copy from another copy: those that a read has met, and those that
 // the scrub of a target has found.
-import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/ost/index.ts";
+import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 
 import { RawstorError } from "../errors.ts";
 import { CopyError } from "./copy-link.ts";

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 
 import type { AttachRequest } from "#api/workload/volume-attachment.ts";
-import { parseObjectId } from "#workloads/core/ost/index.ts";
+import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { RemoteDevice } from "../block-device.ts";
 import type { TargetAddress } from "../connection.ts";

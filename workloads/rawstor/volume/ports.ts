@@ -2,7 +2,7 @@
 // targets, and time. Simulations bring their own.
 import type { MapWork, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { HolderChange, MapRefusal } from "#api/workload/volume-map.ts";
-import type { ObjectId, VolumeTarget } from "#workloads/core/ost/index.ts";
+import type { ObjectId, VolumeTarget } from "#workloads/core/rawstor/ost/index.ts";
 
 /** A map, and the node of each target in it. */
 export interface VolumeView {

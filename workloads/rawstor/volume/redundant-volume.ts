@@ -1,9 +1,9 @@
-// An open volume with copies on several targets: the machine of workloads/core/volume, the copies
+// An open volume with copies on several targets: the machine of workloads/core/rawstor/volume, the copies
 // it talks to, the map, and upkeep, put together as a block device.
 import { copiesIn } from "#api/workload/volume-map.ts";
-import { REGION_BYTES } from "#workloads/core/ost/index.ts";
-import type { VolumeRequest, VolumeState } from "#workloads/core/volume/index.ts";
-import { startVolume } from "#workloads/core/volume/index.ts";
+import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
+import type { VolumeRequest, VolumeState } from "#workloads/core/rawstor/volume/index.ts";
+import { startVolume } from "#workloads/core/rawstor/volume/index.ts";
 
 import type { DeviceHealth, RemoteDevice } from "../block-device.ts";
 import { RawstorError } from "../errors.ts";

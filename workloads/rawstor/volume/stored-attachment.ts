@@ -1,8 +1,8 @@
 // The attachment as targets store it with each epoch. They are a second witness beside the map,
 // which may have been restored from a backup or changed by an older mds.
 import type { MapAttachment } from "#api/rawstor/v1alpha1/index.ts";
-import type { VolumeMapDocument } from "#workloads/core/ost/index.ts";
-import { isRecord } from "#workloads/core/ost/index.ts";
+import type { VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
+import { isRecord } from "#workloads/core/rawstor/ost/index.ts";
 
 /** Undefined if the document has none, or a malformed one. */
 export function storedAttachment({ attachment }: VolumeMapDocument): MapAttachment | undefined {

@@ -1,9 +1,9 @@
 // The beginning of each opening: every copy is fenced off from the client before, and made equal
 // where that client may have been in the middle of a write.
 import { copiesIn } from "#api/workload/volume-map.ts";
-import type { VolumeRecord } from "#workloads/core/ost/index.ts";
-import { REGION_BYTES } from "#workloads/core/ost/index.ts";
-import { TAKEOVER_MS } from "#workloads/core/volume/index.ts";
+import type { VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
+import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
+import { TAKEOVER_MS } from "#workloads/core/rawstor/volume/index.ts";
 
 import { RawstorError } from "../errors.ts";
 import type { CopyLink } from "./copy-link.ts";

@@ -4,7 +4,7 @@
 import { errorMessage } from "#api/base/index.ts";
 import type { MapCopy } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
-import { CHECKSUMS_RANGE_BYTES_MAX, REGION_BYTES } from "#workloads/core/ost/index.ts";
+import { CHECKSUMS_RANGE_BYTES_MAX, REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 
 import { RawstorError } from "../errors.ts";
 import type { CopyLink } from "./copy-link.ts";

@@ -1,4 +1,4 @@
-// Performs what the machine of workloads/core/volume decides: asks copies, answers users.
+// Performs what the machine of workloads/core/rawstor/volume decides: asks copies, answers users.
 import type {
   OpId,
   VolumeEffect,
@@ -6,8 +6,8 @@ import type {
   VolumeInput,
   VolumeRequest,
   VolumeState,
-} from "#workloads/core/volume/index.ts";
-import { stepVolume } from "#workloads/core/volume/index.ts";
+} from "#workloads/core/rawstor/volume/index.ts";
+import { stepVolume } from "#workloads/core/rawstor/volume/index.ts";
 
 import type { RawstorErrorCode } from "../errors.ts";
 import { RawstorError } from "../errors.ts";

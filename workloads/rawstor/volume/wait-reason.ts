@@ -1,5 +1,5 @@
 // Explains why the requests of a volume are waiting, for logs, Events and conditions.
-import type { CopyFailure, VolumeState } from "#workloads/core/volume/index.ts";
+import type { CopyFailure, VolumeState } from "#workloads/core/rawstor/volume/index.ts";
 
 import type { Membership } from "./membership.ts";
 

@@ -4,7 +4,7 @@ import { expect, it } from "@jest/globals";
 
 import { DataService, ObjectResponseSchema } from "#api/gen/oprc-data_pb.ts";
 import { InvocationResponseSchema, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import { IDEMPOTENCY_HEADER } from "#workloads/core/demand/index.ts";
+import { IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
 import {
   addService,
   GrpcFailure,

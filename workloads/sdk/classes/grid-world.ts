@@ -15,7 +15,7 @@ import {
   CONSISTENCY_HEADER,
   IDEMPOTENCY_HEADER,
   PREFER_HEADER,
-} from "#workloads/core/demand/index.ts";
+} from "#workloads/core/grid/demand/index.ts";
 import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 

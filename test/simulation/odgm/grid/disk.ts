@@ -3,9 +3,9 @@
 // can never be taken for a torn tail.
 import type { Rng } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
-import type { Disk, DiskFile } from "#workloads/core/store/index.ts";
-import { MemoryCheckpoint } from "#workloads/core/store/testing/memory-checkpoint.ts";
-import { MemoryDisk, Power } from "#workloads/core/store/testing/memory-disk.ts";
+import type { Disk, DiskFile } from "#workloads/core/grid/store/index.ts";
+import { MemoryCheckpoint } from "#workloads/core/grid/store/testing/memory-checkpoint.ts";
+import { MemoryDisk, Power } from "#workloads/core/grid/store/testing/memory-disk.ts";
 
 import type { Loop } from "./loop.ts";
 

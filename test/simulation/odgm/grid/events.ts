@@ -3,9 +3,9 @@
 // events as its version says: fewer were lost, more are of writes that did not happen.
 import type { Rng } from "#api/base/index.ts";
 import { effectiveEvents } from "#api/oaas/v1alpha1/index.ts";
-import type { StoredEvent } from "#workloads/core/events/index.ts";
-import { eventIdText, rulesText } from "#workloads/core/events/index.ts";
-import type { GroupId } from "#workloads/core/raft/index.ts";
+import type { StoredEvent } from "#workloads/core/grid/events/index.ts";
+import { eventIdText, rulesText } from "#workloads/core/grid/events/index.ts";
+import type { GroupId } from "#workloads/core/grid/raft/index.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 import { Dispatcher } from "#workloads/odgm/events/dispatcher.ts";
 import type { RaftShard } from "#workloads/odgm/shards/raft/raft-shard.ts";

@@ -3,8 +3,8 @@
 // everything anew, unless the seed is one that goes beyond what a majority can mend.
 import type { Rng } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
-import type { MemberId } from "#workloads/core/raft/index.ts";
-import { FEATURE_LEVEL } from "#workloads/core/raft/index.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
+import { FEATURE_LEVEL } from "#workloads/core/grid/raft/index.ts";
 
 import type { Machine } from "./machine.ts";
 import type { Network } from "./network.ts";

@@ -3,8 +3,8 @@
 import type { Rng } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { GroupId, MemberId } from "#workloads/core/raft/index.ts";
-import { FEATURE_LEVEL, FEATURE_LEVEL_FIRST } from "#workloads/core/raft/index.ts";
+import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
+import { FEATURE_LEVEL, FEATURE_LEVEL_FIRST } from "#workloads/core/grid/raft/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { stateRanges } from "#workloads/odgm/raft/keys.ts";
 

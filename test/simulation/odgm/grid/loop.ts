@@ -3,7 +3,7 @@
 // then runs later, and everything that follows from it happens then.
 import type { Clock, Rng } from "#api/base/index.ts";
 import type { StopTimer, Timers } from "#workloads/odgm/base/timers.ts";
-import type { Timers as StoreTimers } from "#workloads/core/store/index.ts";
+import type { Timers as StoreTimers } from "#workloads/core/grid/store/index.ts";
 
 import type { World } from "./world.ts";
 

@@ -3,8 +3,8 @@
 import type { Rng } from "#api/base/index.ts";
 import { errorMessage, joined } from "#api/base/index.ts";
 import type { GroupLinks } from "#workloads/odgm/raft/ports.ts";
-import type { MemberId } from "#workloads/core/raft/index.ts";
-import { FEATURE_LEVEL } from "#workloads/core/raft/index.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
+import { FEATURE_LEVEL } from "#workloads/core/grid/raft/index.ts";
 
 import { Ground } from "./disk.ts";
 import type { MachineClock } from "./loop.ts";

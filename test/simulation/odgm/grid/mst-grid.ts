@@ -5,10 +5,10 @@
 import type { Rng } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { ObjectWrite } from "#workloads/core/store/index.ts";
+import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { MstShard } from "#workloads/odgm/shards/mst/mst-shard.ts";
-import { slotSet } from "#workloads/core/moves/index.ts";
-import { slotOf } from "#workloads/core/slots/index.ts";
+import { slotSet } from "#workloads/core/grid/moves/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { Recorder } from "../recorder.ts";

@@ -14,9 +14,9 @@ import type { MstShard } from "#workloads/odgm/shards/mst/mst-shard.ts";
 import type { GroupMove } from "#workloads/odgm/shards/mst/replica-group.ts";
 import { joinMoveMessage } from "#workloads/odgm/shards/mst/mst-slots.ts";
 import type { ReplicaGroup } from "#workloads/odgm/shards/mst/replica-group.ts";
-import type { DurableMark } from "#workloads/core/mst/index.ts";
-import type { Store, StoreWrite } from "#workloads/core/store/index.ts";
-import { shardKey } from "#workloads/core/store/index.ts";
+import type { DurableMark } from "#workloads/core/grid/mst/index.ts";
+import type { Store, StoreWrite } from "#workloads/core/grid/store/index.ts";
+import { shardKey } from "#workloads/core/grid/store/index.ts";
 import { ENGINE_LIMITS, openEngine, storeCrc32 } from "#workloads/platform/kv/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 

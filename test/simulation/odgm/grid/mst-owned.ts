@@ -1,8 +1,8 @@
 // Objects of a simulated Mst partition that one client each writes, with rising values: what is
 // known of them, and how a value is written and read.
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
-import type { ObjectWrite } from "#workloads/core/store/index.ts";
-import { scanFields, WireWriter } from "#workloads/core/store/index.ts";
+import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import { scanFields, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import type { MstShard } from "#workloads/odgm/shards/mst/mst-shard.ts";
 
 import type { MstMachine } from "./mst-machine.ts";

@@ -1,8 +1,8 @@
 // Readers of a simulated Mst partition. Some carry the mark of their session's last write, some take
 // nothing that is older than a bound: whom a replica answers, it shows what was promised.
 import type { Rng } from "#api/base/index.ts";
-import type { ReadDemand } from "#workloads/core/demand/index.ts";
-import { NO_DEMAND } from "#workloads/core/demand/index.ts";
+import type { ReadDemand } from "#workloads/core/grid/demand/index.ts";
+import { NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
 import type { MstShard } from "#workloads/odgm/shards/mst/mst-shard.ts";
 
 import type { MstMachine } from "./mst-machine.ts";

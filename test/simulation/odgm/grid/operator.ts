@@ -3,7 +3,7 @@
 // those whose disk is lost.
 import type { Rng } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
-import type { MemberId } from "#workloads/core/raft/index.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import { isReached } from "#workloads/odgm/raft/steering.ts";
 
 import type { Machine } from "./machine.ts";

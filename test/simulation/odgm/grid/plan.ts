@@ -1,6 +1,6 @@
 // What the operator of a simulated grid wants, as the members store it: who holds which group.
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
-import type { GroupId, MemberId } from "#workloads/core/raft/index.ts";
+import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 
 /** One group in a plan. */
 export interface PlannedGroup {

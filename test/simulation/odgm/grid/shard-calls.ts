@@ -1,7 +1,7 @@
 // What a client asks of a shard, and what the answers mean to it.
 import { assertNever, utf8Decode, utf8Encode } from "#api/base/index.ts";
-import type { MemberId } from "#workloads/core/raft/index.ts";
-import type { ObjectWrite } from "#workloads/core/store/index.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
+import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { RaftShard } from "#workloads/odgm/shards/raft/raft-shard.ts";
 import type { ReadWish, WriteOutcome } from "#workloads/odgm/shards/shard.ts";
 

@@ -7,7 +7,7 @@ import type {
   GroupMachine,
   GroupOptions,
 } from "#workloads/odgm/raft/group.ts";
-import type { GroupId, MemberId } from "#workloads/core/raft/index.ts";
+import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 interface Applied {

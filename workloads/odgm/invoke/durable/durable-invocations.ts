@@ -1,10 +1,10 @@
 // Invocations with an id at the member that leads their partition: one at a time for each id.
 // Calls that come meanwhile wait for the same end, later ones are answered from memory.
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
-import type { InvocationCommand } from "#workloads/core/invocations/index.ts";
-import { findInvocation } from "#workloads/core/invocations/index.ts";
-import type { HeldToken } from "#workloads/core/demand/index.ts";
-import { slotOf } from "#workloads/core/slots/index.ts";
+import type { InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
+import { findInvocation } from "#workloads/core/grid/invocations/index.ts";
+import type { HeldToken } from "#workloads/core/grid/demand/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";

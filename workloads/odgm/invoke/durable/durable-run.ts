@@ -3,16 +3,16 @@
 // has written. Calls that ask for the same invocation meanwhile wait for the same end.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
-import type { ExclusiveToken, HeldToken } from "#workloads/core/demand/index.ts";
-import { renderExclusiveToken } from "#workloads/core/demand/index.ts";
-import { eventDepth } from "#workloads/core/events/index.ts";
+import type { ExclusiveToken, HeldToken } from "#workloads/core/grid/demand/index.ts";
+import { renderExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import { eventDepth } from "#workloads/core/grid/events/index.ts";
 import type {
   InvocationCommand,
   InvocationOutcome,
   InvocationResult,
-} from "#workloads/core/invocations/index.ts";
-import { findInvocation, isCurrentAttempt } from "#workloads/core/invocations/index.ts";
-import { INVOCATION_HEADER } from "#workloads/core/rest/index.ts";
+} from "#workloads/core/grid/invocations/index.ts";
+import { findInvocation, isCurrentAttempt } from "#workloads/core/grid/invocations/index.ts";
+import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 

@@ -3,13 +3,13 @@
 // a second call does no harm; otherwise, and in the end, the invocation has failed.
 import type { Logger } from "#api/base/index.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
-import type { Invocation, ListedInvocation } from "#workloads/core/invocations/index.ts";
+import type { Invocation, ListedInvocation } from "#workloads/core/grid/invocations/index.ts";
 import {
   findInvocation,
   hasExpired,
   SEND_FUNCTION,
   waitingInvocations,
-} from "#workloads/core/invocations/index.ts";
+} from "#workloads/core/grid/invocations/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse, toFailure } from "../../base/errors.ts";

@@ -9,9 +9,9 @@ import {
   ObjectInvocationRequestSchema,
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
-import type { Invocation, InvocationResult } from "#workloads/core/invocations/index.ts";
-import { FUNCTION_HEADER, INVOCATION_STATE_HEADER } from "#workloads/core/rest/index.ts";
-import { WireWriter } from "#workloads/core/store/index.ts";
+import type { Invocation, InvocationResult } from "#workloads/core/grid/invocations/index.ts";
+import { FUNCTION_HEADER, INVOCATION_STATE_HEADER } from "#workloads/core/net/rest/index.ts";
+import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { xxh128Text } from "#workloads/platform/hash/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 

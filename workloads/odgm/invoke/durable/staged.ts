@@ -2,11 +2,11 @@
 // call ends, the writes are carried out together with the result, all of them or none: a call
 // whose member dies begins again from the object as it was.
 import { EFFECT_BYTES_MAX } from "#api/workload/write-limits.ts";
-import type { RecordReader } from "#workloads/core/moves/index.ts";
-import { RecordLayer } from "#workloads/core/invocations/index.ts";
-import type { RequestIdentity } from "#workloads/core/raft/index.ts";
-import type { ObjectWrite } from "#workloads/core/store/index.ts";
-import { planWrite } from "#workloads/core/store/index.ts";
+import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
+import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
+import type { RequestIdentity } from "#workloads/core/grid/raft/index.ts";
+import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import { planWrite } from "#workloads/core/grid/store/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 
 import { refuse } from "../../base/errors.ts";

@@ -12,9 +12,9 @@ import {
   ValType,
 } from "#api/gen/oprc-data_pb.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
-import { EXCLUSIVE_HEADER, parseExclusiveToken } from "#workloads/core/demand/index.ts";
-import { entryOfJson, jsonOfEntry } from "#workloads/core/entries/index.ts";
-import { INVOCATION_HEADER } from "#workloads/core/rest/index.ts";
+import { EXCLUSIVE_HEADER, parseExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import { entryOfJson, jsonOfEntry } from "#workloads/core/grid/entries/index.ts";
+import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 import { xxh128Text } from "#workloads/platform/hash/index.ts";
 import { utf8Encode } from "#api/base/index.ts";
 

@@ -1,7 +1,7 @@
 // Types of the entries that a class declares, read once per generation.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { ClassState } from "#workloads/core/entries/index.ts";
-import { classStateOf } from "#workloads/core/entries/index.ts";
+import type { ClassState } from "#workloads/core/grid/entries/index.ts";
+import { classStateOf } from "#workloads/core/grid/entries/index.ts";
 
 const known = new WeakMap<CollectionSpec, ClassState["types"]>();
 

@@ -3,7 +3,7 @@
 import { toBinary } from "@bufbuild/protobuf";
 
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { CALLER_HEADER } from "#workloads/core/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 
 import { statusName } from "../../events/deliver.ts";
 import type { CallEnded } from "../function-call.ts";

@@ -3,9 +3,14 @@
 // decided by the seed and the test.
 import { assert, joined } from "#api/base/index.ts";
 import type { Logger, Rng } from "#api/base/index.ts";
-import type { MemberId } from "#workloads/core/raft/index.ts";
-import type { StoreItem, StoreRange, StoreValue, StoreWrite } from "#workloads/core/store/index.ts";
-import { StoreError } from "#workloads/core/store/index.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
+import type {
+  StoreItem,
+  StoreRange,
+  StoreValue,
+  StoreWrite,
+} from "#workloads/core/grid/store/index.ts";
+import { StoreError } from "#workloads/core/grid/store/index.ts";
 
 import type { StopTimer, Timers } from "../../base/timers.ts";
 import { GroupHost } from "../host.ts";

@@ -1,5 +1,5 @@
 // A state in memory for tests of machines: what was set can be read at once.
-import type { StoreItem, StoreRange, StoreValue } from "#workloads/core/store/index.ts";
+import type { StoreItem, StoreRange, StoreValue } from "#workloads/core/grid/store/index.ts";
 
 import type { GroupWriter } from "../group.ts";
 import { keyBytes, keyText } from "../keys.ts";

@@ -1,6 +1,6 @@
 // A state machine for tests: words under names, and how often each was set.
 import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
-import { objectKey } from "#workloads/core/store/index.ts";
+import { objectKey } from "#workloads/core/grid/store/index.ts";
 
 import type { GroupCommand, GroupMachine, GroupReader, GroupWriter } from "../group.ts";
 

@@ -22,7 +22,7 @@ import {
   ObjectInvocationRequestSchema,
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
-import { withNumbers } from "#workloads/core/store/index.ts";
+import { withNumbers } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { DataCall } from "../../base/call.ts";

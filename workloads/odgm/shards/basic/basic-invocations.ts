@@ -1,17 +1,22 @@
 // The invocations of a Basic shard: decided against the newest records, durable or not, and told
 // when they are durable.
-import type { ExclusiveToken } from "#workloads/core/demand/index.ts";
-import type { InvocationOutcome } from "#workloads/core/invocations/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import {
   forgetMoved,
   isCurrentAttempt,
   queueLater,
   RecordLayer,
   runInvocation,
-} from "#workloads/core/invocations/index.ts";
-import type { RecordReader, RecordWriter } from "#workloads/core/moves/index.ts";
-import { slotOf } from "#workloads/core/slots/index.ts";
-import type { LaterCall, ObjectWrite, StoreRange, WritePlan } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/invocations/index.ts";
+import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
+import type {
+  LaterCall,
+  ObjectWrite,
+  StoreRange,
+  WritePlan,
+} from "#workloads/core/grid/store/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";

@@ -1,7 +1,8 @@
 // What a Basic shard keeps beside its objects: its counters in the store, and in memory what is on
 // its way there.
-import type { ObjectChange, ObjectRecord, Store } from "#workloads/core/store/index.ts";
-import { scanFields, shardKey } from "#workloads/core/store/index.ts";
+import type { ObjectChange, ObjectRecord, Store } from "#workloads/core/grid/store/index.ts";
+import { scanFields } from "#workloads/core/net/protobuf/index.ts";
+import { shardKey } from "#workloads/core/grid/store/index.ts";
 
 /** An object that was written and is not durable yet. */
 export interface PendingObject {

@@ -1,8 +1,8 @@
 // A Basic shard: one partition with one replica. Writes are planned one after the other against the
 // newest state, durable or not, and answered when their batch is; reads see what is durable.
 import { assert } from "#api/base/index.ts";
-import type { ExclusiveToken, SessionMark } from "#workloads/core/demand/index.ts";
-import { entriesBefore, hasTriggers } from "#workloads/core/events/index.ts";
+import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
+import { entriesBefore, hasTriggers } from "#workloads/core/grid/events/index.ts";
 import type {
   Entry,
   ObjectChange,
@@ -13,7 +13,8 @@ import type {
   Store,
   StoreWrite,
   WritePlan,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
+import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import {
   compareText,
   dueKey,
@@ -26,8 +27,7 @@ import {
   planWrite,
   recordAsOf,
   shardKey,
-  WireWriter,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";

@@ -1,7 +1,10 @@
 // The slots of a Basic shard: commands of moves run one after the other, each durable before the
 // next one begins, so that each reads in the store what the ones before have done.
-import { isWaitingEvent, slotOfEvent } from "#workloads/core/events/index.ts";
-import { isInvocationRecord, slotOfInvocationRecord } from "#workloads/core/invocations/index.ts";
+import { isWaitingEvent, slotOfEvent } from "#workloads/core/grid/events/index.ts";
+import {
+  isInvocationRecord,
+  slotOfInvocationRecord,
+} from "#workloads/core/grid/invocations/index.ts";
 import type {
   MoveCommand,
   MoveOutcome,
@@ -10,9 +13,9 @@ import type {
   RecordWriter,
   SlotLedger,
   SlotMark,
-} from "#workloads/core/moves/index.ts";
-import { SlotMoves } from "#workloads/core/moves/index.ts";
-import type { StoreWrite } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/moves/index.ts";
+import { SlotMoves } from "#workloads/core/grid/moves/index.ts";
+import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 

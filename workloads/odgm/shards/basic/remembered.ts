@@ -1,13 +1,14 @@
 // What a Basic shard remembers of requests with an idempotency key: how each ended, in the same
 // commit as its effect, for a day. Raft shards keep theirs in the replicated state
-// (workloads/core/raft/sessions.ts).
+// (workloads/core/grid/raft/sessions.ts).
 //
 //   1 fingerprint | 2 slot | 3 version mismatch: expected | 4 actual | 5 version | 6 object there |
 //   7 event | 8 entry { 1 key | 2 value } *
 import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
-import type { RequestIdentity } from "#workloads/core/raft/index.ts";
-import type { Entry, Store, StoreWrite } from "#workloads/core/store/index.ts";
-import { RECORD_KIND, rememberedKey, scanFields, WireWriter } from "#workloads/core/store/index.ts";
+import type { RequestIdentity } from "#workloads/core/grid/raft/index.ts";
+import type { Entry, Store, StoreWrite } from "#workloads/core/grid/store/index.ts";
+import { scanFields, WireWriter } from "#workloads/core/net/protobuf/index.ts";
+import { RECORD_KIND, rememberedKey } from "#workloads/core/grid/store/index.ts";
 
 import type { StoredObject, WriteOutcome } from "../shard.ts";
 

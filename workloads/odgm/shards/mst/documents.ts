@@ -3,7 +3,7 @@
 import type * as Automerge from "@automerge/automerge/slim";
 
 import { assert } from "#api/base/index.ts";
-import type { Documents } from "#workloads/core/merge/index.ts";
+import type { Documents } from "#workloads/core/grid/merge/index.ts";
 
 let loaded: typeof Automerge | undefined;
 

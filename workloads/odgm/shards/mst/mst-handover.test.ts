@@ -1,7 +1,7 @@
 // What is promised before a replica of an Mst partition is let go of.
 import { describe, expect, it } from "@jest/globals";
 
-import type { MstReplica } from "#workloads/core/mst/index.ts";
+import type { MstReplica } from "#workloads/core/grid/mst/index.ts";
 
 import { MstHandover } from "./mst-handover.ts";
 import type { ReplicaGroup } from "./replica-group.ts";

@@ -1,7 +1,7 @@
 // Replicas of an Mst partition that are to go. The generation names them: they serve reads, take
 // no writes, and stay in the exchange until every replica that stays has all that they wrote. No
 // replica is dropped for having been silent. Why: docs/design/merging.md
-import type { MstReplica } from "#workloads/core/mst/index.ts";
+import type { MstReplica } from "#workloads/core/grid/mst/index.ts";
 
 import type { Lead } from "../shard.ts";
 import type { ReplicaGroup } from "./replica-group.ts";

@@ -1,7 +1,7 @@
 // How a replica's messages leave: answers over the call that they answer, requests by the link.
 import { assert } from "#api/base/index.ts";
-import type { MstMessage } from "#workloads/core/mst/index.ts";
-import { encodeMstMessage } from "#workloads/core/mst/index.ts";
+import type { MstMessage } from "#workloads/core/grid/mst/index.ts";
+import { encodeMstMessage } from "#workloads/core/grid/mst/index.ts";
 
 /** Answers, or calls `request` with the message and the number of its pull. */
 export function sendMessage(

@@ -5,11 +5,11 @@
 // Why: docs/design/slots.md
 import { assert, assertNever } from "#api/base/index.ts";
 import { SlotMoveProgress } from "#api/gen/oaas-admin_pb.ts";
-import type { ObjectState } from "#workloads/core/merge/index.ts";
-import { slotSet } from "#workloads/core/moves/index.ts";
-import type { MstEffect, MstMessage } from "#workloads/core/mst/index.ts";
-import { decodeMstMessage, MST_TIMES, MstReplica } from "#workloads/core/mst/index.ts";
-import { slotOf } from "#workloads/core/slots/index.ts";
+import type { ObjectState } from "#workloads/core/grid/merge/index.ts";
+import { slotSet } from "#workloads/core/grid/moves/index.ts";
+import type { MstEffect, MstMessage } from "#workloads/core/grid/mst/index.ts";
+import { decodeMstMessage, MST_TIMES, MstReplica } from "#workloads/core/grid/mst/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { xxh3, xxh128Text } from "#workloads/platform/hash/index.ts";
 
 import { refuse } from "../../base/errors.ts";

@@ -2,8 +2,8 @@
 // what each commit brings. Observers of the shard are told of each object once it is durable.
 import type { Clock } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
-import type { EntriesBefore } from "#workloads/core/events/index.ts";
-import type { ObjectState, Stamp } from "#workloads/core/merge/index.ts";
+import type { EntriesBefore } from "#workloads/core/grid/events/index.ts";
+import type { ObjectState, Stamp } from "#workloads/core/grid/merge/index.ts";
 import {
   cellKey,
   decodeObject,
@@ -13,16 +13,16 @@ import {
   objectAsOf,
   objectExists,
   timeOfMs,
-} from "#workloads/core/merge/index.ts";
-import { recordKeyOf } from "#workloads/core/moves/index.ts";
-import { CLOCK_BOUND_MS } from "#workloads/core/mst/index.ts";
+} from "#workloads/core/grid/merge/index.ts";
+import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
+import { CLOCK_BOUND_MS } from "#workloads/core/grid/mst/index.ts";
 import type {
   ObjectItem,
   ObjectWrite,
   Store,
   StoreRange,
   StoreWrite,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 import {
   afterObject,
   afterShard,
@@ -31,7 +31,7 @@ import {
   objectKey,
   parseKey,
   shardKey,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 
 import { systemClock } from "#workloads/platform/clock/index.ts";
 

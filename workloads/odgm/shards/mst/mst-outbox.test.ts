@@ -1,10 +1,10 @@
 // What waits at a replica when slots leave it goes to the new partition, all of it and nothing else.
 import { expect, it } from "@jest/globals";
 
-import type { StoredEvent } from "#workloads/core/events/index.ts";
-import { eventIdText, Outbox, readEvents } from "#workloads/core/events/index.ts";
-import { RecordLayer } from "#workloads/core/invocations/index.ts";
-import { slotOf } from "#workloads/core/slots/index.ts";
+import type { StoredEvent } from "#workloads/core/grid/events/index.ts";
+import { eventIdText, Outbox, readEvents } from "#workloads/core/grid/events/index.ts";
+import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { LocalEvents } from "../local-events.ts";

@@ -3,7 +3,7 @@
 // handed out by that one.
 //
 //   | 0xff | n varint | ( id | event )* |      no message of the exchange begins with this byte
-import type { EventId, OutboxReader, StoredEvent } from "#workloads/core/events/index.ts";
+import type { EventId, OutboxReader, StoredEvent } from "#workloads/core/grid/events/index.ts";
 import {
   decodeEvent,
   decodeEventId,
@@ -11,9 +11,9 @@ import {
   encodeEventId,
   eventRanges,
   readEvents,
-} from "#workloads/core/events/index.ts";
-import { ByteReader, ByteWriter } from "#workloads/core/raft/index.ts";
-import { slotOf } from "#workloads/core/slots/index.ts";
+} from "#workloads/core/grid/events/index.ts";
+import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { Timers } from "../../base/timers.ts";

@@ -1,7 +1,7 @@
 // What a purge takes of a replica whose disk is as slow as the test wants.
 import { expect, it } from "@jest/globals";
 
-import type { ObjectState } from "#workloads/core/merge/index.ts";
+import type { ObjectState } from "#workloads/core/grid/merge/index.ts";
 
 import { MstPurge } from "./mst-purge.ts";
 

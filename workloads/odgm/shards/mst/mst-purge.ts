@@ -1,5 +1,5 @@
 // Removes the tombstones of an Mst shard up to a cut, in slices, as its replica asks for it.
-import { purgeObject } from "#workloads/core/merge/index.ts";
+import { purgeObject } from "#workloads/core/grid/merge/index.ts";
 
 import type { MstObjects } from "./mst-objects.ts";
 

@@ -1,5 +1,5 @@
 // Reads of one Mst replica: whether what a read has to see is here, and the wait for it.
-import type { MstReplica } from "#workloads/core/mst/index.ts";
+import type { MstReplica } from "#workloads/core/grid/mst/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";

@@ -6,16 +6,16 @@
 // A register holds an encoded oprc.ValData as it came; of the other kinds the core sees the data
 // alone. The trigger configuration of an object is the register of the empty entry key.
 import { assert } from "#api/base/index.ts";
-import type { CellKind, MergeWrite, ObjectState } from "#workloads/core/merge/index.ts";
+import type { CellKind, MergeWrite, ObjectState } from "#workloads/core/grid/merge/index.ts";
 import {
   digestInput,
   objectExists,
   objectVersion,
   visibleEntries,
-} from "#workloads/core/merge/index.ts";
-import type { DurableMark } from "#workloads/core/mst/index.ts";
-import type { Entry, ObjectWrite } from "#workloads/core/store/index.ts";
-import { scanFields, WireWriter } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/merge/index.ts";
+import type { DurableMark } from "#workloads/core/grid/mst/index.ts";
+import type { Entry, ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import { scanFields, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 
 import { xxh128Text } from "#workloads/platform/hash/index.ts";
 

@@ -1,7 +1,7 @@
 // Why a replica of an Mst partition does not take a write.
-import type { MergeOutcome } from "#workloads/core/merge/index.ts";
-import type { MstReplica } from "#workloads/core/mst/index.ts";
-import type { ObjectWrite } from "#workloads/core/store/index.ts";
+import type { MergeOutcome } from "#workloads/core/grid/merge/index.ts";
+import type { MstReplica } from "#workloads/core/grid/mst/index.ts";
+import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";

@@ -1,8 +1,8 @@
 // What comes back of a replica whose store has lost writes, and what it says until then.
 import { beforeEach, expect, it } from "@jest/globals";
 
-import type { ObjectState } from "#workloads/core/merge/index.ts";
-import { HybridClock } from "#workloads/core/mst/index.ts";
+import type { ObjectState } from "#workloads/core/grid/merge/index.ts";
+import { HybridClock } from "#workloads/core/grid/mst/index.ts";
 
 import type { RemainsShard } from "./mst-remains.ts";
 import { MstRemains } from "./mst-remains.ts";

@@ -4,9 +4,9 @@
 // than the cut comes back, for no other replica may have it; what is older every replica has,
 // unless it was deleted. Until then this replica answers no reads, and promises nothing to the
 // others: the cut stays below what it has yet to find.
-import type { Stamp } from "#workloads/core/merge/index.ts";
-import { objectSince } from "#workloads/core/merge/index.ts";
-import type { HybridClock } from "#workloads/core/mst/index.ts";
+import type { Stamp } from "#workloads/core/grid/merge/index.ts";
+import { objectSince } from "#workloads/core/grid/merge/index.ts";
+import type { HybridClock } from "#workloads/core/grid/mst/index.ts";
 
 import type { MstObjects } from "./mst-objects.ts";
 

@@ -2,8 +2,8 @@
 import type { Logger } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { CellKind } from "#workloads/core/merge/index.ts";
-import type { Store } from "#workloads/core/store/index.ts";
+import type { CellKind } from "#workloads/core/grid/merge/index.ts";
+import type { Store } from "#workloads/core/grid/store/index.ts";
 
 import type { Time } from "../../base/timers.ts";
 import type { Committer } from "../../storage/committer.ts";

@@ -1,16 +1,21 @@
 // An Mst shard: every replica takes writes and they become equal later. Objects are kept whole in
 // their canonical form; the tree over them is in memory and is made anew when the shard starts.
-// Semantics are workloads/core/merge, the exchange is workloads/core/mst; this file stores, keeps
+// Semantics are workloads/core/grid/merge, the exchange is workloads/core/grid/mst; this file stores, keeps
 // time and speaks to the other replicas. Writes, merges and purges of an object are planned one on
 // top of the other, durable or not; readers and other replicas see what is durable.
 import type { Logger } from "#api/base/index.ts";
 import { assertNever } from "#api/base/index.ts";
-import type { SessionMark } from "#workloads/core/demand/index.ts";
-import type { MergeWrite, Stamp } from "#workloads/core/merge/index.ts";
-import { applyMergeWrite, objectVersion } from "#workloads/core/merge/index.ts";
-import type { MstEffect, MstMessage } from "#workloads/core/mst/index.ts";
-import { decodeMstMessage, HybridClock, MST_TIMES, MstReplica } from "#workloads/core/mst/index.ts";
-import type { ObjectItem, ObjectWrite } from "#workloads/core/store/index.ts";
+import type { SessionMark } from "#workloads/core/grid/demand/index.ts";
+import type { MergeWrite, Stamp } from "#workloads/core/grid/merge/index.ts";
+import { applyMergeWrite, objectVersion } from "#workloads/core/grid/merge/index.ts";
+import type { MstEffect, MstMessage } from "#workloads/core/grid/mst/index.ts";
+import {
+  decodeMstMessage,
+  HybridClock,
+  MST_TIMES,
+  MstReplica,
+} from "#workloads/core/grid/mst/index.ts";
+import type { ObjectItem, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { xxh128Text } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 

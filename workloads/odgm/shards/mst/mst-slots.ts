@@ -2,10 +2,10 @@
 // partitions that take writes to one slot for a while are no more than replicas that have not heard
 // of each other yet. What moves is handed over by mst-move.ts.
 import type { SlotMoveProgress } from "#api/gen/oaas-admin_pb.ts";
-import type { SlotMark } from "#workloads/core/moves/index.ts";
-import { ByteReader, ByteWriter } from "#workloads/core/raft/index.ts";
-import { slotOf } from "#workloads/core/slots/index.ts";
-import { decodeMstMessage } from "#workloads/core/mst/index.ts";
+import type { SlotMark } from "#workloads/core/grid/moves/index.ts";
+import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
+import { decodeMstMessage } from "#workloads/core/grid/mst/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 

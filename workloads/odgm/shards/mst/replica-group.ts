@@ -1,6 +1,6 @@
 // The replicas of an Mst partition as one of them knows them, and the slots that come and go.
-import type { SlotSpan } from "#workloads/core/moves/index.ts";
-import type { SlotTable } from "#workloads/core/slots/index.ts";
+import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
+import type { SlotTable } from "#workloads/core/grid/slots/index.ts";
 
 /** The replicas of a partition, and how one of them reaches the others. */
 export interface ReplicaGroup {

@@ -1,7 +1,7 @@
 // Reads of a Raft group's state from outside the group. A value that has rotted here need not stay
 // so: the group is told of it, and learns its state anew from the other members.
 import { errorMessage } from "#api/base/index.ts";
-import { isDamage } from "#workloads/core/store/index.ts";
+import { isDamage } from "#workloads/core/grid/store/index.ts";
 
 import type { Group, GroupReader } from "../../raft/group.ts";
 

@@ -5,30 +5,30 @@
 //   outcome  | kind u8 | ... |    also what a session or key remembers
 import type { Rope } from "#api/base/index.ts";
 import { assert, assertNever } from "#api/base/index.ts";
-import type { ExclusiveToken } from "#workloads/core/demand/index.ts";
-import type { InvocationOutcome } from "#workloads/core/invocations/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import {
   decodeInvocationCommand,
   decodeInvocationOutcome,
   encodeInvocationCommand,
   encodeInvocationOutcome,
-} from "#workloads/core/invocations/index.ts";
-import type { ByteReader, RequestIdentity } from "#workloads/core/raft/index.ts";
-import type { MoveCommand, MoveOutcome } from "#workloads/core/moves/index.ts";
+} from "#workloads/core/grid/invocations/index.ts";
+import type { ByteReader, RequestIdentity } from "#workloads/core/grid/raft/index.ts";
+import type { MoveCommand, MoveOutcome } from "#workloads/core/grid/moves/index.ts";
 import {
   decodeMoveCommand,
   decodeMoveOutcome,
   encodeMoveCommand,
   encodeMoveOutcome,
-} from "#workloads/core/moves/index.ts";
-import { ByteWriter, decodeKind } from "#workloads/core/raft/index.ts";
+} from "#workloads/core/grid/moves/index.ts";
+import { ByteWriter, decodeKind } from "#workloads/core/grid/raft/index.ts";
 import type {
   Entry,
   EntryTtl,
   LaterCall,
   ObjectWrite,
   WriteTerms,
-} from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/store/index.ts";
 
 import type { InvocationAsk } from "../invocations.ts";
 

@@ -5,10 +5,10 @@ import { describe, expect, it } from "@jest/globals";
 import { assert, utf8Encode } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { effectiveEvents } from "#api/oaas/v1alpha1/index.ts";
-import { isWaitingEvent, readEvents, rulesText } from "#workloads/core/events/index.ts";
-import type { GroupId, MemberId } from "#workloads/core/raft/index.ts";
-import type { WriteTerms } from "#workloads/core/store/index.ts";
-import { dueKey } from "#workloads/core/store/index.ts";
+import { isWaitingEvent, readEvents, rulesText } from "#workloads/core/grid/events/index.ts";
+import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
+import type { WriteTerms } from "#workloads/core/grid/store/index.ts";
+import { dueKey } from "#workloads/core/grid/store/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { Dispatcher } from "../../events/dispatcher.ts";

@@ -6,9 +6,9 @@ import { describe, expect, it } from "@jest/globals";
 import { assert, utf8Encode } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { ObjectEventSchema } from "#api/gen/oprc-data_pb.ts";
-import { readEvents, rulesText } from "#workloads/core/events/index.ts";
-import type { GroupId, MemberId } from "#workloads/core/raft/index.ts";
-import { FEATURE_LEVEL } from "#workloads/core/raft/index.ts";
+import { readEvents, rulesText } from "#workloads/core/grid/events/index.ts";
+import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
+import { FEATURE_LEVEL } from "#workloads/core/grid/raft/index.ts";
 
 import type { CommandOutcome, GroupReader } from "../../raft/group.ts";
 import { DEFAULT_GROUP_SETTINGS } from "../../raft/group.ts";

@@ -3,10 +3,14 @@
 // generation at different times, and must judge each write alike. Numbers of commands of their own
 // follow at a distance after those of raft-commands.ts:
 //
-//   32 | command of workloads/core/events |        33 | depth varint | command of a write |
+//   32 | command of workloads/core/grid/events |        33 | depth varint | command of a write |
 import type { Rope } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
-import type { OutboxCommand, OutboxMoment, OutboxWriter } from "#workloads/core/events/index.ts";
+import type {
+  OutboxCommand,
+  OutboxMoment,
+  OutboxWriter,
+} from "#workloads/core/grid/events/index.ts";
 import {
   decodeOutboxCommand,
   encodeOutboxCommand,
@@ -14,13 +18,13 @@ import {
   hasTriggers,
   Outbox,
   parseRules,
-} from "#workloads/core/events/index.ts";
-import type { MoveCommand } from "#workloads/core/moves/index.ts";
-import { changesPlaces } from "#workloads/core/moves/index.ts";
-import type { Term } from "#workloads/core/raft/index.ts";
-import { ByteReader, ByteWriter } from "#workloads/core/raft/index.ts";
-import type { ObjectWrite, WritePlan } from "#workloads/core/store/index.ts";
-import { eventKey } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/events/index.ts";
+import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
+import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
+import type { Term } from "#workloads/core/grid/raft/index.ts";
+import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
+import type { ObjectWrite, WritePlan } from "#workloads/core/grid/store/index.ts";
+import { eventKey } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";

@@ -4,10 +4,10 @@ import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import { joined, utf8Encode } from "#api/base/index.ts";
-import type { InvocationCommand } from "#workloads/core/invocations/index.ts";
-import type { RequestIdentity } from "#workloads/core/raft/index.ts";
-import { DEFAULT_SESSION_SETTINGS } from "#workloads/core/raft/index.ts";
-import type { ObjectWrite, WriteTerms } from "#workloads/core/store/index.ts";
+import type { InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
+import type { RequestIdentity } from "#workloads/core/grid/raft/index.ts";
+import { DEFAULT_SESSION_SETTINGS } from "#workloads/core/grid/raft/index.ts";
+import type { ObjectWrite, WriteTerms } from "#workloads/core/grid/store/index.ts";
 
 import { MemoryState } from "../../raft/testing/memory-state.ts";
 import type { CallEffects } from "../invocations.ts";

@@ -1,27 +1,27 @@
 // The state machine of a Raft partition: objects as every shard has them, each write decided when
 // it is applied and so alike on every replica, and each request with an identity executed once.
 import { assertNever } from "#api/base/index.ts";
-import type { ExclusiveToken } from "#workloads/core/demand/index.ts";
-import { isOlderToken } from "#workloads/core/demand/index.ts";
-import { isWaitingEvent } from "#workloads/core/events/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import { isOlderToken } from "#workloads/core/grid/demand/index.ts";
+import { isWaitingEvent } from "#workloads/core/grid/events/index.ts";
 import {
   forgetMoved,
   isCurrentAttempt,
   queueLater,
   runInvocation,
-} from "#workloads/core/invocations/index.ts";
-import type { MoveCommand } from "#workloads/core/moves/index.ts";
-import { SlotMoves } from "#workloads/core/moves/index.ts";
-import type { RequestOutcome, SessionSettings } from "#workloads/core/raft/index.ts";
+} from "#workloads/core/grid/invocations/index.ts";
+import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
+import { SlotMoves } from "#workloads/core/grid/moves/index.ts";
+import type { RequestOutcome, SessionSettings } from "#workloads/core/grid/raft/index.ts";
 import {
   ByteReader,
   ByteWriter,
   DEFAULT_SESSION_SETTINGS,
   SessionTable,
-} from "#workloads/core/raft/index.ts";
-import { slotOf } from "#workloads/core/slots/index.ts";
-import type { ObjectWrite } from "#workloads/core/store/index.ts";
-import { planEnding, planWrite } from "#workloads/core/store/index.ts";
+} from "#workloads/core/grid/raft/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
+import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import { planEnding, planWrite } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { GroupCommand, GroupMachine, GroupReader, GroupWriter } from "../../raft/group.ts";

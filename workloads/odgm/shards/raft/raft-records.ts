@@ -1,23 +1,26 @@
 // What a Raft partition keeps beside its objects: sessions with their answers, requests with keys
 // of their own, and the newest token of exclusive calls. Records with the empty id, so they come
-// before all objects; the kinds 0 to 3 belong to workloads/core/store.
+// before all objects; the kinds 0 to 3 belong to workloads/core/grid/store.
 //
 //   4 session   | settled below varint | last used varint |
 //   5 answer    | session | u64 BE sequence |  ->  outcome
 //   6 key       | fingerprint text | slot varint | time varint | outcome |
 //   7 token     | object id |  ->  | term varint | sequence varint |
-//   8 slots     the ledger of workloads/core/moves
-//   9 to 12     workloads/core/events
-//   16 to 18    workloads/core/invocations
+//   8 slots     the ledger of workloads/core/grid/moves
+//   9 to 12     workloads/core/grid/events
+//   16 to 18    workloads/core/grid/invocations
 import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
-import type { ExclusiveToken } from "#workloads/core/demand/index.ts";
-import { EVENT_RECORD, slotOfEvent } from "#workloads/core/events/index.ts";
-import { isInvocationRecord, slotOfInvocationRecord } from "#workloads/core/invocations/index.ts";
-import type { RecordSlots } from "#workloads/core/moves/index.ts";
-import type { KeyRecord, SessionHeader, SessionRecords } from "#workloads/core/raft/index.ts";
-import { ByteReader, ByteWriter } from "#workloads/core/raft/index.ts";
-import { slotOf } from "#workloads/core/slots/index.ts";
-import type { StoreItem, StoreRange } from "#workloads/core/store/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import { EVENT_RECORD, slotOfEvent } from "#workloads/core/grid/events/index.ts";
+import {
+  isInvocationRecord,
+  slotOfInvocationRecord,
+} from "#workloads/core/grid/invocations/index.ts";
+import type { RecordSlots } from "#workloads/core/grid/moves/index.ts";
+import type { KeyRecord, SessionHeader, SessionRecords } from "#workloads/core/grid/raft/index.ts";
+import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
+import type { StoreItem, StoreRange } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { encodeToken, readToken } from "./raft-commands.ts";

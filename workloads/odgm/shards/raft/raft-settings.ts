@@ -2,7 +2,7 @@
 import type { Hasher } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { GroupId, MemberId } from "#workloads/core/raft/index.ts";
+import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import { replicasOf } from "../../meta/replicas.ts";
 import { DEFAULT_GROUP_SETTINGS } from "../../raft/group.ts";

@@ -1,9 +1,9 @@
 // A Raft shard: one partition, the same on several members. Writes go through the log of its group
 // and are decided when they are applied; reads look at the applied state once they may.
 import { assertNever, utf8Encode } from "#api/base/index.ts";
-import type { ExclusiveToken, SessionMark } from "#workloads/core/demand/index.ts";
-import type { LogIndex, MemberId } from "#workloads/core/raft/index.ts";
-import type { ObjectItem, ObjectWrite } from "#workloads/core/store/index.ts";
+import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
+import type { LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";
+import type { ObjectItem, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";

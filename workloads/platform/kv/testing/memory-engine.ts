@@ -1,10 +1,10 @@
 // The engine on a disk in memory: the same code down to the files, with faults on command. For tests
 // and for simulations, which give it their clock.
 import type { Rng } from "#api/base/index.ts";
-import type { KvEngine, Timers } from "#workloads/core/store/index.ts";
-import { testCrc32 } from "#workloads/core/store/testing/crc32.ts";
-import { MemoryCheckpoint } from "#workloads/core/store/testing/memory-checkpoint.ts";
-import { MemoryDisk, Power } from "#workloads/core/store/testing/memory-disk.ts";
+import type { KvEngine, Timers } from "#workloads/core/grid/store/index.ts";
+import { testCrc32 } from "#workloads/core/grid/store/testing/crc32.ts";
+import { MemoryCheckpoint } from "#workloads/core/grid/store/testing/memory-checkpoint.ts";
+import { MemoryDisk, Power } from "#workloads/core/grid/store/testing/memory-disk.ts";
 
 import type { EngineLimits } from "../engine-parts.ts";
 import { ENGINE_LIMITS } from "../engine-parts.ts";

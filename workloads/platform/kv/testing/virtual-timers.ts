@@ -1,5 +1,5 @@
 // Time that passes when a test says so.
-import type { Timers } from "#workloads/core/store/index.ts";
+import type { Timers } from "#workloads/core/grid/store/index.ts";
 
 /** Turns of the event loop are real, clocks and timers are the test's. */
 export class VirtualTimers implements Timers {

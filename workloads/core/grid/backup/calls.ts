@@ -1,0 +1,41 @@
+// The records of calls in a backup. Invocations are alarms, sends, asynchronous calls and steps of
+// macros; those that have ended are kept too, so that a restored send which had already reached
+// its target does not run twice. Events are those of objects that still wait for delivery.
+import type { Hasher } from "#api/base/index.ts";
+import { EVENT_RECORD, isWaitingEvent, slotOfEvent } from "#workloads/core/grid/events/index.ts";
+import {
+  INVOCATION_KINDS,
+  isInvocationRecord,
+  slotOfInvocationRecord,
+} from "#workloads/core/grid/invocations/index.ts";
+import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
+import type { StoreRange } from "#workloads/core/grid/store/index.ts";
+
+/** The ranges of a shard in which records of calls lie, in the order of their keys. */
+export function callRanges(shard: number): readonly [StoreRange, StoreRange] {
+  const range = (first: number, last: number): StoreRange => {
+    return { start: recordKeyOf(shard, first, ""), end: recordKeyOf(shard, last + 1, "") };
+  };
+  return [
+    range(EVENT_RECORD.waiting, EVENT_RECORD.waiting),
+    range(INVOCATION_KINDS.first, INVOCATION_KINDS.waiting),
+  ];
+}
+
+/** The slot of a record of a call; undefined for any other record. `key` has the shard's number. */
+export function slotOfCall(hasher: Hasher, key: Uint8Array, value: Uint8Array): number | undefined {
+  if (isInvocationRecord(key)) return slotOfInvocationRecord(key, value);
+  return isWaitingEvent(key) ? slotOfEvent(hasher, value)?.last : undefined;
+}
+
+/** True for exactly one record of each call that has yet to be made. */
+export function isPendingCall(key: Uint8Array): boolean {
+  return isWaitingEvent(key) || (isInvocationRecord(key) && key[5] === INVOCATION_KINDS.waiting);
+}
+
+/** The key of a record in a backup as a key of the store, with 0 as the shard's number. */
+export function storeKeyOf(key: Uint8Array): Uint8Array {
+  const whole = new Uint8Array(4 + key.byteLength);
+  whole.set(key, 4);
+  return whole;
+}

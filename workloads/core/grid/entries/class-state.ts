@@ -1,0 +1,80 @@
+// What a class says about the entries of its objects, read from the class that the operator sends.
+import { assert } from "#api/base/index.ts";
+import type { Access, KeyType, StateType } from "#api/oaas/v1alpha1/index.ts";
+import { entryValueOfJson } from "#api/workload/entry-values.ts";
+import type { Entry } from "#workloads/core/grid/store/index.ts";
+import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
+import { compareText } from "#workloads/core/grid/store/index.ts";
+
+/** Id of the one object of a Singleton class. */
+export const SINGLETON_ID = "singleton";
+
+/** See the top of the file. */
+export interface ClassState {
+  /** Name of the class, for messages. */
+  readonly cls: string;
+  /** It has one object, {@link SINGLETON_ID}. */
+  readonly isSingleton: boolean;
+  /** Types by which written values are checked. */
+  readonly types: ReadonlyMap<string, KeyType>;
+  /** Entries that every object has. */
+  readonly required: ReadonlySet<string>;
+  /** What an object that lacks the entry reads, sorted by key. */
+  readonly defaults: readonly Entry[];
+  /** How long an object lives after its last write; undefined: for ever. */
+  readonly ttlMs: number | undefined;
+  /** How long entries live after theirs, if not as long as the object. */
+  readonly entryTtls: ReadonlyMap<string, number>;
+  /** Entries that are not Public. */
+  readonly access: ReadonlyMap<string, Access>;
+}
+
+/** What of the resolved class matters here; the operator writes it, a newer one may write more. */
+interface ClassPart {
+  readonly stateType?: StateType;
+  readonly ttlSeconds?: number;
+  readonly keys?: readonly {
+    readonly name: string;
+    readonly type?: KeyType;
+    readonly required?: boolean;
+    readonly default?: string;
+    readonly access?: Access;
+    readonly ttlSeconds?: number;
+  }[];
+}
+
+/** Types of which the shards themselves check what is written, as they merge it. */
+const MERGED: ReadonlySet<KeyType> = new Set(["Counter", "Map", "CrdtMap"]);
+
+/** Of a class as JSON, empty if there is none; undefined if it leaves entries to their writers. */
+export function classStateOf(cls: string, json: string): ClassState | undefined {
+  if (json === "") return undefined;
+  const parsed: unknown = JSON.parse(json);
+  assert(typeof parsed === "object" && parsed !== null, "the operator sends a class");
+  const { keys = [], ttlSeconds, stateType } = parsed as ClassPart;
+  const isSingleton = stateType === "Singleton";
+  const types = new Map<string, KeyType>();
+  const required = new Set<string>();
+  const defaults: Entry[] = [];
+  const entryTtls = new Map<string, number>();
+  const closed = new Map<string, Access>();
+  for (const key of keys) {
+    const { name, type = "Bytes", access = "Public" } = key;
+    if (access !== "Public") closed.set(name, access);
+    if (type !== "Bytes" && !MERGED.has(type)) types.set(name, type);
+    if (key.required === true) required.add(name);
+    const data = key.default === undefined ? undefined : entryValueOfJson(type, key.default);
+    if (data !== undefined) defaults.push({ key: name, value: valData(data) });
+    if (key.ttlSeconds !== undefined) entryTtls.set(name, key.ttlSeconds * 1000);
+  }
+  const ttlMs = ttlSeconds === undefined ? undefined : ttlSeconds * 1000;
+  const said = types.size + required.size + defaults.length + entryTtls.size + closed.size;
+  if (said === 0 && ttlMs === undefined && !isSingleton) return undefined;
+  defaults.sort((a, b) => compareText(a.key, b.key));
+  return { cls, isSingleton, types, required, defaults, ttlMs, entryTtls, access: closed };
+}
+
+/** An encoded oprc.ValData of bytes. */
+function valData(data: Uint8Array): Uint8Array {
+  return new WireWriter(data.byteLength + 8).bytes(1, data).finish();
+}

@@ -1,0 +1,137 @@
+// What a write changes, entry by entry, and the events that come of it. To be asked before it is
+// carried out, and only where there may be listeners: the object is read again.
+import type { ObjectChange, ObjectReader, ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import { hasEnded, recordAsOf } from "#workloads/core/grid/store/index.ts";
+
+import type { EventKind, GridEvent } from "./event.ts";
+import type { EventRule, EventRules } from "./rules.ts";
+import { objectRules, targetsOf } from "./rules.ts";
+
+/** An entry and what a write does to it. */
+export interface EntryChange {
+  readonly key: string;
+  readonly kind: Extract<EventKind, "Created" | "Updated" | "Deleted">;
+}
+
+/** The entries of an object before a write. */
+export interface EntriesBefore {
+  has(key: string): boolean;
+  keys(): Iterable<string>;
+}
+
+/** Where and why something happened. */
+export interface EventCause {
+  readonly object: string | undefined;
+  /** Of the event that led here; 0: a client did. */
+  readonly depth: number;
+  readonly atMs: number;
+}
+
+/** One write calls its targets once per entry up to this many calls, beyond it once per target. */
+export const EVENTS_PER_WRITE_MAX = 256;
+/** Entries that such a call names. */
+const SAMPLE_MAX = 10;
+
+/** Whether one of a write's changes says that the object has triggers of its own, or had. */
+export function hasTriggers(change: ObjectChange): boolean {
+  return change.kind === "event" || (change.kind === "record" && change.record.hasEvent);
+}
+
+/** The object's entries as a shard's records have them, without what has ended by now. */
+export function entriesBefore(reader: ObjectReader, id: string, nowMs: number): EntriesBefore {
+  const stored = reader.record(id);
+  const record = stored && recordAsOf(stored, nowMs);
+  if (record === undefined || record.tombstone) return { has: () => false, keys: () => [] };
+  const { inline } = record;
+  if (inline === undefined) {
+    const isThere = (key: string): boolean => !hasEnded(stored?.expiry, key, nowMs);
+    return {
+      has: (key) => isThere(key) && reader.entry(id, key) !== undefined,
+      keys: () => [...reader.entries(id)].map(({ key }) => key).filter(isThere),
+    };
+  }
+  return {
+    has: (key) => inline.some((entry) => entry.key === key),
+    keys: () => inline.map(({ key }) => key),
+  };
+}
+
+/** What a write that is carried out does to each entry that it names, or to all. */
+export function changesOf(before: EntriesBefore, write: ObjectWrite): readonly EntryChange[] {
+  if (write.kind === "delete") {
+    return [...before.keys()].map((key) => ({ key, kind: "Deleted" }));
+  }
+  const deleted = new Set(write.deletes);
+  const changes: EntryChange[] = [];
+  for (const key of new Set(write.sets.map((entry) => entry.key))) {
+    if (deleted.has(key)) continue;
+    changes.push({ key, kind: before.has(key) ? "Updated" : "Created" });
+  }
+  for (const key of deleted) if (before.has(key)) changes.push({ key, kind: "Deleted" });
+  return changes;
+}
+
+/** The events of these changes; `triggers` are those of the object, encoded. */
+export function changeEvents(
+  rules: EventRules,
+  triggers: Uint8Array | undefined,
+  changes: readonly EntryChange[],
+  cause: EventCause,
+): readonly GridEvent[] {
+  const listening = [...rules.data, ...objectRules(triggers).data];
+  const events: GridEvent[] = [];
+  for (const { key, kind } of changes) {
+    const found = targetsOf(listening, { kind, source: key, object: cause.object });
+    for (const target of found) events.push({ ...blank(cause, kind), key, target });
+  }
+  return events.length <= EVENTS_PER_WRITE_MAX ? events : summaries(events);
+}
+
+/** The events of a function that has ended. */
+export function endEvents(
+  rules: EventRules,
+  triggers: Uint8Array | undefined,
+  end: FunctionEnd,
+  cause: EventCause,
+): readonly GridEvent[] {
+  const listening: readonly EventRule[] = [...rules.functions, ...objectRules(triggers).functions];
+  const kind = end.failed ? "Failed" : "Completed";
+  const { fn, context, payload } = end;
+  return targetsOf(listening, { kind, source: fn, object: cause.object }).map((target) => {
+    return { ...blank(cause, kind), fn, context, payload, target };
+  });
+}
+
+/** How a function ended. */
+export interface FunctionEnd {
+  readonly fn: string;
+  readonly failed: boolean;
+  /** About the failure. */
+  readonly context: Readonly<Record<string, string>>;
+  /** What it answered. */
+  readonly payload: Uint8Array | undefined;
+}
+
+function blank(cause: EventCause, kind: EventKind): Omit<GridEvent, "target"> {
+  const { object, atMs, depth } = cause;
+  const nothing = { key: undefined, fn: undefined, payload: undefined, context: {} };
+  return { ...nothing, kind, depth: depth + 1, atMs, object };
+}
+
+/** One event for each target and kind, which says how many entries there are and names some. */
+function summaries(events: readonly GridEvent[]): readonly GridEvent[] {
+  const groups = new Map<string, GridEvent[]>();
+  for (const event of events) {
+    const name = JSON.stringify([event.kind, event.target]);
+    const group = groups.get(name);
+    if (group === undefined) groups.set(name, [event]);
+    else group.push(event);
+  }
+  return [...groups.values()].flatMap(([first, ...others]) => {
+    if (first === undefined) return [];
+    if (others.length === 0) return [first];
+    const keys = [first, ...others].map(({ key }) => key ?? "");
+    const context = { keys: String(keys.length), sample: keys.slice(0, SAMPLE_MAX).join(",") };
+    return [{ ...first, key: undefined, context }];
+  });
+}

@@ -1,0 +1,208 @@
+// What is done to an outbox beside the writes that fill it, as it lies in logs and goes over links.
+// A form once released keeps its number. Replicas of which each has events of its own
+// (`EventId.replica`) carry commands out by themselves and write none.
+import { assertNever } from "#api/base/index.ts";
+import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
+import { compareText } from "#workloads/core/grid/store/index.ts";
+
+import type { FunctionEnd } from "./changes.ts";
+import type { EventId, EventTarget } from "./event.ts";
+import { readTarget, readTexts, writeTarget, writeTexts } from "./event.ts";
+
+/** Events `first`..`last` of one order, both included. */
+export interface EventRange extends Pick<EventId, "partition" | "order" | "replica"> {
+  readonly first: number;
+  readonly last: number;
+}
+
+/** An event that is given up. */
+export interface DeadEvent {
+  readonly id: EventId;
+  readonly why: string;
+}
+
+/** What is decided where writes are. */
+export type OutboxCommand =
+  /** Writes are judged by these rules from here on; see rules.ts. */
+  | { readonly kind: "rules"; readonly text: string }
+  /** A function has ended. */
+  | {
+      readonly kind: "ended";
+      readonly object: string | undefined;
+      readonly depth: number;
+      readonly end: FunctionEnd;
+    }
+  /** Events were taken by their targets, are given up, or are not even remembered any more. */
+  | {
+      readonly kind: "settle";
+      readonly taken: readonly EventRange[];
+      readonly dead: readonly DeadEvent[];
+      readonly forgotten: readonly EventRange[];
+    }
+  /**
+   * A timer was due at this time and calls its target; without one it only begins to count.
+   * Repeated or late: nothing.
+   */
+  | {
+      readonly kind: "timer";
+      readonly name: string;
+      readonly dueMs: number;
+      readonly target: EventTarget | undefined;
+    }
+  /** There is no such timer any more. */
+  | { readonly kind: "no-timer"; readonly name: string };
+
+const KINDS = ["rules", "ended", "settle", "timer", "no-timer"] as const;
+const HAS_OBJECT = 1;
+const HAS_PAYLOAD = 2;
+const HAS_FAILED = 4;
+
+/** These events in as few ranges as there are. */
+export function eventRanges(ids: readonly EventId[]): readonly EventRange[] {
+  const sorted = [...ids].sort((a, b) => {
+    const isOther = a.order - b.order || a.partition - b.partition;
+    return isOther || compareText(a.replica ?? "", b.replica ?? "") || a.n - b.n;
+  });
+  const ranges: EventRange[] = [];
+  for (const { n, ...of } of sorted) {
+    const before = ranges.at(-1);
+    const isNext =
+      before?.partition === of.partition &&
+      before.order === of.order &&
+      before.replica === of.replica &&
+      before.last + 1 === n;
+    if (isNext) ranges[ranges.length - 1] = { ...before, last: n };
+    else ranges.push({ ...of, first: n, last: n });
+  }
+  return ranges;
+}
+
+/** Bytes of a command. */
+export function encodeOutboxCommand(command: OutboxCommand): Uint8Array {
+  const writer = new ByteWriter();
+  writer.byte(KINDS.indexOf(command.kind));
+  switch (command.kind) {
+    case "rules":
+      writer.text(command.text);
+      break;
+    case "ended":
+      writeEnd(writer, command);
+      break;
+    case "settle":
+      writeRanges(writer, command.taken);
+      writer.varint(command.dead.length);
+      for (const { id, why } of command.dead) {
+        writer.varint(id.partition);
+        writer.varint(id.order);
+        writer.varint(id.n);
+        writer.text(why);
+      }
+      writeRanges(writer, command.forgotten);
+      break;
+    case "timer":
+      writer.text(command.name);
+      writer.varint(command.dueMs);
+      writer.byte(command.target === undefined ? 0 : 1);
+      if (command.target !== undefined) writeTarget(writer, command.target);
+      break;
+    case "no-timer":
+      writer.text(command.name);
+      break;
+    default:
+      assertNever(command);
+  }
+  return writer.finish();
+}
+
+/** The command; undefined if the bytes are none. */
+export function decodeOutboxCommand(bytes: Uint8Array): OutboxCommand | undefined {
+  const reader = new ByteReader(bytes);
+  const kind = KINDS[reader.byte()];
+  if (kind === undefined) return undefined;
+  const command = readCommand(reader, kind);
+  return reader.failed || reader.remaining > 0 ? undefined : command;
+}
+
+function readCommand(reader: ByteReader, kind: OutboxCommand["kind"]): OutboxCommand {
+  switch (kind) {
+    case "rules":
+      return { kind, text: readText(reader) };
+    case "ended":
+      return readEnd(reader);
+    case "settle":
+      return {
+        kind,
+        taken: readRanges(reader),
+        dead: readDead(reader),
+        forgotten: readRanges(reader),
+      };
+    case "timer": {
+      const name = readText(reader);
+      const dueMs = reader.varint();
+      return { kind, name, dueMs, target: reader.bool() ? readTarget(reader) : undefined };
+    }
+    case "no-timer":
+      return { kind, name: readText(reader) };
+    default:
+      return assertNever(kind);
+  }
+}
+
+function writeEnd(writer: ByteWriter, command: Extract<OutboxCommand, { kind: "ended" }>): void {
+  const { object, depth, end } = command;
+  writer.byte(
+    (object === undefined ? 0 : HAS_OBJECT) |
+      (end.payload === undefined ? 0 : HAS_PAYLOAD) |
+      (end.failed ? HAS_FAILED : 0),
+  );
+  if (object !== undefined) writer.text(object);
+  writer.varint(depth);
+  writer.text(end.fn);
+  writeTexts(writer, end.context);
+  if (end.payload !== undefined) writer.bytes(end.payload);
+}
+
+function readEnd(reader: ByteReader): OutboxCommand {
+  const flags = reader.byte();
+  const object = (flags & HAS_OBJECT) === 0 ? undefined : readText(reader);
+  const depth = reader.varint();
+  const fn = readText(reader);
+  const context = readTexts(reader);
+  const payload = (flags & HAS_PAYLOAD) === 0 ? undefined : reader.bytes(reader.remaining).slice();
+  const failed = (flags & HAS_FAILED) > 0;
+  return { kind: "ended", object, depth, end: { fn, failed, context, payload } };
+}
+
+function writeRanges(writer: ByteWriter, ranges: readonly EventRange[]): void {
+  writer.varint(ranges.length);
+  for (const { partition, order, first, last } of ranges) {
+    for (const number of [partition, order, first, last]) writer.varint(number);
+  }
+}
+
+function readRanges(reader: ByteReader): readonly EventRange[] {
+  return readList(reader, () => {
+    const partition = reader.varint();
+    const order = reader.varint();
+    return { partition, order, first: reader.varint(), last: reader.varint() };
+  });
+}
+
+function readDead(reader: ByteReader): readonly DeadEvent[] {
+  return readList(reader, () => {
+    const partition = reader.varint();
+    const order = reader.varint();
+    const id = { partition, order, n: reader.varint() };
+    return { id, why: readText(reader) };
+  });
+}
+
+function readList<T>(reader: ByteReader, read: () => T): readonly T[] {
+  const items: T[] = [];
+  for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) items.push(read());
+  return items;
+}
+
+function readText(reader: ByteReader): string {
+  return reader.text(reader.remaining);
+}

@@ -1,0 +1,245 @@
+// What has happened in a partition and what it calls, as it waits in the partition's outbox. One
+// record per call, so that each is tried, acknowledged and given up by itself.
+//
+//   key    | u32 shard | 0x00 | kind u8 | u64 order | u32 partition | u32 n | replica |
+//   value  | kind u8 | depth | at ms | object | key | function | context | payload | target |
+//
+// The order grows with the operations that write events: those of one object lie in their order,
+// also after their slot has moved. (partition, order, n) names an event for ever.
+import type { Hasher } from "#api/base/index.ts";
+import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
+import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
+
+/** What may happen. */
+export type EventKind = "Created" | "Updated" | "Deleted" | "Completed" | "Failed" | "Timer";
+
+/** What an event calls. */
+export interface EventTarget {
+  /** Wire id of the class. */
+  readonly cls: string;
+  readonly partition: number;
+  /** Undefined: a call of the class. */
+  readonly object: string | undefined;
+  readonly fn: string;
+  readonly options: Readonly<Record<string, string>>;
+}
+
+/** Something that happened and calls a function. */
+export interface GridEvent {
+  readonly kind: EventKind;
+  /** Events before it in the chain that led to it, itself included: 1 for what a client did. */
+  readonly depth: number;
+  /** Milliseconds since the epoch. */
+  readonly atMs: number;
+  /** Where it happened; undefined: on the class. */
+  readonly object: string | undefined;
+  /** Entry that was changed. */
+  readonly key: string | undefined;
+  /** Function that has ended, or timer that was due. */
+  readonly fn: string | undefined;
+  readonly context: Readonly<Record<string, string>>;
+  readonly payload: Uint8Array | undefined;
+  readonly target: EventTarget;
+}
+
+/** Names an event. */
+export interface EventId {
+  /** Where it was written first. */
+  readonly partition: number;
+  readonly order: number;
+  /** Place among those of this order. */
+  readonly n: number;
+  /**
+   * Which replica it was written at, where each has events of its own and it has come from another
+   * one.
+   */
+  readonly replica?: string | undefined;
+}
+
+/** An event in an outbox. */
+export interface StoredEvent {
+  readonly id: EventId;
+  readonly event: GridEvent;
+}
+
+/** Kinds of records with the empty id that belong to events; see workloads/core/grid/store/keys.ts. */
+export const EVENT_RECORD = { waiting: 9, dead: 10, timer: 11, head: 12 } as const;
+
+const KINDS: readonly EventKind[] = [
+  "Created",
+  "Updated",
+  "Deleted",
+  "Completed",
+  "Failed",
+  "Timer",
+];
+const HEAD = 6;
+const ID_BYTES = 16;
+const NO_NAME = new Uint8Array(0);
+const U32 = 0x1_0000_0000;
+const HAS_OBJECT = 1;
+const HAS_KEY = 2;
+const HAS_FUNCTION = 4;
+const HAS_PAYLOAD = 8;
+
+/** As text, visible characters only. */
+export function eventIdText({ partition, order, n, replica }: EventId): string {
+  const text = `${partition}-${order}-${n}`;
+  return replica === undefined ? text : `${replica}-${text}`;
+}
+
+/** Key of a record of this kind and name. */
+export function eventRecordKey(
+  shard: number,
+  kind: number,
+  name: Uint8Array = NO_NAME,
+): Uint8Array {
+  const key = new Uint8Array(HEAD + name.byteLength);
+  new DataView(key.buffer).setUint32(0, shard);
+  key[HEAD - 1] = kind;
+  key.set(name, HEAD);
+  return key;
+}
+
+/** Key of an event, waiting or dead. */
+export function eventRecord(shard: number, kind: number, id: EventId): Uint8Array {
+  return eventRecordKey(shard, kind, encodeEventId(id));
+}
+
+/** The event that a key of {@link eventRecord} names. */
+export function eventIdOf(key: Uint8Array): EventId {
+  const id = decodeEventId(key.subarray(HEAD));
+  assert(id !== undefined, "the key of an event");
+  return id;
+}
+
+/** Whether the record, one of the partition's own, is an event that waits. */
+export function isWaitingEvent(key: Uint8Array): boolean {
+  return key[HEAD - 2] === 0 && key[HEAD - 1] === EVENT_RECORD.waiting;
+}
+
+/** Whether it is an event, waiting or dead, or a timer: one of many, each of which stands alone. */
+export function isOutboxItem(key: Uint8Array): boolean {
+  const kinds: readonly (number | undefined)[] = [
+    EVENT_RECORD.waiting,
+    EVENT_RECORD.dead,
+    EVENT_RECORD.timer,
+  ];
+  return key[HEAD - 2] === 0 && kinds.includes(key[HEAD - 1]);
+}
+
+/**
+ * With which slot such a record moves: as one of the last, for it may be taken at any time until
+ * then. Undefined: it is of the class, and stays.
+ */
+export function slotOfEvent(
+  hasher: Hasher,
+  value: Uint8Array,
+): { readonly last: number } | undefined {
+  const { object } = decodeEvent(value);
+  return object === undefined ? undefined : { last: slotOf(hasher, object) };
+}
+
+/** Bytes in whose order events lie. */
+export function encodeEventId(id: EventId): Uint8Array {
+  const replica = utf8Encode(id.replica ?? "");
+  const bytes = new Uint8Array(ID_BYTES + replica.byteLength);
+  bytes.set(replica, ID_BYTES);
+  const view = new DataView(bytes.buffer);
+  view.setUint32(0, Math.floor(id.order / U32));
+  view.setUint32(4, id.order % U32);
+  view.setUint32(8, id.partition);
+  view.setUint32(12, id.n);
+  return bytes;
+}
+
+/** The inverse; undefined if the bytes name no event. */
+export function decodeEventId(bytes: Uint8Array): EventId | undefined {
+  if (bytes.byteLength < ID_BYTES) return undefined;
+  const view = new DataView(bytes.buffer, bytes.byteOffset, ID_BYTES);
+  const order = view.getUint32(0) * U32 + view.getUint32(4);
+  const id = { order, partition: view.getUint32(8), n: view.getUint32(12) };
+  if (bytes.byteLength === ID_BYTES) return id;
+  const replica = utf8Decode(bytes.subarray(ID_BYTES));
+  return replica === undefined ? undefined : { ...id, replica };
+}
+
+/** Bytes of an event. */
+export function encodeEvent(event: GridEvent): Uint8Array {
+  const writer = new ByteWriter();
+  const { object, key, fn, payload } = event;
+  writer.byte(KINDS.indexOf(event.kind));
+  writer.byte(
+    (object === undefined ? 0 : HAS_OBJECT) |
+      (key === undefined ? 0 : HAS_KEY) |
+      (fn === undefined ? 0 : HAS_FUNCTION) |
+      (payload === undefined ? 0 : HAS_PAYLOAD),
+  );
+  writer.varint(event.depth);
+  writer.varint(event.atMs);
+  for (const text of [object, key, fn]) if (text !== undefined) writer.text(text);
+  writeTexts(writer, event.context);
+  if (payload !== undefined) writer.bytes(payload);
+  writeTarget(writer, event.target);
+  return writer.finish();
+}
+
+/** The inverse. Asserts that it is one: it had a checksum. */
+export function decodeEvent(bytes: Uint8Array): GridEvent {
+  const reader = new ByteReader(bytes);
+  const kind = KINDS[reader.byte()];
+  assert(kind !== undefined, "an event of a kind that this release knows");
+  const flags = reader.byte();
+  const depth = reader.varint();
+  const atMs = reader.varint();
+  const optional = (flag: number): string | undefined =>
+    (flags & flag) === 0 ? undefined : reader.text(reader.remaining);
+  const object = optional(HAS_OBJECT);
+  const key = optional(HAS_KEY);
+  const fn = optional(HAS_FUNCTION);
+  const context = readTexts(reader);
+  const payload = (flags & HAS_PAYLOAD) === 0 ? undefined : reader.bytes(reader.remaining).slice();
+  const target = readTarget(reader);
+  assert(!reader.failed && reader.remaining === 0, "an event that is whole");
+  return { kind, depth, atMs, object, key, fn, context, payload, target };
+}
+
+/** Names with their texts. */
+export function writeTexts(writer: ByteWriter, texts: Readonly<Record<string, string>>): void {
+  const entries = Object.entries(texts);
+  writer.varint(entries.length);
+  for (const [name, text] of entries) {
+    writer.text(name);
+    writer.text(text);
+  }
+}
+
+/** The inverse. */
+export function readTexts(reader: ByteReader): Readonly<Record<string, string>> {
+  const texts: [string, string][] = [];
+  for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
+    const name = reader.text(reader.remaining);
+    texts.push([name, reader.text(reader.remaining)]);
+  }
+  return Object.fromEntries(texts);
+}
+
+/** Bytes of a target. */
+export function writeTarget(writer: ByteWriter, target: EventTarget): void {
+  writer.text(target.cls);
+  writer.varint(target.partition);
+  writer.byte(target.object === undefined ? 0 : 1);
+  if (target.object !== undefined) writer.text(target.object);
+  writer.text(target.fn);
+  writeTexts(writer, target.options);
+}
+
+/** The inverse. */
+export function readTarget(reader: ByteReader): EventTarget {
+  const cls = reader.text(reader.remaining);
+  const partition = reader.varint();
+  const object = reader.bool() ? reader.text(reader.remaining) : undefined;
+  const fn = reader.text(reader.remaining);
+  return { cls, partition, object, fn, options: readTexts(reader) };
+}

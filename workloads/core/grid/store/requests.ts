@@ -1,0 +1,310 @@
+// Requests of oprc.DataService and oprc.OprcFunction, read just as far as they are needed; values
+// stay encoded. `undefined` = the bytes are not such a message. Absent texts are undefined, absent
+// numbers 0. Ids and keys may come as numbers, see numbers.ts.
+import { eventWithNumbers, hasNumbers } from "./numbers.ts";
+import type { LaterCall } from "./object.ts";
+import type { Entry } from "./record.ts";
+import { withItem } from "./record.ts";
+import { WireReader } from "#workloads/core/net/protobuf/index.ts";
+
+const NO_VALUE: Uint8Array = new Uint8Array(0);
+
+/** What every request of an object or collection has. */
+export interface Addressed {
+  readonly cls: string;
+  /** Above 2^31 if it was negative. */
+  readonly partition: number;
+  readonly id: string | undefined;
+  /** The id came as a number: the caller may know no others. */
+  readonly isNumbered: true | undefined;
+}
+
+/** Get, Delete. */
+export interface ObjectRequest extends Addressed {
+  readonly expectedVersion: number | undefined;
+  /** Counts with the version only. */
+  readonly expectedDigest: Uint8Array | undefined;
+}
+
+/** GetValue, DeleteValue, SetValue (`value`: encoded ValData). */
+export interface EntryRequest extends Addressed {
+  readonly key: string | undefined;
+  readonly value: Uint8Array | undefined;
+}
+
+/** What a caller sets of an object. */
+export interface ObjectData {
+  readonly entries: readonly Entry[];
+  /** New trigger configuration, encoded oprc.ObjectEvent. */
+  readonly event: Uint8Array | undefined;
+}
+
+/** Set, Merge. */
+export interface SetRequest extends ObjectRequest {
+  readonly object: ObjectData | undefined;
+}
+
+/** BatchSetValues. */
+export interface BatchRequest extends ObjectRequest {
+  readonly sets: readonly Entry[];
+  readonly deletes: readonly string[];
+  readonly later: readonly LaterCall[];
+}
+
+/** ListValues, ListObjects (without id). */
+export interface ListRequest extends Addressed {
+  readonly prefix: string;
+  readonly limit: number;
+  readonly cursor: Uint8Array | undefined;
+  /** ListObjects between members: packed numbers, pairs of first and last slot. */
+  readonly slots: Uint8Array | undefined;
+}
+
+/** InvokeFn (without id), InvokeObj. */
+export interface InvokeRequest extends Addressed {
+  readonly fn: string;
+}
+
+/** oprc.SingleObjectRequest */
+export function decodeObjectRequest(bytes: Uint8Array): ObjectRequest | undefined {
+  const fields = new WireReader(bytes);
+  const request = emptyRequest();
+  while (fields.next()) {
+    if (readClass(fields, request) || readExpected(fields, request)) continue;
+    if (fields.number === 4) nameObject(request, fields);
+    else if (fields.number === 3) numberObject(request, fields);
+  }
+  return fields.isWhole ? request : undefined;
+}
+
+/** oprc.SingleKeyRequest */
+export function decodeKeyRequest(bytes: Uint8Array): EntryRequest | undefined {
+  const fields = new WireReader(bytes);
+  const request = emptyRequest();
+  let key: string | undefined;
+  while (fields.next()) {
+    if (readClass(fields, request)) continue;
+    if (fields.number === 5) key = fields.text();
+    else if (fields.number === 6) nameObject(request, fields);
+    else if (fields.number === 3) numberObject(request, fields);
+    else if (fields.number === 4) key ??= fields.digits();
+  }
+  key ??= keyBeside(request);
+  return fields.isWhole ? { ...request, key, value: undefined } : undefined;
+}
+
+/** oprc.SetKeyRequest */
+export function decodeSetKeyRequest(bytes: Uint8Array): EntryRequest | undefined {
+  const fields = new WireReader(bytes);
+  const request = emptyRequest();
+  let key: string | undefined;
+  let value: Uint8Array | undefined;
+  while (fields.next()) {
+    if (readClass(fields, request)) continue;
+    if (fields.number === 5) value = readValue(fields);
+    else if (fields.number === 6) key = fields.text();
+    else if (fields.number === 7) nameObject(request, fields);
+    else if (fields.number === 3) numberObject(request, fields);
+    else if (fields.number === 4) key ??= fields.digits();
+  }
+  key ??= keyBeside(request);
+  return fields.isWhole ? { ...request, key, value } : undefined;
+}
+
+/** oprc.SetObjectRequest */
+export function decodeSetRequest(bytes: Uint8Array): SetRequest | undefined {
+  const fields = new WireReader(bytes);
+  const request: Draft<SetRequest> = { ...emptyRequest(), object: undefined };
+  while (fields.next()) {
+    if (readClass(fields, request) || readExpected(fields, request)) continue;
+    if (fields.number === 4) request.object = readObjectData(fields.message());
+    else if (fields.number === 5) nameObject(request, fields);
+    else if (fields.number === 3) numberObject(request, fields);
+  }
+  return fields.isWhole ? request : undefined;
+}
+
+/** oprc.BatchSetValuesRequest */
+export function decodeBatchRequest(bytes: Uint8Array): BatchRequest | undefined {
+  const fields = new WireReader(bytes);
+  const request = emptyRequest();
+  const sets: Entry[] = [];
+  const deletes: string[] = [];
+  const later: LaterCall[] = [];
+  while (fields.next()) {
+    if (readClass(fields, request)) continue;
+    if (fields.number === 4) nameObject(request, fields);
+    else if (fields.number === 3) numberObject(request, fields);
+    else if (fields.number === 1002) later.push(readLater(fields.message()));
+    else if (fields.number === 5) sets.push(readEntry(fields.message()));
+    else if (fields.number === 6) deletes.push(fields.text());
+    else if (fields.number === 7) request.expectedVersion = fields.varint;
+    else if (fields.number === 1001) request.expectedDigest = fields.bytes();
+  }
+  return fields.isWhole ? { ...request, sets, deletes, later } : undefined;
+}
+
+/** oprc.LaterCall */
+function readLater(fields: WireReader): LaterCall {
+  let name = "";
+  let afterMs = 0;
+  let request: Uint8Array | undefined;
+  while (fields.next()) {
+    if (fields.number === 1) name = fields.text();
+    else if (fields.number === 2) afterMs = fields.varint;
+    else if (fields.number === 3) request = fields.bytes();
+  }
+  return { name, afterMs, request };
+}
+
+/** oprc.ListValuesRequest */
+export function decodeListValuesRequest(bytes: Uint8Array): ListRequest | undefined {
+  const fields = new WireReader(bytes);
+  const request = emptyList();
+  while (fields.next()) {
+    if (readClass(fields, request)) continue;
+    if (fields.number === 4) nameObject(request, fields);
+    else if (fields.number === 3) numberObject(request, fields);
+    else if (fields.number === 5) request.prefix = fields.text();
+    else if (fields.number === 6) request.limit = fields.varint;
+    else if (fields.number === 7) request.cursor = fields.bytes();
+  }
+  return fields.isWhole ? request : undefined;
+}
+
+/** oprc.ListObjectsRequest */
+export function decodeListObjectsRequest(bytes: Uint8Array): ListRequest | undefined {
+  const fields = new WireReader(bytes);
+  const request = emptyList();
+  while (fields.next()) {
+    if (readClass(fields, request)) continue;
+    if (fields.number === 3) request.prefix = fields.text();
+    else if (fields.number === 4) request.limit = fields.varint;
+    else if (fields.number === 5) request.cursor = fields.bytes();
+    else if (fields.number === 1000) request.slots = fields.bytes();
+  }
+  return fields.isWhole ? request : undefined;
+}
+
+/** oprc.InvocationRequest, oprc.ObjectInvocationRequest */
+export function decodeInvokeRequest(bytes: Uint8Array): InvokeRequest | undefined {
+  const fields = new WireReader(bytes);
+  const request = { ...emptyRequest(), fn: "" };
+  while (fields.next()) {
+    if (fields.number === 1) request.partition = fields.varint;
+    else if (fields.number === 3) request.cls = fields.text();
+    else if (fields.number === 4) request.fn = fields.text();
+    else if (fields.number === 7) nameObject(request, fields);
+    else if (fields.number === 2) numberObject(request, fields);
+  }
+  return fields.isWhole ? request : undefined;
+}
+
+/** A request while it is read: of several fields with one number the last one counts. */
+type Draft<Request> = { -readonly [Name in keyof Request]: Request[Name] };
+
+function emptyRequest(): Draft<ObjectRequest> {
+  return {
+    cls: "",
+    partition: 0,
+    id: undefined,
+    isNumbered: undefined,
+    expectedVersion: undefined,
+    expectedDigest: undefined,
+  };
+}
+
+function emptyList(): Draft<ListRequest> {
+  return {
+    cls: "",
+    partition: 0,
+    id: undefined,
+    isNumbered: undefined,
+    prefix: "",
+    limit: 0,
+    cursor: undefined,
+    slots: undefined,
+  };
+}
+
+/** Takes the field if it says where the object is; so do 1 and 2 of all requests of the data. */
+function readClass(fields: WireReader, request: Draft<Addressed>): boolean {
+  if (fields.number === 1) request.cls = fields.text();
+  else if (fields.number === 2) request.partition = fields.varint;
+  else return false;
+  return true;
+}
+
+function nameObject(request: Draft<Addressed>, fields: WireReader): void {
+  request.id = fields.text();
+  request.isNumbered = undefined;
+}
+
+function numberObject(request: Draft<Addressed>, fields: WireReader): void {
+  if (request.id !== undefined) return;
+  request.id = fields.digits();
+  request.isNumbered = request.id === undefined ? undefined : true;
+}
+
+/** The key in a request whose object is a number: 0 is left out. */
+function keyBeside({ isNumbered }: Addressed): string | undefined {
+  return isNumbered === true ? "0" : undefined;
+}
+
+/** Takes the field if it says what the object must be. */
+function readExpected(fields: WireReader, request: Draft<ObjectRequest>): boolean {
+  if (fields.number === 1000) request.expectedVersion = fields.varint;
+  else if (fields.number === 1001) request.expectedDigest = fields.bytes();
+  else return false;
+  return true;
+}
+
+/** oprc.ObjData as a caller sends it; its metadata is not looked at. */
+function readObjectData(fields: WireReader): ObjectData {
+  let entries: Entry[] | undefined;
+  let numbered: Entry[] | undefined;
+  let event: Uint8Array | undefined;
+  while (fields.next()) {
+    if (fields.number === 3) event = fields.messageBytes();
+    else if (fields.number === 4) entries = withItem(entries, readEntry(fields.message()));
+    else if (fields.number === 2) {
+      numbered = withItem(numbered, readNumberedEntry(fields.message()));
+    }
+  }
+  if (event !== undefined && hasNumbers(event)) event = eventWithNumbers(event);
+  // Of several with one key the last counts.
+  if (numbered !== undefined) entries = [...numbered, ...(entries ?? [])];
+  return { entries: entries ?? [], event };
+}
+
+/** An entry of a map<string, ValData>. */
+function readEntry(fields: WireReader): Entry {
+  let key = "";
+  let value = NO_VALUE;
+  while (fields.next()) {
+    if (fields.number === 1) key = fields.text();
+    else if (fields.number === 2) value = readValue(fields);
+  }
+  return { key, value };
+}
+
+/** An entry of a map<uint32, ValData>. */
+function readNumberedEntry(fields: WireReader): Entry {
+  let key = "0";
+  let value = NO_VALUE;
+  while (fields.next()) {
+    if (fields.number === 1) key = fields.digits() ?? key;
+    else if (fields.number === 2) value = readValue(fields);
+  }
+  return { key, value };
+}
+
+/**
+ * An encoded oprc.ValData. Upstream's clients before May 2025 had the bytes of CRDT maps where the
+ * type is now: these are refused, since they would be lost.
+ */
+function readValue(fields: WireReader): Uint8Array {
+  const value = fields.message();
+  while (value.next()) if (value.number === 2 && value.bytes().byteLength > 0) value.refuse();
+  return fields.bytes();
+}

@@ -1,0 +1,118 @@
+// Functions that speak plain HTTP: a call as the POST that they get, and their response as the
+// answer of any function. What a header cannot hold is percent-encoded there, as in a URL.
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+
+import { utf8Encode } from "#api/base/index.ts";
+import {
+  InvocationResponseSchema,
+  ObjectInvocationRequestSchema,
+  ResponseStatus,
+} from "#api/gen/oprc-invoke_pb.ts";
+import { TYPE_NOTE } from "#api/workload/code.ts";
+
+import { invocationWithNumber } from "#workloads/core/grid/store/index.ts";
+import { FUNCTION_HEADER, OPTION_PREFIX, TIMEOUT_HEADER } from "./headers.ts";
+
+/** Wire id of the class: "package.Class". */
+const CLASS_HEADER = "x-oprc-class";
+/** Id of the object; absent for a call of the class. */
+const OBJECT_HEADER = "x-oprc-object";
+const PARTITION_HEADER = "x-oprc-partition";
+
+/** Options that HTTP has a header of its own for. */
+const OWN_HEADERS: ReadonlySet<string> = new Set([
+  "accept",
+  "content-type",
+  "traceparent",
+  "tracestate",
+]);
+
+/** Headers of a response that speak of the connection or of how the body came. */
+const OF_TRANSPORT: ReadonlySet<string> = new Set([
+  "connection",
+  "content-encoding",
+  "content-length",
+  "date",
+  "keep-alive",
+  "server",
+  "trailer",
+  "transfer-encoding",
+]);
+
+/** What is posted to a function. */
+export interface HttpFunctionRequest {
+  readonly headers: Readonly<Record<string, string>>;
+  readonly payload: Uint8Array;
+}
+
+/**
+ * The POST for an encoded request of either method. `handedOn` goes with it as it is. Throws if the
+ * bytes are no request.
+ */
+export function httpFunctionRequest(
+  request: Uint8Array,
+  handedOn: Readonly<Record<string, string>>,
+  timeoutMs: number,
+): HttpFunctionRequest {
+  // Requests without an object have the same fields but its id.
+  const call = fromBinary(ObjectInvocationRequestSchema, invocationWithNumber(request));
+  const headers: Record<string, string> = { "content-type": "application/octet-stream" };
+  for (const [name, value] of Object.entries(call.options)) {
+    // Only classes read it, and it can exceed the header limit of a server.
+    if (name === TYPE_NOTE) continue;
+    headers[OWN_HEADERS.has(name) ? name : OPTION_PREFIX + headerName(name)] = headerText(value);
+  }
+  for (const [name, value] of Object.entries(handedOn)) headers[name] = headerText(value);
+  headers[CLASS_HEADER] = headerText(call.clsId);
+  headers[FUNCTION_HEADER] = headerText(call.fnId);
+  headers[PARTITION_HEADER] = String(call.partitionId);
+  if (call.objectId !== undefined) headers[OBJECT_HEADER] = headerText(call.objectId);
+  headers[TIMEOUT_HEADER] = String(Math.max(1, Math.floor(timeoutMs)));
+  return { headers, payload: call.payload };
+}
+
+/** What a function has responded. */
+export interface HttpFunctionResponse {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
+  /** Not compressed any more. */
+  readonly body: Uint8Array;
+}
+
+/** The encoded oprc.InvocationResponse for it. */
+export function httpFunctionAnswer({ status, headers, body }: HttpFunctionResponse): Uint8Array {
+  const own: Record<string, string> = {};
+  for (const [name, value] of Object.entries(headers)) {
+    if (value === undefined || OF_TRANSPORT.has(name)) continue;
+    own[name] = typeof value === "string" ? value : value.join(", ");
+  }
+  const answer = create(InvocationResponseSchema, {
+    status: responseStatus(status),
+    payload: body,
+    headers: own,
+  });
+  return toBinary(InvocationResponseSchema, answer);
+}
+
+/** 4xx is a refusal of the function's own; a redirect is not followed. */
+function responseStatus(status: number): ResponseStatus {
+  if (status >= 200 && status < 300) return ResponseStatus.OKAY;
+  return status >= 400 && status < 500 ? ResponseStatus.APP_ERROR : ResponseStatus.SYSTEM_ERROR;
+}
+
+/** Printable ASCII but "%" stays; a space at either end would be cut off. */
+function headerText(text: string): string {
+  return text.replace(/[^ -$&-~]+|^ +| +$/g, percentEncoded);
+}
+
+function headerName(text: string): string {
+  return text.replace(/[^!#$&'*+\-.^_`|~0-9A-Za-z]+/g, percentEncoded);
+}
+
+function percentEncoded(text: string): string {
+  let encoded = "";
+  for (const byte of utf8Encode(text)) {
+    encoded += `%${byte.toString(16).toUpperCase().padStart(2, "0")}`;
+  }
+  return encoded;
+}

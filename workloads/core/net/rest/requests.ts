@@ -1,0 +1,53 @@
+// The requests that the REST edge makes most, written field by field. Source:
+// api/proto/oprc-data.proto.
+import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
+import type { Base64, JsonDecoded } from "./json.ts";
+import { decoded } from "./json.ts";
+import { writeJsonObject } from "./object-json.ts";
+import type { ObjectPlace } from "./place.ts";
+import type { EntityTag } from "./query.ts";
+
+/** Room for the numbers of a request, and for the sizes in it. */
+const FIELDS_BYTES = 96;
+/** Fields of oprc.SetObjectRequest. */
+const [OBJECT, OBJECT_ID] = [4, 5];
+
+/** oprc.SingleObjectRequest */
+export function encodeObjectRequest(place: ObjectPlace): Uint8Array {
+  const { cls, object, partition } = place;
+  const request = new WireWriter(cls.length + object.length + FIELDS_BYTES);
+  request.text(1, cls).varint(2, partition).text(4, object);
+  return withTag(request, place.tag).finish();
+}
+
+/** oprc.SetObjectRequest with an encoded oprc.ObjData. */
+export function encodeSetRequest(place: ObjectPlace, object: Uint8Array): Uint8Array {
+  const request = beginSet(place, object.byteLength).bytes(OBJECT, object);
+  return withTag(request.text(OBJECT_ID, place.object), place.tag).finish();
+}
+
+/** The same with the object that a JSON text says; see `writeJsonObject`. */
+export function encodeJsonSetRequest(
+  place: ObjectPlace,
+  text: string,
+  base64: Base64,
+): JsonDecoded<Uint8Array> {
+  return decoded(text, (value) => {
+    // Values are shorter than their base64.
+    const request = beginSet(place, text.length);
+    request.message(OBJECT, (object) => writeJsonObject(object, value, base64));
+    return withTag(request.text(OBJECT_ID, place.object), place.tag).finish();
+  });
+}
+
+function beginSet({ cls, object, partition }: ObjectPlace, objectBytes: number): WireWriter {
+  const request = new WireWriter(objectBytes + cls.length + object.length + FIELDS_BYTES);
+  return request.text(1, cls).varint(2, partition);
+}
+
+function withTag(request: WireWriter, tag: EntityTag | undefined): WireWriter {
+  if (tag === undefined) return request;
+  // Above 2^53 it is not exact, and still none that an object has.
+  request.varint(1000, Number(tag.version));
+  return tag.digest === undefined ? request : request.bytes(1001, tag.digest);
+}
