@@ -152,8 +152,12 @@ export const REASON_ROWS = {
 
   // The way there. LINK_DOWN and LINK_BUSY: surely not sent. LINK_LOST: sent, outcome unknown.
   LINK_DOWN: {
-    ...{ code: unavailable, http: 502, rest: "UNAVAILABLE", later: true },
-    ...{ notDone: true, passes: true },
+    code: unavailable,
+    http: 502,
+    rest: "UNAVAILABLE",
+    later: true,
+    notDone: true,
+    passes: true,
   },
   LINK_BUSY: { code: resourceExhausted, http: 503, rest: "OVERLOADED", later: true },
   LINK_LOST: { code: unavailable, http: 502, rest: "UNAVAILABLE", later: true },

@@ -119,7 +119,11 @@ export class ServedFile {
     const print = (line: string): void => host.print(this.name ?? fileName, line);
     const { packageName } = host;
     const started = await startClass(host.takeHost(), {
-      ...{ module, file: fileName, packageName, print, signal },
+      module,
+      file: fileName,
+      packageName,
+      print,
+      signal,
     });
     host.prepareHost();
     await rm(module, { force: true });

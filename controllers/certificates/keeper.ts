@@ -1,9 +1,3 @@
-// Keeps a CA and certificates that it has signed in Secrets of the operator's own namespace, and
-// issues others on request. Every replica reads; only the leader writes.
-//
-// The CA's Secret: tls.crt, tls.key (signs), next.crt, next.key (trusted, signs later),
-// previous.crt (trusted). Leaf Secrets: ca.crt (bundle), tls.crt, tls.key, and what the leaf wants
-// beside them.
 import type { Clock, Logger } from "#api/base/index.ts";
 import { errorReasons, PlatformError } from "#api/base/index.ts";
 import { ANNOTATIONS, CERTIFICATE_ANNOTATIONS, LABELS } from "#api/meta/index.ts";
@@ -109,7 +103,14 @@ export interface KeeperOptions {
   readonly onTrustChanged: () => void;
 }
 
-/** See the head of this file. */
+/**
+ * Keeps a CA and certificates that it has signed in Secrets of the operator's own namespace, and
+ * issues others on request. Every replica reads; only the leader writes.
+ *
+ * The CA's Secret: tls.crt, tls.key (signs), next.crt, next.key (trusted, signs later),
+ * previous.crt (trusted). Leaf Secrets: ca.crt (bundle), tls.crt, tls.key, and what the leaf wants
+ * beside them.
+ */
 export class CertificateKeeper {
   readonly #options: KeeperOptions;
   #authority: AuthorityState | undefined;

@@ -86,7 +86,7 @@ const NO_LIMIT = Number.POSITIVE_INFINITY;
 /** Most data pods that a template spreads partitions over. */
 const dataNodes: Readonly<Record<ServedTemplate, number>> = { Dev: 1, Edge: 2, Cloud: 3 };
 
-/** Decides; see the head of the file. */
+/** Decides whether the class may be served, with which template, and with how many pods. */
 export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan {
   const { spec } = observed.runtime;
   const environment = environmentOf(observed);

@@ -39,8 +39,11 @@ function pass(given: Given) {
       status,
     },
     environment: { kind: "implied" },
-    ...{ claimedBy: undefined, collection: undefined, pods: [] },
-    ...{ deployments, services: byName(given.service) },
+    claimedBy: undefined,
+    collection: undefined,
+    pods: [],
+    deployments,
+    services: byName(given.service),
     autoscaled: new Set(given.isAutoscaled === true ? deployments.keys() : []),
   };
   const decided = plan(observed, NOW);

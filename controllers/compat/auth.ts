@@ -1,6 +1,3 @@
-// Credentials of a kubeconfig for HTTP libraries that operators bring along. One https.Agent per
-// set of credentials: a new one per request is a TLS handshake per request.
-
 import type { RequestOptions } from "node:https";
 import { Agent } from "node:https";
 
@@ -15,7 +12,10 @@ export interface RequestAuth {
   readonly agent: Agent | undefined;
 }
 
-/** See the head of this file. */
+/**
+ * Credentials of a kubeconfig for HTTP libraries that operators bring along. One https.Agent per
+ * set of credentials: a new one per request is a TLS handshake per request.
+ */
 export class AuthSource {
   #held: { readonly fingerprint: string; readonly agent: Agent } | undefined;
 

@@ -1,6 +1,3 @@
-// One connection to a cluster, its caches, and the workers that call handlers. Made when an
-// operator first needs it; nothing but stop() ends it.
-
 import type { KubeConfig } from "@kubernetes/client-node";
 
 import { errorMessage } from "#api/base/index.ts";
@@ -51,7 +48,10 @@ interface RunningWatch {
 const SLOW_HANDLER_MS = 60_000;
 const DRAIN_MS_MAX = 20_000;
 
-/** See the head of this file. */
+/**
+ * One connection to a cluster, its caches, and the workers that call handlers. Made when an
+ * operator first needs it; nothing but stop() ends it.
+ */
 export class Engine {
   readonly client: Client;
   readonly writes: ObjectWrites;

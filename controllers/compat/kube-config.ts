@@ -1,8 +1,3 @@
-// client-node's KubeConfig, for the API clients that operators make of it. The original opens a
-// connection of its own for every request wherever a CA or a certificate is given, which is a TLS
-// handshake per request on both sides; here requests share one dispatcher until the credentials of
-// the connection change.
-
 import type { AgentOptions, RequestOptions } from "node:https";
 
 import type { RequestContext } from "@kubernetes/client-node";
@@ -10,7 +5,14 @@ import { KubeConfig } from "@kubernetes/client-node";
 import type { buildConnector } from "undici";
 import { Agent } from "undici";
 
-/** See the head of this file. Behind a proxy it is the original. */
+/**
+ * client-node's KubeConfig, for the API clients that operators make of it. The original opens a
+ * connection of its own for every request wherever a CA or a certificate is given, which is a TLS
+ * handshake per request on both sides; here requests share one dispatcher until the credentials of
+ * the connection change.
+ *
+ * Behind a proxy it is the original.
+ */
 export class SharingKubeConfig extends KubeConfig {
   #shared: { readonly fingerprint: string; readonly dispatcher: Agent } | undefined;
 

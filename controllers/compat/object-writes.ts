@@ -1,7 +1,3 @@
-// Writes of handlers to the objects that they were told about. Each is made for a state that may be
-// old by the time it is sent: the server refuses then, the object is read again, and what the
-// handler wanted is put on top of what is there now, provided that it still is the same object.
-
 import type { Live, World } from "#controllers/runtime/index.ts";
 import { ApiError, backoffMs, sleep, TransportError } from "#controllers/runtime/index.ts";
 import { decodeObject } from "#controllers/runtime/kinds/decode.ts";
@@ -36,7 +32,13 @@ interface Known {
   readonly finalizers: readonly string[] | undefined;
 }
 
-/** See the head of this file. All methods throw ApiError or TransportError. */
+/**
+ * Writes of handlers to the objects that they were told about. Each is made for a state that may be
+ * old by the time it is sent: the server refuses then, the object is read again, and what the
+ * handler wanted is put on top of what is there now, provided that it still is the same object.
+ *
+ * All methods throw ApiError or TransportError.
+ */
 export class ObjectWrites {
   readonly #options: ObjectWritesOptions;
 

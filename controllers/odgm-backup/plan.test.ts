@@ -14,7 +14,10 @@ const DEFAULTS = { image: "example/odgm:1", clusterUid: "c" };
 const CLAIM = { claim: { name: "backups" } };
 const DONE = {
   kind: "done",
-  ...{ backup: "20260301T030000Z", at: "2026-03-01T03:00:00.000Z", objects: 12, bytes: 345 },
+  backup: "20260301T030000Z",
+  at: "2026-03-01T03:00:00.000Z",
+  objects: 12,
+  bytes: 345,
 } as const satisfies JobReport;
 
 function backup(
@@ -25,9 +28,14 @@ function backup(
   const whole: OdgmBackupSpec = { collections: ["cart"], target: CLAIM, ...spec };
   return {
     owner: {
-      ...{ apiVersion: "oaas.io/v1alpha1", kind: "OdgmBackup", status },
+      apiVersion: "oaas.io/v1alpha1",
+      kind: "OdgmBackup",
+      status,
       metadata: {
-        ...{ name: "nightly", namespace: "shop", uid: "u", generation: 2 },
+        name: "nightly",
+        namespace: "shop",
+        uid: "u",
+        generation: 2,
         creationTimestamp: "2026-02-27T00:00:00Z",
       },
     },
@@ -49,8 +57,14 @@ function restore(spec: Partial<OdgmRestoreSpec>, target = true): Observed {
 
 function run(dueAt: string, change: Partial<ObservedRun> = {}): ObservedRun {
   return {
-    ...{ name: `run-${dueAt}`, uid: dueAt, generation: 2, dueMs: Date.parse(dueAt) },
-    ...{ state: "succeeded", endedAt: dueAt, report: DONE, trouble: undefined },
+    name: `run-${dueAt}`,
+    uid: dueAt,
+    generation: 2,
+    dueMs: Date.parse(dueAt),
+    state: "succeeded",
+    endedAt: dueAt,
+    report: DONE,
+    trouble: undefined,
     ...change,
   };
 }
@@ -214,7 +228,9 @@ describe("the Job", () => {
   it("reaches members by the certificate of their collection and writes to the claim", () => {
     const { job, volumes } = jobOf(backup());
     expect(job).toMatchObject({
-      ...{ kind: "backup", keep: 7, target: { kind: "folder", path: "/backup/nightly" } },
+      kind: "backup",
+      keep: 7,
+      target: { kind: "folder", path: "/backup/nightly" },
       collections: [
         {
           collection: "shop.Cart",
@@ -233,7 +249,10 @@ describe("the Job", () => {
     const s3 = { bucket: "b-1", secretRef: { name: "keys" }, endpoint: "http://s3:9000" };
     const { job, env, volumes } = jobOf(backup({ target: { s3 } }));
     expect(job.target).toEqual({
-      ...{ kind: "s3", bucket: "b-1", prefix: "nightly", region: "us-east-1" },
+      kind: "s3",
+      bucket: "b-1",
+      prefix: "nightly",
+      region: "us-east-1",
       endpoint: "http://s3:9000",
     });
     expect(env[3]?.valueFrom?.secretKeyRef).toEqual({
@@ -306,13 +325,18 @@ describe("status", () => {
 
   it("tells the last good backup, also once its Job is gone", () => {
     const finished = {
-      ...{ name: DONE.backup, startedAt: DONE.at, objects: 12, bytes: 345 },
+      name: DONE.backup,
+      startedAt: DONE.at,
+      objects: 12,
+      bytes: 345,
     };
     const { fields, conditions } = statusOf(backup({}, [run("2026-03-01T03:00:00Z")]));
     expect(fields).toMatchObject({ finished, acceptedGeneration: 2 });
     expect(conditions).toEqual([
       {
-        ...{ type: "Ready", status: "True", reason: "Succeeded" },
+        type: "Ready",
+        status: "True",
+        reason: "Succeeded",
         message: "backup 20260301T030000Z has 12 objects",
       },
     ]);
@@ -330,7 +354,9 @@ describe("status", () => {
     });
     expect(conditions).toEqual([
       {
-        ...{ type: "Ready", status: "False", reason: "RunFailed" },
+        type: "Ready",
+        status: "False",
+        reason: "RunFailed",
         message: "the last backup failed: the disk is full",
       },
       expect.objectContaining({ type: "Stalled", status: "True" }),

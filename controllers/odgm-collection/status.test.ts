@@ -186,7 +186,9 @@ const table: readonly {
   {
     name: "a rollout that a missing image stops while all partitions serve",
     picture: {
-      ...{ identity: formatted, members: serving(), set: { replicas: 2, updateRevision: "r2" } },
+      identity: formatted,
+      members: serving(),
+      set: { replicas: 2, updateRevision: "r2" },
       pods: [pod(0, { ready: false, revision: "r2", trouble: trouble("ImagePullFailed") }), pod(1)],
     },
     ready: "False ImagePullFailed",

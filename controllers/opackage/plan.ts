@@ -30,7 +30,7 @@ export interface PackagePlan {
   readonly deployments: readonly DeploymentPlan[];
 }
 
-/** Decides; see the head of the file. */
+/** Validates the package, resolves its classes and plans each deployment. */
 export function plan(seen: ObservedPackage): PackagePlan {
   const written = seen.package.spec;
   const observed = withCodeOf(seen);

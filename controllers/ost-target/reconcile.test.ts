@@ -229,7 +229,9 @@ describe("a target with the last current copy of a volume", () => {
     const copies = [{ target: KEY.name, state: "Current" }, ...others];
     const policy = { copies: copies.length, minCopies: 1 };
     world.server.userApply(RAWSTOR_MAP, {
-      ...{ apiVersion: "rawstor.io/v1alpha1", kind: "RawstorMap", metadata: { name: "id" } },
+      apiVersion: "rawstor.io/v1alpha1",
+      kind: "RawstorMap",
+      metadata: { name: "id" },
       spec: { epoch: 2, policy, copies, volume: { namespace: "shop", name: "data" } },
     } as KubeObject);
     await world.settled();

@@ -72,7 +72,8 @@ export function ostTargetController(defaults: TargetDefaults, port: TargetPort):
     ],
     sources: [{ start: (wake) => port.start((name) => wake({ namespace: "", name })) }],
     permissions: permissions(defaults.namespace),
-    ...{ served, unserved },
+    served,
+    unserved,
     port,
     defaults,
     // One at a time: each sees which pods the one before has sent away.

@@ -126,8 +126,13 @@ export function operatorRights(): readonly OperatorRights[] {
       oaas,
       oaasControllers(
         {
-          ...{ namespace, odgmImage: "", runnerImage: undefined, version: "" },
-          ...{ imagePullSecrets: [], storageClass: undefined, clusterUid: "" },
+          namespace,
+          odgmImage: "",
+          runnerImage: undefined,
+          version: "",
+          imagePullSecrets: [],
+          storageClass: undefined,
+          clusterUid: "",
         },
         undeclared(),
         undeclared,
@@ -138,8 +143,11 @@ export function operatorRights(): readonly OperatorRights[] {
       rawstor,
       rawstorControllers(
         {
-          ...{ namespace: rawstor.namespace, ostImage: "", allowedPathPrefixes: [] },
-          ...{ replaceAfterSeconds: 0, imagePullSecrets: [] },
+          namespace: rawstor.namespace,
+          ostImage: "",
+          allowedPathPrefixes: [],
+          replaceAfterSeconds: 0,
+          imagePullSecrets: [],
         },
         "",
         { target: undeclared(), volume: undeclared() },

@@ -52,7 +52,9 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
     odgmRestoreController(backups, runs),
     ostTargetController(
       {
-        ...{ image: settings.ostImage, namespace: RAWSTOR_SYSTEM_NAMESPACE, clusterUid },
+        image: settings.ostImage,
+        namespace: RAWSTOR_SYSTEM_NAMESPACE,
+        clusterUid,
         allowedPathPrefixes,
         imagePullSecrets,
         priorityClassName: DEFAULT_PRIORITY_CLASS,

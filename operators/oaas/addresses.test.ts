@@ -98,8 +98,14 @@ describe("one package in two namespaces", () => {
     const server = new FakeApiServer({ clock, kinds });
     const logger = memoryLogger();
     const manager = new Manager({
-      ...{ name: "oaas-operator", identity: "pod-0", cluster: server, logger, clock },
-      ...{ timers: clock, rng: seededRng(1), freezeObjects: true },
+      name: "oaas-operator",
+      identity: "pod-0",
+      cluster: server,
+      logger,
+      clock,
+      timers: clock,
+      rng: seededRng(1),
+      freezeObjects: true,
     });
     manager.add(opackageController());
     manager.add(classRuntimeController({ systemNamespace: SYSTEM }));

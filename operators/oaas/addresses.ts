@@ -62,7 +62,7 @@ function claimOf({ metadata, status }: ClassRuntime | OdgmCollection, cls: strin
   return { cls, namespace, age: `${creationTimestamp} ${rank} ${namespace}` };
 }
 
-/** Keeps the records; see the head of this file. */
+/** Records which class owns each short address. Only the leader writes records. */
 export class AddressBook {
   readonly #view: CacheView;
   readonly #namespace: string;

@@ -1,5 +1,3 @@
-// The OdgmCollection controller's port to the world: members over gRPC, certificates, and the
-// writes that are no server-side apply of a child.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { PlatformError } from "#api/base/index.ts";
 import { FIELD_MANAGERS } from "#api/meta/index.ts";
@@ -42,7 +40,10 @@ export type PortMember = PooledMember &
 /** The part of the certificate keeper that the port uses. */
 export type PortKeeper = Pick<CertificateKeeper, "trust" | "issue" | "lead">;
 
-/** See the head of this file. */
+/**
+ * The OdgmCollection controller's port to the world: members over gRPC, certificates, and the
+ * writes that are no server-side apply of a child.
+ */
 export class OperatorCollectionPort implements CollectionPort {
   readonly #pool: MemberPool<PortMember>;
   readonly #keeper: PortKeeper;
@@ -154,17 +155,17 @@ export class OperatorCollectionPort implements CollectionPort {
     uid,
     size,
   }: ExactObject & { readonly size: string }): Promise<void> {
-    await this.#client.apply(
-      KINDS.PersistentVolumeClaim,
-      {
-        apiVersion: "v1",
-        kind: "PersistentVolumeClaim",
-        // With its uid, so that a claim that has gone is not made.
-        metadata: { namespace, name, ...{ uid } },
-        ...{ spec: { resources: { requests: { storage: size } } } },
-      },
-      { fieldManager: VOLUMES, force: true },
-    );
+    const claim = {
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      // With its uid, so that a claim that has gone is not made.
+      metadata: { namespace, name, uid },
+      spec: { resources: { requests: { storage: size } } },
+    };
+    await this.#client.apply(KINDS.PersistentVolumeClaim, claim, {
+      fieldManager: VOLUMES,
+      force: true,
+    });
   }
 
   async setReclaimPolicy(
@@ -173,15 +174,15 @@ export class OperatorCollectionPort implements CollectionPort {
     original: string,
   ): Promise<void> {
     const annotations = original === "" ? {} : { [ORIGINAL_RECLAIM_POLICY]: original };
-    await this.#client.apply(
-      KINDS.PersistentVolume,
-      {
-        apiVersion: "v1",
-        kind: "PersistentVolume",
-        metadata: { name: volume, annotations },
-        ...{ spec: { persistentVolumeReclaimPolicy: policy } },
-      },
-      { fieldManager: VOLUMES, force: true },
-    );
+    const object = {
+      apiVersion: "v1",
+      kind: "PersistentVolume",
+      metadata: { name: volume, annotations },
+      spec: { persistentVolumeReclaimPolicy: policy },
+    };
+    await this.#client.apply(KINDS.PersistentVolume, object, {
+      fieldManager: VOLUMES,
+      force: true,
+    });
   }
 }

@@ -142,8 +142,15 @@ export function parseOptions(
       throw new InvalidArgumentError("not in a pod: name the data grid with --odgm-image IMAGE");
     }
     return {
-      ...{ namespace, identity, watchNamespaces, leaderElect, imagePullSecrets, logLevel },
-      ...{ pod, odgmImage: flags.odgmImage, runnerImage: flags.runnerImage },
+      namespace,
+      identity,
+      watchNamespaces,
+      leaderElect,
+      imagePullSecrets,
+      logLevel,
+      pod,
+      odgmImage: flags.odgmImage,
+      runnerImage: flags.runnerImage,
       storageClass: flags.storageClass,
       userIds: flags.userIds,
       prometheusUrl: flags.prometheusUrl,

@@ -118,7 +118,10 @@ describe("a class with data", () => {
       routing: [{ data: { linkAddress: "m0:8081" } }, { data: { linkAddress: "m1:8081" } }],
       functions: [
         {
-          ...{ name: "add", url: "http://add:80", timeoutMs: 5000, latencyGoalMs: 80 },
+          name: "add",
+          url: "http://add:80",
+          timeoutMs: 5000,
+          latencyGoalMs: 80,
           access: AccessModifier.INTERNAL,
         },
         { name: "off", disabled: true, access: AccessModifier.PUBLIC },

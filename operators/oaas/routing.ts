@@ -1,6 +1,3 @@
-// Keeps the routing table of one replica: reads collections and their meta groups' committed
-// generations, on every replica; the leader also writes the table to ConfigMap `oaas-routes`, from
-// which a gateway starts while no operator is there.
 import type { ConfigMap, Pod } from "kubernetes-types/core/v1.js";
 
 import type { Logger } from "#api/base/index.ts";
@@ -42,7 +39,11 @@ export interface RoutingOptions {
   readonly log: Logger;
 }
 
-/** See the head of this file. */
+/**
+ * Keeps the routing table of one replica: reads collections and their meta groups' committed
+ * generations, on every replica; the leader also writes the table to ConfigMap `oaas-routes`, from
+ * which a gateway starts while no operator is there.
+ */
 export class Routing {
   readonly table = new RouteTable();
   readonly #options: RoutingOptions;

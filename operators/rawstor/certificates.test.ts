@@ -15,8 +15,13 @@ it("makes a CA and certificates that name the other side", async () => {
   const server = new FakeApiServer({ clock, kinds: [KINDS.Secret, KINDS.Namespace] });
   const log = memoryLogger();
   const manager = new Manager({
-    ...{ name: "rawstor-operator", identity: "pod-0", cluster: server, logger: log, clock },
-    ...{ timers: clock, rng: seededRng(1) },
+    name: "rawstor-operator",
+    identity: "pod-0",
+    cluster: server,
+    logger: log,
+    clock,
+    timers: clock,
+    rng: seededRng(1),
   });
   const stop = new AbortController();
   const options = { namespace: "rawstor-system" } as OperatorOptions;

@@ -35,7 +35,12 @@ export function addCertificates(parts: OperatorParts<OperatorOptions>): void {
   );
   const [mds, user] = [mdsIdentity(clusterUid), mdsClientIdentity(clusterUid)];
   const keeper = new CertificateKeeper({
-    ...{ namespace, clusterUid, store, log, clock: systemClock, policy: defaultAuthorityPolicy },
+    namespace,
+    clusterUid,
+    store,
+    log,
+    clock: systemClock,
+    policy: defaultAuthorityPolicy,
     authority: AUTHORITY,
     managedBy: MANAGED_BY.rawstor,
     leaves: [

@@ -17,8 +17,12 @@ function started(uid: string | undefined, refuses = false) {
   const state = { version: "1", uid, refuses, attempts: 0, written: [] as string[] };
   const store: SecretStore = {
     get: (name) => ({
-      ...{ namespace: "rawstor-system", name, labels: {}, annotations: {} },
-      ...{ data: { "tls.crt": state.version }, resourceVersion: state.version },
+      namespace: "rawstor-system",
+      name,
+      labels: {},
+      annotations: {},
+      data: { "tls.crt": state.version },
+      resourceVersion: state.version,
     }),
     write: ({ namespace, name, data, resourceVersion }) => {
       state.attempts += 1;

@@ -1,4 +1,3 @@
-// Copies the certificate of the clients of mds into the namespace where their pods mount it.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { mdsTls } from "#api/workload/mds.ts";
@@ -18,7 +17,7 @@ export interface ClientCopyParts {
   readonly timers: Timers;
 }
 
-/** See the head of this file. */
+/** Copies the certificate of the clients of mds into the namespace where their pods mount it. */
 export class ClientCopy {
   readonly #parts: ClientCopyParts;
   /** The version of the Secret that was copied, and the namespace that received it. */

@@ -1,5 +1,3 @@
-// The RawstorVolume controller's port to its maps. mds changes them, too, so every change is made
-// on what is there and stored by compare-and-swap.
 import { PlatformError } from "#api/base/index.ts";
 import { ANNOTATIONS, FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
@@ -29,7 +27,10 @@ function metadataAfter({ metadata, spec }: Live<RawstorMap>, change: MapChange):
   return { ...metadata, annotations };
 }
 
-/** See the head of this file. */
+/**
+ * The RawstorVolume controller's port to its maps. mds changes them, too, so every change is made
+ * on what is there and stored by compare-and-swap.
+ */
 export class OperatorVolumePort implements VolumePort {
   readonly #client: Client;
 

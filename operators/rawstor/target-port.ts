@@ -1,6 +1,3 @@
-// The OstTarget controller's port to the world: asks every target's program for its status, tells
-// it whether to take new objects, and deletes pods. Polling stays between the operator and the
-// pods; the API server hears only of changes.
 import type { Clock, Logger } from "#api/base/index.ts";
 import { errorMessage, PlatformError } from "#api/base/index.ts";
 import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
@@ -68,7 +65,11 @@ export interface TargetWorld {
 
 const REAL_WORLD: TargetWorld = { clock: systemClock, timers: systemTimers, ask, tell };
 
-/** See the head of this file. */
+/**
+ * The OstTarget controller's port to the world: asks every target's program for its status, tells
+ * it whether to take new objects, and deletes pods. Polling stays between the operator and the
+ * pods; the API server hears only of changes.
+ */
 export class OperatorTargetPort implements TargetPort {
   readonly #client: Client;
   readonly #log: Logger;

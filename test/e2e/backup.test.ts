@@ -10,8 +10,13 @@ const CLASS = "backed.Cart";
 const NODES = 2;
 const OBJECTS = 60;
 const SPEC = {
-  ...{ collection: CLASS, partitions: 4, nodes: NODES, shardType: "Raft", replicas: 1 },
-  ...{ storage: { size: "128Mi" }, deletionPolicy: "Delete" },
+  collection: CLASS,
+  partitions: 4,
+  nodes: NODES,
+  shardType: "Raft",
+  replicas: 1,
+  storage: { size: "128Mi" },
+  deletionPolicy: "Delete",
 };
 const READY = { type: "Ready", status: "True", reason: "Succeeded" };
 

@@ -122,7 +122,9 @@ export default class ${name} extends OaaSObject {
 describe("a source in a ConfigMap", () => {
   const files = (step: number): string =>
     JSON.stringify({
-      ...{ apiVersion: "v1", kind: "ConfigMap", data: { "jar.ts": counter("Jar", step) } },
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      data: { "jar.ts": counter("Jar", step) },
       metadata: { name: "jar", labels: { "oaas.io/class-source": "" } },
     });
 
@@ -163,7 +165,8 @@ describe("while every pod dies", () => {
     });
     const order = { name: "order", type: "Macro", timeoutMs: 180_000, macro: { steps } };
     const classes = NAMES.map((name) => ({
-      ...{ name, code: { source: counter(name) } },
+      name,
+      code: { source: counter(name) },
       // The nodes have few disks of the default size.
       storage: { size: "128Mi" },
       ...(name === "Stock" ? { functions: [{ name: "order" }] } : {}),

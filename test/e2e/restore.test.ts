@@ -79,7 +79,9 @@ async function serveBucket(world: World): Promise<string> {
   const [host, port] = [hostAddress(world), await freePort()];
   const key = `--auth-key=${Object.values(KEYS).join(",")}`;
   stopS3 = await startDaemon({
-    ...{ host, port, logPath: join(logsOf(world.cluster), "s3.log") },
+    host,
+    port,
+    logPath: join(logsOf(world.cluster), "s3.log"),
     argv: [rclone, "serve", "s3", folder, `--addr=${host}:${port}`, key],
   });
   return `http://${host}:${port}`;

@@ -42,7 +42,8 @@ function packageOf({ more = "", timers = [] as readonly object[], min = 0 } = {}
   const functions = [
     { name: "plain", provision: { deployment: http }, scale, timeoutMs: WAIT_MS },
     {
-      ...{ name: "echo", provision: { deployment: { image: IMAGE } } },
+      name: "echo",
+      provision: { deployment: { image: IMAGE } },
       scale: min === 0 ? { ...scale, max: 3 } : { min, max: 3 },
     },
     {
@@ -58,20 +59,27 @@ function packageOf({ more = "", timers = [] as readonly object[], min = 0 } = {}
     target: { object: "$source", function: "triggered" },
   };
   const visits = {
-    ...{ name: "Visits", code: { source: source(more), scale }, storage: { size: "128Mi" } },
+    name: "Visits",
+    code: { source: source(more), scale },
+    storage: { size: "128Mi" },
     functions: [
       ...["echo", "plain"].map((name) => ({ name, stateless: true })),
       ...["sent", "triggered", "timed"].map((name) => ({ name, function: "plain" })),
       { name: "flow" },
     ],
-    ...{ triggers: [trigger], timers },
+    triggers: [trigger],
+    timers,
   };
   const deployment = {
-    ...{ name: "visits", class: "Visits", deletionPolicy: "Delete" },
+    name: "visits",
+    class: "Visits",
+    deletionPolicy: "Delete",
     members: [{ id: 1, environment: "default", template: "Dev" }],
   };
   return JSON.stringify({
-    ...{ apiVersion: "oaas.io/v1alpha1", kind: "OPackage", metadata: { name: PACKAGE.name } },
+    apiVersion: "oaas.io/v1alpha1",
+    kind: "OPackage",
+    metadata: { name: PACKAGE.name },
     spec: {
       classes: [visits],
       functions,

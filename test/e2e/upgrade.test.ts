@@ -169,11 +169,19 @@ it("the former release is installed, filled and put under load", async () => {
     await world.kube.apply(substituteImages(sample, former.images));
     const common = { partitions: 2, storage: { size: "128Mi" } };
     await new Collection(world, "agreed").apply({
-      ...{ ...common, collection: CLASSES.Raft, shardType: "Raft", replicas: 3, nodes: 3 },
+      ...common,
+      collection: CLASSES.Raft,
+      shardType: "Raft",
+      replicas: 3,
+      nodes: 3,
       resolvedClass: { consistency: "Strong" },
     });
     await new Collection(world, "merged").apply({
-      ...{ ...common, collection: CLASSES.Mst, shardType: "Mst", replicas: 2, nodes: 2 },
+      ...common,
+      collection: CLASSES.Mst,
+      shardType: "Mst",
+      replicas: 2,
+      nodes: 2,
     });
     await addTargets(world.kube, [TARGET]);
     await settled(former.images);

@@ -1,5 +1,3 @@
-// A volume as a block device of this machine, as the CSI driver serves it: each target in a process
-// of its own, the map service and the client in this one. Needs root, /dev/fuse and loop devices.
 import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
 import { mkdir, writeFile } from "node:fs/promises";
@@ -74,7 +72,10 @@ class Target {
   }
 }
 
-/** See the head of the file. */
+/**
+ * A volume as a block device of this machine, as the CSI driver serves it: each target in a process
+ * of its own, the map service and the client in this one. Needs root, /dev/fuse and loop devices.
+ */
 export class LocalVolume {
   readonly #targets: readonly Target[];
   readonly #maps: OneMapStore;

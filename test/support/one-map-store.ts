@@ -1,4 +1,3 @@
-// The map of one volume in memory, as the map service has it in the cluster's API.
 import type {
   MapWork,
   OstTarget,
@@ -10,7 +9,7 @@ import { changeMap } from "#api/workload/volume-map.ts";
 import type { MapStore } from "#workloads/mds/maps.ts";
 import { MapRefusedError } from "#workloads/mds/maps.ts";
 
-/** See the top of the file. */
+/** The map of one volume in memory, as the map service has it in the cluster's API. */
 export class OneMapStore implements MapStore {
   /** As it is now. */
   map: RawstorMap;

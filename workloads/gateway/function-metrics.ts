@@ -1,6 +1,3 @@
-// What goals of functions are judged by: for each function of each class in the routing table how
-// its calls have ended, how long the good ones took, how many took longer than the goal, and how
-// many run. Series begin at 0 with their class and go with it. Calls of data have no function.
 import type { Registry } from "prom-client";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -67,7 +64,11 @@ export class RunningCall {
   }
 }
 
-/** See the head of the file. */
+/**
+ * What goals of functions are judged by: for each function of each class in the routing table how
+ * its calls have ended, how long the good ones took, how many took longer than the goal, and how
+ * many run. Series begin at 0 with their class and go with it. Calls of data have no function.
+ */
 export class FunctionMetrics {
   readonly #buckets: readonly number[];
   /** By namespace and class, then by function. */

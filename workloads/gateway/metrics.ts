@@ -1,5 +1,3 @@
-// What the gateway exports. Labels are bounded: paths by template, classes and functions only as
-// far as they were found in the table.
 import { collectDefaultMetrics, Counter, Gauge, Registry } from "prom-client";
 
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -27,7 +25,10 @@ export interface GaugeSources {
   readonly links: () => number;
 }
 
-/** See the head of the file. */
+/**
+ * What the gateway exports. Labels are bounded: paths by template, classes and functions only as
+ * far as they were found in the table.
+ */
 export class GatewayMetrics {
   readonly registry = new Registry();
   readonly retries: Counter;

@@ -180,14 +180,13 @@ export async function startGateway(config: GatewayConfig, log: Logger): Promise<
     return undefined;
   };
   await sources.start();
-  const front = await startFront(
-    config.listen,
-    edges(config, { dispatcher, metrics, ready, log }),
-    {
-      ...{ log, connectionsMax: config.maxConnections, unreadBytesMax: UNREAD_BYTES_MAX },
-      onCut: (reason) => metrics.cuts.inc({ reason }),
-    },
-  );
+  const handlers = edges(config, { dispatcher, metrics, ready, log });
+  const front = await startFront(config.listen, handlers, {
+    log,
+    connectionsMax: config.maxConnections,
+    unreadBytesMax: UNREAD_BYTES_MAX,
+    onCut: (reason) => metrics.cuts.inc({ reason }),
+  });
   metrics.watch({
     connections: () => front.connectionCount,
     classes: () => sources.table?.size ?? 0,

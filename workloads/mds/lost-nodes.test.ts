@@ -34,12 +34,10 @@ it("ends the lease of a client on a lost node once, and no other", async () => {
       const lease = { holder: `client-${node}`, node, epoch: 2 };
       const spec = { ...newMap({ sizeBytes: 4096, policy, copies }), epoch: 2, lease };
       const map: RawstorMap = {
-        ...{
-          apiVersion: "rawstor.io/v1alpha1",
-          kind: "RawstorMap",
-          metadata: { name: node },
-          spec,
-        },
+        apiVersion: "rawstor.io/v1alpha1",
+        kind: "RawstorMap",
+        metadata: { name: node },
+        spec,
       };
       return [node, map];
     }),

@@ -156,7 +156,10 @@ function bareChangeOf({
     case "correct": {
       const { epoch, sizeBytes, copies } = change.value;
       return {
-        ...{ kind: "correct", holder, epoch: Number(epoch), sizeBytes: Number(sizeBytes) },
+        kind: "correct",
+        holder,
+        epoch: Number(epoch),
+        sizeBytes: Number(sizeBytes),
         copies: copies.map(({ target, state }) => ({ target, state: stateOf(state) })),
       };
     }

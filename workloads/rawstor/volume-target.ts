@@ -1,4 +1,4 @@
-// A copy of a volume on a target, over TCP. The contract stands in workloads/core/rawstor/ost/README.md.
+// A copy of a volume on a target, over TCP. Contract: workloads/core/rawstor/ost/README.md.
 import { randomBytes } from "node:crypto";
 
 import type {

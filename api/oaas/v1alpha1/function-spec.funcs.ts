@@ -41,7 +41,10 @@ export function builtinOf(name: string): BuiltinFunction | undefined {
 }
 
 const BUILTINS: Readonly<Partial<Record<string, BuiltinFunction>>> = {
-  ...{ new: "New", get: "Get", update: "Update", delete: "Delete" },
+  new: "New",
+  get: "Get",
+  update: "Update",
+  delete: "Delete",
 };
 
 /** Port of a function's container. */

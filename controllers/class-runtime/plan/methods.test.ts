@@ -27,7 +27,11 @@ function pod(message: string, ready: "True" | "False" = "True"): Pod {
       conditions: [{ type: "Ready", status: ready }],
       initContainerStatuses: [
         {
-          ...{ name: "check", image: "", imageID: "", ready: true, restartCount: 0 },
+          name: "check",
+          image: "",
+          imageID: "",
+          ready: true,
+          restartCount: 0,
           state: { terminated },
         },
       ],

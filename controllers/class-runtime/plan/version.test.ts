@@ -127,7 +127,9 @@ class World {
       }),
     );
     const status = {
-      ...{ replicas: pods.length, readyReplicas: pods.length, availableReplicas: this.#count },
+      replicas: pods.length,
+      readyReplicas: pods.length,
+      availableReplicas: this.#count,
       updatedReplicas: this.#versions.at(-1)?.pods.length ?? 0,
     };
     const isSeen = nameOf(this.#deployment?.spec?.template ?? {}) === this.#versions.at(-1)?.hash;
@@ -140,7 +142,11 @@ class World {
       pods: new Map(),
     };
     return {
-      ...{ runtime, pods, replicaSets, claimedBy: undefined, collection: undefined },
+      runtime,
+      pods,
+      replicaSets,
+      claimedBy: undefined,
+      collection: undefined,
       environment: { kind: "implied" },
       deployments: new Map([[this.#deployment?.metadata?.name ?? "", live]]),
       autoscaled: new Set(),

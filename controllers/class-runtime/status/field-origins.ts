@@ -1,4 +1,3 @@
-// Where the fields of an OdgmCollection come from in the ClassRuntime that it was rendered from.
 import type { FieldOrigin } from "#controllers/objects/index.ts";
 
 /** Fields that an OdgmCollection has inline and a ClassRuntime under `collection`. */
@@ -15,7 +14,9 @@ const SHAPE = [
   "storage",
 ];
 
-/** See the head of the file. */
+/**
+ * Where the fields of an OdgmCollection come from in the ClassRuntime that it was rendered from.
+ */
 export const COLLECTION_ORIGINS: readonly FieldOrigin[] = [
   { from: "spec.routes", to: "spec.resolvedClass.functions" },
   { from: "spec.collection", to: "spec.class" },

@@ -95,8 +95,11 @@ class World {
       metadata: { name, generation: 1 },
       spec: { replicas: count, selector: {}, template: {} },
       status: {
-        ...{ observedGeneration: 1, replicas: count, updatedReplicas: count },
-        ...{ readyReplicas: count, availableReplicas: count },
+        observedGeneration: 1,
+        replicas: count,
+        updatedReplicas: count,
+        readyReplicas: count,
+        availableReplicas: count,
       },
     };
     const pod: Pod = {
@@ -127,8 +130,13 @@ describe("what was seen beside what is wanted", () => {
       summary: `resize: ${words}`,
       observed: [
         {
-          ...{ name: "resize", throughputRps: "80", latencyMs: "180", availability: "1" },
-          ...{ cpuMillicores: 142, memoryBytes: 52_428_800, time: "2026-01-01T12:00:00Z" },
+          name: "resize",
+          throughputRps: "80",
+          latencyMs: "180",
+          availability: "1",
+          cpuMillicores: 142,
+          memoryBytes: 52_428_800,
+          time: "2026-01-01T12:00:00Z",
         },
       ],
       recommended: [

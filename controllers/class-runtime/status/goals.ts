@@ -26,7 +26,7 @@ const REFRESH_IDLE_MS = 300_000;
 const SUMMARY_MAX = 256;
 const MESSAGE_MAX = 2_000;
 
-/** Computes it; see the head of this file. */
+/** The status of the goals: measured and wanted values, and the state of their enforcement. */
 export function goalsStatus(observed: ObservedRuntime, plan: RuntimePlan): GoalsStatus {
   const { goals } = plan;
   const before = observed.runtime.status;

@@ -1,7 +1,3 @@
-// How many data pods there shall be, and how members go: their partitions move away, the record
-// says that nothing is left, then the pod goes, then its claim. Every step rests on the stored
-// record, so an operator that starts in between goes on; a step back (more nodes again) is possible
-// at each.
 import type { CollectionSpec, PartitionAssignment } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
@@ -26,7 +22,12 @@ export interface NodesPlan {
   readonly progress?: { readonly reason: string; readonly message: string };
 }
 
-/** See the head of this file. */
+/**
+ * How many data pods there shall be, and how members go: their partitions move away, the record
+ * says that nothing is left, then the pod goes, then its claim. Every step rests on the stored
+ * record, so an operator that starts in between goes on; a step back (more nodes again) is possible
+ * at each.
+ */
 export function planNodes(
   observed: Observed,
   record: IdentityRecord,

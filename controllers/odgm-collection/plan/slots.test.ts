@@ -125,12 +125,16 @@ describe("slots of more partitions", () => {
 
   it("of Mst go on when the last replica says so, of the target and then of the source", () => {
     const members = [0, 1, 2].map((ordinal) => ({
-      ...{ id: BigInt(ordinal + 1), ordinal, incarnation: `i${ordinal}` },
+      id: BigInt(ordinal + 1),
+      ordinal,
+      incarnation: `i${ordinal}`,
     }));
     const base = next(collection(1, 2), nothing);
     const at = (state: SlotMoveState) =>
       create(CollectionSpecSchema, {
-        ...{ generation: base.generation, shardType: "Mst", members },
+        generation: base.generation,
+        shardType: "Mst",
+        members,
         partitions: [
           { partition: 0, members: [1n, 2n] },
           { partition: 1, members: [2n, 3n], unslotted: true },
@@ -143,7 +147,8 @@ describe("slots of more partitions", () => {
     const seen = (state: SlotMoveState, words: readonly Record<number, SlotMoveProgress>[]) => {
       const told = words.map((word, ordinal): readonly [number, MemberSeen] => {
         const shards = Object.entries(word).map(([partition, progress]) => ({
-          ...{ partition: Number(partition), moves: [{ id, progress }] },
+          partition: Number(partition),
+          moves: [{ id, progress }],
         }));
         const status = create(MemberStatusSchema, { incarnation: `i${ordinal}`, shards });
         return [ordinal, { kind: "known", status }];

@@ -49,7 +49,8 @@ export function runtimeOrigins(
     ),
   ];
   return origins.map(([from, to]) => ({
-    ...{ from, to },
+    from,
+    to,
     // What another package declared has no place in this document but the field that brought it in.
     isWhole: /\.(parents|class)$/.test(to),
   }));

@@ -76,7 +76,10 @@ function copiesWanted(
   if (count > 0) {
     const found = place(
       {
-        ...{ volumeId: id, sizeBytes: spec.sizeBytes, count, failureDomain },
+        volumeId: id,
+        sizeBytes: spec.sizeBytes,
+        count,
+        failureDomain,
         selector,
         taken: stays.map(({ target }) => target),
       },

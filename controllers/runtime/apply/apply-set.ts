@@ -1,11 +1,3 @@
-// Makes the API server hold exactly the rendered children of one parent: match, dry-run, apply,
-// prune, in this order, and nothing is written that would change nothing.
-//
-// Safety, each a test: an object of the same name that is not ours is never touched, also when it
-// is in no cache of ours; a child that was deleted and made anew by another client is not
-// overwritten (uid precondition); nothing is pruned unless every child is in place; only objects
-// that we have applied ourselves (owner annotation) are pruned, with their uid as precondition.
-
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { REASONS } from "#api/meta/index.ts";
@@ -71,7 +63,15 @@ interface PruneSet {
   readonly doomed: (held: Held) => boolean;
 }
 
-/** See the head of this file. */
+/**
+ * Makes the API server hold exactly the rendered children of one parent: match, dry-run, apply,
+ * prune, in this order, and nothing is written that would change nothing.
+ *
+ * Safety, each a test: an object of the same name that is not ours is never touched, also when it
+ * is in no cache of ours; a child that was deleted and made anew by another client is not
+ * overwritten (uid precondition); nothing is pruned unless every child is in place; only objects
+ * that we have applied ourselves (owner annotation) are pruned, with their uid as precondition.
+ */
 export class Applier {
   readonly #options: ApplierOptions;
   readonly #context: DecideContext;

@@ -1,13 +1,15 @@
-// Passes that never wait follow each other without the event loop ever looking at a connection: ten
-// thousand of them after a restart would hold up a user's edit, the probes and the lease for
-// seconds. So they run in slices, and between two slices the loop has its turn.
-
 import type { World } from "./timers.ts";
 
 /** Short beside what a request takes, long beside a turn of the loop. */
 const SLICE_MS = 5;
 
-/** See the head of this file. One for everything that runs in a process. */
+/**
+ * Passes that never wait follow each other without the event loop ever looking at a connection: ten
+ * thousand of them after a restart would hold up a user's edit, the probes and the lease for
+ * seconds. So they run in slices, and between two slices the loop has its turn.
+ *
+ * One for everything that runs in a process.
+ */
 export class Slices {
   readonly #world: Pick<World, "clock" | "timers">;
   #sinceMs = Number.NEGATIVE_INFINITY;

@@ -1,6 +1,3 @@
-// One informer per kind, selector and set of namespaces, shared by everything in a manager: a store
-// and the reflectors that fill it (one, or one per watched namespace).
-
 import type { Gauge } from "prom-client";
 
 import { assert } from "#api/base/index.ts";
@@ -40,7 +37,10 @@ export interface InformerRequest {
 /** See {@link InformerRequest.transform}. */
 export type Transform = (object: Live) => Live;
 
-/** See the head of this file. */
+/**
+ * One informer per kind, selector and set of namespaces, shared by everything in a manager: a store
+ * and the reflectors that fill it (one, or one per watched namespace).
+ */
 export interface Informer {
   readonly kind: KindId;
   readonly labelSelector: string;

@@ -1,20 +1,3 @@
-// Keeps a store equal to what the API server has: list once, then follow the watch from that
-// version, for ever. Every failure ends in another attempt; nothing ends the loop but its signal.
-//
-// - Streaming list (sendInitialEvents) where the server has it and ends it, else pages of one
-//   snapshot, else (that was compacted away between two pages) everything in one answer.
-// - Bookmarks keep the resume point fresh on quiet kinds. A stream that is silent for longer than
-//   bookmarks allow is dead and is opened again from the same point.
-// - 410 leads to a new list, which replaces the store in one step; what vanished meanwhile is told
-//   as gone.
-// - After a break the server's data may be older than what was seen (a backup of etcd): a watch
-//   from a version that it has not reached again is accepted and silent, so the version is asked
-//   for. Where versions were given out anew before that, an own write that the watch should have
-//   told long ago shows it, or children that are collected as soon as they are made, or else the
-//   hourly list. Source: docs/design/control-plane.md.
-// Lists ask for the most recent state (no resourceVersion), so a lagging server cannot take the
-// store back in time.
-
 import { isDeepStrictEqual } from "node:util";
 
 import type { Counter, Histogram } from "prom-client";
@@ -87,7 +70,24 @@ interface Collecting {
   readonly mark: number;
 }
 
-/** See the head of this file. */
+/**
+ * Keeps a store equal to what the API server has: list once, then follow the watch from that
+ * version, for ever. Every failure ends in another attempt; nothing ends the loop but its signal.
+ *
+ * - Streaming list (sendInitialEvents) where the server has it and ends it, else pages of one
+ *   snapshot, else (that was compacted away between two pages) everything in one answer.
+ * - Bookmarks keep the resume point fresh on quiet kinds. A stream that is silent for longer than
+ *   bookmarks allow is dead and is opened again from the same point.
+ * - 410 leads to a new list, which replaces the store in one step; what vanished meanwhile is told
+ *   as gone.
+ * - After a break the server's data may be older than what was seen (a backup of etcd): a watch
+ *   from a version that it has not reached again is accepted and silent, so the version is asked
+ *   for. Where versions were given out anew before that, an own write that the watch should have
+ *   told long ago shows it, or children that are collected as soon as they are made, or else the
+ *   hourly list. Source: docs/design/control-plane.md.
+ * Lists ask for the most recent state (no resourceVersion), so a lagging server cannot take the
+ * store back in time.
+ */
 export class Reflector {
   readonly #options: ReflectorOptions;
   readonly #log: Logger;

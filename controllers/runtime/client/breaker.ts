@@ -1,9 +1,3 @@
-// Keeps the passes of an operator from waiting for a cluster that does not answer. After a few
-// requests in a row without any answer the circuit opens: requests fail at once, and one probe at a
-// time finds out whether the cluster answers again. It is for the clusters beside the manager's
-// own, which an operator can do without. It runs on the injected clock, so that the simulator owns
-// it.
-
 import type { Admission, Logger } from "#api/base/index.ts";
 import { Circuit, errorMessage } from "#api/base/index.ts";
 
@@ -32,7 +26,15 @@ const TIMEOUT_MS = 10_000;
 /** From opening to the first probe, doubling with every probe that fails. */
 const PAUSE = { baseMs: 2_000, maxMs: 30_000 };
 
-/** See the head of this file. Any answer counts as one, whatever its status. */
+/**
+ * Keeps the passes of an operator from waiting for a cluster that does not answer. After a few
+ * requests in a row without any answer the circuit opens: requests fail at once, and one probe at a
+ * time finds out whether the cluster answers again. It is for the clusters beside the manager's
+ * own, which an operator can do without. It runs on the injected clock, so that the simulator owns
+ * it.
+ *
+ * Any answer counts as one, whatever its status.
+ */
 export class BreakerTransport implements Transport {
   readonly #options: BreakerOptions;
   readonly #circuit: Circuit;

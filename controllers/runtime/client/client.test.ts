@@ -51,7 +51,8 @@ describe("calls", () => {
   it("bring who manages which fields only where that is asked for", async () => {
     const { client } = setUp();
     expect(await client.readManagedFields(KINDS.ConfigMap, key)).toBeUndefined();
-    const made = await client.apply(KINDS.ConfigMap, { ...map, ...{ data: { a: "1" } } }, manager);
+    const filled = { ...map, data: { a: "1" } };
+    const made = await client.apply(KINDS.ConfigMap, filled, manager);
     expect(made.metadata.managedFields).toEqual([{ manager: "me", operation: "Apply" }]);
     const fields = await client.readManagedFields(KINDS.ConfigMap, key);
     expect(fields).toMatchObject({

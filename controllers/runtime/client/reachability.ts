@@ -1,13 +1,13 @@
-// Whether the API server answers, as all requests of one cluster see it. What waits out a long
-// pause after failures is told when the first request of any client gets through again. One kind
-// that keeps failing while others are served is no outage, and is told nothing.
-
 import { ApiError, TransportError } from "./errors.ts";
 
 /** This long without any response is an outage; above the period of a leader's renewals. */
 const OUTAGE_MS = 3_000;
 
-/** See the head of this file. */
+/**
+ * Whether the API server answers, as all requests of one cluster see it. What waits out a long
+ * pause after failures is told when the first request of any client gets through again. One kind
+ * that keeps failing while others are served is no outage, and is told nothing.
+ */
 export class Reachability {
   readonly #listeners = new Set<() => void>();
   readonly #monotonicMs: () => number;

@@ -1,7 +1,3 @@
-// Calls with everything that every call needs: the write fence, retries where the server did not
-// act, metrics, a log for tests. What may be retried without knowing whether the server acted is
-// decided by the caller's own loop (queue, reflector), which looks at the world again first.
-
 import type { Attributes, Span } from "@opentelemetry/api";
 
 import type { Logger } from "#api/base/index.ts";
@@ -45,7 +41,11 @@ const BACKOFF = { baseMs: 250, maxMs: 5_000 };
 /** A server that wants a longer pause gets it from the caller's queue instead. */
 const WAIT_MS_MAX = 15_000;
 
-/** See the head of this file. */
+/**
+ * Calls with everything that every call needs: the write fence, retries where the server did not
+ * act, metrics, a log for tests. What may be retried without knowing whether the server acted is
+ * decided by the caller's own loop (queue, reflector), which looks at the world again first.
+ */
 export class RestClient {
   /** What all requests to this cluster have seen of it. */
   readonly reachability: Reachability;

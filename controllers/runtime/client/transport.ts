@@ -1,7 +1,3 @@
-// The port to a kube-apiserver: one request, one answer, or one stream of watch events. Below it
-// are real connections (`undici-transport.ts`) or the fake API server; above it are retries,
-// metrics, typed calls and reflectors. A transport never retries and never throws for a status.
-
 /** One request. Paths start with `/api` or `/apis` and carry no query. */
 export interface ApiRequest {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
@@ -54,7 +50,13 @@ export interface WatchLine {
   readonly receivedAtMs?: number;
 }
 
-/** See the head of this file. Implementations are safe for any number of concurrent calls. */
+/**
+ * The port to a kube-apiserver: one request, one answer, or one stream of watch events. Below it
+ * are real connections (`undici-transport.ts`) or the fake API server; above it are retries,
+ * metrics, typed calls and reflectors. A transport never retries and never throws for a status.
+ *
+ * Implementations are safe for any number of concurrent calls.
+ */
 export interface Transport {
   request(request: ApiRequest): Promise<ApiResponse>;
   watch(request: ApiRequest): Promise<WatchResponse>;

@@ -1,7 +1,3 @@
-// Writes status by server-side apply with a manager of its own, at most once a pass, and not at all
-// if the object says so already. Foreign conditions stay, our own fields that are no longer stated
-// vanish.
-
 import type { Condition } from "#api/meta/index.ts";
 import { apiVersionOf } from "#api/meta/index.ts";
 
@@ -59,7 +55,11 @@ export interface StatusDocument {
   readonly conditions: readonly Condition[];
 }
 
-/** See the head of this file. */
+/**
+ * Writes status by server-side apply with a manager of its own, at most once a pass, and not at all
+ * if the object says so already. Foreign conditions stay, our own fields that are no longer stated
+ * vanish.
+ */
 export class StatusWriter {
   readonly #options: StatusWriterOptions;
   /** Where the server's answer differed from what we wrote, by uid; empty sets are not kept. */

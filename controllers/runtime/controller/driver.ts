@@ -1,7 +1,3 @@
-// One pass of one object: calls a controller's functions in order and does what they say. Holds no
-// `if` about a domain. Everything it learns is in the caches, so that a pass can be broken off
-// anywhere and made again.
-
 import { isDeepStrictEqual } from "node:util";
 
 import type { Logger } from "#api/base/index.ts";
@@ -20,7 +16,13 @@ import type { ChangeSet, Outcome, Rendered } from "./types.ts";
 /** A refusal by the API server may pass without an event (quota, a foreign object that goes). */
 const REFUSED_RETRY_MS = 10_000;
 
-/** See the head of this file. Safe for many keys at once, never for the same key twice. */
+/**
+ * One pass of one object: calls a controller's functions in order and does what they say. Holds no
+ * `if` about a domain. Everything it learns is in the caches, so that a pass can be broken off
+ * anywhere and made again.
+ *
+ * Safe for many keys at once, never for the same key twice.
+ */
 export class Driver {
   readonly #options: StepsOptions;
   readonly #steps: Steps;

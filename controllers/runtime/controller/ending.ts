@@ -1,6 +1,3 @@
-// The end of an object that bears our finalizer: children that the garbage collector does not
-// delete, calls that undo what is outside Kubernetes, and at last the finalizer itself.
-
 import { errorMessage } from "#api/base/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 
@@ -21,7 +18,10 @@ interface Obstacle {
 /** Verdict for objects whose controller has nothing to undo itself. */
 const DONE: Finalization<unknown> = { kind: "done" };
 
-/** See the head of this file. */
+/**
+ * The end of an object that bears our finalizer: children that the garbage collector does not
+ * delete, calls that undo what is outside Kubernetes, and at last the finalizer itself.
+ */
 export class Ending {
   readonly #options: StepsOptions;
   readonly #steps: Steps;

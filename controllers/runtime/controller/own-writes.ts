@@ -1,7 +1,3 @@
-// What a pass has written itself. A pass knows what it wrote and looks at the result before it
-// ends, so the news of it must not cost another pass: neither when the answer is put into the
-// caches, nor when the watch is faster than the answer. Other affected objects are queued.
-
 import type { KindId } from "#api/meta/index.ts";
 
 import type { Informers } from "../cache/informers.ts";
@@ -18,7 +14,13 @@ export function stateId(object: LiveObject, gone: boolean): string {
   return gone ? `${uid} gone` : `${uid} ${resourceVersion}`;
 }
 
-/** See the head of this file. One per controller. */
+/**
+ * What a pass has written itself. A pass knows what it wrote and looks at the result before it
+ * ends, so the news of it must not cost another pass: neither when the answer is put into the
+ * caches, nor when the watch is faster than the answer. Other affected objects are queued.
+ *
+ * One per controller.
+ */
 export class OwnWrites {
   readonly #controller: string;
   readonly #running = new Map<string, Set<string>>();

@@ -1,7 +1,3 @@
-// Runs one controller: turns changes of caches into keys, and keys into passes. A term is the time
-// in which passes run: from leading to leading no more. Between terms the caches stay warm and
-// changes are ignored, because every term begins with all keys.
-
 import { isDeepStrictEqual } from "node:util";
 
 import type { Logger } from "#api/base/index.ts";
@@ -65,7 +61,11 @@ const PASS_GRACE_MS = 5_000;
 /** With this many deaf passes something is wrong with all of them: no more workers are given. */
 const STUCK_MAX = 16;
 
-/** See the head of this file. */
+/**
+ * Runs one controller: turns changes of caches into keys, and keys into passes. A term is the time
+ * in which passes run: from leading to leading no more. Between terms the caches stay warm and
+ * changes are ignored, because every term begins with all keys.
+ */
 export class ControllerRunner {
   readonly name: string;
   /** What it reconciles. */

@@ -1,6 +1,3 @@
-// The single steps of a pass, each of which both the upkeep of an object and its end take: render,
-// call, observe again, write the status, tell. No order is fixed here.
-
 import type { Logger } from "#api/base/index.ts";
 import type { Condition } from "#api/meta/index.ts";
 import { REASONS } from "#api/meta/index.ts";
@@ -75,7 +72,10 @@ const OLD_SCHEMA_RETRY_MS = 60_000;
 /** For children that only we can delete. */
 const CLEANUP_MS = 600_000;
 
-/** See the head of this file. */
+/**
+ * The single steps of a pass, each of which both the upkeep of an object and its end take: render,
+ * call, observe again, write the status, tell. No order is fixed here.
+ */
 export class Steps {
   readonly kind: Kind;
   readonly spec: AnyController["spec"];

@@ -1,7 +1,3 @@
-// What a pass has to tell besides the status: Events about changed conditions, undone changes and
-// pruned children, about what the controller itself wants told, and about passes that failed before
-// a status could be computed.
-
 import { errorMessage } from "#api/base/index.ts";
 import type { Condition } from "#api/meta/index.ts";
 import { conditions as types, REASONS } from "#api/meta/index.ts";
@@ -11,7 +7,11 @@ import type { Live } from "../kinds/kind.ts";
 import type { EventInput, EventRecorder } from "../lifecycle/events.ts";
 import type { ChangeSet, StatusDraft } from "./types.ts";
 
-/** See the head of this file. */
+/**
+ * What a pass has to tell besides the status: Events about changed conditions, undone changes and
+ * pruned children, about what the controller itself wants told, and about passes that failed before
+ * a status could be computed.
+ */
 export class Teller {
   readonly #events: EventRecorder;
 

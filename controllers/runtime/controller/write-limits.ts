@@ -1,8 +1,3 @@
-// Objects come to rest: once nothing outside changes, nothing is written. A controller that has a
-// bug there (a time or a random value in a status, a render that is not repeatable, two operators
-// that write over each other) would keep the API server busy for ever. Here is what bounds it. An
-// edit of the object is never held up.
-
 import type { Clock, Logger } from "#api/base/index.ts";
 
 import type { Metrics } from "../base/metrics.ts";
@@ -35,7 +30,12 @@ export interface WriteLimitsOptions {
   readonly logger: Logger;
 }
 
-/** See the head of this file. */
+/**
+ * Objects come to rest: once nothing outside changes, nothing is written. A controller that has a
+ * bug there (a time or a random value in a status, a render that is not repeatable, two operators
+ * that write over each other) would keep the API server busy for ever. Here is what bounds it. An
+ * edit of the object is never held up.
+ */
 export class WriteLimits {
   readonly #options: WriteLimitsOptions;
   readonly #status: Budget;

@@ -1,8 +1,3 @@
-// One cluster as the runtime uses it: connections, calls, caches. A manager has its own cluster, on
-// which everything depends, and any number of others beside it, which may be away for as long as
-// they like: their caches fill when they can, their calls fail at once while they do not answer,
-// and no pass waits for them.
-
 import type { Logger } from "#api/base/index.ts";
 import { assert, errorMessage } from "#api/base/index.ts";
 
@@ -34,7 +29,12 @@ export interface ClusterDefaults {
   readonly onRequest?: (entry: RequestLogEntry) => void;
 }
 
-/** See the head of this file. */
+/**
+ * One cluster as the runtime uses it: connections, calls, caches. A manager has its own cluster, on
+ * which everything depends, and any number of others beside it, which may be away for as long as
+ * they like: their caches fill when they can, their calls fail at once while they do not answer,
+ * and no pass waits for them.
+ */
 export class Cluster {
   /** Empty for the manager's own. */
   readonly name: string;

@@ -1,9 +1,3 @@
-// Events of events.k8s.io/v1. The same thing said again becomes one series: written when its count
-// has doubled, every half hour while it goes on, and when it has ended. A noisy object is cut off
-// by a token bucket. Nothing here ever fails or delays a reconcile. Source: API conventions
-// "Events", client-go tools/events (6 min, 30 min, 12 tries) and tools/record EventCorrelator
-// (25 events, then one in 300 s).
-
 import { createHash } from "node:crypto";
 
 import type { Logger } from "#api/base/index.ts";
@@ -73,7 +67,13 @@ interface Bucket {
   atMs: number;
 }
 
-/** See the head of this file. */
+/**
+ * Events of events.k8s.io/v1. The same thing said again becomes one series: written when its count
+ * has doubled, every half hour while it goes on, and when it has ended. A noisy object is cut off
+ * by a token bucket. Nothing here ever fails or delays a reconcile. Source: API conventions
+ * "Events", client-go tools/events (6 min, 30 min, 12 tries) and tools/record EventCorrelator
+ * (25 events, then one in 300 s).
+ */
 export class EventRecorder {
   readonly #options: EventRecorderOptions;
   readonly #series = new Map<string, Series>();

@@ -1,8 +1,3 @@
-// Leader election by Lease. Whether a holder is dead is judged by this process's own clock since
-// the record last changed, never by comparing its renewTime with a wall clock. The leader renews by
-// PUT with the resourceVersion that it knows; a standby watches the Lease and reads nothing else.
-// Source: client-go tools/leaderelection (its reasons, not its code).
-
 import type { Logger } from "#api/base/index.ts";
 import { assert, errorMessage } from "#api/base/index.ts";
 import type { Lease } from "kubernetes-types/coordination/v1.js";
@@ -34,7 +29,12 @@ export interface ElectorOptions extends LeaderElectionOptions {
 
 const JITTER = 1.2;
 
-/** See the head of this file. */
+/**
+ * Leader election by Lease. Whether a holder is dead is judged by this process's own clock since
+ * the record last changed, never by comparing its renewTime with a wall clock. The leader renews by
+ * PUT with the resourceVersion that it knows; a standby watches the Lease and reads nothing else.
+ * Source: client-go tools/leaderelection (its reasons, not its code).
+ */
 export class LeaderElector {
   readonly #options: ElectorOptions;
   readonly #key: ObjectKey;

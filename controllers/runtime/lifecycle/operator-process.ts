@@ -1,7 +1,3 @@
-// Runs controllers: one transport, one set of caches, one lease, one health port. Standbys keep
-// their caches warm. A stop closes the queues, lets passes end, gives the lease back, and only then
-// ends the watches.
-
 import { assert, errorMessage } from "#api/base/index.ts";
 import { collectDefaultMetrics } from "prom-client";
 import type { Registry } from "prom-client";
@@ -54,7 +50,13 @@ const SHUTDOWN_MS = 20_000;
 const SYNC_MS = 120_000;
 const LOOP_SAMPLE_MS = 100;
 
-/** See the head of this file. Everything is declared before {@link run}, which is called once. */
+/**
+ * Runs controllers: one transport, one set of caches, one lease, one health port. Standbys keep
+ * their caches warm. A stop closes the queues, lets passes end, gives the lease back, and only then
+ * ends the watches.
+ *
+ * Everything is declared before {@link run}, which is called once.
+ */
 export class Manager {
   /** For the rare direct call. Writes only pass while this process leads. */
   readonly client: Client;

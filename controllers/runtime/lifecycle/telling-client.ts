@@ -1,7 +1,3 @@
-// The client of a manager for direct calls, such as those of ports: what it writes is in the caches
-// before the call returns, so that no pass acts on a view that is older than any write of this
-// process. The engine itself tells the caches in its own way.
-
 import type { Informers } from "../cache/informers.ts";
 import type { ApplyOptions, CallOptions, Deleted, DeleteOptions } from "../client/client.ts";
 import type { JsonPatchOperation } from "../client/client.ts";
@@ -12,7 +8,11 @@ import type { Kind, KubeObject, Live, ObjectKey } from "../kinds/kind.ts";
 /** Writer of such changes in the caches; they wake every controller. */
 const WRITER = "direct call";
 
-/** See the head of this file. */
+/**
+ * The client of a manager for direct calls, such as those of ports: what it writes is in the caches
+ * before the call returns, so that no pass acts on a view that is older than any write of this
+ * process. The engine itself tells the caches in its own way.
+ */
 export class TellingClient extends Client {
   readonly #caches: Pick<Informers, "wrote" | "deleted">;
 

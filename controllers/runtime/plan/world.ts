@@ -1,6 +1,3 @@
-// The cluster as a dry-run imagines it: what is there, read once, and what controllers would make
-// of it. The caches are those that the controllers declare, so that they see what they would see.
-
 import type { Logger } from "#api/base/index.ts";
 import { AssertionError } from "#api/base/index.ts";
 
@@ -30,7 +27,10 @@ interface Imagined extends Informer {
   readonly matches: (labels: Readonly<Record<string, string>> | undefined) => boolean;
 }
 
-/** See the head of this file. */
+/**
+ * The cluster as a dry-run imagines it: what is there, read once, and what controllers would make
+ * of it. The caches are those that the controllers declare, so that they see what they would see.
+ */
 export class PlanWorld {
   readonly #state: LiveState;
   readonly #logger: Logger;

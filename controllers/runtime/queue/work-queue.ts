@@ -1,8 +1,3 @@
-// The keys that wait for their pass. A key is there once however often it is added, is never
-// worked on twice at a time, and comes back after the pass if it was added meanwhile. Urgent keys
-// go first, but every eighth turn the longest waiting key of the lowest level goes, so that a flood
-// of edits does not starve a resync.
-
 import type { Metrics } from "../base/metrics.ts";
 import type { CancelTimer, World } from "../base/timers.ts";
 import { backoffMs } from "../base/timers.ts";
@@ -52,7 +47,14 @@ interface Again {
 /** More causes than a pass can have written: then it is woken in any case. */
 const CAUSES_MAX = 64;
 
-/** See the head of this file. Keys are the texts of object keys. */
+/**
+ * The keys that wait for their pass. A key is there once however often it is added, is never
+ * worked on twice at a time, and comes back after the pass if it was added meanwhile. Urgent keys
+ * go first, but every eighth turn the longest waiting key of the lowest level goes, so that a flood
+ * of edits does not starve a resync.
+ *
+ * Keys are the texts of object keys.
+ */
 export class WorkQueue {
   readonly #options: WorkQueueOptions;
   readonly #labels: { readonly name: string; readonly controller: string };

@@ -1,9 +1,3 @@
-// A kube-apiserver in the process, over the same transport port as the real one. It does exactly
-// what operators use: CRUD, server-side apply with field ownership, watch with bookmarks, streaming
-// list and 410, resourceVersions, finalizers, garbage collection, status and scale subresources.
-// Schemas, defaults and CEL stay with the real server; test/conformance/apiserver holds both to one
-// suite. Faults are injected by `intercept` and by the methods on watches.
-
 import { assert } from "#api/base/index.ts";
 import type { KindId } from "#api/meta/index.ts";
 import { apiVersionOf } from "#api/meta/index.ts";
@@ -78,7 +72,15 @@ interface Target {
 
 const TOKEN = /^snapshot-(\d+)-(\d+)$/;
 
-/** See the head of this file. Deterministic: no sockets, no timers but the given clock's. */
+/**
+ * A kube-apiserver in the process, over the same transport port as the real one. It does exactly
+ * what operators use: CRUD, server-side apply with field ownership, watch with bookmarks, streaming
+ * list and 410, resourceVersions, finalizers, garbage collection, status and scale subresources.
+ * Schemas, defaults and CEL stay with the real server; test/conformance/apiserver holds both to one
+ * suite. Faults are injected by `intercept` and by the methods on watches.
+ *
+ * Deterministic: no sockets, no timers but the given clock's.
+ */
 export class FakeApiServer implements Transport {
   readonly host = "fake";
   readonly storage = new FakeStorage();

@@ -1,12 +1,13 @@
-// What the garbage collector of kube-controller-manager does: dependents of owners that are gone,
-// foreground deletion, orphans. It is level-triggered and looks only where something may be to do.
 import type { KindId } from "#api/meta/index.ts";
 
 import type { FakeStorage, Found, Stored, StoredMeta } from "./fake-storage.ts";
 import { FOREGROUND, keyOfStored, ORPHAN } from "./fake-storage.ts";
 import type { FakeWrites } from "./fake-writes.ts";
 
-/** See the head of this file. */
+/**
+ * What the garbage collector of kube-controller-manager does: dependents of owners that are gone,
+ * foreground deletion, orphans. It is level-triggered and looks only where something may be to do.
+ */
 export class FakeCollector {
   readonly #storage: FakeStorage;
   readonly #writes: FakeWrites;

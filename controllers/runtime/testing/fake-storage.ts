@@ -1,6 +1,3 @@
-// What etcd and the watch cache are to the real server: objects, one counter of versions, and a
-// history from which watches resume until it is compacted. Objects are frozen and shared.
-
 import type { KindId } from "#api/meta/index.ts";
 
 import { kindId, keyText } from "../kinds/kind.ts";
@@ -85,7 +82,10 @@ export interface Found {
   readonly stored: Stored;
 }
 
-/** See the head of this file. */
+/**
+ * What etcd and the watch cache are to the real server: objects, one counter of versions, and a
+ * history from which watches resume until it is compacted. Objects are frozen and shared.
+ */
 export class FakeStorage {
   readonly #kinds = new Map<string, KindObjects>();
   readonly #byUid = new Map<string, { readonly objects: KindObjects; readonly key: string }>();

@@ -1,6 +1,3 @@
-// One watch of the fake server: resume from a version, streaming list, bookmarks every minute, end
-// at its timeout, and the ways in which real watches go wrong.
-
 import type { KindId } from "#api/meta/index.ts";
 import { apiVersionOf } from "#api/meta/index.ts";
 
@@ -28,7 +25,10 @@ export interface FakeWatchOptions {
   readonly ended: () => void;
 }
 
-/** See the head of this file. */
+/**
+ * One watch of the fake server: resume from a version, streaming list, bookmarks every minute, end
+ * at its timeout, and the ways in which real watches go wrong.
+ */
 export class FakeWatch {
   readonly kind: KindId;
   readonly #options: FakeWatchOptions;

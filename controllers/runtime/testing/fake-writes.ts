@@ -1,7 +1,3 @@
-// The write path of the fake server: create, replace, patch, apply and delete over a FakeStorage.
-// Answers are statuses and documents as the real server gives them; test/conformance/apiserver holds
-// both to one suite.
-
 import type { Clock } from "#api/base/index.ts";
 import type { KindId } from "#api/meta/index.ts";
 import { apiVersionOf } from "#api/meta/index.ts";
@@ -52,7 +48,11 @@ const BUILT_IN_GROUPS = new Set([
   "storage.k8s.io",
 ]);
 
-/** See the head of this file. */
+/**
+ * The write path of the fake server: create, replace, patch, apply and delete over a FakeStorage.
+ * Answers are statuses and documents as the real server gives them; test/conformance/apiserver holds
+ * both to one suite.
+ */
 export class FakeWrites {
   readonly #storage: FakeStorage;
   readonly #clock: Clock;

@@ -1,4 +1,3 @@
-// Writes the dashboards of config/monitoring.
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -9,7 +8,9 @@ import { DASHBOARDS } from "./pages.ts";
 
 const FOLDER = "config/monitoring/dashboards";
 
-/** See the head of the file. */
+/**
+ * Writes the dashboards of config/monitoring.
+ */
 export const dashboards: Generator = {
   name: "dashboards",
   describe: `hack/gen/dashboards/pages.ts -> ${FOLDER}/`,

@@ -54,7 +54,11 @@ function sourceVariable(): object {
 function labelVariable({ name, from }: Variable): object {
   const query = `label_values(${from}, ${name})`;
   return {
-    ...{ name, type: "query", datasource: SOURCE, refresh: 2, sort: 1 },
+    name,
+    type: "query",
+    datasource: SOURCE,
+    refresh: 2,
+    sort: 1,
     definition: query,
     query: { query, refId: name },
   };
@@ -68,7 +72,9 @@ function panelJson({ title, about, unit, queries }: Panel, index: number): objec
     ...(about === undefined ? {} : { description: about }),
     datasource: SOURCE,
     gridPos: {
-      ...{ h: HEIGHT, w: WIDTH, x: (index % COLUMNS) * WIDTH },
+      h: HEIGHT,
+      w: WIDTH,
+      x: (index % COLUMNS) * WIDTH,
       y: Math.floor(index / COLUMNS) * HEIGHT,
     },
     fieldConfig: { defaults: { unit, min: 0 }, overrides: [] },

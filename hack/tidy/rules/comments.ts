@@ -12,7 +12,7 @@ const SILENCERS = [
   { pattern: /eslint-disable(?!.*-- \S)/, message: "eslint-disable without `-- reason`" },
 ] as const;
 /** A comment that only points at the header says nothing in an editor's hover. */
-const POINTER = /\bSee the (top|head) of (the|this) file\b/;
+const POINTER = /\bSee the (top|head) of (the|this) file\b/i;
 
 /** Findings in comments. */
 export function checkComments(files: readonly FileFacts[]): readonly Finding[] {

@@ -1,4 +1,3 @@
-// The CA between the programs of OaaS, and the certificates of the operator and the gateway.
 import type { KeeperOptions } from "#controllers/certificates/keeper.ts";
 import { CertificateKeeper as Keeper } from "#controllers/certificates/keeper.ts";
 import { gatewayIdentity, operatorIdentity } from "#controllers/odgm-collection/plan/san.ts";
@@ -12,7 +11,7 @@ export const SYSTEM_SECRETS = {
   gateway: "gateway-tls",
 } as const;
 
-/** See the head of this file. */
+/** The CA between the programs of OaaS, and the certificates of the operator and the gateway. */
 export class CertificateKeeper extends Keeper {
   /** Identities that may ask for routes. */
   readonly routingPeers: ReadonlySet<string>;

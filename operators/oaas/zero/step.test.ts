@@ -7,8 +7,12 @@ const IDLE_MS = 300_000;
 const NOW = 1_000_000;
 const quiet = { kind: "reported", fromMs: 0, untilMs: NOW, usedAtMs: undefined } as const;
 const idle: Sleeper = {
-  ...{ idleMs: IDLE_MS, closedAtMs: undefined, replicas: 2 },
-  ...{ isSettled: true, readyAtMs: 0, callers: [quiet] },
+  idleMs: IDLE_MS,
+  closedAtMs: undefined,
+  replicas: 2,
+  isSettled: true,
+  readyAtMs: 0,
+  callers: [quiet],
 };
 const closed = { closedAtMs: NOW - DRAIN_MS };
 const asleep = { ...closed, replicas: 0, readyAtMs: undefined };

@@ -1,4 +1,3 @@
-// Follows the reports of one gateway or data pod by long polling. Keeps only the last report.
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
 import type { UseReport } from "#api/workload/function-use.ts";
@@ -25,7 +24,7 @@ export interface UseWatchOptions {
   readonly log: Logger;
 }
 
-/** See the head of this file. */
+/** Follows the reports of one gateway or data pod by long polling. Keeps only the last report. */
 export class UseWatch {
   readonly #options: UseWatchOptions;
   readonly #stop = new AbortController();

@@ -78,7 +78,9 @@ export async function failover(options: BesideEtcdOptions, reporter: Reporter): 
   const ratios = outages.ours.map((ms, at) => ms / (outages.etcd[at] ?? Number.NaN));
   const figure = { of, unit: "ms" };
   reporter.tell({
-    ...{ ...figure, bench: "failover.longest", value: Math.max(...outages.ours) },
+    ...figure,
+    bench: "failover.longest",
+    value: Math.max(...outages.ours),
     target: below(2000, "ms"),
   });
   reporter.tell({ ...figure, bench: "failover.median", value: median(outages.ours), ratios });

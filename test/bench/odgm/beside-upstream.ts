@@ -114,7 +114,8 @@ export async function besideUpstream(
       }
       const figure = { bench: `upstream.${name}`, of: { valueBytes }, unit: "1/s" };
       reporter.tell({
-        ...{ ...figure, value: median(rounds.map((round) => round.ours)) },
+        ...figure,
+        value: median(rounds.map((round) => round.ours)),
         ratios: rounds.map((round) => round.ours / round.upstream),
         target: atLeastTimes(target),
       });

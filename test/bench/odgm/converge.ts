@@ -193,7 +193,10 @@ export function converge(options: ConvergeOptions, reporter: Reporter): void {
       const { rounds, bytes, objectBytes } = pair.converge(differing);
       const of = { objects, differing, valueBytes };
       reporter.tell({
-        ...{ bench: "converge.rounds", of, value: rounds, unit: "1" },
+        bench: "converge.rounds",
+        of,
+        value: rounds,
+        unit: "1",
         target: differing === 0 ? exactly(1) : undefined,
       });
       reporter.tell({ bench: "converge.bytes", of, value: bytes, unit: "B" });

@@ -1,6 +1,3 @@
-// What answers the calls of any client: a Basic shard with a gateway before it, in processes of
-// their own; and the native tools that call them, or others that speak the same: go/unary for gRPC,
-// wrk for REST, which leaves more of the cores to what is measured than a client in Go.
 import { join } from "node:path";
 
 import { Partitioning } from "#api/gen/oprc-route_pb.ts";
@@ -98,7 +95,11 @@ export async function buildTool(say: (line: string) => void): Promise<string> {
   return buildGoProgram({ name: "bench-unary", module, main: "./unary" }, say);
 }
 
-/** See the head of the file. */
+/**
+ * What answers the calls of any client: a Basic shard with a gateway before it, in processes of
+ * their own; and the native tools that call them, or others that speak the same: go/unary for gRPC,
+ * wrk for REST, which leaves more of the cores to what is measured than a client in Go.
+ */
 export class Surface {
   readonly #grid: GridSubject;
   readonly #gateway: GatewayProgram;

@@ -108,7 +108,10 @@ function tell(
     const value = median(rounds.map((round) => round[path][field]));
     const ratios = rounds.map((round) => round[path][field] / round.direct[field]);
     reporter.tell({
-      ...{ bench: `unary.${name}`, of, value, unit },
+      bench: `unary.${name}`,
+      of,
+      value,
+      unit,
       ...(path === "direct" ? {} : { ratios }),
     });
   }

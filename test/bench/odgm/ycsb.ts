@@ -91,7 +91,11 @@ function tell(
 ): void {
   const { mix, shard, replicas, valueBytes, records, loop, cpuSeconds } = run;
   const of = {
-    ...{ mix, shard, replicas, valueBytes, records },
+    mix,
+    shard,
+    replicas,
+    valueBytes,
+    records,
     loop: loop.kind === "closed" ? `closed, ${loop.concurrency}` : `open, ${loop.perSecond}/s`,
   };
   const { operations, seconds, latency, failures, missing } = result;

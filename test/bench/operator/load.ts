@@ -1,6 +1,3 @@
-// The user of the benchmark: creates, edits and deletes Sites, and sees through a watch of its own
-// when each of them is done.
-
 import { collectionPath } from "#controllers/runtime/client/paths.ts";
 import type { Client, Transport, WatchResponse } from "#controllers/runtime/index.ts";
 
@@ -28,7 +25,12 @@ interface Waiting {
   readonly reject: (cause: Error) => void;
 }
 
-/** See the head of this file. One namespace. */
+/**
+ * The user of the benchmark: creates, edits and deletes Sites, and sees through a watch of its own
+ * when each of them is done.
+ *
+ * One namespace.
+ */
 export class Load {
   readonly #client: Client;
   readonly #namespace: string;

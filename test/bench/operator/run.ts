@@ -1,6 +1,3 @@
-// One run of one subject: from an empty API server to N Ready objects, at rest, restarted, edited
-// in the middle of its backlog, and emptied.
-
 import { join } from "node:path";
 
 import type { Requests } from "./audit.ts";
@@ -57,7 +54,10 @@ const NAMESPACE = "bench";
 /** A subject that has had nothing to do for this long has told all its Events. */
 const QUIET_MS = 1_000;
 
-/** See the head of this file. */
+/**
+ * One run of one subject: from an empty API server to N Ready objects, at rest, restarted, edited
+ * in the middle of its backlog, and emptied.
+ */
 export async function runOnce(subject: Subject, options: RunOptions): Promise<RunResult> {
   const testbed = await openTestbed([subject.name]);
   try {

@@ -1,11 +1,13 @@
-// The kind that both operators serve: a Site has one ConfigMap and one Service.
-
 import type { Condition } from "#api/meta/index.ts";
 import type { Kind, KubeObject } from "#controllers/runtime/index.ts";
 import { defineKind } from "#controllers/runtime/index.ts";
 import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 
-/** See the head of this file. `go/site.go` is the same in Go. */
+/**
+ * The kind that both operators serve: a Site has one ConfigMap and one Service.
+ *
+ * `go/site.go` is the same in Go.
+ */
 export interface Site {
   readonly apiVersion: string;
   readonly kind: string;

@@ -1,5 +1,3 @@
-// A fresh API server and etcd on a core of their own, with one user per subject.
-
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -33,7 +31,7 @@ export interface SubjectAccess {
   readonly user: string;
 }
 
-/** See the head of this file. */
+/** A fresh API server and etcd on a core of their own, with one user per subject. */
 export interface Testbed {
   readonly cluster: Cluster;
   readonly auditLog: string;

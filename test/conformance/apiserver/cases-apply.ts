@@ -1,4 +1,3 @@
-// Server-side apply: who owns what, what is taken over, what is let go.
 import type { Case } from "./cases-writes.ts";
 import { gizmo } from "./gizmo.ts";
 import type { CallOptions, Document, Session } from "./session.ts";
@@ -17,7 +16,9 @@ function apply(
 
 const IMAGE_1 = { name: "one", image: "1" };
 
-/** See the head of this file. */
+/**
+ * Server-side apply: who owns what, what is taken over, what is let go.
+ */
 export const APPLY_CASES: readonly Case[] = [
   {
     name: "apply creates, repeats and changes",

@@ -1,4 +1,3 @@
-// Lists, watches and the garbage collector.
 import type { Case } from "./cases-writes.ts";
 import { gizmo, ownedBy } from "./gizmo.ts";
 import type { Document, Session } from "./session.ts";
@@ -27,7 +26,9 @@ function ownersOf(found: Document | undefined): number {
   return ownerReferences?.length ?? 0;
 }
 
-/** See the head of this file. */
+/**
+ * Lists, watches and the garbage collector.
+ */
 export const READ_CASES: readonly Case[] = [
   {
     name: "lists: selectors, pages, metadata",

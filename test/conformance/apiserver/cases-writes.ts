@@ -1,4 +1,3 @@
-// Create, replace, patch, delete, subresources.
 import { gizmo } from "./gizmo.ts";
 import type { Session } from "./session.ts";
 
@@ -10,7 +9,9 @@ export interface Case {
 
 const AS_A = { fieldManager: "a" };
 
-/** See the head of this file. */
+/**
+ * Create, replace, patch, delete, subresources.
+ */
 export const WRITE_CASES: readonly Case[] = [
   {
     name: "create",

@@ -1,9 +1,10 @@
-// The custom kind of the suite: lists and maps under the names that mean the same list or map in
-// Kubernetes' own kinds, because the fake server tells them apart by name.
 import type { KindId } from "#api/meta/index.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 
-/** See the head of this file. */
+/**
+ * The custom kind of the suite: lists and maps under the names that mean the same list or map in
+ * Kubernetes' own kinds, because the fake server tells them apart by name.
+ */
 export const GIZMO: KindId = {
   group: "conformance.example.io",
   version: "v1",
@@ -78,30 +79,28 @@ const STATUS = {
 };
 
 /** Its CustomResourceDefinition. */
-export const GIZMO_CRD: KubeObject = {
+export const GIZMO_CRD: KubeObject & { readonly spec: object } = {
   apiVersion: "apiextensions.k8s.io/v1",
   kind: "CustomResourceDefinition",
   metadata: { name: `${GIZMO.plural}.${GIZMO.group}` },
-  ...{
-    spec: {
-      group: GIZMO.group,
-      scope: "Namespaced",
-      names: { kind: GIZMO.kind, plural: GIZMO.plural, singular: "gizmo" },
-      versions: [
-        {
-          name: GIZMO.version,
-          served: true,
-          storage: true,
-          schema: {
-            openAPIV3Schema: { type: "object", properties: { spec: SPEC, status: STATUS } },
-          },
-          subresources: {
-            status: {},
-            scale: { specReplicasPath: ".spec.replicas", statusReplicasPath: ".status.replicas" },
-          },
+  spec: {
+    group: GIZMO.group,
+    scope: "Namespaced",
+    names: { kind: GIZMO.kind, plural: GIZMO.plural, singular: "gizmo" },
+    versions: [
+      {
+        name: GIZMO.version,
+        served: true,
+        storage: true,
+        schema: {
+          openAPIV3Schema: { type: "object", properties: { spec: SPEC, status: STATUS } },
         },
-      ],
-    },
+        subresources: {
+          status: {},
+          scale: { specReplicasPath: ".spec.replicas", statusReplicasPath: ".status.replicas" },
+        },
+      },
+    ],
   },
 };
 

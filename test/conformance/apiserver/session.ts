@@ -1,6 +1,3 @@
-// One conversation with an API server, fake or real, written down in a form in which both can be
-// compared: uids, versions, times and generated names are replaced by what they mean. Texts of
-// refusals are left out, which no program may read; status, reason, details and causes are not.
 import { assert } from "#api/base/index.ts";
 import type { ApiRequest, Transport, WatchLine } from "#controllers/runtime/index.ts";
 
@@ -39,7 +36,11 @@ const SETTLE_ROUNDS = 100;
 /** Times, texts, and what an Event has from its earlier version. */
 const LEFT_OUT = /^(time|message|deprecated.*)$/;
 
-/** See the head of this file. */
+/**
+ * One conversation with an API server, fake or real, written down in a form in which both can be
+ * compared: uids, versions, times and generated names are replaced by what they mean. Texts of
+ * refusals are left out, which no program may read; status, reason, details and causes are not.
+ */
 export class Session {
   /** What was said, normalised. */
   readonly log: unknown[] = [];

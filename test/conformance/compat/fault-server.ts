@@ -1,6 +1,3 @@
-// A kube-apiserver on loopback for programs that only know a kubeconfig: the fake one of
-// controllers/runtime/testing behind real TLS, with faults of real connections on demand.
-
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { createServer } from "node:https";
@@ -51,7 +48,10 @@ export interface Refusal {
   readonly retryAfterSeconds?: number;
 }
 
-/** See the head of this file. */
+/**
+ * A kube-apiserver on loopback for programs that only know a kubeconfig: the fake one of
+ * controllers/runtime/testing behind real TLS, with faults of real connections on demand.
+ */
 export class FaultServer {
   readonly api = new FakeApiServer({ clock: new FakeClock(), kinds: KINDS });
   readonly requests: SeenRequest[] = [];

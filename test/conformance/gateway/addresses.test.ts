@@ -46,7 +46,10 @@ async function ports(): Promise<Readonly<Record<string, number>>> {
   const functions = await serveFunctions({}, { port: 0, log: silentLogger });
   ends.push(() => functions.close(0));
   const operator = await serveHealth({
-    ...{ port: 0, logger: silentLogger, illness: () => undefined, problems: () => [] },
+    port: 0,
+    logger: silentLogger,
+    illness: () => undefined,
+    problems: () => [],
     metrics: () => Promise.resolve({ contentType: "text/plain", text: "" }),
   });
   ends.push(() => operator.close());

@@ -97,7 +97,9 @@ const turn = (): Promise<void> => new Promise(setImmediate);
 /** Waits until `isSo`, 10 s at most. */
 const until = (what: string, isSo: () => boolean): Promise<unknown> =>
   waitUntil(() => Promise.resolve(isSo() || undefined), {
-    ...{ what, deadlineMs: 10_000, intervalMs: 5 },
+    what,
+    deadlineMs: 10_000,
+    intervalMs: 5,
   });
 
 /** Sends a request and reads nothing; answers when a part of the answer waits at the server. */

@@ -32,7 +32,9 @@ let routesFile: string;
 
 const owner = (): ClassInit =>
   explicitClass(CLASS, staging.address, {
-    ...{ namespace: "staging", otherNamespaces: ["prod"], functions },
+    namespace: "staging",
+    otherNamespaces: ["prod"],
+    functions,
   });
 const other = (): ClassInit =>
   explicitClass(`prod/${CLASS}`, prod.address, { namespace: "prod", functions });

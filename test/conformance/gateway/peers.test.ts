@@ -87,7 +87,9 @@ describe("over HTTP/2", () => {
     const stream = session.request({
       ":method": "POST",
       ":path": methodPath(DataService.method.get),
-      ...{ "content-type": "application/grpc", te: "trailers", note: "text " },
+      "content-type": "application/grpc",
+      te: "trailers",
+      note: "text ",
     });
     const request = { clsId: CLASS, partitionId: 0, objectId: "c1" };
     const message = create(SingleObjectRequestSchema, request);

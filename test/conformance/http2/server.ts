@@ -1,4 +1,3 @@
-// A small server on our HTTP/2, for clients that are not ours.
 import { once } from "node:events";
 import type { AddressInfo, Socket } from "node:net";
 import { createServer } from "node:net";
@@ -6,7 +5,7 @@ import { createServer } from "node:net";
 import type { OnStream } from "#workloads/platform/http2/index.ts";
 import { Http2Connections } from "#workloads/platform/http2/index.ts";
 
-/** See the head of the file. */
+/** A small server on our HTTP/2, for clients that are not ours. */
 export interface SmallServer {
   readonly port: number;
   /** Lets each connection go with its last stream. */

@@ -145,11 +145,14 @@ const ONCE = { ...NOTES, schedule: undefined, timeZone: undefined, suspend: unde
 /** Collections, and backups of them that never run by themselves. */
 const BACKED_UP: readonly KubeObject[] = [
   ...["notes", "prices"].map((name) => ({
-    ...{ apiVersion: "oaas.io/v1alpha1", kind: "OdgmCollection" },
-    ...{ metadata: { name, namespace: "default" }, spec: { collection: `shop.${name}` } },
+    apiVersion: "oaas.io/v1alpha1",
+    kind: "OdgmCollection",
+    metadata: { name, namespace: "default" },
+    spec: { collection: `shop.${name}` },
   })),
   ...["nightly", "weekly"].map((name) => ({
-    ...{ apiVersion: "oaas.io/v1alpha1", kind: "OdgmBackup" },
+    apiVersion: "oaas.io/v1alpha1",
+    kind: "OdgmBackup",
     metadata: { name, namespace: "default" },
     spec: { collections: ["notes"], target: { claim: { name } }, suspend: true },
   })),

@@ -1,4 +1,3 @@
-// What has come of an object, as text that can be compared: versions, times and uids taken out.
 import { toJson } from "@bufbuild/protobuf";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
@@ -11,7 +10,9 @@ import type { FakeApiServer } from "#controllers/runtime/testing/fake-api-server
 
 import { KINDS as OWN_KINDS } from "../kinds/api-server.ts";
 
-/** See the head of this file. */
+/**
+ * What has come of an object, as text that can be compared: versions, times and uids taken out.
+ */
 export interface Snapshot {
   /** Everything that our controllers have made, by kind and name; and what members were told. */
   readonly children: Readonly<Record<string, string>>;

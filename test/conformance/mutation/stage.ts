@@ -1,5 +1,3 @@
-// Plays mutations on a world and tells what came of them. One world per base is kept as long as it
-// is as it was.
 import { isDeepStrictEqual } from "node:util";
 
 import type { KubeObject, ObjectKey } from "#controllers/runtime/index.ts";
@@ -33,7 +31,10 @@ interface Seen {
   readonly refusal: { readonly reason: string; readonly message: string } | undefined;
 }
 
-/** See the head of this file. */
+/**
+ * Plays mutations on a world and tells what came of them. One world per base is kept as long as it
+ * is as it was.
+ */
 export class Stage {
   readonly #kind: string;
   readonly #kept = new Map<string, Play>();

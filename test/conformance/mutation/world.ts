@@ -1,6 +1,3 @@
-// All our controllers on the framework's API server, with what a cluster would do around them: pods
-// that run, members and disks that answer. Everything outside answers at once and rightly; here it
-// is specs that go wrong.
 import { create } from "@bufbuild/protobuf";
 
 import { ShardState, MemberStatusSchema, StoreState } from "#api/gen/oaas-admin_pb.ts";
@@ -267,7 +264,11 @@ class Targets implements TargetPort {
   }
 }
 
-/** See the head of this file. */
+/**
+ * All our controllers on the framework's API server, with what a cluster would do around them: pods
+ * that run, members and disks that answer. Everything outside answers at once and rightly; here it
+ * is specs that go wrong.
+ */
 export class MutationWorld {
   readonly #clock = new FakeClock({ settleTurns: 2 });
   readonly #server: FakeApiServer;

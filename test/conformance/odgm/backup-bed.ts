@@ -111,7 +111,8 @@ export class BackupBed {
   /** What the operator would say. */
   job(target: JobTarget, job: RunOf): BackupJob {
     const collection = {
-      ...{ name: NAME, collection: COLLECTION },
+      name: NAME,
+      collection: COLLECTION,
       members: this.grid.pods.map(({ odgm }) => odgm.at("link")),
       tls: { folder: this.grid.tlsDir(MEMBER), identity: MEMBER },
     };

@@ -30,7 +30,9 @@ beforeAll(async () => {
     { name: "price", url, defaultArgs: { unit: "piece", currency: "eur" }, defaultRoute: true },
     { name: "narrow", url: held.url, maxConcurrency: 2 },
     {
-      ...{ name: "picky", url, defaultArgs: { unit: "box" } },
+      name: "picky",
+      url,
+      defaultArgs: { unit: "box" },
       condition: "request.options.unit == 'box' && object.id != 'closed'",
     },
   ];

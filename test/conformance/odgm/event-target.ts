@@ -1,4 +1,3 @@
-// A function that events call: it keeps what it was told, answers as the test says, and can be away.
 import type { sendUnaryData, ServerUnaryCall } from "@grpc/grpc-js";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 
@@ -36,7 +35,9 @@ export interface Told {
 
 type Request = InvocationRequest | ObjectInvocationRequest;
 
-/** See the top of the file. */
+/**
+ * A function that events call: it keeps what it was told, answers as the test says, and can be away.
+ */
 export class EventTarget {
   readonly told: Told[] = [];
   /** What is answered; a function may do things first. */

@@ -1,5 +1,3 @@
-// The operator's part in a collection of real members: its own plan of the next generation, from
-// what the members say, proposed and handed out step by step.
 import { setTimeout as delay } from "node:timers/promises";
 
 import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
@@ -36,7 +34,10 @@ export interface Shape {
   readonly leaving?: readonly number[];
 }
 
-/** See the top of the file. */
+/**
+ * The operator's part in a collection of real members: its own plan of the next generation, from
+ * what the members say, proposed and handed out step by step.
+ */
 export class Expander {
   readonly #grid: Grid;
   readonly #incarnations: readonly string[];
@@ -152,7 +153,11 @@ export class Expander {
       collection: COLLECTION,
       package: "shop",
       partitioning: "Hashed",
-      ...{ shardType, replicas, partitions, resolvedClassJson, options },
+      shardType,
+      replicas,
+      partitions,
+      resolvedClassJson,
+      options,
       objectIds: this.#shape.objectIds ?? "Folded",
       persistent: true,
       inMemory: false,

@@ -1,4 +1,3 @@
-// A function whose calls begin when they come and end when the test says so.
 import { create } from "@bufbuild/protobuf";
 import type { sendUnaryData, ServerUnaryCall } from "@grpc/grpc-js";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
@@ -26,7 +25,9 @@ export function handedOn({ header }: Begun): Record<string, string> {
 
 type Call = ServerUnaryCall<ObjectInvocationRequest, InvocationResponse>;
 
-/** See the top of the file. */
+/**
+ * A function whose calls begin when they come and end when the test says so.
+ */
 export class HeldFunction {
   readonly begun: Begun[] = [];
   readonly #server = new Server();

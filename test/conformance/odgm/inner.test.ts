@@ -17,7 +17,9 @@ const ORDER: Macro = {
     { name: "pack", function: "alone", target: "$.self", args: [{ name: "n", value: "1" }] },
     { name: "weigh", function: "alone", target: "box-{$.input.box}" },
     {
-      ...{ name: "ship", function: "alone", target: "ship" },
+      name: "ship",
+      function: "alone",
+      target: "ship",
       args: [{ name: "weight", value: "$.steps.weigh.result" }],
       dependsOn: ["pack"],
     },

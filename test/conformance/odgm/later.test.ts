@@ -64,7 +64,8 @@ describe.each(["Basic", "Raft"])("a %s partition", (shardType) => {
 
   const ref = (object: string) => ({ class: COLLECTION, partition: 0, object });
   const later = (name: string, afterMs: number, text = name): LaterCall => ({
-    ...{ name, afterMs },
+    name,
+    afterMs,
     call: {
       ref: ref("target"),
       fn: "once",

@@ -21,8 +21,11 @@ describe("a member of three that is to go: Mst", () => {
 
   beforeAll(async () => {
     bed = await Bed.make(3, {
-      ...{ shardType: "Mst", replicas: 2, partitions: 3 },
-      ...{ resolvedClassJson: "{}", options: {} },
+      shardType: "Mst",
+      replicas: 2,
+      partitions: 3,
+      resolvedClassJson: "{}",
+      options: {},
     });
     const isServed = async (): Promise<boolean> => (await read(bed, "anything")).status === 404;
     await waitUntil(isServed, soon("the gateway's first answer"));

@@ -1,4 +1,3 @@
-// One member whose functions the test answers, and its clients, which are new after each restart.
 import { Invocations } from "#api/gen/oaas-invocation_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import type { GrpcClient } from "#workloads/platform/index.ts";
@@ -18,7 +17,9 @@ interface Clients {
 /** The spec of a collection with this many partitions. */
 type SpecFields = Parameters<Grid["spec"]>[1];
 
-/** See the top of the file. */
+/**
+ * One member whose functions the test answers, and its clients, which are new after each restart.
+ */
 export class OneMember {
   readonly grid: Grid;
   readonly held: HeldFunction;

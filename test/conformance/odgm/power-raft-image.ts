@@ -1,6 +1,3 @@
-// What a replica finds when it comes back to a disk: what it has promised, and the state to which
-// its log leads. With arguments a program: prints that of the folder as JSON, so that a store which
-// the disk has lied to ends nobody else.
 import { fromBinary } from "@bufbuild/protobuf";
 
 import { assert } from "#api/base/index.ts";
@@ -28,7 +25,11 @@ export interface FoundObject {
   readonly version: string;
 }
 
-/** See the top of the file. */
+/**
+ * What a replica finds when it comes back to a disk: what it has promised, and the state to which
+ * its log leads. With arguments a program: prints that of the folder as JSON, so that a store which
+ * the disk has lied to ends nobody else.
+ */
 export interface FoundReplica {
   readonly term: Term;
   readonly vote: MemberId | undefined;

@@ -28,8 +28,11 @@ describe("2 partitions become 4 under load: Mst", () => {
 
   beforeAll(async () => {
     bed = await Bed.make(3, {
-      ...{ shardType: "Mst", replicas: 2, partitions: 2 },
-      ...{ resolvedClassJson: "{}", options: {} },
+      shardType: "Mst",
+      replicas: 2,
+      partitions: 2,
+      resolvedClassJson: "{}",
+      options: {},
     });
   }, 180_000);
 

@@ -151,7 +151,9 @@ describe.each<readonly [string, number, Shape, boolean]>([
     "Raft",
     3,
     {
-      ...{ shardType: "Raft", replicas: 3, partitions: 2 },
+      shardType: "Raft",
+      replicas: 3,
+      partitions: 2,
       resolvedClassJson: JSON.stringify({ consistency: "Strong" }),
       options: {},
     },

@@ -39,8 +39,10 @@ function dial(): ClientHttp2Session {
 
 function ask(session: ClientHttp2Session): void {
   const stream = session.request({
-    ...{ ":method": "POST", ":path": "/oprc.DataService/Get" },
-    ...{ "content-type": "application/grpc", te: "trailers" },
+    ":method": "POST",
+    ":path": "/oprc.DataService/Get",
+    "content-type": "application/grpc",
+    te: "trailers",
   });
   stream.on("error", () => undefined);
   const request = create(SingleObjectRequestSchema, client.to("large"));

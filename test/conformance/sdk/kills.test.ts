@@ -48,7 +48,9 @@ export default class Account extends OaaSObject {
 const MAIN = join(import.meta.dirname, "..", "..", "..", "workloads", "runner", "main.ts");
 const ORDER: Macro = {
   steps: ["x", "y", "z"].map((name) => ({
-    ...{ name, function: "add", target: `m-${name}` },
+    name,
+    function: "add",
+    target: `m-${name}`,
     args: [{ name: "by", value: "1" }],
   })),
 };

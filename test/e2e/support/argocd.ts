@@ -26,15 +26,20 @@ export async function startArgoCd(cluster: Cluster, folder: string): Promise<() 
   await mkdir(folder, { recursive: true });
   const env = {
     PATH: `${dirname(kustomize)}${delimiter}${process.env["PATH"] ?? ""}`,
-    ...{ HOME: folder, TMPDIR: folder, KUBECONFIG: cluster.kubeconfigPath },
-    ...{ ARGOCD_FAKE_IN_CLUSTER: "true", ARGOCD_GPG_ENABLED: "false" },
+    HOME: folder,
+    TMPDIR: folder,
+    KUBECONFIG: cluster.kubeconfigPath,
+    ARGOCD_FAKE_IN_CLUSTER: "true",
+    ARGOCD_GPG_ENABLED: "false",
   };
   const stops: (() => Promise<void>)[] = [];
   const stop = async (): Promise<void> => void (await Promise.all(stops.map((one) => one())));
   try {
     for (const { name, port, args } of components(await freePorts(7))) {
       const daemon = await startDaemon({
-        ...{ host: HOST, port, logPath: join(logsOf(cluster), `${name}.log`) },
+        host: HOST,
+        port,
+        logPath: join(logsOf(cluster), `${name}.log`),
         argv: [name === "redis" ? redisServer : argocd, ...args],
         env: { ...env, ARGOCD_BINARY_NAME: `argocd-${name}` },
       });
@@ -53,7 +58,8 @@ function components([redis = 0, repo = 0, metrics = 0, probe = 0, ...more]: read
   return [
     { name: "redis", port: redis, args: ["--bind", HOST, "--port", `${redis}`, "--save", ""] },
     {
-      ...{ name: "repo-server", port: repo },
+      name: "repo-server",
+      port: repo,
       args: [
         ...[cache, "--disable-tls", `--address=${HOST}`, `--port=${repo}`],
         ...[`--metrics-address=${HOST}`, `--metrics-port=${more[0]}`],
@@ -61,14 +67,16 @@ function components([redis = 0, repo = 0, metrics = 0, probe = 0, ...more]: read
       ],
     },
     {
-      ...{ name: "application-controller", port: metrics },
+      name: "application-controller",
+      port: metrics,
       args: [
         ...[...client, cache, `--repo-server=${HOST}:${repo}`, `--metrics-port=${metrics}`],
         ...[`--app-resync=${POLL_SECONDS}`, "--app-resync-jitter=0", "--persist-resource-health"],
       ],
     },
     {
-      ...{ name: "applicationset-controller", port: probe },
+      name: "applicationset-controller",
+      port: probe,
       args: [
         ...[...client, `--argocd-repo-server=${HOST}:${repo}`, "--enable-progressive-syncs"],
         ...[`--probe-addr=${HOST}:${probe}`, `--metrics-addr=${HOST}:${more[1]}`],
@@ -84,7 +92,9 @@ async function install(kube: Kube): Promise<void> {
   for (const kind of ["Application", "ApplicationSet", "AppProject"]) {
     const plural = `${kind.toLowerCase()}s`;
     const version = {
-      ...{ name: "v1alpha1", served: true, storage: true },
+      name: "v1alpha1",
+      served: true,
+      storage: true,
       schema: { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } },
       subresources: kind === "ApplicationSet" ? { status: {} } : {},
     };

@@ -1,5 +1,3 @@
-// A cluster that knows nothing of this repository, a registry with the images of a release, and the
-// release's folder.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,7 +19,10 @@ export const VERSION = "1.2.3";
 /** For kubectl. */
 export const SYSTEM = "--namespace=oaas-system";
 
-/** See the head of the file. */
+/**
+ * A cluster that knows nothing of this repository, a registry with the images of a release, and the
+ * release's folder.
+ */
 export class ReleaseCluster {
   readonly cluster: Cluster;
   /** Scratch folder; the release is in `release`. */

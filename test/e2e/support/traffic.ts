@@ -95,7 +95,11 @@ class Connection {
     return await new Promise((resolve) => {
       let isSent = false;
       const sent = request({
-        ...{ agent: this.#agent, method, hostname, port, path },
+        agent: this.#agent,
+        method,
+        hostname,
+        port,
+        path,
         headers: {
           accept: "application/json",
           "content-type": "application/json",

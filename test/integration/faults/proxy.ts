@@ -1,7 +1,3 @@
-// A proxy before a real API server, on loopback over TLS, that does to connections what networks,
-// load balancers and overloaded servers do. It ends TLS with a certificate of its own, so that it
-// can also answer in the server's place, and passes everything else on unchanged.
-
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Server } from "node:https";
 import { Agent, createServer, request as httpsRequest } from "node:https";
@@ -34,7 +30,11 @@ interface Exchange {
   silent: boolean;
 }
 
-/** See the head of this file. */
+/**
+ * A proxy before a real API server, on loopback over TLS, that does to connections what networks,
+ * load balancers and overloaded servers do. It ends TLS with a certificate of its own, so that it
+ * can also answer in the server's place, and passes everything else on unchanged.
+ */
 export class FaultProxy {
   /** Every request, oldest first; tests may clear it. */
   readonly seen: SeenRequest[] = [];

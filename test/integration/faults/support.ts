@@ -1,6 +1,3 @@
-// A real API server behind the fault proxy, with an operator that reaches it as one in a pod does:
-// by a service account's token and CA in files.
-
 import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -25,7 +22,10 @@ const SYSTEM = "fault-system";
 const ACCOUNT = "operator";
 const SECRET_KIND = KINDS.Secret;
 
-/** See the head of this file. */
+/**
+ * A real API server behind the fault proxy, with an operator that reaches it as one in a pod does:
+ * by a service account's token and CA in files.
+ */
 export interface FaultyServer {
   readonly real: RealServer;
   readonly proxy: FaultProxy;
@@ -161,7 +161,10 @@ async function adminOf(real: RealServer): Promise<{
 
 async function installAccount({ user }: RealServer): Promise<void> {
   const role = "fault-operator";
-  const objects: readonly (readonly [ReturnType<typeof defineKind>, KubeObject])[] = [
+  const objects: readonly (readonly [
+    ReturnType<typeof defineKind>,
+    KubeObject & Record<string, unknown>,
+  ])[] = [
     [KINDS.Namespace, { apiVersion: "v1", kind: "Namespace", metadata: { name: SYSTEM } }],
     [
       KINDS.ServiceAccount,
@@ -177,7 +180,7 @@ async function installAccount({ user }: RealServer): Promise<void> {
         apiVersion: "rbac.authorization.k8s.io/v1",
         kind: "ClusterRole",
         metadata: { name: role },
-        ...{ rules: [{ apiGroups: ["*"], resources: ["*"], verbs: ["*"] }] },
+        rules: [{ apiGroups: ["*"], resources: ["*"], verbs: ["*"] }],
       },
     ],
     [
@@ -186,10 +189,8 @@ async function installAccount({ user }: RealServer): Promise<void> {
         apiVersion: "rbac.authorization.k8s.io/v1",
         kind: "ClusterRoleBinding",
         metadata: { name: role },
-        ...{
-          roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: role },
-          subjects: [{ kind: "ServiceAccount", namespace: SYSTEM, name: ACCOUNT }],
-        },
+        roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: role },
+        subjects: [{ kind: "ServiceAccount", namespace: SYSTEM, name: ACCOUNT }],
       },
     ],
   ];

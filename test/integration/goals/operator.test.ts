@@ -13,7 +13,10 @@ jest.setTimeout(240_000);
 
 const NAMESPACE = "shop";
 const exporter = new Exporter({
-  ...{ namespace: NAMESPACE, class: "shop.Cart", function: "add", pods: [] },
+  namespace: NAMESPACE,
+  class: "shop.Cart",
+  function: "add",
+  pods: [],
 });
 let world: World;
 let operator: Running;
@@ -59,7 +62,9 @@ function runtime(name: string, image: string, more: object = {}): object {
     kind: "ClassRuntime",
     metadata: { name, namespace: NAMESPACE },
     spec: {
-      ...{ class: `shop.${name === "cart" ? "Cart" : "Shelf"}`, addons: [], templateHint: "Dev" },
+      class: `shop.${name === "cart" ? "Cart" : "Shelf"}`,
+      addons: [],
+      templateHint: "Dev",
       functions: [{ name: "add", provision }],
       ...more,
     },
@@ -95,7 +100,10 @@ async function report(image: string, isReady: boolean): Promise<void> {
   );
   const crash = { exitCode: 1, message: "no such table" };
   const container = {
-    ...{ name: "function", image, imageID: image, ready: isReady },
+    name: "function",
+    image,
+    imageID: image,
+    ready: isReady,
     restartCount: isReady ? 0 : 3,
     ...(isReady
       ? { state: { running: {} } }

@@ -60,8 +60,12 @@ beforeAll(async () => {
   target = new OstClient({ address: { host: "127.0.0.1", port: ost.port } });
   mds = await startMds(
     {
-      ...{ listen: loopback, healthListen: loopback, kubeconfig: cluster.kubeconfigPath },
-      ...{ keyFile, node: "node-1", admit: [] },
+      listen: loopback,
+      healthListen: loopback,
+      kubeconfig: cluster.kubeconfigPath,
+      keyFile,
+      node: "node-1",
+      admit: [],
     },
     silentLogger,
   );

@@ -65,7 +65,10 @@ beforeAll(async () => {
     const dataDir = join(folder, name);
     await mkdir(dataDir);
     const settings = parseOstSettings({
-      ...{ listen: "127.0.0.1:0", dataDir, keyFile, format: "IfBlank" },
+      listen: "127.0.0.1:0",
+      dataDir,
+      keyFile,
+      format: "IfBlank",
     });
     if (settings.kind !== "ok") throw new Error(JSON.stringify(settings));
     const ost = await startOst(settings.config, silentLogger);
@@ -118,6 +121,7 @@ it("brings back the map of a volume with its data, after a dry run", async () =>
   await again.close();
   const what = "both copies to be current";
   await waitUntil(async () => (await run(false)).text.includes("keep: its map has epoch"), {
-    ...{ what, deadlineMs: 10_000 },
+    what,
+    deadlineMs: 10_000,
   });
 });

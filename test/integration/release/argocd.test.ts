@@ -77,6 +77,7 @@ describe("health", () => {
     const application = { apiVersion: "argoproj.io/v1alpha1", kind: "Application" };
     const status = { health: { status: "Degraded", message: "a pod fails" } };
     expect(await healthOf(application)).toBe("Progressing");
-    expect(await healthOf({ ...application, ...{ status } })).toBe("Degraded a pod fails");
+    const failing = { ...application, status };
+    expect(await healthOf(failing)).toBe("Degraded a pod fails");
   });
 });

@@ -181,19 +181,24 @@ export async function keptVolume(world: World, namespace: string): Promise<void>
 /** A backup and a restore of it begin; no node runs them. */
 export async function backups(world: World, namespace: string): Promise<void> {
   await world.apply({
-    ...{ apiVersion: OAAS, kind: "OdgmCollection" },
+    apiVersion: OAAS,
+    kind: "OdgmCollection",
     metadata: { name: "backed-up", namespace },
     spec: { collection: "shop.Backed", suspend: true, deletionPolicy: "Delete" },
   });
   const target = { claim: { name: "backups" } };
   await world.apply({
-    ...{ apiVersion: OAAS, kind: "OdgmBackup", metadata: { name: "often", namespace } },
+    apiVersion: OAAS,
+    kind: "OdgmBackup",
+    metadata: { name: "often", namespace },
     spec: { collections: ["backed-up"], target },
   });
   await untilCount(world, "jobs", namespace, 1);
   await world.apply({
-    ...{ apiVersion: OAAS, kind: "OdgmRestore" },
-    ...{ metadata: { name: "back", namespace }, spec: { backup: "often" } },
+    apiVersion: OAAS,
+    kind: "OdgmRestore",
+    metadata: { name: "back", namespace },
+    spec: { backup: "often" },
   });
   await eventually("the restore has a status", async () => {
     const live = await world.get<Reported>("odgmrestore", "back", namespace);

@@ -1,6 +1,3 @@
-// A control plane with our CRDs and operators' rights, and the operators' own programs on it, each as
-// its ServiceAccount. There are no nodes that run pods: what the operators ask of the API server is
-// all that happens.
 import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -52,7 +49,11 @@ export interface Running {
   stop(): Promise<void>;
 }
 
-/** See the head of this file. */
+/**
+ * A control plane with our CRDs and operators' rights, and the operators' own programs on it, each as
+ * its ServiceAccount. There are no nodes that run pods: what the operators ask of the API server is
+ * all that happens.
+ */
 export class World {
   readonly cluster: Cluster;
   readonly #folder: string;

@@ -65,7 +65,11 @@ export function simulate(options: SeedOptions): Promise<SeedReport> {
     ...(faults.delaySeconds > 0 ? { "late-samples": 1 } : {}),
   };
   return Promise.resolve({
-    ...{ seed, digest, violations: run.violations, trace: run.lines, faults: injected },
+    seed,
+    digest,
+    violations: run.violations,
+    trace: run.lines,
+    faults: injected,
     writes: run.changes,
   });
 }

@@ -1,7 +1,3 @@
-// Clients of a simulated group: they write, compare-and-set and read three keys, one request at a
-// time each, ask again when they hear nothing, and so need the exactly-once sessions. The state
-// machine is a map of keys in front of which the sessions stand; as all members apply the same
-// entries in the same order, which the cluster checks, it is computed once per entry.
 import type { ClusterClients } from "#workloads/core/grid/raft/testing/cluster.ts";
 import type {
   Entry,
@@ -54,7 +50,14 @@ interface Attempt {
 /** What the state holds for each key. */
 type State = Readonly<Record<string, string>>;
 
-/** See the top of the file. `random` decides everything. */
+/**
+ * Clients of a simulated group: they write, compare-and-set and read three keys, one request at a
+ * time each, ask again when they hear nothing, and so need the exactly-once sessions. The state
+ * machine is a map of keys in front of which the sessions stand; as all members apply the same
+ * entries in the same order, which the cluster checks, it is computed once per entry.
+ *
+ * `random` decides everything.
+ */
 export class Clients implements ClusterClients {
   private readonly random: () => number;
   private readonly bug: ClientBug | undefined;

@@ -1,6 +1,3 @@
-// What users have written and read, block by block, and whether the reads were right: each returns
-// the last acknowledged write or a later one.
-
 interface Written {
   readonly value: number;
   readonly beganAtMs: number;
@@ -8,7 +5,12 @@ interface Written {
   endedAtMs: number;
 }
 
-/** See the head of this file. Value 0 is a block of zeros. */
+/**
+ * What users have written and read, block by block, and whether the reads were right: each returns
+ * the last acknowledged write or a later one.
+ *
+ * Value 0 is a block of zeros.
+ */
 export class History {
   readonly #blocks = new Map<number, Written[]>();
 

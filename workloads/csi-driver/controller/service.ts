@@ -125,7 +125,9 @@ function sizeOf(range: CapacityRange | undefined): number {
 /** Pods with the volume run only on nodes that have the driver. */
 function shown({ volumeId, sizeBytes, context }: KnownVolume) {
   return {
-    ...{ volumeId, capacityBytes: BigInt(sizeBytes), volumeContext: { ...context } },
+    volumeId,
+    capacityBytes: BigInt(sizeBytes),
+    volumeContext: { ...context },
     accessibleTopology: [{ segments: CSI_TOPOLOGY }],
   };
 }

@@ -123,8 +123,12 @@ async function record(kube: KubeClient, claim: Claim, message: string, now: Date
     kind: "Event",
     metadata: { name: `${name.slice(0, 200)}.${digest}`, namespace },
     involvedObject: { apiVersion: "v1", kind: "PersistentVolumeClaim", name, namespace, uid },
-    ...{ type: "Warning", reason: "NoRoom", message: message.slice(0, 1024), count: 1 },
-    ...{ firstTimestamp: now.toISOString(), lastTimestamp: now.toISOString() },
+    type: "Warning",
+    reason: "NoRoom",
+    message: message.slice(0, 1024),
+    count: 1,
+    firstTimestamp: now.toISOString(),
+    lastTimestamp: now.toISOString(),
     source: { component: CSI_DRIVER_NAME },
   };
   try {

@@ -1,6 +1,3 @@
-// Carries calls to where they belong: resolves them and sends them to the members' links or the
-// functions. What one call does over all its attempts is run.ts. Callbacks instead of promises:
-// this is the hot path.
 import { randomUUID } from "node:crypto";
 
 import { create, toBinary } from "@bufbuild/protobuf";
@@ -24,7 +21,11 @@ import { CallRun } from "./run.ts";
 import type { Wanted } from "./sessions.ts";
 import { ClientSessions } from "./sessions.ts";
 
-/** See the head of the file. */
+/**
+ * Carries calls to where they belong: resolves them and sends them to the members' links or the
+ * functions. What one call does over all its attempts is run.ts. Callbacks instead of promises:
+ * this is the hot path.
+ */
 export class Dispatcher implements Caller {
   readonly options: DispatcherOptions;
   readonly leaders = new Leaders();

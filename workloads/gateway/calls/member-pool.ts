@@ -1,4 +1,3 @@
-// One link per member that is in use, made on demand and closed after a while without calls.
 import type { Logger } from "#api/base/index.ts";
 import { isLoopbackHost, parseHostPort } from "#api/workload/gateway.ts";
 import { StreamClient } from "#workloads/platform/stream/index.ts";
@@ -22,7 +21,7 @@ interface Member {
   usedAtMs: number;
 }
 
-/** See the head of the file. */
+/** One link per member that is in use, made on demand and closed after a while without calls. */
 export class MemberPool {
   readonly #security: LinkSecurity;
   readonly #log: Logger;

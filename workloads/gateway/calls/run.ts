@@ -1,7 +1,3 @@
-// One call from start to end, over all its attempts. It follows the leader of a partition, turns to
-// the new owner when a slot has moved, and tries again, within its deadline, only what
-// is safe: what surely was not done, what changes nothing, and writes that the partition recognises
-// when they come again. Whatever else may have been done ends as OUTCOME_UNKNOWN.
 import type { Rope } from "#api/base/index.ts";
 import { assert, joined } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -83,7 +79,12 @@ const NO_HEADERS: Readonly<Record<string, string>> = {};
 const NOTHING = new Uint8Array(0);
 const NOTHING_TO_CANCEL = (): void => undefined;
 
-/** See the head of the file. */
+/**
+ * One call from start to end, over all its attempts. It follows the leader of a partition, turns to
+ * the new owner when a slot has moved, and tries again, within its deadline, only what
+ * is safe: what surely was not done, what changes nothing, and writes that the partition recognises
+ * when they come again. Whatever else may have been done ends as OUTCOME_UNKNOWN.
+ */
 export class CallRun {
   readonly #host: RunHost;
   readonly #call: GatewayCall;

@@ -20,7 +20,9 @@ function tableOf(...entries: readonly MessageInitShape<typeof ClsRoutingSchema>[
 }
 
 const entry = (name: string, namespace: string, ...otherNamespaces: readonly string[]) => ({
-  ...{ name, namespace, otherNamespaces: [...otherNamespaces] },
+  name,
+  namespace,
+  otherNamespaces: [...otherNamespaces],
   linkIdentity: memberOf(namespace),
 });
 
@@ -34,7 +36,9 @@ const table = tableOf(
 );
 
 const from = (namespace: string, cls = "shop.Cart"): Caller => ({
-  ...{ cls, namespace, isTrusted: true },
+  cls,
+  namespace,
+  isTrusted: true,
 });
 
 describe("the class that a call means", () => {

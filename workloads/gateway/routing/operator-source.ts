@@ -1,5 +1,3 @@
-// The operator's oprc.RoutingService, watched for as long as the gateway runs. When it is away the
-// table keeps what it said; the watch is begun again with backoff, at any of its replicas.
 import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -50,7 +48,10 @@ export function identityFromFile(path: string): () => Promise<string> {
   };
 }
 
-/** See the head of the file. */
+/**
+ * The operator's oprc.RoutingService, watched for as long as the gateway runs. When it is away the
+ * table keeps what it said; the watch is begun again with backoff, at any of its replicas.
+ */
 export class OperatorSource {
   readonly #options: OperatorSourceOptions;
   readonly #stop = new AbortController();

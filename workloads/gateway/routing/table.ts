@@ -1,7 +1,3 @@
-// The routing table of a gateway: what the operator says, and what the file at start says. The
-// newer generation of a class wins. What the operator said is kept while it is away; a class that
-// its complete snapshot does not name is gone, unless it is away and the file is all that is left
-// to ask.
 import type { ClsRouting } from "#api/gen/oprc-route_pb.ts";
 import type { Logger } from "#api/base/index.ts";
 import { packageOf } from "#workloads/core/grid/demand/index.ts";
@@ -22,7 +18,12 @@ export interface Routes {
   readonly loaded: boolean;
 }
 
-/** See the head of the file. */
+/**
+ * The routing table of a gateway: what the operator says, and what the file at start says. The
+ * newer generation of a class wins. What the operator said is kept while it is away; a class that
+ * its complete snapshot does not name is gone, unless it is away and the file is all that is left
+ * to ask.
+ */
 export class RouteTable implements Routes {
   readonly #log: Logger;
   #file: Map<string, ClassRoute> = new Map();

@@ -1,9 +1,12 @@
-// One REST request and its response, the same for HTTP/1.1 (http1-exchange.ts) and HTTP/2
-// (http2-exchange.ts), so that there is one handler.
 import type { HeaderSource } from "#workloads/core/net/rest/index.ts";
 import type { BodyResult } from "#workloads/platform/bytes/index.ts";
 
-/** See the head of the file. `respond` may be called once; later calls do nothing. */
+/**
+ * One REST request and its response, the same for HTTP/1.1 (http1-exchange.ts) and HTTP/2
+ * (http2-exchange.ts), so that there is one handler.
+ *
+ * `respond` may be called once; later calls do nothing.
+ */
 export interface Exchange {
   readonly method: string;
   readonly path: string;

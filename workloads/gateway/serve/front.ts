@@ -102,7 +102,8 @@ export async function startFront(
   });
   const readers = (): Iterable<Reader> => [...http1.readers, ...http2.all];
   const unread = new UnreadAnswers(readers, {
-    ...{ bytesMax: unreadBytesMax, log },
+    bytesMax: unreadBytesMax,
+    log,
     onCut: () => onCut("unread"),
   });
   http1.maxConnections = connectionsMax;

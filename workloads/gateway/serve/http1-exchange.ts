@@ -1,4 +1,3 @@
-// One REST request over HTTP/1.1 and its response, on the two messages of node:http.
 import type { ServerResponse } from "node:http";
 
 import type { HeaderSource } from "#workloads/core/net/rest/index.ts";
@@ -28,7 +27,7 @@ export interface ExchangeHost {
   onFault(cause: unknown): void;
 }
 
-/** See the head of the file. */
+/** One REST request over HTTP/1.1 and its response, on the two messages of node:http. */
 export class Http1Exchange implements Exchange {
   readonly method: string;
   readonly path: string;

@@ -1,5 +1,3 @@
-// A request of node:http whose body goes straight to its reader. As a stream each body takes some
-// turns of the event loop, though most come with their headers and all are read whole.
 import { IncomingMessage } from "node:http";
 
 /** Takes the pieces of a body. */
@@ -8,7 +6,10 @@ export interface BodyReader {
   end(): void;
 }
 
-/** See the head of the file. */
+/**
+ * A request of node:http whose body goes straight to its reader. As a stream each body takes some
+ * turns of the event loop, though most come with their headers and all are read whole.
+ */
 export class Http1Message extends IncomingMessage {
   #reader: BodyReader | undefined;
 

@@ -1,6 +1,3 @@
-// HTTP/1.1 by node:http, and what it leaves to its users: pipelined requests are carried out one
-// after the other, clients whose request cannot be read are told so in JSON, and an end lets every
-// answer out.
 import type { ServerResponse } from "node:http";
 import { Server, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
@@ -41,7 +38,13 @@ interface Line {
   readonly next: () => void;
 }
 
-/** See the head of the file. It listens itself; `serve` is told which sockets speak HTTP/1.1. */
+/**
+ * HTTP/1.1 by node:http, and what it leaves to its users: pipelined requests are carried out one
+ * after the other, clients whose request cannot be read are told so in JSON, and an end lets every
+ * answer out.
+ *
+ * It listens itself; `serve` is told which sockets speak HTTP/1.1.
+ */
 export class Http1Server extends Server<typeof Http1Message> {
   /** A connection without a request is kept for so long. */
   idleMsMax = KEEP_ALIVE_SECONDS * 1_000;

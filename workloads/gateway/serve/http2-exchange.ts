@@ -1,4 +1,3 @@
-// One REST request over HTTP/2 and its response.
 import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
 import { encodeFields, fieldOf, joinedValues } from "#workloads/core/net/http2/index.ts";
 import type { HeaderSource } from "#workloads/core/net/rest/index.ts";
@@ -11,7 +10,11 @@ import { splitTarget } from "./exchange.ts";
 /** For a client that sends its body when it was asked for it (RFC 9110, 10.1.1). */
 const CONTINUE = encodeFields([":status", "100"]);
 
-/** See the head of the file. It is the stream's listener. */
+/**
+ * One REST request over HTTP/2 and its response.
+ *
+ * It is the stream's listener.
+ */
 export class Http2Exchange implements Exchange, StreamListener {
   readonly method: string;
   readonly path: string;

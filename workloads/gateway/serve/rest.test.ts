@@ -20,7 +20,10 @@ function serve(
   /** What comes when the handler has returned. */
   const later: (() => void)[] = [];
   const exchange: Exchange = {
-    ...{ method: "PUT", path: "/api/class/c/objects/o", query: "", headers: {} },
+    method: "PUT",
+    path: "/api/class/c/objects/o",
+    query: "",
+    headers: {},
     readBody: (_bytesMax, done) => void later.push(() => done({ kind: "body", bytes: BODY })),
     respond: (status) => void statuses.push(status),
     onGone: () => undefined,

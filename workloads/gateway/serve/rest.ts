@@ -1,6 +1,6 @@
 // The REST edge: a request becomes one call of the data service or of a function, its answer
-// becomes a response. What a path, header, query or body means is decided by workloads/core/net/rest;
-// here they are only put together.
+// becomes a response. workloads/core/net/rest interprets paths, headers, queries and bodies; this
+// file only connects the parts.
 import type { DescMessage, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 

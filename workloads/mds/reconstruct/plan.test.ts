@@ -38,7 +38,9 @@ it("the newest epoch wins, and a copy that was left out stays out", () => {
   expect(volume?.step).toEqual({
     kind: "create",
     spec: {
-      ...{ sizeBytes: 8192, policy, epoch: 8 },
+      sizeBytes: 8192,
+      policy,
+      epoch: 8,
       copies: [
         { target: "a", address: "a:7777", state: "Out" },
         { target: "b", address: "b:7777", state: "Current" },

@@ -122,7 +122,9 @@ function storedOf(map: VolumeRecord["map"]): Stored | undefined {
   const owner = typeof name === "string" ? `${String(namespace)}/${name}` : "";
   const isPolicy = isRecord(policy) && typeof policy["copies"] === "number";
   return {
-    ...{ sizeBytes, owner, copies: whole.map(({ target, state }) => ({ target, state })) },
+    sizeBytes,
+    owner,
+    copies: whole.map(({ target, state }) => ({ target, state })),
     ...(isPolicy ? { policy: policy as unknown as MapPolicy } : {}),
   };
 }

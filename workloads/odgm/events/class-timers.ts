@@ -1,6 +1,3 @@
-// The timers of one class. The replica that hands out the events of the first partition looks
-// whether one is due, and puts an event into the outbox in the same record as the time. So each
-// time calls once, whichever member dies; times that no replica saw are made up for by one call.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { timerDue } from "#api/oaas/v1alpha1/index.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
@@ -9,7 +6,11 @@ import { eventTarget, readTimers } from "#workloads/core/grid/events/index.ts";
 import type { ClassEvents } from "../shards/class-events.ts";
 import type { ShardEvents } from "../shards/shard-events.ts";
 
-/** See the top of the file. */
+/**
+ * The timers of one class. The replica that hands out the events of the first partition looks
+ * whether one is due, and puts an event into the outbox in the same record as the time. So each
+ * time calls once, whichever member dies; times that no replica saw are made up for by one call.
+ */
 export class ClassTimers {
   readonly #events: ShardEvents;
   #looked: CollectionSpec | undefined;

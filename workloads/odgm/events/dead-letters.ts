@@ -44,7 +44,10 @@ export function answerDeadLetters(member: Member, call: DataCall, respond: Respo
       const { cls, partition, object, fn, options } = letter.event.target;
       const event = eventInfo(source, letter);
       const target = {
-        ...{ clsId: cls, partitionId: partition, fnId: fn, reqOptions: { ...options } },
+        clsId: cls,
+        partitionId: partition,
+        fnId: fn,
+        reqOptions: { ...options },
         ...(object === undefined ? {} : { objectId: object }),
       };
       return { eventId: event.context["event_id"] ?? "", why: letter.why, event, target };

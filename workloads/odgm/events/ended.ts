@@ -43,7 +43,9 @@ export function reportEnd(
   const payload = encodeOutboxCommand(end.command);
   const tell = (partition: number): void => {
     const message = create(GroupMessageSchema, {
-      ...{ collection: end.collection, partition, payload },
+      collection: end.collection,
+      partition,
+      payload,
     });
     const timeoutMs = Math.max(1, endsAtMs - time.clock.monotonicMs());
     const request = toBinary(GroupMessageSchema, message);

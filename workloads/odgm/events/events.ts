@@ -1,5 +1,3 @@
-// The events of everything that this program serves: a dispatcher for each shard that is here, and
-// the ends of functions on their way into the outboxes.
 import type { Logger } from "#api/base/index.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { FunctionEnd } from "#workloads/core/grid/events/index.ts";
@@ -52,7 +50,10 @@ const POLL_MS = 500;
 /** An answer up to this length goes with its event. */
 const PAYLOAD_BYTES_MAX = 64 * 1024;
 
-/** See the top of the file. */
+/**
+ * The events of everything that this program serves: a dispatcher for each shard that is here, and
+ * the ends of functions on their way into the outboxes.
+ */
 export class Events {
   readonly #host: EventHost;
   readonly #guard: DamageGuard;

@@ -362,7 +362,9 @@ export class Invocations {
 
 /** Hands a call to its target; made again, it is still one. */
 const SEND = create(CollectionFunctionSchema, {
-  ...{ name: SEND_FUNCTION, builtin: "Send", immutable: true },
+  name: SEND_FUNCTION,
+  builtin: "Send",
+  immutable: true,
 });
 
 /** A call of a function, and what it is called on. */

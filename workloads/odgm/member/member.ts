@@ -1,5 +1,3 @@
-// This process as a member: what its store is, which collections it serves, and what the operator
-// may ask of it. An empty store serves nothing but the admin service until it is formatted.
 import { assert, errorReasons } from "#api/base/index.ts";
 import type { CollectionSpec, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 import { checkSpec } from "#workloads/core/grid/meta/index.ts";
@@ -53,7 +51,10 @@ const RESIGN_MS = 60_000;
 const HAND_OVER_MS = 1_500;
 const LOOK_MS = 20;
 
-/** See the top of the file. */
+/**
+ * This process as a member: what its store is, which collections it serves, and what the operator
+ * may ask of it. An empty store serves nothing but the admin service until it is formatted.
+ */
 export class Member {
   readonly owner: Owner;
   readonly peers: Peers;
@@ -388,7 +389,15 @@ export class Member {
     });
     groups.damage = raw.damage?.message;
     const host: CollectionHost = {
-      ...{ store, committer, hasher, ordinal, incarnation, peers: this.peers, log, groups, events },
+      store,
+      committer,
+      hasher,
+      ordinal,
+      incarnation,
+      peers: this.peers,
+      log,
+      groups,
+      events,
       onChange: () => this.#changed(),
     };
     const guard = new StorageGuard({

@@ -1,7 +1,3 @@
-// The meta group of a collection on one member: a Raft group of 1, 3 or 5 voters. The member of
-// ordinal 0 founds it alone, with the first generation; a member that a generation names as voter
-// joins when it is told of that generation, and leaves when the group has removed it. What the
-// first releases kept as a record of ordinal 0 is taken over when the group is founded.
 import { assert } from "#api/base/index.ts";
 import type { CollectionSpec, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 import type { MetaCommand } from "#workloads/core/grid/meta/index.ts";
@@ -39,7 +35,12 @@ const FOUNDER = 0;
 /** A founder leads within two elections. */
 const LEADING_MS = 5_000;
 
-/** See the top of the file. */
+/**
+ * The meta group of a collection on one member: a Raft group of 1, 3 or 5 voters. The member of
+ * ordinal 0 founds it alone, with the first generation; a member that a generation names as voter
+ * joins when it is told of that generation, and leaves when the group has removed it. What the
+ * first releases kept as a record of ordinal 0 is taken over when the group is founded.
+ */
 export class MetaGroup implements MetaLog {
   readonly #options: MetaGroupOptions;
   readonly #machine: MetaMachine;

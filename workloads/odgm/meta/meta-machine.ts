@@ -1,4 +1,3 @@
-// The applied state of a meta group, fed by the log of its Raft group.
 import { assert } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { MetaState } from "#workloads/core/grid/meta/index.ts";
@@ -20,7 +19,7 @@ const NOTHING = new Uint8Array(0);
 /** The one record of the state. */
 const RECORD = "generation";
 
-/** See the top of the file. */
+/** The applied state of a meta group, fed by the log of its Raft group. */
 export class MetaMachine implements GroupMachine {
   readonly #onChange: () => void;
   #state: MetaState = EMPTY_META_STATE;

@@ -1,5 +1,3 @@
-// The partition that slots go to, as the leader of the source reaches it and as its own leader is
-// asked. A part that may have arrived is sent again: the target knows by its number whether it did.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
@@ -50,7 +48,10 @@ export interface MoveTargetOptions {
   readonly check: () => void;
 }
 
-/** See the top of the file. */
+/**
+ * The partition that slots go to, as the leader of the source reaches it and as its own leader is
+ * asked. A part that may have arrived is sent again: the target knows by its number whether it did.
+ */
 export class MoveTarget {
   readonly #options: MoveTargetOptions;
   #leader: CollectionMember | undefined;
@@ -106,7 +107,10 @@ export class MoveTarget {
     const { incarnation: from } = member;
     const message = create(GroupMessageSchema, {
       collection: collection.name,
-      ...{ partition, from, to: to.incarnation, payload },
+      partition,
+      from,
+      to: to.incarnation,
+      payload,
     });
     return new Promise((resolve) => {
       member.peers.linkTo(to).call(

@@ -46,7 +46,10 @@ const OPTIONS = { mayGrow: true, view: false } as const;
 /** What the operator says: partition 1 takes the lower half over from partition 0. */
 function specOf(state: SlotMoveState | undefined, generation: bigint): CollectionSpec {
   return create(CollectionSpecSchema, {
-    ...{ collection: "things", generation, partitioning: "Hashed", shardType: "Raft" },
+    collection: "things",
+    generation,
+    partitioning: "Hashed",
+    shardType: "Raft",
     members: ABC.map((incarnation, ordinal) => ({ id: BigInt(ordinal + 1), ordinal, incarnation })),
     partitions: [0, 1].map((partition) => ({ partition, members: [1n, 2n, 3n] })),
     moves: state === undefined ? [] : [{ id: MOVE, from: 0, to: 1, slots: SLOTS, state }],
@@ -74,7 +77,10 @@ class Listener {
   follow({ events, partition }: RaftShard, time: Time): void {
     events.judgeBy(RULES);
     const dispatcher = new Dispatcher({
-      ...{ events, time, log: silentLogger, policy: () => POLICY },
+      events,
+      time,
+      log: silentLogger,
+      policy: () => POLICY,
       deliver: ({ stored }, _policy, done) => {
         const { isAway } = this;
         if (!isAway) this.hear(partition, stored);
@@ -122,7 +128,10 @@ class Town {
     const shards = [0, 1].map(
       (partition) =>
         new RaftShard({
-          ...{ partition, number: partition + 1, self: id, history: `h${partition}` },
+          partition,
+          number: partition + 1,
+          self: id,
+          history: `h${partition}`,
           settings: { wanted, leaseReads: false },
           timers: host.world.timers,
           open: (parts) => {
@@ -143,7 +152,9 @@ class Town {
       },
     };
     const member: MoverHost = {
-      ...{ incarnation: id, mayGrow: true, owner: { ordinal: ABC.indexOf(id) } },
+      incarnation: id,
+      mayGrow: true,
+      owner: { ordinal: ABC.indexOf(id) },
       collections: [collection],
       peers: { linkTo: (to) => ({ call: (call, done) => this.carry(id, to, call, done) }) },
       noteChange: changed,

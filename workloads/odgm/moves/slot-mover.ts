@@ -1,7 +1,3 @@
-// Carries out the moves that a generation names, for the partitions that this member leads: copies
-// slots to the leader of the target, gives them up, sees them served there, deletes what is left.
-// One move of a partition after the other. All that matters is in the states of the two partitions
-// (workloads/core/grid/moves); the next leader begins a new attempt from what is there.
 import type { Logger } from "#api/base/index.ts";
 import { assertNever, errorReasons } from "#api/base/index.ts";
 import type { SlotMove } from "#api/gen/oaas-admin_pb.ts";
@@ -76,7 +72,12 @@ export interface MoverHost extends MoveTargetHost {
   watch(callback: () => void): () => void;
 }
 
-/** See the top of the file. */
+/**
+ * Carries out the moves that a generation names, for the partitions that this member leads: copies
+ * slots to the leader of the target, gives them up, sees them served there, deletes what is left.
+ * One move of a partition after the other. All that matters is in the states of the two partitions
+ * (workloads/core/grid/moves); the next leader begins a new attempt from what is there.
+ */
 export class SlotMover {
   readonly #member: MoverHost;
   readonly #log: Logger;

@@ -97,7 +97,9 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   const routes = routesOf(config, parts, () => context.calls);
   const events = startEvents(options, { ...parts, routes }, () => context.calls);
   const inner = new InnerFunctions({
-    ...{ routes, log, time: nodeTime },
+    routes,
+    log,
+    time: nodeTime,
     collection: (cls) => member.collection(cls),
     call: (...one) => context.calls.handle(...one),
   });

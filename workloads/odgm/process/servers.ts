@@ -73,7 +73,8 @@ export async function startServers(
         )
       : undefined;
   const unread = {
-    ...{ bytesMax: UNREAD_BYTES_MAX, log: options.log },
+    bytesMax: UNREAD_BYTES_MAX,
+    log: options.log,
     onCut: () => context.metrics.connectionCut(),
   };
   const grpc = await startGrpcServer({ listen: config.listen, unread }, (server) => {

@@ -1,6 +1,3 @@
-// Entries on their way into the state, some at a time, so that neither the writes that others wait
-// for nor their messages stand behind a long queue; the digests by which replicas compare theirs;
-// and the end of entries that the state on disk has made needless.
 import { assert } from "#api/base/index.ts";
 import type { Entry, LogIndex, MemberId, RaftNode } from "#workloads/core/grid/raft/index.ts";
 import type { Hasher } from "#api/base/index.ts";
@@ -26,7 +23,11 @@ export interface ApplierReplica {
   step(input: Parameters<RaftNode["step"]>[1]): void;
 }
 
-/** See the top of the file. */
+/**
+ * Entries on their way into the state, some at a time, so that neither the writes that others wait
+ * for nor their messages stand behind a long queue; the digests by which replicas compare theirs;
+ * and the end of entries that the state on disk has made needless.
+ */
 export class Applier {
   private readonly replica: ApplierReplica;
   private compactedTo: LogIndex = 0;

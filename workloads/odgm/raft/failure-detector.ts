@@ -1,7 +1,3 @@
-// Which of the other members are reachable, for all groups at once. A message goes to every member
-// at least every 250 ms; a member that sends nothing for a second is down. After a message without
-// an answer the member is asked at once, and is down if it does not answer that either, so that
-// the death of a leader's process costs no election timeout.
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import type { DiskRoom } from "../storage/disk-guard.ts";
@@ -36,7 +32,12 @@ export interface PeerChanges {
   readonly toPing: readonly MemberId[];
 }
 
-/** See the top of the file. */
+/**
+ * Which of the other members are reachable, for all groups at once. A message goes to every member
+ * at least every 250 ms; a member that sends nothing for a second is down. After a message without
+ * an answer the member is asked at once, and is down if it does not answer that either, so that
+ * the death of a leader's process costs no election timeout.
+ */
 export class FailureDetector {
   private readonly peers = new Map<MemberId, Peer>();
 

@@ -22,8 +22,11 @@ class Disks {
     this.grid = new TestGrid(seededRng(seed));
     for (const id of ABC) {
       const group = this.grid.start(id).host.open({
-        ...{ group: 7 as GroupId, name: `words of ${id}`, machine: new Words() },
-        ...{ wanted: { generation: 1n, members: ABC }, founders: ABC },
+        group: 7 as GroupId,
+        name: `words of ${id}`,
+        machine: new Words(),
+        wanted: { generation: 1n, members: ABC },
+        founders: ABC,
       });
       this.groups.set(id, group);
     }

@@ -1,6 +1,3 @@
-// All Raft groups of one member: one clock, one write per turn of the event loop for all of them,
-// one frame per peer. A turn begins when something has happened to a group and ends when all that
-// follows is on its way: to the store, to the peers, into the states, to the callers.
 import { assert, joined, ropeBytes } from "#api/base/index.ts";
 import type {
   GroupId,
@@ -57,7 +54,13 @@ const PING: HostMessage = { kind: "ping" };
 /** In the commit: logs have no records of their own to seal, and waiters register themselves. */
 const LOG_MEMBER: GroupCommitMember = { sealBatch: () => [], batchDurable: () => undefined };
 
-/** See the top of the file. One per store. */
+/**
+ * All Raft groups of one member: one clock, one write per turn of the event loop for all of them,
+ * one frame per peer. A turn begins when something has happened to a group and ends when all that
+ * follows is on its way: to the store, to the peers, into the states, to the callers.
+ *
+ * One per store.
+ */
 export class GroupHost implements ReplicaHost<Replica> {
   /** The incarnation of this member's store. */
   readonly self: MemberId;

@@ -26,15 +26,21 @@ class TestReplica implements LeadingReplica {
 
   view(): GroupView {
     return {
-      ...{ self: SELF, role: "leader", term: 1, leader: this.leader, config: this.config },
-      ...{ commitIndex: 1, appliedIndex: 1, durableIndex: 1, firstIndex: 1, level: 1 },
-      ...{
-        standing: this.standing,
-        message: "",
-        stateBytes: 0,
-        reachedGeneration: 0n,
-        members: [],
-      },
+      self: SELF,
+      role: "leader",
+      term: 1,
+      leader: this.leader,
+      config: this.config,
+      commitIndex: 1,
+      appliedIndex: 1,
+      durableIndex: 1,
+      firstIndex: 1,
+      level: 1,
+      standing: this.standing,
+      message: "",
+      stateBytes: 0,
+      reachedGeneration: 0n,
+      members: [],
     };
   }
 
@@ -58,10 +64,15 @@ class TestReplica implements LeadingReplica {
 function leading(wanted: readonly MemberId[] = ALL) {
   const replica = new TestReplica();
   const host = {
-    ...{ self: SELF, isResigned: false, disk: "room" as const, nowMs: () => 10_000 },
+    self: SELF,
+    isResigned: false,
+    disk: "room" as const,
+    nowMs: () => 10_000,
     detector: {
-      ...{ diskOf: () => "room" as const, isAnyFull: false },
-      ...{ isDown: () => false, isResigned: () => false },
+      diskOf: () => "room" as const,
+      isAnyFull: false,
+      isDown: () => false,
+      isResigned: () => false,
     },
   };
   return { replica, leading: new Leading(replica, host, { generation: 1n, members: wanted }) };

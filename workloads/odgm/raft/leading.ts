@@ -1,6 +1,3 @@
-// What a replica does for the shape of its group: while it leads, one step after the other towards
-// the members and the leader that are wanted; otherwise, how soon it would lead, and whether it
-// still belongs.
 import type { Logger } from "#api/base/index.ts";
 import { assertNever } from "#api/base/index.ts";
 import type {
@@ -50,7 +47,11 @@ export interface LeadingHost {
   nowMs(): number;
 }
 
-/** See the top of the file. */
+/**
+ * What a replica does for the shape of its group: while it leads, one step after the other towards
+ * the members and the leader that are wanted; otherwise, how soon it would lead, and whether it
+ * still belongs.
+ */
 export class Leading {
   private readonly replica: LeadingReplica;
   private readonly host: LeadingHost;

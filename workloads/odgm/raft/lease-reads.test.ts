@@ -16,7 +16,10 @@ async function leaderWithLease(): Promise<{ readonly grid: TestGrid; readonly gr
   const grid = new TestGrid(seededRng(1));
   const [group] = ABC.map((id) =>
     grid.start(id).host.open({
-      ...{ group: 7 as GroupId, name: "words", machine: new Words(), founders: ABC },
+      group: 7 as GroupId,
+      name: "words",
+      machine: new Words(),
+      founders: ABC,
       wanted: { generation: 1n, members: ABC },
       settings: { raft: { leaseReads: true, quiesceTicks: 0 } },
     }),

@@ -57,7 +57,7 @@ export interface FoundLog {
   readonly damagedAt: LogIndex | undefined;
 }
 
-/** The durable log of one replica; see the top of the file. */
+/** The durable log of one replica. */
 export class GroupLog implements LogView {
   private readonly store: LogStore;
   private readonly group: GroupId;

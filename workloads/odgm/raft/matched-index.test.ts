@@ -24,8 +24,12 @@ function open(town: Town, id: MemberId): void {
   town.groups.set(
     id,
     town.grid.start(id).host.open({
-      ...{ group: 7 as GroupId, name: `words of ${id}`, machine, founders: ABC },
-      ...{ wanted: { generation: 1n, members: ABC }, settings: { heldBytesMax: 400 } },
+      group: 7 as GroupId,
+      name: `words of ${id}`,
+      machine,
+      founders: ABC,
+      wanted: { generation: 1n, members: ABC },
+      settings: { heldBytesMax: 400 },
     }),
   );
 }

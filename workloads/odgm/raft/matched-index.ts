@@ -1,6 +1,3 @@
-// The last entry of a group's log that every member has on its disk. Entries up to there can be
-// cut: a log is short while all members are up, and kept for those that fall behind. The leader
-// knows the index from its members; they hear it when the leader cuts its own log.
 import type { GroupId, LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import type { HostMessage } from "./frames.ts";
@@ -13,7 +10,11 @@ export interface MatchedReplica {
   readonly leader: MemberId | undefined;
 }
 
-/** See the top of the file. */
+/**
+ * The last entry of a group's log that every member has on its disk. Entries up to there can be
+ * cut: a log is short while all members are up, and kept for those that fall behind. The leader
+ * knows the index from its members; they hear it when the leader cuts its own log.
+ */
 export class MatchedIndex {
   private readonly replica: MatchedReplica;
   private readonly host: Pick<ReplicaHost<never>, "self" | "node" | "tell">;

@@ -15,8 +15,11 @@ const [, , C = "" as MemberId] = ABC;
 
 function open(grid: TestGrid, id: MemberId, supports: number, logEntriesMax = 10_000): Group {
   return grid.start(id).host.open({
-    ...{ group: 7 as GroupId, name: `words of ${id}`, machine: new Words() },
-    ...{ wanted: { generation: 1n, members: ABC }, founders: ABC },
+    group: 7 as GroupId,
+    name: `words of ${id}`,
+    machine: new Words(),
+    wanted: { generation: 1n, members: ABC },
+    founders: ABC,
     settings: { raft: { supports }, logEntriesMax },
   });
 }

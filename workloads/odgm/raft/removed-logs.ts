@@ -1,12 +1,15 @@
-// What is left of replicas that were removed just now. Until the removal is durable the store
-// still shows their log and state, and no new replica may begin with those.
 import type { GroupId } from "#workloads/core/grid/raft/index.ts";
 
 import type { FoundLog, LogStore } from "./log.ts";
 import { GroupLog } from "./log.ts";
 import type { GroupCommitter } from "./ports.ts";
 
-/** See the top of the file. One per host. */
+/**
+ * What is left of replicas that were removed just now. Until the removal is durable the store
+ * still shows their log and state, and no new replica may begin with those.
+ *
+ * One per host.
+ */
 export class RemovedLogs {
   private readonly world: {
     readonly store: LogStore;

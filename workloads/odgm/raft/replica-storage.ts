@@ -1,5 +1,3 @@
-// What one replica holds in the store: its log, what it has promised, its applied state; how they
-// are found when it starts, replaced by a snapshot, and given up when they cannot be relied on.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import type {
@@ -40,7 +38,10 @@ export interface ReplicaStorageHost {
   commit(writes: readonly StoreWrite[]): void;
 }
 
-/** See the top of the file. */
+/**
+ * What one replica holds in the store: its log, what it has promised, its applied state; how they
+ * are found when it starts, replaced by a snapshot, and given up when they cannot be relied on.
+ */
 export class ReplicaStorage {
   private readonly host: ReplicaStorageHost;
   private readonly group: GroupId;

@@ -1,5 +1,3 @@
-// One replica of one group in its host: what its user asks of it, what a turn of the core means for
-// it, and what happens when log or state cannot be relied on any more.
 import type { Logger, Rope } from "#api/base/index.ts";
 import { assert, errorMessage, ropeBytes } from "#api/base/index.ts";
 import type {
@@ -45,7 +43,10 @@ import type { GroupState } from "./state.ts";
 import { logTrace } from "./traces.ts";
 import { viewOf } from "./view.ts";
 
-/** See the top of the file. */
+/**
+ * One replica of one group in its host: what its user asks of it, what a turn of the core means for
+ * it, and what happens when log or state cannot be relied on any more.
+ */
 export class Replica implements Group {
   readonly id: GroupId;
   readonly host: ReplicaHost<Replica>;

@@ -1,5 +1,3 @@
-// What was asked of one replica and has no outcome yet: commands before they are proposed, while
-// they wait to be committed, and when leadership is lost meanwhile; and reads.
 import type { Clock, Logger, Rope } from "#api/base/index.ts";
 import { assert, assertNever, errorReasons, ropeBytes } from "#api/base/index.ts";
 import type {
@@ -52,7 +50,10 @@ export interface RequestsWorld {
   nextRequest(): RequestId;
 }
 
-/** See the top of the file. */
+/**
+ * What was asked of one replica and has no outcome yet: commands before they are proposed, while
+ * they wait to be committed, and when leadership is lost meanwhile; and reads.
+ */
 export class Requests {
   private readonly world: RequestsWorld;
   private queue: Queued[] = [];

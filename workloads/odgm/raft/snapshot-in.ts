@@ -111,7 +111,9 @@ export class SnapshotReceiver {
     if (record.digest !== state.digest || record.bytes !== state.bytes) {
       const { applied, bytes, digest } = record;
       this.log.error("snapshot is incomplete", {
-        ...{ group: part.group, snapshot: part.snapshot, applied },
+        group: part.group,
+        snapshot: part.snapshot,
+        applied,
         wanted: { bytes, digest: String(digest) },
         found: { bytes: state.bytes, digest: String(state.digest) },
       });

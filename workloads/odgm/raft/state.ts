@@ -1,11 +1,3 @@
-// The applied state of one group: what the store holds, and over it what was applied and cannot be
-// read there yet. Its own record says up to which entry it is complete; it is written with every
-// commit that holds any of the state, so that store and record never contradict each other. None of
-// it waits for the disk: it can be made again from the log, of which nothing is removed before.
-//
-// The digest is the xor of the hashes of all records, so it does not depend on how the state came
-// about: replicas that hold the same have the same, and the receiver of a snapshot can tell that
-// nothing of it is missing.
 import type { Hasher } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import type { LogIndex } from "#workloads/core/grid/raft/index.ts";
@@ -61,7 +53,16 @@ export interface StateOptions {
   readonly isVoid: boolean;
 }
 
-/** See the top of the file. */
+/**
+ * The applied state of one group: what the store holds, and over it what was applied and cannot be
+ * read there yet. Its own record says up to which entry it is complete; it is written with every
+ * commit that holds any of the state, so that store and record never contradict each other. None of
+ * it waits for the disk: it can be made again from the log, of which nothing is removed before.
+ *
+ * The digest is the xor of the hashes of all records, so it does not depend on how the state came
+ * about: replicas that hold the same have the same, and the receiver of a snapshot can tell that
+ * nothing of it is missing.
+ */
 export class GroupState implements GroupWriter, GroupCommitMember {
   readonly number: number;
   private readonly options: StateOptions;

@@ -1,6 +1,3 @@
-// What the leader of a group does next to bring it to its wanted members: learners for those that
-// are missing, then one change that makes them voters and lets go of the others, then the wanted
-// leader. One step at a time, each safe by itself; a pure function of what the leader sees.
 import type { ConfigChange, MemberChange, MemberId } from "#workloads/core/grid/raft/index.ts";
 import { isJoint } from "#workloads/core/grid/raft/index.ts";
 
@@ -33,7 +30,13 @@ export function isReached(config: GroupView["config"], wanted: readonly MemberId
   );
 }
 
-/** See the top of the file. `wanted` is not empty. */
+/**
+ * What the leader of a group does next to bring it to its wanted members: learners for those that
+ * are missing, then one change that makes them voters and lets go of the others, then the wanted
+ * leader. One step at a time, each safe by itself; a pure function of what the leader sees.
+ *
+ * `wanted` is not empty.
+ */
 export function nextStep(view: GroupView, wanted: readonly MemberId[], around: OtherMembers): Step {
   const { config } = view;
   if (isJoint(config)) return { kind: "wait", why: "a joint configuration is being left" };

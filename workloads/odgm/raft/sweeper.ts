@@ -1,5 +1,3 @@
-// Removes states that are not used any more, one after the other and a slice per commit, so that
-// no write waits for it.
 import type { StoreRange } from "#workloads/core/grid/store/index.ts";
 
 import { copyOf, keyAfter, stateRanges } from "./keys.ts";
@@ -14,7 +12,10 @@ interface Work {
   readonly done: (() => void)[];
 }
 
-/** See the top of the file. */
+/**
+ * Removes states that are not used any more, one after the other and a slice per commit, so that
+ * no write waits for it.
+ */
 export class Sweeper {
   private readonly world: Pick<GroupWorld, "store" | "committer">;
   private readonly member: GroupCommitMember;

@@ -188,7 +188,11 @@ function decodeBatch(bytes: Uint8Array, settings: DecodeSettings): ObjectWriteRe
   const expected = expectedOf(request);
   const terms = request.later.length === 0 ? {} : { terms: { later: checkedLater(request.later) } };
   const write: ObjectWrite = {
-    ...{ kind: "mutate", id, sets, deletes, create: false },
+    kind: "mutate",
+    id,
+    sets,
+    deletes,
+    create: false,
     ...expected,
     ...terms,
   };

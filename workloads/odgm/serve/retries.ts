@@ -18,7 +18,7 @@ const WAIT_MS_MAX = 30_000;
 /** Moves that one call runs into. */
 const MOVED_MAX = 8;
 
-/** Runs a call here or where it is handed on; see the top of the file. Throws what `run` throws. */
+/** Runs a call here or where it is handed on. Throws what `run` throws. */
 export function withRetries(
   waits: RetryWaits,
   call: DataCall,

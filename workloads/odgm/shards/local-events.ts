@@ -1,5 +1,3 @@
-// The outbox of a shard that decides its writes by itself: events go into the commit of the write
-// that they come from.
 import type { Clock } from "#api/base/index.ts";
 import type {
   EntriesBefore,
@@ -45,7 +43,10 @@ export interface LocalWrite {
 
 const NOTHING: readonly EventWrite[] = [];
 
-/** See the top of the file. */
+/**
+ * The outbox of a shard that decides its writes by itself: events go into the commit of the write
+ * that they come from.
+ */
 export class LocalEvents implements ShardEvents {
   readonly isOrigin = true;
   readonly reader: OutboxReader;

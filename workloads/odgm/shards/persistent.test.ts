@@ -56,7 +56,12 @@ describe.each([true, false])("persistent: %s", (isPersistent) => {
       wantsAll: false,
     };
     const group = {
-      ...{ generation: 1n, founded: 1n, since: 0n, members: ["i"], retiring: [], retired: [] },
+      generation: 1n,
+      founded: 1n,
+      since: 0n,
+      members: ["i"],
+      retiring: [],
+      retired: [],
       send: () => undefined,
     };
     const parts = { store, committer, log: silentLogger, settings, group };

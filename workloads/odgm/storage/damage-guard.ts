@@ -1,13 +1,14 @@
-// Background work looks into the store by itself: clearing up, events, timers, queued invocations.
-// A value that has rotted at rest must not end it, nor the program, which serves other partitions
-// too: the work is left for the next look. A Raft group has been told of the damage by then, and
-// learns its state anew (shards/raft/damage-reports.ts). Where no other replica has the value, work
-// that can do without it takes it out of the way.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { isDamage } from "#workloads/core/grid/store/index.ts";
 
-/** See the top of the file. */
+/**
+ * Background work looks into the store by itself: clearing up, events, timers, queued invocations.
+ * A value that has rotted at rest must not end it, nor the program, which serves other partitions
+ * too: the work is left for the next look. A Raft group has been told of the damage by then, and
+ * learns its state anew (shards/raft/damage-reports.ts). Where no other replica has the value, work
+ * that can do without it takes it out of the way.
+ */
 export class DamageGuard {
   readonly #log: Logger;
   /** Without a replica to recover from, the damage is hit on every run; it is logged once. */

@@ -1,5 +1,3 @@
-// The blocks of a disk that are known to be damaged. Reads and the scrub add them; a write or a
-// discard of the block removes it.
 import type { OstDamage } from "#api/workload/ost.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
@@ -21,7 +19,10 @@ export interface DamagedObject {
   readonly blocks: readonly number[];
 }
 
-/** See the head of this file. */
+/**
+ * The blocks of a disk that are known to be damaged. Reads and the scrub add them; a write or a
+ * discard of the block removes it.
+ */
 export class Damage {
   readonly #objects = new Map<ObjectId, { readonly since: string; readonly blocks: Set<number> }>();
   #count = 0;

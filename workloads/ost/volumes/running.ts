@@ -1,6 +1,4 @@
-// Counts work that is under way, so that others can wait for its end.
-
-/** See the head of this file. */
+/** Counts work that is under way, so that others can wait for its end. */
 export class Running {
   #count = 0;
   #waiting: (() => void)[] = [];

@@ -1,7 +1,3 @@
-// Ends what takes too long. Of thousands of calls a second nearly none does, and a timer of Node's
-// for each costs more than a place in a hashed timing wheel: a list for each step of time, which
-// come round again and again (G. Varghese and T. Lauck, SOSP 1987, scheme 6).
-
 /** What ends at its time unless it is over before. */
 export abstract class Timed {
   /** On the clock of `performance.now()`. */
@@ -21,7 +17,11 @@ const STEP_MS = 10;
 const SLOTS = 1024;
 
 /**
- * See the head of the file. Like a timer, it keeps the process alive while a deadline is pending.
+ * Ends what takes too long. Of thousands of calls a second nearly none does, and a timer of Node's
+ * for each costs more than a place in a hashed timing wheel: a list for each step of time, which
+ * come round again and again (G. Varghese and T. Lauck, SOSP 1987, scheme 6).
+ *
+ * Like a timer, it keeps the process alive while a deadline is pending.
  */
 export class Deadlines {
   /** The first of each list. */

@@ -1,5 +1,3 @@
-// Calls of functions that speak plain HTTP. A connection is kept for a second between calls, less
-// than any server keeps it, and takes new ones for a bounded time, so that new replicas get load.
 import { Agent, request as startRequest } from "node:http";
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { Agent as TlsAgent, request as startTlsRequest } from "node:https";
@@ -28,7 +26,10 @@ const IDLE_MS_MAX = 1_000;
 /** Largest response, also after it was inflated. */
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
 
-/** See the head of the file. */
+/**
+ * Calls of functions that speak plain HTTP. A connection is kept for a second between calls, less
+ * than any server keeps it, and takes new ones for a bounded time, so that new replicas get load.
+ */
 export class HttpCalls {
   readonly #ageMaxMs: number;
   #agents = newAgents();

@@ -1,5 +1,3 @@
-// Calls of one function that may not run yet: they wait in the order in which they came.
-
 /** Calls that wait for one function; beyond, further ones are refused. */
 export const LINE_MAX = 1_024;
 /** Share of its time that a call waits for its turn; the rest is for the answer or the refusal. */
@@ -11,7 +9,7 @@ interface Waiting {
   begin(): void;
 }
 
-/** See the top of the file. */
+/** Calls of one function that may not run yet: they wait in the order in which they came. */
 export class Line {
   readonly #lengthMax: number;
   readonly #waiting: Waiting[] = [];

@@ -1,12 +1,13 @@
-// When this process last called each function. All functions count, also those that keep their
-// pods: the operator may learn that a function scales to zero before this process does.
 import type { UseReport, UseReporter } from "#api/workload/function-use.ts";
 import { serviceOfUrl, USE_HOLD_MS } from "#api/workload/function-use.ts";
 
 /** Longer than the longest `scale.idleSeconds`. */
 const KEPT_MS = 25 * 3_600_000;
 
-/** See the head of the file. */
+/**
+ * When this process last called each function. All functions count, also those that keep their
+ * pods: the operator may learn that a function scales to zero before this process does.
+ */
 export class FunctionUse implements UseReporter {
   readonly #startedAtMs = performance.now();
   readonly #byUrl = new Map<string, { calls: number; endedAtMs: number }>();

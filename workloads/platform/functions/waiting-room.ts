@@ -1,6 +1,3 @@
-// Calls of functions that scale to zero. Unless the function has just answered, its calls wait
-// until its Service accepts a new connection; one probe serves them all, and the operator hears of
-// the wait. A call is sent again only if it has not left (`docs/design/scale-to-zero.md`).
 import { ByteBudget } from "../bytes/index.ts";
 import { GrpcFailure, status } from "../grpc/index.ts";
 import { LINE_MAX, WAITING_SHARE } from "./line.ts";
@@ -43,7 +40,11 @@ interface Queue {
   readonly stopProbe: () => void;
 }
 
-/** See the head of the file. */
+/**
+ * Calls of functions that scale to zero. Unless the function has just answered, its calls wait
+ * until its Service accepts a new connection; one probe serves them all, and the operator hears of
+ * the wait. A call is sent again only if it has not left (`docs/design/scale-to-zero.md`).
+ */
 export class WaitingRoom {
   readonly #use: FunctionUse;
   readonly #budget = new ByteBudget(WAITING_BYTES_MAX);

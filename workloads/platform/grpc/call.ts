@@ -1,5 +1,3 @@
-// gRPC calls as a server has them, each on one HTTP/2 stream (gRPC over HTTP2), and the
-// methods that serve them. Messages are bytes; those that were compressed are inflated here.
 import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
 import { encodeFields, fieldOf, joinedFieldOf } from "#workloads/core/net/http2/index.ts";
 
@@ -76,7 +74,12 @@ export function isGrpc(fields: FieldList): boolean {
   return next === undefined || next === "+" || next === ";";
 }
 
-/** See the head of the file. Of several ends the first counts; what is said after it is dropped. */
+/**
+ * gRPC calls as a server has them, each on one HTTP/2 stream (gRPC over HTTP2), and the
+ * methods that serve them. Messages are bytes; those that were compressed are inflated here.
+ *
+ * Of several ends the first counts; what is said after it is dropped.
+ */
 export class ServerCall extends Timed implements StreamListener {
   readonly path: string;
   /** Milliseconds that the caller waits from now on; undefined = it did not say. */

@@ -1,5 +1,3 @@
-// gRPC calls as a client has them, each on one HTTP/2 stream (gRPC over HTTP2): the
-// messages that come back, and how it ended. Those that were compressed are inflated here.
 import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
 import { fieldOf, Http2Code } from "#workloads/core/net/http2/index.ts";
 
@@ -36,7 +34,10 @@ export interface CallHost {
 /** A few bytes can become as many. */
 const INFLATED_BYTES_MAX = 64 * 1024 * 1024;
 
-/** See the head of the file. */
+/**
+ * gRPC calls as a client has them, each on one HTTP/2 stream (gRPC over HTTP2): the
+ * messages that come back, and how it ended. Those that were compressed are inflated here.
+ */
 export class ClientCall extends Timed implements StreamListener {
   /** undefined until the call has left. */
   stream: Stream | undefined;
@@ -152,7 +153,9 @@ export class ClientCall extends Timed implements StreamListener {
     this.#later = later;
     this.stream?.hold();
     const message = {
-      ...{ bytes, encoding: this.#encoding, bytesMax: INFLATED_BYTES_MAX },
+      bytes,
+      encoding: this.#encoding,
+      bytesMax: INFLATED_BYTES_MAX,
       isWanted: () => !this.#hasEnded,
     };
     inflateInTurn(message, (result) => {

@@ -1,5 +1,3 @@
-// Calls of one server over one connection, which is made with the first call and again after a
-// loss, to where the name points by then. While the server cannot be reached, calls fail at once.
 import type { DialTarget } from "../http2/index.ts";
 import type { AnswerListener } from "./client-call.ts";
 import { ClientCall } from "./client-call.ts";
@@ -12,7 +10,10 @@ const RETRY_MS_MAX = 1_000;
 
 const CLOSED = { isConnected: false, problem: "the client is closed" };
 
-/** See the head of the file. */
+/**
+ * Calls of one server over one connection, which is made with the first call and again after a
+ * loss, to where the name points by then. While the server cannot be reached, calls fail at once.
+ */
 export class ClientChannel {
   readonly #target: DialTarget;
   #connection: ClientConnection | undefined;

@@ -1,6 +1,3 @@
-// One HTTP/2 connection for gRPC calls of one message, which is encoded already, on our own HTTP/2:
-// grpc-js takes several times the time and the memory for the same call
-// (`docs/design/protocols.md`). It never connects again: its user opens another one.
 import type { Duplex } from "node:stream";
 
 import { EXCLUSIVE_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
@@ -43,7 +40,11 @@ interface Waiting {
   readonly timeoutMs: number;
 }
 
-/** See the head of the file. */
+/**
+ * One HTTP/2 connection for gRPC calls of one message, which is encoded already, on our own HTTP/2:
+ * grpc-js takes several times the time and the memory for the same call
+ * (`docs/design/protocols.md`). It never connects again: its user opens another one.
+ */
 export class ClientConnection implements CallHost {
   readonly #transport: Http2Transport;
   readonly #authority: string;

@@ -1,4 +1,3 @@
-// The HTTP/2 connections that a server has.
 import type { Socket } from "node:net";
 
 import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
@@ -9,7 +8,7 @@ import type { Reader } from "./unread.ts";
 /** Takes a client's new stream; returns its listener. */
 export type OnStream = (stream: Stream, fields: FieldList) => StreamListener;
 
-/** See the head of the file. */
+/** The HTTP/2 connections that a server has. */
 export class Http2Connections {
   readonly #transports = new Set<Http2Transport>();
   readonly #streamsMax: number;

@@ -90,7 +90,10 @@ it("waits five minutes for a peer that says nothing, and prefers others meanwhil
 it("gives up a client that is there and takes nothing of its answer", async () => {
   const [near, far] = duplexPair();
   const client = new Connection({
-    ...{ role: "client", streamsMax: 0, streamWindowBytes: 0, windowBytes: 65_535 },
+    role: "client",
+    streamsMax: 0,
+    streamWindowBytes: 0,
+    windowBytes: 65_535,
     listener: {
       opened: () => IGNORE,
       settled: () => undefined,

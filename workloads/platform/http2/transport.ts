@@ -1,7 +1,3 @@
-// Drives an HTTP/2 connection over a socket: what is said at once is one write, a peer that does
-// not read holds up its own data alone, and one that is silent is asked. Silence is no proof of an
-// end: a program that computes or pauses a download neither reads nor answers. The kernel of a host
-// that is there answers for it meanwhile, and finds one that is gone within half a minute.
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 
@@ -62,7 +58,12 @@ export const NO_ONE: StreamListener = {
   gone: () => undefined,
 };
 
-/** See the head of the file. */
+/**
+ * Drives an HTTP/2 connection over a socket: what is said at once is one write, a peer that does
+ * not read holds up its own data alone, and one that is silent is asked. Silence is no proof of an
+ * end: a program that computes or pauses a download neither reads nor answers. The kernel of a host
+ * that is there answers for it meanwhile, and finds one that is gone within half a minute.
+ */
 export class Http2Transport {
   readonly connection: Connection;
   readonly #socket: Duplex;

@@ -1,6 +1,3 @@
-// Answers that clients do not read wait in memory. Each connection alone may hold what an honest
-// client asks for at once; what all of them hold together is bounded here. The connection that
-// holds most is closed first, which frees the most memory.
 import type { Logger } from "#api/base/index.ts";
 
 /** A connection, as far as it matters here. */
@@ -23,7 +20,11 @@ export interface UnreadOptions {
 /** How often connections are looked at. */
 const LOOK_MS = 250;
 
-/** See the head of the file. */
+/**
+ * Answers that clients do not read wait in memory. Each connection alone may hold what an honest
+ * client asks for at once; what all of them hold together is bounded here. The connection that
+ * holds most is closed first, which frees the most memory.
+ */
 export class UnreadAnswers {
   readonly #readers: () => Iterable<Reader>;
   readonly #bytesMax: number;

@@ -1,5 +1,3 @@
-// What the checkpoint says of itself: up to which position of which log it is complete. Written in
-// every transaction of a checkpoint, so that it is never ahead of the data beside it.
 import type { Checkpoint, Crc32, SealedWrite } from "#workloads/core/grid/store/index.ts";
 import {
   openSealed,
@@ -8,7 +6,10 @@ import {
   StoreError,
 } from "#workloads/core/grid/store/index.ts";
 
-/** See the top of the file. */
+/**
+ * What the checkpoint says of itself: up to which position of which log it is complete. Written in
+ * every transaction of a checkpoint, so that it is never ahead of the data beside it.
+ */
 export interface CheckpointMeta {
   /** Hexadecimal; the log has the same. */
   readonly storeId: string;

@@ -1,6 +1,3 @@
-// Moves a frozen overlay into the checkpoint: transactions of at most 500 puts, one at a time.
-// Until the last one the checkpoint says that it is complete up to where the previous one was, so
-// that after a crash the log is replayed from there, over values that are already there.
 import { assert } from "#api/base/index.ts";
 import type { Checkpoint, Layer, Overlay, SealedWrite } from "#workloads/core/grid/store/index.ts";
 import { byteText, placeOfPosition, textBytes } from "#workloads/core/grid/store/index.ts";
@@ -12,7 +9,11 @@ import type { EngineParts } from "./engine-parts.ts";
 /** How long a checkpoint waits for an old reader before it looks again. */
 const READER_RETRY_MS = 200;
 
-/** See the top of the file. */
+/**
+ * Moves a frozen overlay into the checkpoint: transactions of at most 500 puts, one at a time.
+ * Until the last one the checkpoint says that it is complete up to where the previous one was, so
+ * that after a crash the log is replayed from there, over values that are already there.
+ */
 export class CheckpointWriter {
   readonly #parts: EngineParts;
   #meta: CheckpointMeta;

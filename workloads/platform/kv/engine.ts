@@ -1,8 +1,3 @@
-// The engine: a log that makes commits durable, an overlay of what it holds, a checkpoint where
-// values rest. Reads ask the overlay, then the part of it that is on its way to the checkpoint,
-// then the checkpoint. Everything that is committed in one turn of the event loop is one frame and
-// one sync; what comes meanwhile is the next. One piece of maintenance (checkpoint, snapshot) at a
-// time.
 import { assert, errorMessage } from "#api/base/index.ts";
 import type {
   CommitOptions,
@@ -50,7 +45,15 @@ interface Pending {
   readonly failed: (cause: StoreError) => void;
 }
 
-/** See the top of the file; opened by open.ts. */
+/**
+ * The engine: a log that makes commits durable, an overlay of what it holds, a checkpoint where
+ * values rest. Reads ask the overlay, then the part of it that is on its way to the checkpoint,
+ * then the checkpoint. Everything that is committed in one turn of the event loop is one frame and
+ * one sync; what comes meanwhile is the next. One piece of maintenance (checkpoint, snapshot) at a
+ * time.
+ *
+ * Opened by open.ts.
+ */
 export class LogEngine implements KvEngine {
   readonly #parts: EngineParts;
   readonly #log: SegmentLog;

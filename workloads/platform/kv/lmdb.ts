@@ -68,8 +68,12 @@ export class LmdbFile implements Checkpoint {
     const end = bufferOf(range.end);
     const options = reverse
       ? {
-          ...{ start: end, end: start, reverse, limit },
-          ...{ exclusiveStart: true, inclusiveEnd: true },
+          start: end,
+          end: start,
+          reverse,
+          limit,
+          exclusiveStart: true,
+          inclusiveEnd: true,
         }
       : { start, end, limit };
     const page: SealedItem[] = [];

@@ -1,5 +1,3 @@
-// The log of a store: frames appended to segment files, made durable by one sync for everything
-// that was appended before. Room is reserved a segment ahead; while there is none, appends wait.
 import { assert, errorMessage } from "#api/base/index.ts";
 import type {
   Disk,
@@ -39,7 +37,12 @@ export interface LogContext {
 /** How long a log waits for room before it looks again. */
 const SPACE_RETRY_MS = 500;
 
-/** See the top of the file. One append or sync at a time. */
+/**
+ * The log of a store: frames appended to segment files, made durable by one sync for everything
+ * that was appended before. Room is reserved a segment ahead; while there is none, appends wait.
+ *
+ * One append or sync at a time.
+ */
 export class SegmentLog {
   readonly #context: LogContext;
   readonly #segments: Segment[];

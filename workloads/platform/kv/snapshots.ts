@@ -72,7 +72,9 @@ export async function takeSnapshot(
     }
     const { bytes, count } = await writer.finish();
     return {
-      ...{ bytes, count, discard },
+      bytes,
+      count,
+      discard,
       chunks: (from = 0) => chunksOf(file, from, bytes),
       items: () => itemsOf(ground, file),
     };

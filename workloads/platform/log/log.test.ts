@@ -17,8 +17,10 @@ test("no key stands in a line twice, and the event keeps its name", () => {
     expect(line.split(`"${key}":`)).toHaveLength(2);
   }
   expect(JSON.parse(line)).toMatchObject({
-    ...{ message: "damaged block", "field.message": "block 7 of object a" },
-    ...{ member: "n", object: "a" },
+    message: "damaged block",
+    "field.message": "block 7 of object a",
+    member: "n",
+    object: "a",
   });
 });
 

@@ -1,5 +1,3 @@
-// What ends thousands of times a second: a counter by how it ended, a histogram of how long it
-// took.
 import type { Registry } from "prom-client";
 
 import { LazyMap } from "./lazy-map.ts";
@@ -12,7 +10,10 @@ interface Named {
   readonly help: string;
 }
 
-/** See the head of the file. */
+/**
+ * What ends thousands of times a second: a counter by how it ended, a histogram of how long it
+ * took.
+ */
 export class Endings {
   readonly #counts: Counts;
   readonly #seconds: Timings;

@@ -1,6 +1,8 @@
-// Values that are made once for each key.
-
-/** See the head of the file. Keys must be bounded in number. */
+/**
+ * Values that are made once for each key.
+ *
+ * Keys must be bounded in number.
+ */
 export class LazyMap<Key, Value> {
   readonly #values = new Map<Key, Value>();
   readonly #make: (key: Key) => Value;

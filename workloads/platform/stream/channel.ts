@@ -1,5 +1,3 @@
-// One connection of a link's lane and the stream on it. It is ready when the peer has spoken: a
-// kernel accepts connections also for a program that does not run.
 import { ropeBytes } from "#api/base/index.ts";
 import { encodeFields } from "#workloads/core/net/http2/index.ts";
 
@@ -26,7 +24,12 @@ export interface ChannelListener {
   gone(why: string): void;
 }
 
-/** See the head of the file. It never connects again. */
+/**
+ * One connection of a link's lane and the stream on it. It is ready when the peer has spoken: a
+ * kernel accepts connections also for a program that does not run.
+ *
+ * It never connects again.
+ */
 export class Channel {
   readonly #target: DialTarget;
   readonly #path: string;

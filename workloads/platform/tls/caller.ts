@@ -26,7 +26,7 @@ interface Seen extends SaidCaller {
   readonly endsMs: number;
 }
 
-/** Makes and reads credentials; see the top of the file. */
+/** Makes and reads credentials. */
 export class CallerCredentials {
   readonly #folder: Pick<TlsFolder, "current">;
   readonly #clock: Pick<Clock, "nowMs">;

@@ -1,5 +1,3 @@
-// One TCP connection to a Zenoh router around the session machine. It lives once: after its end the
-// owner opens another.
 import { connect } from "node:net";
 import type { Socket } from "node:net";
 
@@ -68,7 +66,10 @@ const UNSENT_BYTES_MAX = 16 * 1024 * 1024;
 const TICK_MS = 500;
 const NOTHING = new Uint8Array(0);
 
-/** See the top of the file. */
+/**
+ * One TCP connection to a Zenoh router around the session machine. It lives once: after its end the
+ * owner opens another.
+ */
 export class ZenohConnection {
   readonly #options: ConnectionOptions;
   readonly #socket: Socket;

@@ -1,5 +1,3 @@
-// Rewrites damaged blocks of a copy from another copy: those that a read has met, and those that
-// the scrub of a target has found.
 import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 
 import { RawstorError } from "../errors.ts";
@@ -21,7 +19,10 @@ export interface MendingParts {
   readonly onFailed: (target: string, cause: CopyError) => void;
 }
 
-/** See the head of this file. */
+/**
+ * Rewrites damaged blocks of a copy from another copy: those that a read has met, and those that
+ * the scrub of a target has found.
+ */
 export class Mending {
   readonly #parts: MendingParts;
   /** By target: when to ask it next, and from which block on. */

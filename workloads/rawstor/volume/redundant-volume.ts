@@ -1,5 +1,5 @@
-// An open volume with copies on several targets: the machine of workloads/core/rawstor/volume, the copies
-// it talks to, the map, and upkeep, put together as a block device.
+// An open volume with copies on several targets: joins the state machine of
+// workloads/core/rawstor/volume, its copies, the map and upkeep into a block device.
 import { copiesIn } from "#api/workload/volume-map.ts";
 import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import type { VolumeRequest, VolumeState } from "#workloads/core/rawstor/volume/index.ts";

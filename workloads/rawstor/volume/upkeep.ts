@@ -1,6 +1,3 @@
-// What an open volume does beside the requests of its user: brings copies back, grows, lets copies
-// go, and takes marks off regions that are equal everywhere. One step at a time, the next one when
-// the last is done.
 import { errorMessage } from "#api/base/index.ts";
 import type { MapCopy } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
@@ -37,7 +34,11 @@ export interface UpkeepParts {
   readonly onFailed: (target: string, cause: CopyError) => void;
 }
 
-/** See the head of this file. */
+/**
+ * What an open volume does beside the requests of its user: brings copies back, grows, lets copies
+ * go, and takes marks off regions that are equal everywhere. One step at a time, the next one when
+ * the last is done.
+ */
 export class Upkeep {
   readonly #parts: UpkeepParts;
   readonly #failures = new Map<string, { readonly count: number; readonly untilMs: number }>();

@@ -254,7 +254,10 @@ function measureData(
     usage,
     verdicts: calls === undefined ? [] : judgeGoals(goals, seen, nodes),
     recommendations: recommendData({
-      ...{ nodes, replicas, partitions, isReplicated: shardType !== "Basic" },
+      nodes,
+      replicas,
+      partitions,
+      isReplicated: shardType !== "Basic",
       availability: goals.availability,
       nodeAvailability: Number(declared ?? ASSUMED_AVAILABILITY),
       pods: usage,

@@ -1,6 +1,3 @@
-// Faults of the way to the API server: refused, lost and late requests, watches that break, stop,
-// fall silent, wait, are late each in its own way, tell things twice, or must list again. Which and
-// when comes from the dice.
 import type { ApiRequest } from "../../client/transport.ts";
 import type { FakeApiServer, Fault } from "../fake-api-server.ts";
 import type { FakeClock } from "../fake-clock.ts";
@@ -19,7 +16,11 @@ const WATCH_FAULTS = [
   "replay",
 ] as const;
 
-/** See the head of this file. */
+/**
+ * Faults of the way to the API server: refused, lost and late requests, watches that break, stop,
+ * fall silent, wait, are late each in its own way, tell things twice, or must list again. Which and
+ * when comes from the dice.
+ */
 export class FaultInjector {
   readonly counts: Record<string, number> = {};
   /** Part of the requests that go wrong; 0 when all is well. */

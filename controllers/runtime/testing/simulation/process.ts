@@ -1,6 +1,3 @@
-// One operator process: it can be killed between any two steps, frozen and thawed, and its clock may
-// be wrong. It owns the transport, the timers and the clock of its manager, so a dead one acts no
-// more, whatever its code still waits for, and a frozen one hears nothing until it goes on.
 import type { Clock } from "#api/base/index.ts";
 
 import type {
@@ -35,7 +32,11 @@ export interface SimProcessOptions {
   readonly witness: RequestWitness;
 }
 
-/** See the head of this file. */
+/**
+ * One operator process: it can be killed between any two steps, frozen and thawed, and its clock may
+ * be wrong. It owns the transport, the timers and the clock of its manager, so a dead one acts no
+ * more, whatever its code still waits for, and a frozen one hears nothing until it goes on.
+ */
 export class SimProcess implements Transport, Timers, Clock {
   readonly host = "fake";
   readonly identity: string;

@@ -1,7 +1,7 @@
-// What happened in a run: lines for people, and a hash over everything, which is equal for equal
-// runs. The hash is no secret and costs little: two FNV-1a style sums over UTF-16 units.
-
-/** See the head of this file. */
+/**
+ * What happened in a run: lines for people, and a hash over everything, which is equal for equal
+ * runs. The hash is no secret and costs little: two FNV-1a style sums over UTF-16 units.
+ */
 export class Trace {
   readonly #lines: string[] = [];
   readonly #nowMs: () => number;

@@ -1,5 +1,3 @@
-// One simulated world: an API server, time, faults, and the operator processes in it. Everything that
-// happens follows from the seed.
 import type { KindId } from "#api/meta/index.ts";
 
 import type { Metrics } from "../../base/metrics.ts";
@@ -47,7 +45,10 @@ export interface SimWorldOptions {
   readonly lease?: LeaseTimes;
 }
 
-/** See the head of this file. */
+/**
+ * One simulated world: an API server, time, faults, and the operator processes in it. Everything that
+ * happens follows from the seed.
+ */
 export class SimWorld {
   readonly clock = new FakeClock({ settleTurns: 1 });
   readonly kinds: readonly KindId[];
@@ -213,7 +214,11 @@ function silentMetrics(): Metrics {
   const nothing = (): void => undefined;
   const metrics = { ...createMetrics(), onRead: nothing };
   const silence = {
-    ...{ inc: nothing, dec: nothing, set: nothing, remove: nothing, observe: nothing },
+    inc: nothing,
+    dec: nothing,
+    set: nothing,
+    remove: nothing,
+    observe: nothing,
     labels: (): object => silence,
   };
   for (const metric of Object.values(metrics)) {

@@ -167,8 +167,11 @@ async function registerMetrics(cluster: Cluster, layout: ClusterLayout): Promise
     kind: "APIService",
     metadata: { name: "v1beta1.metrics.k8s.io" },
     spec: {
-      ...{ group: "metrics.k8s.io", version: "v1beta1" },
-      ...{ groupPriorityMinimum: 100, versionPriority: 100, insecureSkipTLSVerify: true },
+      group: "metrics.k8s.io",
+      version: "v1beta1",
+      groupPriorityMinimum: 100,
+      versionPriority: 100,
+      insecureSkipTLSVerify: true,
       service: { ...place, port },
     },
   };

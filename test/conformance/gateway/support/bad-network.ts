@@ -1,5 +1,3 @@
-// A network between a client and a server on real sockets that delays, halts and cuts connections at
-// any byte, as its random numbers say.
 import type { Server, Socket } from "node:net";
 import { connect, createServer } from "node:net";
 
@@ -11,7 +9,10 @@ const DELAY_MS_MAX = 30;
 /** Longer than the tests' clients take for silence. */
 const HALT_MS_MAX = 700;
 
-/** See the head of the file. */
+/**
+ * A network between a client and a server on real sockets that delays, halts and cuts connections at
+ * any byte, as its random numbers say.
+ */
 export class BadNetwork {
   /** Where it leads; undefined = nobody listens. */
   port: number | undefined;

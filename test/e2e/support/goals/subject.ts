@@ -1,5 +1,3 @@
-// One class under load, with an Environment and a Prometheus of its own, so that scenarios run side
-// by side. Every wait samples the cluster and the caller's view.
 import { setTimeout as delay } from "node:timers/promises";
 
 import { LABELS } from "#api/meta/index.ts";
@@ -27,7 +25,10 @@ export interface Sample extends Tally {
   readonly updatedPods: number;
 }
 
-/** See the head of the file. */
+/**
+ * One class under load, with an Environment and a Prometheus of its own, so that scenarios run side
+ * by side. Every wait samples the cluster and the caller's view.
+ */
 export class Subject {
   readonly samples: Sample[] = [];
   readonly load = new Load();

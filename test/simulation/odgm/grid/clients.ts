@@ -1,7 +1,3 @@
-// Clients of a simulated grid. Each does one thing at a time: it writes, deletes, writes if the
-// version is still the one it saw, and reads; it asks who is said to lead, gives up waiting, and asks
-// again under the same identity where that is safe. What it was told goes into a history that must
-// have an order.
 import type { Rng } from "#api/base/index.ts";
 import { assertNever } from "#api/base/index.ts";
 import type { SessionMark } from "#workloads/core/grid/demand/index.ts";
@@ -83,7 +79,12 @@ const ATTEMPTS_MAX = 12;
 const RETRY_MS = 60;
 const WISH: ReadWish = { strong: true, boundMs: undefined, marks: [], waitMs: 300 };
 
-/** See the top of the file. */
+/**
+ * Clients of a simulated grid. Each does one thing at a time: it writes, deletes, writes if the
+ * version is still the one it saw, and reads; it asks who is said to lead, gives up waiting, and asks
+ * again under the same identity where that is safe. What it was told goes into a history that must
+ * have an order.
+ */
 export class Clients {
   private readonly around: ClientWorld;
   private readonly tuning: ClientTuning;

@@ -23,7 +23,7 @@ interface Marked {
   vouched: number;
 }
 
-/** What a machine's disk holds; see the top of the file. */
+/** What a machine's disk holds. */
 export class Ground {
   disk: MemoryDisk;
   checkpoint: MemoryCheckpoint;

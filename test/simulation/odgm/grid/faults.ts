@@ -1,6 +1,3 @@
-// What goes wrong in a simulated grid. Every seed has its own selection of faults and how often they
-// come; those that destroy what was acknowledged hit one machine at a time, until it has learned
-// everything anew, unless the seed is one that goes beyond what a majority can mend.
 import type { Rng } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
@@ -40,7 +37,11 @@ type Fault = (faults: Faults) => boolean;
 const LEADER_SHARE = 0.5;
 const JUMP_MS_MAX = 2 * 3_600_000;
 
-/** See the top of the file. */
+/**
+ * What goes wrong in a simulated grid. Every seed has its own selection of faults and how often they
+ * come; those that destroy what was acknowledged hit one machine at a time, until it has learned
+ * everything anew, unless the seed is one that goes beyond what a majority can mend.
+ */
 export class Faults {
   readonly around: FaultWorld;
   readonly tuning: FaultTuning;

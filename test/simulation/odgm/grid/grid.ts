@@ -1,5 +1,3 @@
-// A whole grid in one process, on the code that ships: machines with stores, hosts of Raft groups,
-// shards, their clients and their operator, under faults. A seed decides everything.
 import type { Rng } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
@@ -50,7 +48,10 @@ const BOOT_MS = 5_000;
 const HEAL_MS = 40_000;
 const IDLE_MS = 30_000;
 
-/** See the top of the file. */
+/**
+ * A whole grid in one process, on the code that ships: machines with stores, hosts of Raft groups,
+ * shards, their clients and their operator, under faults. A seed decides everything.
+ */
 export class Grid {
   private readonly rng: Rng;
   private readonly tuning: GridTuning;

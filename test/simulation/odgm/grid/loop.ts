@@ -1,6 +1,3 @@
-// The event loop of one simulated process: its clocks, which jump and drift, its timers, and pauses
-// in which it does nothing at all. A pause can come in the middle of a call: the rest of the call
-// then runs later, and everything that follows from it happens then.
 import type { Clock, Rng } from "#api/base/index.ts";
 import type { StopTimer, Timers } from "#workloads/odgm/base/timers.ts";
 import type { Timers as StoreTimers } from "#workloads/core/grid/store/index.ts";
@@ -23,7 +20,11 @@ export interface MachineClock {
   wallOffsetMs: number;
 }
 
-/** See the top of the file. */
+/**
+ * The event loop of one simulated process: its clocks, which jump and drift, its timers, and pauses
+ * in which it does nothing at all. A pause can come in the middle of a call: the rest of the call
+ * then runs later, and everything that follows from it happens then.
+ */
 export class Loop implements Timers, Clock {
   /** The process has ended: nothing of it happens any more. */
   isOver = false;

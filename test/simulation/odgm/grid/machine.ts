@@ -1,5 +1,3 @@
-// One simulated machine: a disk and clocks that stay, and processes that come and go on it. A disk
-// that is lost is not used again; another machine takes its place.
 import type { Rng } from "#api/base/index.ts";
 import { errorMessage, joined } from "#api/base/index.ts";
 import type { GroupLinks } from "#workloads/odgm/raft/ports.ts";
@@ -32,7 +30,10 @@ export type Ending = "kill" | "power" | "lost";
 
 const RESTART_MS = { from: 50, to: 2_500 };
 
-/** See the top of the file. */
+/**
+ * One simulated machine: a disk and clocks that stay, and processes that come and go on it. A disk
+ * that is lost is not used again; another machine takes its place.
+ */
 export class Machine {
   readonly member: MemberId;
   readonly observer: ProcessObserver;

@@ -1,7 +1,3 @@
-// Replicas of an Mst partition under faults, on the shards that ship; in half of the runs a second
-// partition takes half of the slots over meanwhile. Clients write objects of their own, each with
-// rising values, and delete some for good; all write a few that they share. In the end every replica
-// shows the same, nothing acknowledged is lost, nothing deleted is back and nothing left behind.
 import type { Rng } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
@@ -32,7 +28,12 @@ const moves = slotSet(MOVED);
 const SHARED = ["s0", "s1", "s2"];
 const OWNED_MAX = 24;
 
-/** See the top of the file. */
+/**
+ * Replicas of an Mst partition under faults, on the shards that ship; in half of the runs a second
+ * partition takes half of the slots over meanwhile. Clients write objects of their own, each with
+ * rising values, and delete some for good; all write a few that they share. In the end every replica
+ * shows the same, nothing acknowledged is lost, nothing deleted is back and nothing left behind.
+ */
 export class MstGrid {
   private readonly seed: number;
   private readonly rng: Rng;

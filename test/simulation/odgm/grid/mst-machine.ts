@@ -1,6 +1,3 @@
-// A machine with replicas of one Mst partition or of two, between which slots move: a disk and
-// clocks that stay, processes that come and go. The store, the group commit and the shards are those
-// that ship.
 import type { Rng } from "#api/base/index.ts";
 import { errorMessage, joined } from "#api/base/index.ts";
 import { Committer } from "#workloads/odgm/storage/committer.ts";
@@ -81,7 +78,11 @@ const SETTINGS = {
   isPersistent: true,
 };
 
-/** See the top of the file. */
+/**
+ * A machine with replicas of one Mst partition or of two, between which slots move: a disk and
+ * clocks that stay, processes that come and go. The store, the group commit and the shards are those
+ * that ship.
+ */
 export class MstMachine {
   readonly node: string;
   readonly ground = new Ground();
@@ -156,7 +157,10 @@ export class MstMachine {
     this.shards = membership.members.map((_, partition) => {
       const number = partition + 1;
       const part = (): MstShardPart => ({
-        ...{ partition, number, settings: SETTINGS, group: this.group(loop, partition) },
+        partition,
+        number,
+        settings: SETTINGS,
+        group: this.group(loop, partition),
         writer: partition === 0 ? this.node : `${this.node}.${partition}`,
       });
       if (holders(membership, partition).includes(this.node)) return shards.serve(part());
@@ -243,7 +247,11 @@ export class MstMachine {
         table,
         haveMoved: members.length > 1,
         moves: moves.map((state) => ({
-          ...{ id: MOVE_ID, state, spans: MOVED, to: 1, others: members[other] ?? [] },
+          id: MOVE_ID,
+          state,
+          spans: MOVED,
+          to: 1,
+          others: members[other] ?? [],
           role: partition === 0 ? ("source" as const) : ("target" as const),
           send: (name, payload, answered) =>
             send(other, true)(name, joinMoveMessage(MOVE_ID, payload), answered),

@@ -1,6 +1,3 @@
-// The operator of a simulated Mst collection: it tells members of generations, late and not all at
-// once, brings the collection a second partition that takes half of the slots over, and has members
-// leave while everything goes on.
 import type { Rng } from "#api/base/index.ts";
 import { SlotMoveProgress } from "#api/gen/oaas-admin_pb.ts";
 
@@ -26,7 +23,11 @@ interface Leaving {
   step: "waits" | "joining" | "handing";
 }
 
-/** See the top of the file. */
+/**
+ * The operator of a simulated Mst collection: it tells members of generations, late and not all at
+ * once, brings the collection a second partition that takes half of the slots over, and has members
+ * leave while everything goes on.
+ */
 export class MstOperator {
   membership: MstMembership;
   private readonly world: World;

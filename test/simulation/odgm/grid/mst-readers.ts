@@ -1,5 +1,3 @@
-// Readers of a simulated Mst partition. Some carry the mark of their session's last write, some take
-// nothing that is older than a bound: whom a replica answers, it shows what was promised.
 import type { Rng } from "#api/base/index.ts";
 import type { ReadDemand } from "#workloads/core/grid/demand/index.ts";
 import { NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
@@ -28,7 +26,10 @@ const BOUNDS_MS = [150, 600, 3_000];
 const DRIFT = 1.02;
 const LOOK_MS = 1;
 
-/** See the top of the file. */
+/**
+ * Readers of a simulated Mst partition. Some carry the mark of their session's last write, some take
+ * nothing that is older than a bound: whom a replica answers, it shows what was promised.
+ */
 export class MstReaders {
   private readonly told: Told[] = [];
   private readonly rng: Rng;

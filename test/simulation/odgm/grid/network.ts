@@ -1,5 +1,3 @@
-// The links between simulated machines: messages take time, overtake each other, get lost, come
-// twice, and links are cut in one direction or both.
 import type { Rng } from "#api/base/index.ts";
 
 import type { World } from "./world.ts";
@@ -23,7 +21,10 @@ export interface Way {
 const LATENCY_MS = 0.4;
 const JITTER_MS = 0.4;
 
-/** See the top of the file. */
+/**
+ * The links between simulated machines: messages take time, overtake each other, get lost, come
+ * twice, and links are cut in one direction or both.
+ */
 export class Network {
   readonly weather: Weather = { lossShare: 0, repeatShare: 0, delayMs: 0 };
   private readonly world: World;

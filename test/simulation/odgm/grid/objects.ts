@@ -1,6 +1,3 @@
-// What one object of a partition is when nothing happens at the same time: a value and a version
-// that counts its changes, deletions included. The version in every answer leaves little room: a
-// write that was lost, or done twice, is seen by the next one.
 import type { Model } from "../../../support/linearizability.ts";
 
 /** What clients do to an object. */
@@ -35,7 +32,11 @@ export function mismatchOutput(actual: number): ObjectOutput {
   return `is ${actual}`;
 }
 
-/** See the top of the file. */
+/**
+ * What one object of a partition is when nothing happens at the same time: a value and a version
+ * that counts its changes, deletions included. The version in every answer leaves little room: a
+ * write that was lost, or done twice, is seen by the next one.
+ */
 export const OBJECT_MODEL: Model<ObjectState, ObjectInput, ObjectOutput> = {
   initial: { version: 0, value: undefined },
   step(state, input) {

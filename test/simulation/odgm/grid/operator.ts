@@ -1,6 +1,3 @@
-// The operator of a simulated grid: it says which members shall hold which group, one generation at
-// a time, waits until the leaders report that it is reached, and puts new machines in the place of
-// those whose disk is lost.
 import type { Rng } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
@@ -24,7 +21,11 @@ const LOOK_MS = 150;
 /** An operator sees members with a delay, and acts on what it has seen. */
 const TELL_SHARE = 0.7;
 
-/** See the top of the file. */
+/**
+ * The operator of a simulated grid: it says which members shall hold which group, one generation at
+ * a time, waits until the leaders report that it is reached, and puts new machines in the place of
+ * those whose disk is lost.
+ */
 export class Operator {
   private readonly around: OperatorWorld;
   plan: Plan;

@@ -1,6 +1,3 @@
-// One process of a simulated grid: the store, the group commit, the host of Raft groups and its
-// shards, put together as workloads/odgm/member/member.ts does it, over a disk, links and a clock that the
-// simulation owns.
 import type { LogFields, Logger, Rng } from "#api/base/index.ts";
 import { assert, errorMessage } from "#api/base/index.ts";
 import { Committer } from "#workloads/odgm/storage/committer.ts";
@@ -80,7 +77,11 @@ export type Started =
 
 const PLAN = systemKey("applied/simulated");
 
-/** See the top of the file. */
+/**
+ * One process of a simulated grid: the store, the group commit, the host of Raft groups and its
+ * shards, put together as workloads/odgm/member/member.ts does it, over a disk, links and a clock that the
+ * simulation owns.
+ */
 export class Process {
   readonly engine: KvEngine;
   readonly host: GroupHost;

@@ -1,6 +1,3 @@
-// What must hold in a simulated grid at every moment, whatever happens to it: one leader per term,
-// one command per place of a log and the same result of it everywhere, states that never differ. A
-// broken promise is told once, with the place.
 import type {
   Group,
   GroupCommand,
@@ -15,7 +12,11 @@ interface Applied {
   readonly by: MemberId;
 }
 
-/** See the top of the file. */
+/**
+ * What must hold in a simulated grid at every moment, whatever happens to it: one leader per term,
+ * one command per place of a log and the same result of it everywhere, states that never differ. A
+ * broken promise is told once, with the place.
+ */
 export class Watch {
   private readonly leaders = new Map<string, MemberId>();
   private readonly applied = new Map<string, Applied>();

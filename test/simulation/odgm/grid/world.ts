@@ -1,6 +1,3 @@
-// Virtual time of one simulated grid: what is going to happen, in order. An event runs to its end
-// before the next one, with the promises that it resolves.
-
 /** More than the largest simulation needs. */
 const EVENTS_MAX = 3_000_000;
 
@@ -10,7 +7,10 @@ interface Event {
   run: (() => void) | undefined;
 }
 
-/** See the top of the file. */
+/**
+ * Virtual time of one simulated grid: what is going to happen, in order. An event runs to its end
+ * before the next one, with the promises that it resolves.
+ */
 export class World {
   nowMs = 0;
   private readonly heap: Event[] = [];

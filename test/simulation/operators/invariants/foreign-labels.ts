@@ -1,9 +1,10 @@
-// What others put on our children stays there as long as the object lives.
 import type { Invariant } from "#controllers/runtime/testing/index.ts";
 import type { World } from "../world/world.ts";
 import { FOREIGN_LABEL } from "../world/users.ts";
 
-/** See the head of this file. */
+/**
+ * What others put on our children stays there as long as the object lives.
+ */
 export const foreignLabelsStay: Invariant<World> = {
   name: "foreign-labels",
   source: "drift revert of owned fields only",

@@ -1,5 +1,3 @@
-// A store is formatted only when the stored record intends it: never before the intent is durable,
-// never when an incarnation is on record. Else an empty or foreign disk passes for the real one.
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 
 import type { Invariant } from "#controllers/runtime/testing/index.ts";
@@ -11,7 +9,10 @@ import { keyOf, KINDS, keyText } from "#controllers/runtime/index.ts";
 import { COLLECTIONS } from "../world/kinds.ts";
 import { all, one } from "../world/look.ts";
 
-/** See the head of this file. */
+/**
+ * A store is formatted only when the stored record intends it: never before the intent is durable,
+ * never when an incarnation is on record. Else an empty or foreign disk passes for the real one.
+ */
 export const formatByRecord: Invariant<World> = {
   name: "format-by-record",
   source: "a store is formatted only as its record intends",

@@ -1,8 +1,3 @@
-// Per set of data (identity) generations only count up, and the owner of a partition stays, unless
-// that owner's own disk was replaced and its loss accepted: data of Basic is never re-placed
-// automatically. A Raft group moves itself, and its first member is only who shall lead; replicas of
-// Mst hand over before they go.
-// Data of which no store is left that serves anything begins anew.
 import type { Invariant } from "#controllers/runtime/testing/index.ts";
 import type { World } from "../world/world.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
@@ -16,7 +11,13 @@ function ownersOf(spec: CollectionSpec): ReadonlyMap<number, string> {
   );
 }
 
-/** See the head of this file. */
+/**
+ * Per set of data (identity) generations only count up, and the owner of a partition stays, unless
+ * that owner's own disk was replaced and its loss accepted: data of Basic is never re-placed
+ * automatically. A Raft group moves itself, and its first member is only who shall lead; replicas of
+ * Mst hand over before they go.
+ * Data of which no store is left that serves anything begins anew.
+ */
 export const generations: Invariant<World> = {
   name: "generations",
   source: "data of Basic is never re-placed automatically",

@@ -1,11 +1,12 @@
-// Once settled, all members of a collection serve the same generation: the committed one.
 import type { Invariant } from "#controllers/runtime/testing/index.ts";
 import type { World } from "../world/world.ts";
 import { equals } from "@bufbuild/protobuf";
 
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 
-/** See the head of this file. */
+/**
+ * Once settled, all members of a collection serve the same generation: the committed one.
+ */
 export const oneGeneration: Invariant<World> = {
   name: "one-generation",
   source: "pods serve by the last generation",

@@ -1,5 +1,3 @@
-// As long as a package is there, what runs for it goes on, also while it is refused: every spec that
-// is accepted in this world wants its deployment, so no operator ever deletes a ClassRuntime of it.
 import type { Invariant } from "#controllers/runtime/testing/index.ts";
 import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
 import type { Live } from "#controllers/runtime/index.ts";
@@ -13,7 +11,10 @@ function present(world: World, uid: string): Live<OPackage> | undefined {
   return owner?.metadata.deletionTimestamp === undefined ? owner : undefined;
 }
 
-/** See the head of this file. */
+/**
+ * As long as a package is there, what runs for it goes on, also while it is refused: every spec that
+ * is accepted in this world wants its deployment, so no operator ever deletes a ClassRuntime of it.
+ */
 export const refusedUntouched: Invariant<World> = {
   name: "refused-untouched",
   source: "prune only if the whole desired set was rendered without error",

@@ -1,5 +1,3 @@
-// A collection that was well and up to date when its deletion began leaves what its deletionPolicy
-// says: under Retain its volumes, claims and identity record, under Delete none of them.
 import type { Invariant } from "#controllers/runtime/testing/index.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
@@ -84,7 +82,10 @@ function judge(world: World, expected: Expected): readonly string[] {
   return found;
 }
 
-/** See the head of this file. */
+/**
+ * A collection that was well and up to date when its deletion began leaves what its deletionPolicy
+ * says: under Retain its volumes, claims and identity record, under Delete none of them.
+ */
 export const retention: Invariant<World> = {
   name: "retention",
   source: "deletionPolicy Retain: data outlives its owner",

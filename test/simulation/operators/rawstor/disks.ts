@@ -1,6 +1,3 @@
-// Disks of nodes, the kubelet that runs one pod per target on them, and what the program in it does:
-// checks or writes the superblock, serves, or refuses the disk with an exit code. Rules as in
-// workloads/ost.
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 
@@ -39,7 +36,11 @@ export interface Formatted {
   readonly target: string;
 }
 
-/** See the head of this file. */
+/**
+ * Disks of nodes, the kubelet that runs one pod per target on them, and what the program in it does:
+ * checks or writes the superblock, serves, or refuses the disk with an exit code. Rules as in
+ * workloads/ost.
+ */
 export class Disks {
   /** By path; each node has its own paths here. */
   readonly byPath = new Map<string, Disk>();

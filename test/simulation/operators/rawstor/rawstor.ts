@@ -1,5 +1,3 @@
-// The simulation of the rawstor operator: its real controllers, disks of nodes, what people do, and
-// what must never happen to a disk.
 import type { OstTarget, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET, RAWSTOR_MAP, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
 import { ACCEPT_DATA_LOSS, UNKNOWN } from "#controllers/ost-target/plan/finalize.ts";
@@ -29,7 +27,10 @@ const NAMESPACE = "rawstor-system";
 const PREFIX = "/var/lib/rawstor/disks";
 const NAMES = ["disk-a", "disk-b"] as const;
 
-/** See the head of this file. */
+/**
+ * The simulation of the rawstor operator: its real controllers, disks of nodes, what people do, and
+ * what must never happen to a disk.
+ */
 export class RawstorWorld {
   readonly sim: SimWorld;
   readonly disks: Disks;

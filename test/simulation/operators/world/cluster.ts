@@ -1,5 +1,3 @@
-// What Kubernetes' own controllers and the kubelets do to the objects of our operators, as far as
-// they look at it: rollouts of Deployments, pods and claims of StatefulSets, volumes, pod readiness.
 import { createHash } from "node:crypto";
 
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
@@ -25,7 +23,12 @@ const WORKLOADS = new Set([
 const KCM = "kube-controller-manager";
 const ADMIN_PORT = 8082;
 
-/** See the head of this file. Level-triggered: looks at everything a moment after any change. */
+/**
+ * What Kubernetes' own controllers and the kubelets do to the objects of our operators, as far as
+ * they look at it: rollouts of Deployments, pods and claims of StatefulSets, volumes, pod readiness.
+ *
+ * Level-triggered: looks at everything a moment after any change.
+ */
 export class SimCluster {
   readonly #server: FakeApiServer;
   readonly #clock: FakeClock;

@@ -1,4 +1,3 @@
-// All members of the simulated cluster, found by the address of their pod.
 import { clone } from "@bufbuild/protobuf";
 
 import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
@@ -37,7 +36,7 @@ export interface PodAt {
   readonly ordinal: number;
 }
 
-/** See the head of this file. */
+/** All members of the simulated cluster, found by the address of their pod. */
 export class Fleet {
   readonly stores = new Map<string, MemberStore>();
   /** Identities of which no store was left that served anything: their generations begin anew. */

@@ -1,5 +1,3 @@
-// What people do: packages come, change, break, are mended and go; children are edited and deleted
-// by hand; pods die and disks are replaced. At the end they do what messages tell them to do.
 import type { KindId } from "#api/meta/index.ts";
 import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
 import type { Kind, KubeObject, Live, ObjectKey } from "#controllers/runtime/index.ts";
@@ -38,7 +36,12 @@ export interface UsersOptions {
   readonly packages?: readonly Shape["name"][];
 }
 
-/** See the head of this file. Every method says what it did. */
+/**
+ * What people do: packages come, change, break, are mended and go; children are edited and deleted
+ * by hand; pods die and disks are replaced. At the end they do what messages tell them to do.
+ *
+ * Every method says what it did.
+ */
 export class Users {
   /** Objects by uid that carry a label of ours. */
   readonly labelled = new Map<string, KindId>();

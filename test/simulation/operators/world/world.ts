@@ -1,5 +1,3 @@
-// The oaas operator's world: the cluster's own controllers, members with their disks, and people,
-// around a simulated API server.
 import { KINDS } from "#controllers/runtime/index.ts";
 import type { Dice, SimWorld } from "#controllers/runtime/testing/index.ts";
 
@@ -11,7 +9,10 @@ import type { MemberNetwork } from "./member-port.ts";
 import type { Shape } from "./specs.ts";
 import { Users } from "./users.ts";
 
-/** See the head of this file. */
+/**
+ * The oaas operator's world: the cluster's own controllers, members with their disks, and people,
+ * around a simulated API server.
+ */
 export class World {
   readonly sim: SimWorld;
   readonly fleet: Fleet;
@@ -38,12 +39,13 @@ export class World {
       this.fleet.lose(name);
       this.fleet.stores.delete(name);
     });
-    server.userApply(ENVIRONMENTS, {
+    const environment = {
       apiVersion: "oaas.io/v1alpha1",
       kind: "Environment",
       metadata: { name: "default" },
-      ...{ spec: { tier: "Cloud" } },
-    });
+      spec: { tier: "Cloud" },
+    };
+    server.userApply(ENVIRONMENTS, environment);
     const node = { apiVersion: "v1", kind: "Node", metadata: { name: "node-1" } };
     server.userApply(KINDS.Node, node);
     const status = { conditions: [{ type: "Ready", status: "True" }], allocatable: { cpu: "4" } };

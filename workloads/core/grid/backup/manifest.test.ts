@@ -12,8 +12,13 @@ import {
 } from "./index.ts";
 
 const FILE = {
-  ...{ partition: 0, path: partitionPath("cart", 0), bytes: 12, sha256: "0".repeat(64) },
-  ...{ records: 3, objects: 2, at: "2026-03-01T02:00:00.000Z" },
+  partition: 0,
+  path: partitionPath("cart", 0),
+  bytes: 12,
+  sha256: "0".repeat(64),
+  records: 3,
+  objects: 2,
+  at: "2026-03-01T02:00:00.000Z",
 };
 const MANIFEST: BackupManifest = {
   format: 1,
@@ -23,8 +28,12 @@ const MANIFEST: BackupManifest = {
   program: "0.1.0",
   collections: [
     {
-      ...{ name: "cart", collection: "shop.Cart", shardType: "Raft", partitioning: "Hashed" },
-      ...{ partitions: 1, files: [FILE] },
+      name: "cart",
+      collection: "shop.Cart",
+      shardType: "Raft",
+      partitioning: "Hashed",
+      partitions: 1,
+      files: [FILE],
     },
   ],
 };

@@ -1,8 +1,8 @@
-// A member of the W3C header tracestate, which functions hand on with everything that they call.
-
 type Headers = Readonly<Record<string, string>>;
 
-/** See the top of the file. */
+/**
+ * A member of the W3C header tracestate, which functions hand on with everything that they call.
+ */
 export class TraceMember {
   readonly #name: string;
   readonly #pattern: RegExp;

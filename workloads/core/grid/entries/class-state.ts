@@ -1,4 +1,3 @@
-// What a class says about the entries of its objects, read from the class that the operator sends.
 import { assert } from "#api/base/index.ts";
 import type { Access, KeyType, StateType } from "#api/oaas/v1alpha1/index.ts";
 import { entryValueOfJson } from "#api/workload/entry-values.ts";
@@ -9,7 +8,9 @@ import { compareText } from "#workloads/core/grid/store/index.ts";
 /** Id of the one object of a Singleton class. */
 export const SINGLETON_ID = "singleton";
 
-/** See the top of the file. */
+/**
+ * What a class says about the entries of its objects, read from the class that the operator sends.
+ */
 export interface ClassState {
   /** Name of the class, for messages. */
   readonly cls: string;

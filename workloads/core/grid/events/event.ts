@@ -63,7 +63,7 @@ export interface StoredEvent {
   readonly event: GridEvent;
 }
 
-/** Kinds of records with the empty id that belong to events; see workloads/core/grid/store/keys.ts. */
+/** Kinds of records with the empty id that belong to events; see ../store/keys.ts. */
 export const EVENT_RECORD = { waiting: 9, dead: 10, timer: 11, head: 12 } as const;
 
 const KINDS: readonly EventKind[] = [

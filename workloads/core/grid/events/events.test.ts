@@ -95,7 +95,10 @@ describe("what a write does to the entries", () => {
 it.each([true, false])("what has ended is no entry before a write, inline: %s", (isInline) => {
   const stored = ["brief", "long"].map((key) => ({ key, value: new Uint8Array(0) }));
   const record = {
-    ...{ version: 3, tombstone: false, entryCount: 2, hasEvent: false },
+    version: 3,
+    tombstone: false,
+    entryCount: 2,
+    hasEvent: false,
     inline: isInline ? stored : undefined,
     expiry: { objectMs: 2_000, entries: new Map([["brief", 1_000]]) },
   };
@@ -152,7 +155,11 @@ describe("an outbox", () => {
     outboxOf({}).written({ ...seen, triggers, write: mutation(["a"]) }, at, records);
     const [first, ...others] = readEvents(records, undefined, 10);
     expect(first?.event.target).toEqual({
-      ...{ cls: "shop.Log", partition: 3, object: "log", fn: "note", options: {} },
+      cls: "shop.Log",
+      partition: 3,
+      object: "log",
+      fn: "note",
+      options: {},
     });
     expect(others).toEqual([]);
   });

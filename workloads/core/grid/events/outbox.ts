@@ -1,10 +1,3 @@
-// The outbox of a partition: events lie in it from the record of the write that they come from
-// until their target has taken them. A part of the partition's state machine: the same on every
-// replica, it looks at nothing but its arguments and the state.
-//
-//   head   | has rules u8 | rules text | base varint, none: 0 |
-//   dead   | why text | event bytes |
-//   timer  | due ms varint |
 import { assert, assertNever, utf8Encode } from "#api/base/index.ts";
 import { PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
@@ -65,7 +58,15 @@ export interface WriteSeen {
   readonly depth: number;
 }
 
-/** See the top of the file. */
+/**
+ * The outbox of a partition: events lie in it from the record of the write that they come from
+ * until their target has taken them. A part of the partition's state machine: the same on every
+ * replica, it looks at nothing but its arguments and the state.
+ *
+ *   head   | has rules u8 | rules text | base varint, none: 0 |
+ *   dead   | why text | event bytes |
+ *   timer  | due ms varint |
+ */
 export class Outbox {
   /**
    * Orders of new events are above it, and it is not below that of any event that has come with its

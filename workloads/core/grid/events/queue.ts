@@ -1,6 +1,3 @@
-// Which event is handed out next: those of one object and target one after the other, in their
-// order, all others together up to a bound. What fails is tried again after a pause that doubles
-// each time, and given up in the end; what comes behind it in its lane waits until then.
 import { assert } from "#api/base/index.ts";
 
 import type { EventTarget, StoredEvent } from "./event.ts";
@@ -43,7 +40,11 @@ export function fateOf(verdict: Verdict, tries: number): Fate {
   return { kind: "again", inMs: Math.min(RETRY_MS * 2 ** (tries - 1), RETRY_MS_MAX) };
 }
 
-/** See the top of the file. */
+/**
+ * Which event is handed out next: those of one object and target one after the other, in their
+ * order, all others together up to a bound. What fails is tried again after a pause that doubles
+ * each time, and given up in the end; what comes behind it in its lane waits until then.
+ */
 export class EventQueue {
   private readonly lanes = new Map<string, Lane>();
   private readonly known = new Set<string>();

@@ -8,8 +8,12 @@ import type { FlowCall, FlowStart } from "./progress.ts";
 import { FlowProgress } from "./progress.ts";
 
 const START: FlowStart = {
-  ...{ id: "run", cls: "shop.Cart", partition: 2, object: "anna" },
-  ...{ input: { to: "ben", n: 3 }, state: { total: 7 } },
+  id: "run",
+  cls: "shop.Cart",
+  partition: 2,
+  object: "anna",
+  input: { to: "ben", n: 3 },
+  state: { total: 7 },
 };
 
 function begin(macro: Macro, start = START): FlowProgress {

@@ -1,6 +1,3 @@
-// How far a flow has come: which calls are to be made now, and what it answers in the end. The data
-// pod makes the calls and reports their results. A flow that starts again under the same id makes
-// the same calls under the same keys.
 import type { Flow, FlowStep } from "#api/workload/flow/index.ts";
 import { evaluate } from "#api/workload/flow/index.ts";
 import { errorMessage } from "#api/base/index.ts";
@@ -47,7 +44,11 @@ export type FlowEnd =
   | { readonly kind: "done"; readonly output: unknown }
   | { readonly kind: "failed"; readonly message: string };
 
-/** See the top of the file. */
+/**
+ * How far a flow has come: which calls are to be made now, and what it answers in the end. The data
+ * pod makes the calls and reports their results. A flow that starts again under the same id makes
+ * the same calls under the same keys.
+ */
 export class FlowProgress {
   readonly #flow: Flow;
   readonly #start: FlowStart;

@@ -1,10 +1,11 @@
-// Changes over records that others hold, read as one with them: what is decided and not durable
-// yet, or what an exclusive call has written and others do not see yet.
 import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import type { StoreItem, StoreRange, StoreValue } from "#workloads/core/grid/store/index.ts";
 import { byteText, textBytes } from "#workloads/core/grid/store/index.ts";
 
-/** See the top of the file. */
+/**
+ * Changes over records that others hold, read as one with them: what is decided and not durable
+ * yet, or what an exclusive call has written and others do not see yet.
+ */
 export class RecordLayer implements RecordWriter {
   readonly number: number;
   private readonly base: RecordReader;

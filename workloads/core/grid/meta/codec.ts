@@ -17,7 +17,7 @@ const COMMAND_HEAD = 18;
 const STATE_HEAD = 9;
 const OUTCOME_BYTES = 10;
 
-/** See the head of this file. */
+/** The bytes of a command in the meta group's log. */
 export function encodeCommand(command: MetaCommand): Uint8Array {
   const bytes = headed(COMMAND_HEAD, command.content);
   const view = viewOf(bytes);
@@ -41,7 +41,7 @@ export function decodeCommand(bytes: Uint8Array): MetaCommand | undefined {
   };
 }
 
-/** See the head of this file. */
+/** The bytes of the meta group's snapshot. */
 export function encodeState(state: MetaState): Uint8Array {
   const bytes = headed(STATE_HEAD, state.content);
   viewOf(bytes).setBigUint64(1, state.generation);
@@ -57,7 +57,7 @@ export function decodeState(bytes: Uint8Array): MetaState | undefined {
   };
 }
 
-/** See the head of this file. */
+/** The bytes of a command's result. */
 export function encodeOutcome(outcome: MetaOutcome): Uint8Array {
   const bytes = headed(OUTCOME_BYTES, new Uint8Array(0));
   bytes[1] = OUTCOME_KINDS[outcome.kind];

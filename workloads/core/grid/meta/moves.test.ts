@@ -14,7 +14,10 @@ type Move = NonNullable<Change["moves"]>[number];
 /** Two partitions, the second one made for slots of the first, which has them all. */
 function spec(change: Change = {}): CollectionSpec {
   return create(CollectionSpecSchema, {
-    ...{ collection: "shop.Cart", partitioning: "Hashed", hashVersion: 1, shardType: "Raft" },
+    collection: "shop.Cart",
+    partitioning: "Hashed",
+    hashVersion: 1,
+    shardType: "Raft",
     members: [{ id: 1n, ordinal: 0, incarnation: "a" }],
     partitions: [
       { partition: 0, members: [1n], founders: ["a"] },

@@ -1,6 +1,4 @@
-// Why a generation is not taken.
-
-/** See the top of the file. */
+/** Why a generation is not taken. */
 export interface SpecProblem {
   readonly reason: "INVALID_SPEC" | "UNSUPPORTED";
   readonly message: string;

@@ -1,6 +1,3 @@
-// The source's side of one attempt of a move: which records are still to be sent. First everything
-// in the order of the keys, while writes go on; what was written meanwhile goes again. Sans-io: its
-// driver tells of every change from before the first part on, and asks for parts.
 import type { Hasher } from "#api/base/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import {
@@ -41,7 +38,11 @@ export interface CopyStep {
   readonly more: boolean;
 }
 
-/** See the top of the file. */
+/**
+ * The source's side of one attempt of a move: which records are still to be sent. First everything
+ * in the order of the keys, while writes go on; what was written meanwhile goes again. Sans-io: its
+ * driver tells of every change from before the first part on, and asks for parts.
+ */
 export class SlotCopy {
   private readonly hasher: Hasher;
   private readonly isIn: (slot: number) => boolean;

@@ -81,7 +81,7 @@ const INCOMING = 2;
 const GONE = 3;
 const STATES: readonly OutgoingState[] = ["copying", "cut-over", "activated", "cleaned"];
 
-/** See the top of the file. Changed only while commands are applied, in their order. */
+/** The slot marks and moves of one partition. Only applied commands change it, in log order. */
 export class SlotLedger {
   private readonly marks = new Uint8Array(SLOTS);
   private readonly right = new Uint32Array(SLOTS);
@@ -218,7 +218,7 @@ export class SlotLedger {
     }
   }
 
-  /** See the top of the file. */
+  /** The stored form: runs of marks, then outgoing, incoming and finished moves. */
   encode(): Uint8Array {
     const writer = new ByteWriter();
     writer.byte(VERSION);

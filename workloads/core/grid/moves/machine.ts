@@ -1,5 +1,3 @@
-// Moves as a part of a partition's state machine: the ledger and the records that come and go. The
-// same on every replica: it looks at nothing but its arguments and the state.
 import type { Hasher } from "#api/base/index.ts";
 import { assertNever, utf8Encode } from "#api/base/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
@@ -47,7 +45,10 @@ export const LEDGER_KIND = 8;
 /** Keys that are looked at, and at most deleted, by one clean command. */
 const CLEAN_KEYS = 1_000;
 
-/** See the top of the file. */
+/**
+ * Moves as a part of a partition's state machine: the ledger and the records that come and go. The
+ * same on every replica: it looks at nothing but its arguments and the state.
+ */
 export class SlotMoves {
   private readonly hasher: Hasher;
   private readonly host: MoveHost;

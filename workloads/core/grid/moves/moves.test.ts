@@ -143,7 +143,10 @@ class World {
     this.#versions.set(id, version);
     const isDeleted = entries < 0;
     const record = encodeRecord({
-      ...{ version, tombstone: isDeleted, entryCount: Math.max(0, entries), hasEvent: false },
+      version,
+      tombstone: isDeleted,
+      entryCount: Math.max(0, entries),
+      hasEvent: false,
       inline: undefined,
     });
     const had = this.#expected.get(id);

@@ -1,6 +1,8 @@
-// Of which members a replica has heard everything, and how long ago.
-
-/** See the top of the file. Times are monotonic. */
+/**
+ * Of which members a replica has heard everything, and how long ago.
+ *
+ * Times are monotonic.
+ */
 export class Heard {
   readonly #pulledMs = new Map<string, number>();
   /** Members of which no pull has failed since the last one that was completed. */

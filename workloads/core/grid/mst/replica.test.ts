@@ -31,8 +31,12 @@ describe("a member that hears of a cut with the end of its pull", () => {
 
   const header = { generation: 1, ack: 100, cut: 100, clockMs: NOW.wallMs };
   const last: RootReply = {
-    ...{ kind: "root-reply", pull: 1, header },
-    ...{ promise: 200, digest: "", page: undefined },
+    kind: "root-reply",
+    pull: 1,
+    header,
+    promise: 200,
+    digest: "",
+    page: undefined,
   };
 
   it("keeps both, though the purge ends before the ack is persisted", () => {

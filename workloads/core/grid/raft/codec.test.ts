@@ -88,7 +88,10 @@ const append = fc
   .record({ prevIndex: fc.nat(2 ** 40), prevTerm: term, more: fc.nat(5), commit: number, refetch })
   .chain(({ more, ...head }) =>
     entriesAfter(head.prevIndex, head.prevTerm, head.prevTerm + more).map((entries) => ({
-      ...{ kind: "append" as const, from, to, term: head.prevTerm + more },
+      kind: "append" as const,
+      from,
+      to,
+      term: head.prevTerm + more,
       ...head,
       entries,
     })),
@@ -218,7 +221,12 @@ describe("frames", () => {
 
   it("have heartbeats of about eight bytes", () => {
     const heartbeat: Message = {
-      ...{ kind: "heartbeat", from, to, term: 12, commit: 100_000, round: 3000 },
+      kind: "heartbeat",
+      from,
+      to,
+      term: 12,
+      commit: 100_000,
+      round: 3000,
       refetch: undefined,
     };
     const count = 1000;
@@ -234,7 +242,9 @@ describe("frames", () => {
     { name: "a term beyond the sender's", terms: [3, 9] },
   ])("with $name are rejected", ({ terms }) => {
     const entries = terms.map((at, index) => ({
-      ...{ index: 5 + index, term: at, kind: "command" as const },
+      index: 5 + index,
+      term: at,
+      kind: "command" as const,
       data: new Uint8Array(1),
     }));
     const head = { prevIndex: 4, prevTerm: 1, commit: 1, refetch: undefined };

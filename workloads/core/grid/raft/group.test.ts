@@ -15,7 +15,10 @@ import {
 import { makeEntries, N1, N2, N3, N4, NO_COMMIT, PLAIN, Solo, SOUND } from "./testing/solo.ts";
 
 const LEASES: Partial<RaftSettings> = {
-  ...{ checkQuorum: true, leaseReads: true, tickMs: 50, leaseDriftMs: 40 },
+  checkQuorum: true,
+  leaseReads: true,
+  tickMs: 50,
+  leaseDriftMs: 40,
 };
 /** (10 - 1) ticks of 50 ms less the drift. */
 const LEASE_MS = 410;

@@ -1,13 +1,3 @@
-// One replica of one Raft group, without clock, network, disk or threads: inputs are stepped, the
-// effects of a turn are taken together.
-//
-// Why not effects from every step: a turn of the event loop brings many proposals, answers and
-// reads for one group. Taken together they cost one write, one append per member and one heartbeat
-// round, and the outcome does not depend on how inputs were cut into turns.
-//
-// The driver's loop:  step(...)*, take() -> write persist, send `send`; when the write is durable
-// send `persist.then`, step `persisted`; apply in order, step `applied`; and so on. Writes and
-// applies may be in flight while further inputs are stepped.
 import type { Rng } from "#api/base/index.ts";
 import { assert, assertNever } from "#api/base/index.ts";
 
@@ -82,7 +72,20 @@ const NOTHING: Effects = {
 
 const SCAN_BYTES = 1 << 20;
 
-/** See the top of the file. One instance belongs to one driver; nothing is re-entrant. */
+/**
+ * One replica of one Raft group, without clock, network, disk or threads: inputs are stepped, the
+ * effects of a turn are taken together.
+ *
+ * Why not effects from every step: a turn of the event loop brings many proposals, answers and
+ * reads for one group. Taken together they cost one write, one append per member and one heartbeat
+ * round, and the outcome does not depend on how inputs were cut into turns.
+ *
+ * The driver's loop:  step(...)*, take() -> write persist, send `send`; when the write is durable
+ * send `persist.then`, step `persisted`; apply in order, step `applied`; and so on. Writes and
+ * applies may be in flight while further inputs are stepped.
+ *
+ * One instance belongs to one driver; nothing is re-entrant.
+ */
 export class RaftGroup {
   private readonly core: GroupCore;
   private written: HardState;

@@ -11,7 +11,11 @@ import { isEqualBytes } from "./testing/state.ts";
 const base = foundingBase(makeConfiguration([]));
 const start = { commit: 1, applied: 0 };
 const persist = (part: Pick<Persist, "id" | "entries"> & Partial<Persist>): Persist => ({
-  ...{ hard: undefined, snapshot: undefined, base: undefined, sync: true, then: [] },
+  hard: undefined,
+  snapshot: undefined,
+  base: undefined,
+  sync: true,
+  then: [],
   ...part,
 });
 

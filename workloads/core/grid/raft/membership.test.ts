@@ -40,7 +40,9 @@ describe("a change of members", () => {
       change: { transition: "joint" as const, changes: [learn(C)] },
       want: {
         ...makeConfiguration([A, B]),
-        ...{ outgoing: [A, B, C], learnersNext: [C], autoLeave: true },
+        outgoing: [A, B, C],
+        learnersNext: [C],
+        autoLeave: true,
       },
     },
   ])("$name", ({ change, want }) => {

@@ -1,12 +1,3 @@
-// One member with all its groups: one clock, one write per turn for all of them, one frame per peer
-// and turn. Groups that sleep cost nothing: a tick visits the awake ones, `take` those that
-// something happened to.
-//
-// The driver's turn:  receive / propose / read / tick ..., then take():
-//   1. hand `persist.records` to the store as one write; when it is durable send `persist.then` and
-//      call `persisted(persist.id)`;
-//   2. send `send` at once;
-//   3. for each group: apply in order, answer reads, ask for snapshots, tell proposals.
 import type { Rng } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 
@@ -67,7 +58,19 @@ interface Write {
   readonly parts: readonly Part[];
 }
 
-/** See the top of the file. One instance belongs to one driver; nothing is re-entrant. */
+/**
+ * One member with all its groups: one clock, one write per turn for all of them, one frame per peer
+ * and turn. Groups that sleep cost nothing: a tick visits the awake ones, `take` those that
+ * something happened to.
+ *
+ * The driver's turn:  receive / propose / read / tick ..., then take():
+ *   1. hand `persist.records` to the store as one write; when it is durable send `persist.then` and
+ *      call `persisted(persist.id)`;
+ *   2. send `send` at once;
+ *   3. for each group: apply in order, answer reads, ask for snapshots, tell proposals.
+ *
+ * One instance belongs to one driver; nothing is re-entrant.
+ */
 export class RaftNode {
   private readonly start: NodeStart;
   private readonly groups = new Map<GroupId, RaftGroup>();

@@ -73,8 +73,13 @@ describe("elections (5.2)", () => {
     expect(solo.status).toMatchObject({ role: "candidate", term: 5, vote: N1 });
     expect(solo.said()).toEqual(
       [N2, N3].map((to) => ({
-        ...{ from: N1, to, term: 5, kind: "vote" },
-        ...{ lastIndex: 1, lastTerm: 0, transfer: false },
+        from: N1,
+        to,
+        term: 5,
+        kind: "vote",
+        lastIndex: 1,
+        lastTerm: 0,
+        transfer: false,
       })),
     );
   });

@@ -17,7 +17,11 @@ import { DEFAULT_SESSION_SETTINGS, isIdentity, SessionTable } from "./index.ts";
 
 const settings: SessionSettings = {
   ...DEFAULT_SESSION_SETTINGS,
-  ...{ sessionTtlMs: 100, sessionsMax: 3, windowMax: 4, keyTtlMs: 200, keysMax: 3 },
+  sessionTtlMs: 100,
+  sessionsMax: 3,
+  windowMax: 4,
+  keyTtlMs: 200,
+  keysMax: 3,
 };
 
 const request = (sequence: number, settledBelow = 1, session = "s"): RequestIdentity => ({
@@ -275,7 +279,7 @@ describe("a table that is kept as records", () => {
     );
     fc.assert(
       fc.property(steps, fc.nat(40), (all, restartAt) => {
-        const bounds = { ...DEFAULT_SESSION_SETTINGS, ...{ sessionTtlMs: 1_000, keyTtlMs: 900 } };
+        const bounds = { ...DEFAULT_SESSION_SETTINGS, sessionTtlMs: 1_000, keyTtlMs: 900 };
         const settings = { ...bounds, sessionsMax: 3, windowMax: 3, keysMax: 2 };
         const { journal, records } = recorder();
         const steady = new SessionTable(settings, journal);

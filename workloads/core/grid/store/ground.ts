@@ -1,6 +1,3 @@
-// What an engine with a log stands on: a folder of files that are written and synced, and an
-// ordered file of sealed values where they rest once the log no longer holds them. Real ones are in
-// workloads/platform/kv, ones in memory that fail on purpose in testing/.
 import type { ScanOptions, StoreRange, StoreUsage } from "./port.ts";
 
 /** An open file. */
@@ -43,7 +40,11 @@ export interface SealedWrite {
   readonly sealed: Uint8Array | undefined;
 }
 
-/** See the top of the file. */
+/**
+ * What an engine with a log stands on: a folder of files that are written and synced, and an
+ * ordered file of sealed values where they rest once the log no longer holds them. Real ones are in
+ * workloads/platform/kv, ones in memory that fail on purpose in testing/.
+ */
 export interface Checkpoint {
   get(key: Uint8Array): Uint8Array | undefined;
   /**

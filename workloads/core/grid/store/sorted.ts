@@ -1,7 +1,3 @@
-// An ordered map from byte strings, for what a store keeps in memory. Keys are texts with one
-// character (U+0000 to U+00FF) per byte: the order of such texts is the order of the bytes, and the
-// engine compares them natively. Blocks of sorted keys keep an insertion at one microsecond and a
-// range at the cost of what it yields.
 import { shortLivedBytes } from "#api/base/index.ts";
 
 import type { ScanOptions } from "./port.ts";
@@ -15,7 +11,12 @@ export interface TextRange {
 /** Keys of a block; a full one is split. */
 const BLOCK = 256;
 
-/** See the top of the file. */
+/**
+ * An ordered map from byte strings, for what a store keeps in memory. Keys are texts with one
+ * character (U+0000 to U+00FF) per byte: the order of such texts is the order of the bytes, and the
+ * engine compares them natively. Blocks of sorted keys keep an insertion at one microsecond and a
+ * range at the cost of what it yields.
+ */
 export class SortedMap<Value extends NonNullable<unknown>> {
   readonly #values = new Map<string, Value>();
   /** Never empty but for the only one; sorted within and among each other. */

@@ -1,11 +1,11 @@
-// The streams that closed last. Frames may still be on their way to those that we reset, and are
-// ignored; any others are a mistake of the peer (RFC 9113, 5.1).
-
 /** Kept longer, since only streams that were cut short are here. */
 const RESET_KEPT = 256;
 const ENDED_KEPT = 64;
 
-/** See the head of the file. */
+/**
+ * The streams that closed last. Frames may still be on their way to those that we reset, and are
+ * ignored; any others are a mistake of the peer (RFC 9113, 5.1).
+ */
 export class ClosedStreams {
   readonly #reset = new Int32Array(RESET_KEPT);
   readonly #ended = new Int32Array(ENDED_KEPT);

@@ -1,6 +1,3 @@
-// One HTTP/2 connection without I/O (RFC 9113), as server or client: bytes in, calls of listeners
-// and bytes out. What is said on streams is in streams.ts; this is what both sides say about the
-// connection itself, and how it ends.
 import {
   writeGoaway,
   writePing,
@@ -34,7 +31,11 @@ const STREAMS_AT_FIRST = 100;
 /** The PING whose answer shows that a client has heard of the end. */
 const CLOSING_MARK = 1;
 
-/** See the head of the file. */
+/**
+ * One HTTP/2 connection without I/O (RFC 9113), as server or client: bytes in, calls of listeners
+ * and bytes out. What is said on streams is in streams.ts; this is what both sides say about the
+ * connection itself, and how it ends.
+ */
 export class Connection {
   readonly #options: ConnectionOptions;
   readonly #isServer: boolean;

@@ -1,5 +1,3 @@
-// Puts lists of fields together: HEADERS and the CONTINUATIONs behind it are one block, which is
-// unpacked also if its stream is gone, for the next one builds on it (RFC 9113, 4.3).
 import { blockOf } from "./body.ts";
 import { trimmedFields } from "./fields.ts";
 import { concat } from "./frame-reader.ts";
@@ -22,7 +20,10 @@ const TABLE_BYTES = 4096;
 /** What a part costs beside its bytes, so that empty ones count, too (CVE-2024-27316). */
 const PART_BYTES = 16;
 
-/** See the head of the file. */
+/**
+ * Puts lists of fields together: HEADERS and the CONTINUATIONs behind it are one block, which is
+ * unpacked also if its stream is gone, for the next one builds on it (RFC 9113, 4.3).
+ */
 export class FieldBlocks {
   readonly #host: FieldBlocksHost;
   readonly #decoder = new HpackDecoder({ tableBytesMax: TABLE_BYTES, listBytesMax: LIST_BYTES });

@@ -1,5 +1,3 @@
-// The sending half of a connection: windows of the peer (RFC 9113, 5.2), and turns between streams
-// that wait for them, a frame each.
 import type { FrameWriter } from "./frame-writer.ts";
 import { DEFAULT_WINDOW_BYTES, Flag, FrameType, INT31_MAX } from "./protocol.ts";
 import type { PeerSettings } from "./settings.ts";
@@ -7,7 +5,10 @@ import { INITIAL_SETTINGS } from "./settings.ts";
 import type { Stream } from "./stream.ts";
 import type { Unsent } from "./unsent.ts";
 
-/** See the head of the file. */
+/**
+ * The sending half of a connection: windows of the peer (RFC 9113, 5.2), and turns between streams
+ * that wait for them, a frame each.
+ */
 export class Sender {
   readonly #writer: FrameWriter;
   readonly #onEnd: (stream: Stream) => void;

@@ -1,4 +1,3 @@
-// One stream of a connection (RFC 9113, 5): what its user may do, and what the connection knows.
 import type { FieldList } from "./hpack/index.ts";
 import type { Unsent } from "./unsent.ts";
 import { UnsentQueue } from "./unsent.ts";
@@ -35,7 +34,11 @@ export interface StreamHost {
   renew(stream: Stream): void;
 }
 
-/** See the head of the file. Whatever is sent after the end or to a closed stream is dropped. */
+/**
+ * One stream of a connection (RFC 9113, 5): what its user may do, and what the connection knows.
+ *
+ * Whatever is sent after the end or to a closed stream is dropped.
+ */
 export class Stream {
   readonly id: number;
   readonly #host: StreamHost;

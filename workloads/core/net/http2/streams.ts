@@ -1,5 +1,3 @@
-// The streams of a connection (RFC 9113, 5 and 8): opening and closing, incoming frames, and flow
-// control.
 import { expectLength, isLengthWrong, unpadded } from "./body.ts";
 import { ClosedStreams } from "./closed-streams.ts";
 import { writeReset, writeWindowUpdate } from "./control-frames.ts";
@@ -34,7 +32,10 @@ const UNWANTED_MAX = 16;
 
 const TOO_MANY_FIELDS = encodeFields([":status", "431"]);
 
-/** See the head of the file. */
+/**
+ * The streams of a connection (RFC 9113, 5 and 8): opening and closing, incoming frames, and flow
+ * control.
+ */
 export class Streams implements StreamHost {
   readonly #host: StreamsHost;
   readonly #options: ConnectionOptions;

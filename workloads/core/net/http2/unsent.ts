@@ -1,6 +1,3 @@
-// What a stream has to say and the peer does not take yet, in order. Adding and taking cost the
-// same however much waits: a list of a million small messages may.
-
 /** Data, or fields behind data. */
 export interface Unsent {
   readonly kind: "data" | "fields";
@@ -11,7 +8,10 @@ export interface Unsent {
 /** Items that were taken are let go of when they are so many, and half of all. */
 const TAKEN_MAX = 64;
 
-/** See the head of the file. */
+/**
+ * What a stream has to say and the peer does not take yet, in order. Adding and taking cost the
+ * same however much waits: a list of a million small messages may.
+ */
 export class UnsentQueue {
   #items: Unsent[] = [];
   #taken = 0;

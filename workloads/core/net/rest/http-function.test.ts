@@ -14,7 +14,11 @@ describe("the request of a function over HTTP", () => {
     toBinary(
       ObjectInvocationRequestSchema,
       create(ObjectInvocationRequestSchema, {
-        ...{ clsId: "shop.Cart", fnId: "add", partitionId: 3, payload: Buffer.from("{}"), options },
+        clsId: "shop.Cart",
+        fnId: "add",
+        partitionId: 3,
+        payload: Buffer.from("{}"),
+        options,
         ...(objectId === undefined ? {} : { objectId }),
       }),
     );

@@ -1,5 +1,3 @@
-// Invocations with an id at the member that leads their partition: one at a time for each id.
-// Calls that come meanwhile wait for the same end, later ones are answered from memory.
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
 import { findInvocation } from "#workloads/core/grid/invocations/index.ts";
@@ -35,7 +33,10 @@ interface Staged {
   readonly call: StagedCall;
 }
 
-/** See the top of the file. */
+/**
+ * Invocations with an id at the member that leads their partition: one at a time for each id.
+ * Calls that come meanwhile wait for the same end, later ones are answered from memory.
+ */
 export class DurableInvocations {
   readonly #host: Omit<DurableHost, "stage">;
   readonly #running = new Map<string, Running>();

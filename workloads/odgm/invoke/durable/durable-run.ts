@@ -1,6 +1,3 @@
-// One invocation that a partition remembers, from the lock of its object to its end: begun where
-// writes are decided, the function called, and the result told there together with what the call
-// has written. Calls that ask for the same invocation meanwhile wait for the same end.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import type { ExclusiveToken, HeldToken } from "#workloads/core/grid/demand/index.ts";
@@ -59,7 +56,11 @@ export interface DurableHost extends CallingHost {
 /** How it ended. `repeated`: the function ran for another caller, or before. */
 export type DurableEnd = (result: Uint8Array | GrpcFailure, repeated: boolean) => void;
 
-/** See the top of the file. */
+/**
+ * One invocation that a partition remembers, from the lock of its object to its end: begun where
+ * writes are decided, the function called, and the result told there together with what the call
+ * has written. Calls that ask for the same invocation meanwhile wait for the same end.
+ */
 export class DurableRun {
   readonly #host: DurableHost;
   readonly #call: DurableCall;

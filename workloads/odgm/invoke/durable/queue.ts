@@ -1,6 +1,3 @@
-// Invocations whose callers do not wait. The member that leads their partition carries them out,
-// also if another member had begun. A function is called again if it surely was not reached, or if
-// a second call does no harm; otherwise, and in the end, the invocation has failed.
 import type { Logger } from "#api/base/index.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import type { Invocation, ListedInvocation } from "#workloads/core/grid/invocations/index.ts";
@@ -52,7 +49,11 @@ export interface QueuedAt {
   readonly id: string;
 }
 
-/** See the top of the file. */
+/**
+ * Invocations whose callers do not wait. The member that leads their partition carries them out,
+ * also if another member had begun. A function is called again if it surely was not reached, or if
+ * a second call does no harm; otherwise, and in the end, the invocation has failed.
+ */
 export class InvocationQueue {
   readonly #host: QueueHost;
   readonly #guard: DamageGuard;

@@ -1,6 +1,3 @@
-// What an exclusive call with an id has written to its object, seen by that call alone. When the
-// call ends, the writes are carried out together with the result, all of them or none: a call
-// whose member dies begins again from the object as it was.
 import { EFFECT_BYTES_MAX } from "#api/workload/write-limits.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
@@ -27,7 +24,11 @@ const WALL_TIME = {
   },
 };
 
-/** See the top of the file. */
+/**
+ * What an exclusive call with an id has written to its object, seen by that call alone. When the
+ * call ends, the writes are carried out together with the result, all of them or none: a call
+ * whose member dies begins again from the object as it was.
+ */
 export class StagedCall implements ObjectView {
   readonly partition: number;
   readonly #layer: RecordLayer;

@@ -1,5 +1,3 @@
-// Functions that no workload serves: this member carries them out by itself, as if it had called
-// one. What they do to objects goes through its own calls, wherever the objects are.
 import { fromBinary } from "@bufbuild/protobuf";
 
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
@@ -11,7 +9,10 @@ import type { InnerHost } from "./inner-job.ts";
 import { runMacro } from "./macro.ts";
 import { send } from "./send.ts";
 
-/** See the top of the file. */
+/**
+ * Functions that no workload serves: this member carries them out by itself, as if it had called
+ * one. What they do to objects goes through its own calls, wherever the objects are.
+ */
 export class InnerFunctions {
   readonly #host: InnerHost;
 

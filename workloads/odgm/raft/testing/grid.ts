@@ -1,6 +1,3 @@
-// Several members in one process under one virtual clock: links that take a millisecond and can be
-// cut, disks that take a millisecond and keep what was committed over a restart. What happens is
-// decided by the seed and the test.
 import { assert, joined } from "#api/base/index.ts";
 import type { Logger, Rng } from "#api/base/index.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
@@ -213,7 +210,11 @@ function testHash(data: Uint8Array): bigint {
   return hash;
 }
 
-/** See the top of the file. */
+/**
+ * Several members in one process under one virtual clock: links that take a millisecond and can be
+ * cut, disks that take a millisecond and keep what was committed over a restart. What happens is
+ * decided by the seed and the test.
+ */
 export class TestGrid {
   readonly time = new VirtualTime();
   readonly members = new Map<MemberId, TestMember>();

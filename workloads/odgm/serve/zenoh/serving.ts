@@ -1,6 +1,3 @@
-// Objects and functions over Zenoh: what comes under upstream's keys is handed to the services that
-// gRPC callers use, as a call from outside. Every replica of a partition replies to queries, and
-// the network picks one. Publications reach all of them, so one of them carries them out.
 import type { Logger } from "#api/base/index.ts";
 import type { HostPort } from "#api/workload/gateway.ts";
 import type { Responder } from "#workloads/platform/index.ts";
@@ -38,7 +35,11 @@ const TIMEOUT_MS_MAX = 86_400_000;
 
 type Asked = Pick<DataCall, "method" | "request" | "timeoutMs"> & Partial<DataCall>;
 
-/** See the top of the file. */
+/**
+ * Objects and functions over Zenoh: what comes under upstream's keys is handed to the services that
+ * gRPC callers use, as a call from outside. Every replica of a partition replies to queries, and
+ * the network picks one. Publications reach all of them, so one of them carries them out.
+ */
 export class ZenohServing {
   readonly #host: ZenohHost;
   readonly #client: ZenohClient;

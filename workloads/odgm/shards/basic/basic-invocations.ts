@@ -1,5 +1,3 @@
-// The invocations of a Basic shard: decided against the newest records, durable or not, and told
-// when they are durable.
 import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
 import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import {
@@ -45,7 +43,10 @@ export interface BasicInvocationHost {
   recordWritten(key: Uint8Array): void;
 }
 
-/** See the top of the file. */
+/**
+ * The invocations of a Basic shard: decided against the newest records, durable or not, and told
+ * when they are durable.
+ */
 export class BasicInvocations implements ShardInvocations {
   readonly reader: RecordReader;
   readonly #host: BasicInvocationHost;

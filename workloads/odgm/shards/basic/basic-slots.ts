@@ -1,5 +1,3 @@
-// The slots of a Basic shard: commands of moves run one after the other, each durable before the
-// next one begins, so that each reads in the store what the ones before have done.
 import { isWaitingEvent, slotOfEvent } from "#workloads/core/grid/events/index.ts";
 import {
   isInvocationRecord,
@@ -35,7 +33,10 @@ export interface BasicSlotHost {
   readonly events: Pick<LocalEvents, "comes" | "moved">;
 }
 
-/** See the top of the file. */
+/**
+ * The slots of a Basic shard: commands of moves run one after the other, each durable before the
+ * next one begins, so that each reads in the store what the ones before have done.
+ */
 export class BasicSlots implements ShardSlots {
   /** There is one replica. */
   readonly mayMove = true;

@@ -1,6 +1,3 @@
-// Replicas of an Mst partition that are to go. The generation names them: they serve reads, take
-// no writes, and stay in the exchange until every replica that stays has all that they wrote. No
-// replica is dropped for having been silent. Why: docs/design/merging.md
 import type { MstReplica } from "#workloads/core/grid/mst/index.ts";
 
 import type { Lead } from "../shard.ts";
@@ -21,7 +18,13 @@ export interface HandoverShard {
 
 const HERE: Lead = { kind: "here" };
 
-/** See the top of the file. One per shard, for both ends. */
+/**
+ * Replicas of an Mst partition that are to go. The generation names them: they serve reads, take
+ * no writes, and stay in the exchange until every replica that stays has all that they wrote. No
+ * replica is dropped for having been silent. Why: docs/design/merging.md
+ *
+ * One per shard, for both ends.
+ */
 export class MstHandover {
   readonly #node: string;
   readonly #shard: HandoverShard;

@@ -47,12 +47,10 @@ it("serves nothing before it has heard the others, and keeps what it had until t
   await committer.drain();
   expect(shard.get("o")).toBeUndefined();
   const objects = new MstObjects({
-    ...{
-      number: 1,
-      store,
-      committer,
-      time: { clock: timers, timers: { endOfTurn: setImmediate } },
-    },
+    number: 1,
+    store,
+    committer,
+    time: { clock: timers, timers: { endOfTurn: setImmediate } },
     first: {
       index: 0,
       highWater: 0,

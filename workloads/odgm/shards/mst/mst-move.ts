@@ -1,8 +1,3 @@
-// One move of slots as one replica of an Mst partition takes part in it. The replicas of both
-// partitions are a group of their own over the objects in these slots, in which those of the target
-// learn from those of the source: with the exchange by which replicas become equal anyway, so that
-// nothing depends on the order in which writes came.
-// Why: docs/design/slots.md
 import { assert, assertNever } from "#api/base/index.ts";
 import { SlotMoveProgress } from "#api/gen/oaas-admin_pb.ts";
 import type { ObjectState } from "#workloads/core/grid/merge/index.ts";
@@ -52,7 +47,13 @@ const REMOVE_MAX = 500;
 /** The target waits so long for replicas of the source that do not answer, before it serves. */
 export const HAND_OVER_MS = 2_000;
 
-/** See the top of the file. */
+/**
+ * One move of slots as one replica of an Mst partition takes part in it. The replicas of both
+ * partitions are a group of their own over the objects in these slots, in which those of the target
+ * learn from those of the source: with the exchange by which replicas become equal anyway, so that
+ * nothing depends on the order in which writes came.
+ * Why: docs/design/slots.md
+ */
 export class MstMove {
   readonly id: number;
   readonly role: GroupMove["role"];

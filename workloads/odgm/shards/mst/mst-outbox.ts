@@ -1,8 +1,3 @@
-// Events of slots that leave a replica of an Mst partition. Each replica hands out what was written
-// to it, so what still waits there goes to one replica of the new partition, under its name, and is
-// handed out by that one.
-//
-//   | 0xff | n varint | ( id | event )* |      no message of the exchange begins with this byte
 import type { EventId, OutboxReader, StoredEvent } from "#workloads/core/grid/events/index.ts";
 import {
   decodeEvent,
@@ -41,7 +36,15 @@ export interface NewOwners {
   send(to: string, payload: Uint8Array, answered: (payload: Uint8Array | undefined) => void): void;
 }
 
-/** See the top of the file. Nothing new happens in these slots any more. */
+/**
+ * Events of slots that leave a replica of an Mst partition. Each replica hands out what was written
+ * to it, so what still waits there goes to one replica of the new partition, under its name, and is
+ * handed out by that one.
+ *
+ *   | 0xff | n varint | ( id | event )* |      no message of the exchange begins with this byte
+ *
+ * Nothing new happens in these slots any more.
+ */
 export class OutgoingEvents {
   readonly #host: OutgoingHost;
   readonly #isIn: (slot: number) => boolean;

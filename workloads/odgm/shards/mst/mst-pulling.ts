@@ -1,4 +1,3 @@
-// When a replica of an Mst partition asks the others: at its interval, and soon after a change.
 import type { StopTimer, Timers } from "../../base/timers.ts";
 
 /** After a write or a hint the others are asked this soon. */
@@ -14,7 +13,7 @@ interface AskingShard {
   pull(): void;
 }
 
-/** See the top of the file. */
+/** When a replica of an Mst partition asks the others: at its interval, and soon after a change. */
 export class MstPulling {
   readonly #timers: Pick<Timers, "after" | "every">;
   readonly #shard: AskingShard;

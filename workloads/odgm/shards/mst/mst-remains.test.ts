@@ -37,7 +37,10 @@ beforeEach(() => {
       return aside.slice(0, 2);
     },
     counters: {
-      ...{ index: 0, highWater: 0, emptying: "no", since: 0 },
+      index: 0,
+      highWater: 0,
+      emptying: "no",
+      since: 0,
       mark: { ack: 0, cut: 0, joined: true },
     },
     dropAside: (ids) => (aside = aside.filter(({ id }) => !ids.includes(id))),

@@ -1,9 +1,3 @@
-// What an Mst shard had when it was found that writes are missing in its store, or that the others
-// had gone on without it. It cannot go on with that: a deletion may be missing that the others
-// have purged since. So all of it is set aside and the shard is learned anew. Then what is newer
-// than the cut comes back, for no other replica may have it; what is older every replica has,
-// unless it was deleted. Until then this replica answers no reads, and promises nothing to the
-// others: the cut stays below what it has yet to find.
 import type { Stamp } from "#workloads/core/grid/merge/index.ts";
 import { objectSince } from "#workloads/core/grid/merge/index.ts";
 import type { HybridClock } from "#workloads/core/grid/mst/index.ts";
@@ -27,7 +21,14 @@ interface Owed {
   readonly stamp: Stamp;
 }
 
-/** See the top of the file. */
+/**
+ * What an Mst shard had when it was found that writes are missing in its store, or that the others
+ * had gone on without it. It cannot go on with that: a deletion may be missing that the others
+ * have purged since. So all of it is set aside and the shard is learned anew. Then what is newer
+ * than the cut comes back, for no other replica may have it; what is older every replica has,
+ * unless it was deleted. Until then this replica answers no reads, and promises nothing to the
+ * others: the cut stays below what it has yet to find.
+ */
 export class MstRemains {
   readonly #shard: RemainsShard;
   readonly #waiting: (() => void)[] = [];

@@ -1,8 +1,8 @@
 // An Mst shard: every replica takes writes and they become equal later. Objects are kept whole in
 // their canonical form; the tree over them is in memory and is made anew when the shard starts.
-// Semantics are workloads/core/grid/merge, the exchange is workloads/core/grid/mst; this file stores, keeps
-// time and speaks to the other replicas. Writes, merges and purges of an object are planned one on
-// top of the other, durable or not; readers and other replicas see what is durable.
+// workloads/core/grid/merge defines the merge, and workloads/core/grid/mst the exchange; this file
+// adds storage, timers and the network. Writes, merges and purges of an object are planned one on
+// top of the other, durable or not; readers and other replicas see only the durable state.
 import type { Logger } from "#api/base/index.ts";
 import { assertNever } from "#api/base/index.ts";
 import type { SessionMark } from "#workloads/core/grid/demand/index.ts";
@@ -113,7 +113,10 @@ export class MstShard implements Shard {
       pull: () => this.#pullAll(),
     });
     this.#objects = new MstObjects({
-      ...{ number, store, committer, time: this.#time },
+      number,
+      store,
+      committer,
+      time: this.#time,
       first: firstCounters(options.group),
       follower: {
         objectDurable: (accepted) => this.#objectDurable(accepted),
@@ -122,16 +125,7 @@ export class MstShard implements Shard {
       isHere: (id) => !this.places.isLeaving(id),
     });
     const whenDurable = (done: () => void): void => committer.whenDurable(done);
-    this.places = new MstSlots(this.partition, {
-      ...{ time: this.#time, node: options.node, events: this.#objects.events, whenDurable },
-      replica: () => (this.standing.kind === "ready" ? this.#replica : undefined),
-      bytes: (id) => this.#objects.bytes(id),
-      merge: (id, state) => this.#objects.merge(id, state),
-      remove: (id) => this.#objects.accept({ id, state: undefined, stamp: undefined }),
-      reserve: (highWater) => this.#reserve(highWater),
-      wake: () => this.#reads.wake(),
-      changed: () => options.onChange?.(),
-    });
+    this.places = this.#makeSlots(options, whenDurable);
     this.#purge = new MstPurge({
       objects: this.#objects,
       keeps: (id) => this.places.keeps(id),
@@ -153,6 +147,22 @@ export class MstShard implements Shard {
       else this.#beginAnew();
     });
     this.configure(options.settings, options.group);
+  }
+
+  #makeSlots(options: MstShardOptions, whenDurable: (done: () => void) => void): MstSlots {
+    return new MstSlots(this.partition, {
+      time: this.#time,
+      node: options.node,
+      events: this.#objects.events,
+      whenDurable,
+      replica: () => (this.standing.kind === "ready" ? this.#replica : undefined),
+      bytes: (id) => this.#objects.bytes(id),
+      merge: (id, state) => this.#objects.merge(id, state),
+      remove: (id) => this.#objects.accept({ id, state: undefined, stamp: undefined }),
+      reserve: (highWater) => this.#reserve(highWater),
+      wake: () => this.#reads.wake(),
+      changed: () => options.onChange?.(),
+    });
   }
 
   get objects(): number {

@@ -1,5 +1,3 @@
-// The Mst shards of one member: those that it serves, and those that others have now, until nothing
-// of them is left here.
 import { hasRemains } from "./mst-objects.ts";
 import type { MstShardOptions } from "./mst-settings.ts";
 import { MstShard } from "./mst-shard.ts";
@@ -13,7 +11,10 @@ export type MstShardHost = Pick<
 /** One of them, as a generation has it. */
 export type MstShardPart = Omit<MstShardOptions, keyof MstShardHost>;
 
-/** See the top of the file. */
+/**
+ * The Mst shards of one member: those that it serves, and those that others have now, until nothing
+ * of them is left here.
+ */
 export class MstShards {
   readonly #host: MstShardHost;
   readonly #here = new Map<number, MstShard>();

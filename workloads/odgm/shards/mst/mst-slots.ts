@@ -1,6 +1,3 @@
-// The slots of one replica of an Mst partition. Its generation alone says which ones it serves: two
-// partitions that take writes to one slot for a while are no more than replicas that have not heard
-// of each other yet. What moves is handed over by mst-move.ts.
 import type { SlotMoveProgress } from "#api/gen/oaas-admin_pb.ts";
 import type { SlotMark } from "#workloads/core/grid/moves/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
@@ -23,7 +20,11 @@ const LOOK_MS = 100;
 const OWNED: SlotMark = { kind: "owned" };
 const INCOMING: SlotMark = { kind: "incoming" };
 
-/** See the top of the file. */
+/**
+ * The slots of one replica of an Mst partition. Its generation alone says which ones it serves: two
+ * partitions that take writes to one slot for a while are no more than replicas that have not heard
+ * of each other yet. What moves is handed over by mst-move.ts.
+ */
 export class MstSlots implements SlotPlaces {
   readonly ledger: SlotPlaces["ledger"];
   readonly #partition: number;

@@ -45,7 +45,10 @@ class Town {
     const { host } = this.grid.start(id);
     const time = host.world;
     const shard = new RaftShard({
-      ...{ partition: 0, number: GROUP, self: id, history: "h" },
+      partition: 0,
+      number: GROUP,
+      self: id,
+      history: "h",
       settings: { wanted: { generation: 1n, members: ABC }, leaseReads: false },
       timers: time.timers,
       open: (parts) => host.open({ ...parts, group: GROUP, name: "p0", founders: ABC }),
@@ -54,7 +57,9 @@ class Town {
     this.shards.set(id, shard);
     shard.events.judgeBy(RULES);
     const dispatcher = new Dispatcher({
-      ...{ events: shard.events, time, log: silentLogger },
+      events: shard.events,
+      time,
+      log: silentLogger,
       policy: () => effectiveEvents({ logging: false }),
       deliver: ({ stored }, _policy, done) => {
         if (!this.isAway) this.heard.add(stored.event.object ?? "");

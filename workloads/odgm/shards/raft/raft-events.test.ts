@@ -57,7 +57,10 @@ class Town {
     const settings = { raft: { ...DEFAULT_GROUP_SETTINGS.raft, supports } };
     const { host } = this.grid.start(id);
     const shard = new RaftShard({
-      ...{ partition: 0, number: 1, self: id, history: "h" },
+      partition: 0,
+      number: 1,
+      self: id,
+      history: "h",
       settings: { wanted: { generation: 1n, members: ABC }, leaseReads: false },
       timers: host.world.timers,
       open: (parts) =>
@@ -217,7 +220,10 @@ class ScriptedLog {
   constructor() {
     const state: GroupReader = { number: 1, get: () => undefined, scan: () => [] };
     const group: EventsGroup = {
-      ...{ isLeading: true, level: FEATURE_LEVEL, state, stateDamaged: () => undefined },
+      isLeading: true,
+      level: FEATURE_LEVEL,
+      state,
+      stateDamaged: () => undefined,
       view: () => ({ role: "leader", term: this.term }),
       propose: (_data, done) => void this.proposed.push(done),
     };

@@ -18,7 +18,11 @@ import { RaftMachine } from "./raft-machine.ts";
 
 const SETTINGS = {
   ...DEFAULT_SESSION_SETTINGS,
-  ...{ sessionTtlMs: 1_000, keyTtlMs: 2_000, sessionsMax: 3, windowMax: 4, keysMax: 3 },
+  sessionTtlMs: 1_000,
+  keyTtlMs: 2_000,
+  sessionsMax: 3,
+  windowMax: 4,
+  keysMax: 3,
 };
 
 /** One replica. */

@@ -61,7 +61,10 @@ export function openRaftShard(
   const { founders, leaseReads, logEntriesMax } = settings;
   const raft = { ...DEFAULT_GROUP_SETTINGS.raft, leaseReads };
   return new RaftShard({
-    ...{ partition, number, settings, onChange },
+    partition,
+    number,
+    settings,
+    onChange,
     self: host.self,
     history: historyOf(founders, hasher),
     timers: host.world.timers,

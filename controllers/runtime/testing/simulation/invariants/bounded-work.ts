@@ -1,5 +1,3 @@
-// No hot loop: what a process sends and how often it reconciles one object is bounded per simulated
-// minute, whatever happens. A loop in which no time passes at all ends the run at once.
 import type { AnyController } from "../../../controller/types.ts";
 import { keyText } from "../../../kinds/kind.ts";
 import type { SimProcess } from "../process.ts";
@@ -50,7 +48,10 @@ function probe(controller: AnyController, process: SimProcess, violated: Violate
   };
 }
 
-/** See the head of this file. */
+/**
+ * No hot loop: what a process sends and how often it reconciles one object is bounded per simulated
+ * minute, whatever happens. A loop in which no time passes at all ends the run at once.
+ */
 export const boundedWork: Invariant<SimWorld> = {
   name: "bounded-work",
   source: "no hot loop, requests per minute bounded",

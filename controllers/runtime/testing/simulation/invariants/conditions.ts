@@ -1,6 +1,3 @@
-// Every recorded status is one that kstatus reads as one thing: Ready always there, Ready=True never
-// with Stalled, Stalled never with Reconciling, each type once, Reconciling and Stalled only when
-// True, and a transition time that changes exactly when the status of the condition does.
 import type { Condition } from "#api/meta/index.ts";
 
 import { kindId } from "../../../kinds/kind.ts";
@@ -41,7 +38,11 @@ function moved(before: readonly Condition[], now: readonly Condition[]): readonl
   });
 }
 
-/** See the head of this file. */
+/**
+ * Every recorded status is one that kstatus reads as one thing: Ready always there, Ready=True never
+ * with Stalled, Stalled never with Reconciling, each type once, Reconciling and Stalled only when
+ * True, and a transition time that changes exactly when the status of the condition does.
+ */
 export const conditionsAgree: Invariant<SimWorld> = {
   name: "conditions",
   source: "operators.md sections 6.1 and 7.1; kstatus; Kubernetes API conventions",

@@ -1,5 +1,3 @@
-// A finalizer is removed last: when a process lets an object that is being deleted go, none of the
-// children that it prunes is there any more that the garbage collector would not take along.
 import { stampNames } from "../../../apply/stamp.ts";
 import type { AnyController } from "../../../controller/types.ts";
 import { kindId } from "../../../kinds/kind.ts";
@@ -29,7 +27,10 @@ function leftBehind(
   );
 }
 
-/** See the head of this file. */
+/**
+ * A finalizer is removed last: when a process lets an object that is being deleted go, none of the
+ * children that it prunes is there any more that the garbage collector would not take along.
+ */
 export const finalizerLast: Invariant<SimWorld> = {
   name: "finalizer-last",
   source: "operators.md section 6: finalizer removed last",

@@ -1,6 +1,3 @@
-// Only the holder of the Lease writes, and none whose last renewal is longer ago than it may be: a
-// process that was frozen, cut off or replaced sends nothing any more. Two processes never lead at
-// once.
 import type { Lease } from "kubernetes-types/coordination/v1.js";
 
 import { KINDS } from "../../../kinds/builtin.ts";
@@ -8,7 +5,11 @@ import { isOwnWrite } from "../process.ts";
 import type { Invariant } from "../types.ts";
 import { SIM_LEASE, type SimWorld } from "../world.ts";
 
-/** See the head of this file. */
+/**
+ * Only the holder of the Lease writes, and none whose last renewal is longer ago than it may be: a
+ * process that was frozen, cut off or replaced sends nothing any more. Two processes never lead at
+ * once.
+ */
 export const leaseHolderWrites: Invariant<SimWorld> = {
   name: "lease",
   source: "operators.md section 6: no write after lease loss, lease holder unique",

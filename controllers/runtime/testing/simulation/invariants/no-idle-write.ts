@@ -1,5 +1,3 @@
-// No write without a difference: a request that changes nothing, about an object that has not
-// changed for longer than a pass may last, was avoidable.
 import type { ApiRequest } from "../../../client/transport.ts";
 import { isOwnWrite } from "../process.ts";
 import type { Invariant } from "../types.ts";
@@ -10,7 +8,10 @@ const KNOWN_AFTER_MS = 60_000 + 75_000 + 30_000;
 /** Where versions were given out again, a watch may stay blind until every cache is filled anew. */
 const KNOWN_AFTER_REWIND_MS = 60 * 60_000 + KNOWN_AFTER_MS;
 
-/** See the head of this file. */
+/**
+ * No write without a difference: a request that changes nothing, about an object that has not
+ * changed for longer than a pass may last, was avoidable.
+ */
 export const noIdleWrite: Invariant<SimWorld> = {
   name: "no-idle-write",
   source: "operators.md section 6: no write without diff",

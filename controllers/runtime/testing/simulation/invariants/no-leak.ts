@@ -1,5 +1,3 @@
-// Once everything has settled, nothing carries the inventory mark of an owner that is gone, but
-// what was rendered to be kept, and what was orphaned on purpose.
 import { stampNames } from "../../../apply/stamp.ts";
 import type { StoredMeta } from "../../fake-storage.ts";
 import { FOREGROUND, ORPHAN } from "../../fake-storage.ts";
@@ -11,7 +9,10 @@ function isHeld({ finalizers = [] }: Pick<StoredMeta, "finalizers">): boolean {
   return finalizers.some((one) => one !== FOREGROUND && one !== ORPHAN);
 }
 
-/** See the head of this file. */
+/**
+ * Once everything has settled, nothing carries the inventory mark of an owner that is gone, but
+ * what was rendered to be kept, and what was orphaned on purpose.
+ */
 export const noLeak: Invariant<SimWorld> = {
   name: "no-leak",
   source: "operators.md section 6: no child leaked after owner gone",

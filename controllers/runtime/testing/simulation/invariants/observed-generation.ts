@@ -1,10 +1,11 @@
-// status.observedGeneration is there whenever there is a status, is at most metadata.generation, and
-// never goes back.
 import { kindId } from "../../../kinds/kind.ts";
 import type { Invariant } from "../types.ts";
 import type { SimWorld } from "../world.ts";
 
-/** See the head of this file. */
+/**
+ * status.observedGeneration is there whenever there is a status, is at most metadata.generation, and
+ * never goes back.
+ */
 export const observedGeneration: Invariant<SimWorld> = {
   name: "observed-generation",
   source: "operators.md section 6; kstatus, operators.md section 7.1",

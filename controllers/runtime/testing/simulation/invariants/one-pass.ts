@@ -1,6 +1,3 @@
-// Never two reconciles of one key at once. Within a pass every function works on what the pass saw
-// last; if a function of a key is called with an older picture than the newest one of that key in
-// the same process, two passes ran into each other.
 import type { AnyController } from "../../../controller/types.ts";
 import { keyText } from "../../../kinds/kind.ts";
 import type { SimProcess } from "../process.ts";
@@ -44,7 +41,11 @@ function probe(
   };
 }
 
-/** See the head of this file. */
+/**
+ * Never two reconciles of one key at once. Within a pass every function works on what the pass saw
+ * last; if a function of a key is called with an older picture than the newest one of that key in
+ * the same process, two passes ran into each other.
+ */
 export const onePass: Invariant<SimWorld> = {
   name: "one-pass",
   source: "operators.md section 6: never two reconciles of one key",

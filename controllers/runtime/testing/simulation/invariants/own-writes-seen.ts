@@ -1,8 +1,3 @@
-// Read your own writes: what a reconcile sees of an object is never older than the last answer that
-// its process has had to a write of that object, and what the server has confirmed to be gone is
-// not seen again. Writes of the same instant are left out: their answer may still be on its way
-// from the transport to the cache. So are kinds that a controller only watches: what a port writes
-// there with the manager's client comes back through the watch alone.
 import type { AnyController, Reader } from "../../../controller/types.ts";
 import type { Live } from "../../../kinds/kind.ts";
 import { describeObject, isOfKind } from "../../../kinds/kind.ts";
@@ -58,7 +53,13 @@ function probe(controller: AnyController, process: SimProcess, violated: Violate
   };
 }
 
-/** See the head of this file. */
+/**
+ * Read your own writes: what a reconcile sees of an object is never older than the last answer that
+ * its process has had to a write of that object, and what the server has confirmed to be gone is
+ * not seen again. Writes of the same instant are left out: their answer may still be on its way
+ * from the transport to the cache. So are kinds that a controller only watches: what a port writes
+ * there with the manager's client comes back through the watch alone.
+ */
 export const ownWritesSeen: Invariant<SimWorld> = {
   name: "own-writes-seen",
   source: "a reconcile never acts on a cache older than its own last write",

@@ -1,5 +1,3 @@
-// What a user has applied belongs to the user: an operator changes nothing of an object of its own
-// kind that no controller rendered, but its status and its finalizers.
 import { stampNames } from "../../../apply/stamp.ts";
 import { kindId } from "../../../kinds/kind.ts";
 import type { StoredMeta } from "../../fake-storage.ts";
@@ -14,7 +12,10 @@ function usersPart(object: Json & { readonly metadata: StoredMeta }): object {
   return { spec, labels, annotations, ownerReferences };
 }
 
-/** See the head of this file. */
+/**
+ * What a user has applied belongs to the user: an operator changes nothing of an object of its own
+ * kind that no controller rendered, but its status and its finalizers.
+ */
 export const userFieldsUntouched: Invariant<SimWorld> = {
   name: "user-fields",
   source: "no controller writes spec, labels or annotations of a user's object",

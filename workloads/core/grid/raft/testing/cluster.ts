@@ -1,7 +1,3 @@
-// A group of up to five members in one process, with a network that loses, repeats, reorders and
-// cuts, disks that lag behind, crashes that keep some of the unfinished writes, damaged logs, and
-// clocks that tick unevenly. Every step is checked against the promises of Raft; a broken promise
-// throws. What happens is decided by the caller's numbers alone.
 import type { Rng } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 
@@ -101,7 +97,12 @@ const SETTINGS: RaftSettings = {
 const UNIVERSE = ["n1", "n2", "n3", "n4", "n5"] as MemberId[];
 const START: AppliedState = { index: 1, digest: 1 };
 
-/** See the top of the file. */
+/**
+ * A group of up to five members in one process, with a network that loses, repeats, reorders and
+ * cuts, disks that lag behind, crashes that keep some of the unfinished writes, damaged logs, and
+ * clocks that tick unevenly. Every step is checked against the promises of Raft; a broken promise
+ * throws. What happens is decided by the caller's numbers alone.
+ */
 export class Cluster {
   private readonly nodes = new Map<MemberId, Node>();
   private flights: Flight[] = [];

@@ -1,5 +1,3 @@
-// An ordered file of sealed values in memory: what is committed is durable, everything else is lost
-// with the process. Fails, fills and rots on command.
 import type { Checkpoint, SealedItem, SealedWrite } from "../ground.ts";
 import type { ScanOptions, StoreRange, StoreUsage } from "../port.ts";
 import { byteText, SortedMap } from "../sorted.ts";
@@ -19,7 +17,10 @@ export interface CheckpointFaults {
   readerAgeMs?: number;
 }
 
-/** See the top of the file. */
+/**
+ * An ordered file of sealed values in memory: what is committed is durable, everything else is lost
+ * with the process. Fails, fills and rots on command.
+ */
 export class MemoryCheckpoint implements Checkpoint {
   readonly faults: CheckpointFaults = {};
   readonly power: Power;

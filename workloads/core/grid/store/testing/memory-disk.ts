@@ -1,6 +1,3 @@
-// A disk in memory that loses, tears, rots and fills up on command. What was not synced is lost when
-// it crashes: every write apart is kept, dropped or torn in sectors, which also reorders them; names
-// that were not synced survive as a prefix.
 import { PlatformError } from "#api/base/index.ts";
 import type { Rng } from "#api/base/index.ts";
 
@@ -64,7 +61,11 @@ interface NameChange {
 
 const SECTOR_BYTES = 512;
 
-/** See the top of the file. */
+/**
+ * A disk in memory that loses, tears, rots and fills up on command. What was not synced is lost when
+ * it crashes: every write apart is kept, dropped or torn in sectors, which also reorders them; names
+ * that were not synced survive as a prefix.
+ */
 export class MemoryDisk implements Disk {
   readonly faults: DiskFaults = {};
   readonly power: Power;

@@ -1,11 +1,10 @@
-// A connection under test, with a peer that is the test itself.
 import type { FieldList } from "../hpack/index.ts";
 import type { ConnectionOptions, Stream, StreamListener } from "../index.ts";
 import { Connection, fieldOf, PREFACE } from "../index.ts";
 
 import { codeName, concat, FrameTeller, settings } from "./frames.ts";
 
-/** See the head of the file. */
+/** A connection under test, with a peer that is the test itself. */
 export class Subject {
   readonly connection: Connection;
   /** What its listeners were told: `["1 opened /", "1 data 5", "1 end"]`. */
