@@ -1,6 +1,8 @@
 // Public face of the vocabulary under everything.
 export { ANY_HOST, hostToBind } from "./any-host.ts";
 export { assert, assertNever, AssertionError } from "./assert.ts";
+export { backoffMs } from "./backoff.ts";
+export type { Backoff } from "./backoff.ts";
 export type { Brand } from "./brand.ts";
 export { Circuit } from "./circuit.ts";
 export type { Admission } from "./circuit.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import type { GatewayConfig } from "./gateway.ts";
-import { formatHostPort, parseGatewayEnv, parseHostPort, renderGatewayEnv } from "./gateway.ts";
+import { formatHostPort, parseGatewayEnv, parseHostPort } from "./gateway.ts";
 
 function parsed(env: Record<string, string>): GatewayConfig {
   const result = parseGatewayEnv(env);
@@ -89,14 +89,6 @@ describe("parseGatewayEnv", () => {
     expect(problems({ OPRC_GW_ROUTES: "/r" }).join()).toContain("tls-dir is missing");
     const { OPRC_GW_ROUTING_IDENTITY_FILE: _, ...rest } = routed;
     expect(problems(rest).join()).toContain("routing-identity");
-  });
-
-  it.each([
-    ["routed", routed],
-    ["standalone", { OPRC_GW_ODGM: "127.0.0.1:8080", OPRC_GW_LISTEN: "[::1]:8090" }],
-  ])("reads back what renderGatewayEnv wrote (%s)", (_name, env) => {
-    const config = parsed(env);
-    expect(parsed({ ...renderGatewayEnv(config) })).toEqual(config);
   });
 });
 

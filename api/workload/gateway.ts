@@ -14,19 +14,6 @@ export function gatewayAddress(systemNamespace: string): string {
   return `gateway.${systemNamespace}.svc:${GATEWAY_PORTS.api}`;
 }
 
-/** Paths inside the gateway container that `config/gateway` mounts. */
-export const GATEWAY_PATHS = {
-  /** Secret `gateway-tls`: ca.crt, tls.crt, tls.key and `routing-identity`. */
-  tls: "/tls",
-  /** ConfigMap `oaas-routes`. */
-  routes: "/routes/routes.json",
-  /** Expected URI SAN of the operator's RoutingService, written beside the certificates. */
-  routingIdentity: "/tls/routing-identity",
-} as const;
-
-/** Probe paths on the health port; the API port answers them too, as upstream does. */
-export const GATEWAY_PROBES = { live: "/healthz", ready: "/readyz", metrics: "/metrics" } as const;
-
 /** Names without the prefix `OPRC_GW_`. */
 export const GATEWAY_ENV = {
   httpPort: "HTTP_PORT",
@@ -359,42 +346,4 @@ export function parseGatewayEnv(env: Env): GatewayEnvResult {
   checkSecurity(read, config);
   if (read.problems.length > 0) return { kind: "invalid", problems: read.problems };
   return { kind: "ok", config };
-}
-
-/** The environment that makes {@link parseGatewayEnv} answer this configuration, sorted by name. */
-export function renderGatewayEnv(config: GatewayConfig): Readonly<Record<string, string>> {
-  const values: [string, string | undefined][] = [
-    [GATEWAY_ENV.listen, formatHostPort(config.listen)],
-    [
-      GATEWAY_ENV.healthListen,
-      config.healthListen === undefined ? undefined : formatHostPort(config.healthListen),
-    ],
-    [GATEWAY_ENV.tlsDir, config.tlsDir],
-    [GATEWAY_ENV.insecure, config.insecure ? "true" : undefined],
-    [GATEWAY_ENV.requestTimeoutMs, String(config.requestTimeoutMs)],
-    [GATEWAY_ENV.maxPayloadBytes, String(config.maxPayloadBytes)],
-    [GATEWAY_ENV.maxConnections, String(config.maxConnections)],
-    [GATEWAY_ENV.retryAttempts, String(config.retryAttempts)],
-    [GATEWAY_ENV.retryBackoffMs, String(config.retryBackoffMs)],
-    [GATEWAY_ENV.corsOrigins, config.corsOrigins.join(",") || undefined],
-    [GATEWAY_ENV.corsCredentials, config.corsCredentials ? "true" : undefined],
-    [GATEWAY_ENV.logLevel, config.logLevel],
-    [GATEWAY_ENV.logFormat, config.logFormat],
-  ];
-  if (config.targets.kind === "standalone") {
-    values.push([GATEWAY_ENV.odgm, formatHostPort(config.targets.odgm)]);
-  } else {
-    const { routing, routingIdentity, routingIdentityFile, routesFile } = config.targets;
-    values.push(
-      [GATEWAY_ENV.routing, routing === undefined ? undefined : formatHostPort(routing)],
-      [GATEWAY_ENV.routingIdentity, routingIdentity],
-      [GATEWAY_ENV.routingIdentityFile, routingIdentityFile],
-      [GATEWAY_ENV.routesFile, routesFile],
-    );
-  }
-  const entries = values
-    .filter((entry): entry is [string, string] => entry[1] !== undefined)
-    .map(([name, value]): [string, string] => [GATEWAY_ENV_PREFIX + name, value])
-    .sort(([a], [b]) => (a < b ? -1 : 1));
-  return Object.fromEntries(entries);
 }

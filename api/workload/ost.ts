@@ -3,6 +3,7 @@
 // program parses it; the flags of the program are made from the same table.
 import { ANY_HOST, assertNever } from "#api/base/index.ts";
 
+import { parseQuantity } from "../meta/quantity.ts";
 import { formatHostPort } from "./gateway.ts";
 
 /** Rawstor protocol, and HTTP for health, status and metrics. */
@@ -372,25 +373,10 @@ function parseValue(kind: Kind, text: string): Parsed {
   }
 }
 
-const byteUnits: Readonly<Record<string, number>> = {
-  "": 1,
-  k: 1e3,
-  M: 1e6,
-  G: 1e9,
-  T: 1e12,
-  P: 1e15,
-  Ki: 2 ** 10,
-  Mi: 2 ** 20,
-  Gi: 2 ** 30,
-  Ti: 2 ** 40,
-  Pi: 2 ** 50,
-};
-
 /** Bytes of a whole Quantity such as 512Mi, 10G or 4096; undefined if it is none. */
 function parseBytes(text: string): number | undefined {
-  const match = /^(\d{1,15})([kMGTP]|[KMGTP]i)?$/.exec(text);
-  const unit = byteUnits[match?.[2] ?? ""];
-  const bytes = match === null || unit === undefined ? NaN : Number(match[1]) * unit;
+  const nano = /^\d{1,15}([kMGTP]|[KMGTP]i)?$/.test(text) ? parseQuantity(text)?.nano : undefined;
+  const bytes = nano === undefined ? NaN : Number(nano / 1_000_000_000n);
   return Number.isSafeInteger(bytes) ? bytes : undefined;
 }
 

@@ -7,6 +7,7 @@ import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 
 import { errorMessage } from "#api/base/index.ts";
+import { SerialQueue } from "#workloads/platform/serial/index.ts";
 import { compileClass } from "#workloads/runner/compile.ts";
 
 import type { ClassFile } from "../project.ts";
@@ -49,7 +50,7 @@ export class ServedFile {
   readonly #inspectPort: number | undefined;
   #current: ClassProcess | undefined;
   #loading = new AbortController();
-  #turn: Promise<void> = Promise.resolve();
+  readonly #loads = new SerialQueue();
   /** Source of the last version that served. */
   #servedSource: string | undefined;
   #restart: NodeJS.Timeout | undefined;
@@ -70,7 +71,7 @@ export class ServedFile {
   update(source: string): Promise<void> {
     this.#loading.abort();
     const loading = (this.#loading = new AbortController());
-    this.#turn = this.#turn.then(async () => {
+    return this.#loads.run(async () => {
       if (loading.signal.aborted) return;
       const startedAt = performance.now();
       const problem = await this.#replace({ file: this.#file, source }, loading.signal);
@@ -82,13 +83,12 @@ export class ServedFile {
       // A version that has served may fail to load for a passing reason.
       else if (this.#current === undefined && source === this.#servedSource) this.#restartLater();
     });
-    return this.#turn;
   }
 
   /** Ends what serves. */
   async stop(): Promise<void> {
     this.#loading.abort();
-    await this.#turn;
+    await this.#loads.drained();
     clearTimeout(this.#restart);
     const last = this.#current;
     this.#current = undefined;

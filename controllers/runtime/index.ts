@@ -1,4 +1,5 @@
 // Public face of the operator framework. See README.md for a worked example.
+export { backoffMs } from "#api/base/index.ts";
 export { KINDS } from "./kinds/builtin.ts";
 export {
   defineKind,
@@ -63,14 +64,7 @@ export type {
 export type { LeaderElectionOptions, ManagerOptions } from "./lifecycle/options.ts";
 export { createJsonLogger } from "./lifecycle/json-logger.ts";
 export type { LogLevel } from "./lifecycle/json-logger.ts";
-export {
-  backoffMs,
-  sleep,
-  systemClock,
-  systemRng,
-  systemTimers,
-  whenAborted,
-} from "./base/timers.ts";
+export { sleep, systemClock, systemRng, systemTimers, whenAborted } from "./base/timers.ts";
 export type { CancelTimer, Timers, World } from "./base/timers.ts";
 export { Client } from "./client/client.ts";
 export type {

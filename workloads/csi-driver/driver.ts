@@ -6,6 +6,7 @@ import type { Logger } from "#api/base/index.ts";
 import { Controller, Identity, Node } from "#api/gen/csi_pb.ts";
 import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
 import { podKubeClient } from "#workloads/platform/kube/index.ts";
+import { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 import { NodeAttachments } from "#workloads/rawstor/index.ts";
 
 import { CallTracker } from "./call-tracker.ts";
@@ -25,7 +26,6 @@ import { NodeVolumes } from "./node/volumes.ts";
 import { isDoneWithin } from "./node/within.ts";
 import { addPart } from "./services.ts";
 import { mdsOfCluster, openSource } from "./source.ts";
-import { SerialCalls } from "./serial-calls.ts";
 
 const CALLS_END_MS = 5000;
 /** How long a node's driver goes on serving its volumes for mounts and unmounts that still run. */
@@ -76,7 +76,7 @@ async function serve(
   const calls = new CallTracker();
   const kube = podKubeClient(options.env);
   const allVolumes = bothVolumes(publishedVolumes(), kube && rawstorVolumes(kube));
-  const serial = new SerialCalls();
+  const serial = new KeyedSerialQueue();
   const onFailure = (call: string, error: string): void => log.warn(`${call} failed`, { error });
   await rm(options.socket, { force: true });
   const server = await startGrpcServer({ listen: { path: options.socket } }, (services) => {

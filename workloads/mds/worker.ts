@@ -1,7 +1,7 @@
 // Makes the objects of new volumes, releases those of deleted ones, and fences revoked nodes. Every
 // replica of mds does so: each step may be repeated, and done twice at once.
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage, PlatformError } from "#api/base/index.ts";
+import { backoffMs, errorMessage, PlatformError } from "#api/base/index.ts";
 import type { MapCopy, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
 
@@ -116,7 +116,7 @@ export class Worker {
     } catch (cause: unknown) {
       const count = (this.#failures.get(id) ?? 0) + 1;
       this.#failures.set(id, count);
-      delayMs = Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** (count - 1));
+      delayMs = backoffMs({ baseMs: RETRY_MIN_MS, maxMs: RETRY_MAX_MS }, count - 1);
       const isOutdated = cause instanceof OutdatedError;
       if (!isOutdated) await this.#complain(id, errorMessage(cause));
     }

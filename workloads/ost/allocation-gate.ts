@@ -10,6 +10,7 @@ import {
   syncDirectory,
   toFilesError,
 } from "#workloads/platform/files/index.ts";
+import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 const CLOSED = "closed";
 
@@ -18,7 +19,7 @@ export class AllocationGate {
   readonly #dataDir: string;
   #closedFor: string | undefined;
   #isClosing = false;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #changes = new SerialQueue();
 
   private constructor(dataDir: string, closedFor: string | undefined) {
     this.#dataDir = dataDir;
@@ -48,7 +49,7 @@ export class AllocationGate {
 
   /** Refuses new objects from now on; durable once it resolves. Rejects with FilesError. */
   close(holder: string): Promise<void> {
-    return this.#serially(async () => {
+    return this.#changes.run(async () => {
       if (this.#closedFor === holder) return;
       this.#isClosing = true;
       try {
@@ -65,7 +66,7 @@ export class AllocationGate {
    * was on its way for long opens nothing that was closed since. Rejects with FilesError.
    */
   open(holder: string): Promise<boolean> {
-    return this.#serially(async () => {
+    return this.#changes.run(async () => {
       if (this.#closedFor === undefined) return true;
       if (this.#closedFor !== holder) return false;
       const path = join(this.#dataDir, CLOSED);
@@ -82,12 +83,6 @@ export class AllocationGate {
 
   /** Resolves once every change that was begun has ended. */
   async settled(): Promise<void> {
-    await this.#last;
-  }
-
-  #serially<T>(change: () => Promise<T>): Promise<T> {
-    const done = this.#last.then(change);
-    this.#last = done.catch(() => undefined); // Whoever asked for the change has its error.
-    return done;
+    await this.#changes.drained();
   }
 }

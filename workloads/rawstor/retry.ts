@@ -1,6 +1,7 @@
 // Waiting between attempts: exponential with full jitter, so that clients of a restarted target do
 // not come back at once.
 import type { Rng } from "#api/base/index.ts";
+import { backoffMs } from "#api/base/index.ts";
 
 /** How often and how soon to try again. */
 export interface RetryPolicy {
@@ -12,8 +13,7 @@ export interface RetryPolicy {
 
 /** Pause before attempt `attempt` (the second is 1), at least half of the step. */
 export function delayMs(policy: RetryPolicy, attempt: number, rng: Rng): number {
-  const step = Math.min(policy.delayMaxMs, policy.delayMinMs * 2 ** (attempt - 1));
-  return step / 2 + (rng.next() * step) / 2;
+  return backoffMs({ baseMs: policy.delayMinMs, maxMs: policy.delayMaxMs }, attempt - 1, rng);
 }
 
 /** Resolves after `ms`. */

@@ -1,6 +1,6 @@
 // What unset fields of a function mean, and how references to classes and functions are read.
 
-import type { ContainerParts, FunctionProtocol } from "./pod-parts.ts";
+import type { FunctionProtocol } from "./pod-parts.ts";
 import type {
   BuiltinFunction,
   FunctionSpec,
@@ -46,16 +46,6 @@ const BUILTINS: Readonly<Partial<Record<string, BuiltinFunction>>> = {
   update: "Update",
   delete: "Delete",
 };
-
-/** Port of a function's container. */
-export function effectivePort(parts: ContainerParts): number {
-  return parts.port ?? DEFAULT_FUNCTION_PORT;
-}
-
-/** What a function's container speaks. */
-export function effectiveProtocol(parts: ContainerParts): FunctionProtocol {
-  return parts.protocol ?? "Grpc";
-}
 
 /** What a function speaks, wherever it runs. */
 export function provisionProtocol(provision: Provision | undefined): FunctionProtocol {

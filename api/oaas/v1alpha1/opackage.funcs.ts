@@ -3,12 +3,7 @@
 import type { KindId } from "../../meta/index.ts";
 import { OAAS_GROUP } from "../../meta/index.ts";
 
-import type {
-  DeploymentMember,
-  EnabledState,
-  OPackageDeployment,
-  OPackageSpec,
-} from "./opackage.ts";
+import type { DeploymentMember, OPackageDeployment } from "./opackage.ts";
 import type { DeletionPolicy, Template } from "./requirements.ts";
 import { DEFAULT_DELETION_POLICY } from "./requirements.funcs.ts";
 
@@ -20,17 +15,6 @@ export const OPACKAGE = {
   plural: "opackages",
   namespaced: true,
 } as const satisfies KindId;
-
-/** A package with its defaults filled in. */
-export interface EffectivePackage {
-  readonly state: EnabledState;
-  readonly suspend: boolean;
-}
-
-/** `spec` with its defaults. */
-export function effectivePackage(spec: OPackageSpec): EffectivePackage {
-  return { state: spec.state ?? "Enabled", suspend: spec.suspend ?? false };
-}
 
 /** A member of a deployment with its defaults filled in. */
 export interface EffectiveMember {

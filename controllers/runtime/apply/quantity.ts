@@ -1,24 +1,6 @@
 // The API server writes quantities in its own canonical form; comparing them as text would see a
 // difference for ever. Source: apimachinery pkg/api/resource, quantity syntax.
-
-const SUFFIX_EXPONENT: Readonly<Record<string, readonly [base: bigint, exponent: number]>> = {
-  n: [10n, -9],
-  u: [10n, -6],
-  m: [10n, -3],
-  "": [10n, 0],
-  k: [10n, 3],
-  M: [10n, 6],
-  G: [10n, 9],
-  T: [10n, 12],
-  P: [10n, 15],
-  E: [10n, 18],
-  Ki: [2n, 10],
-  Mi: [2n, 20],
-  Gi: [2n, 30],
-  Ti: [2n, 40],
-  Pi: [2n, 50],
-  Ei: [2n, 60],
-};
+import { parseQuantity } from "#api/meta/index.ts";
 
 /** Fields below which text is a quantity. */
 const QUANTITY_FIELDS =
@@ -35,21 +17,5 @@ export function equalQuantities(path: string, a: unknown, b: unknown): boolean {
 /** Billionths, rounded up as the API server does; undefined if it is no quantity. */
 function nano(value: unknown): bigint | undefined {
   if (typeof value !== "string" && typeof value !== "number") return undefined;
-  const match =
-    /^([+-]?)([0-9]*)(?:\.([0-9]*))?(?:[eE]([+-]?[0-9]{1,3})|([numkMGTPE]|[KMGTPE]i)?)$/.exec(
-      String(value),
-    );
-  if (match === null) return undefined;
-  const [, sign = "", whole = "", fraction = "", exponent, suffix = ""] = match;
-  if (whole === "" && fraction === "") return undefined;
-  const scale =
-    exponent !== undefined ? ([10n, Number(exponent)] as const) : SUFFIX_EXPONENT[suffix];
-  if (scale === undefined) return undefined;
-  const [base, power] = scale;
-  let numerator = BigInt(`${whole}${fraction}`) * 1_000_000_000n;
-  let denominator = 10n ** BigInt(fraction.length);
-  if (power >= 0) numerator *= base ** BigInt(power);
-  else denominator *= base ** BigInt(-power);
-  const amount = (numerator + denominator - 1n) / denominator;
-  return sign === "-" ? -amount : amount;
+  return parseQuantity(value)?.nano;
 }

@@ -73,13 +73,3 @@ export function whenAborted(signal: AbortSignal): Promise<void> {
     signal.addEventListener("abort", () => resolve(), { once: true });
   });
 }
-
-/** `baseMs * 2^attempt`, capped, spread evenly over the upper half. `attempt` counts from 0. */
-export function backoffMs(
-  policy: { readonly baseMs: number; readonly maxMs: number },
-  attempt: number,
-  rng: Rng,
-): number {
-  const full = Math.min(policy.maxMs, policy.baseMs * 2 ** Math.min(attempt, 40));
-  return full * (0.5 + rng.next() / 2);
-}

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Counter, Histogram } from "prom-client";
 
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { backoffMs, errorMessage } from "#api/base/index.ts";
 import type { KindId } from "#api/meta/index.ts";
 
 import { parseList } from "../client/client.ts";
@@ -16,7 +16,7 @@ import type { Live } from "../kinds/kind.ts";
 import { keyOf, keyText } from "../kinds/kind.ts";
 import type { Metrics } from "../base/metrics.ts";
 import type { CancelTimer, World } from "../base/timers.ts";
-import { backoffMs, sleep } from "../base/timers.ts";
+import { sleep } from "../base/timers.ts";
 import { partial, readBookmark } from "./bookmark.ts";
 import { decodeObject } from "../kinds/decode.ts";
 import type { RelistReason } from "./relist.ts";

@@ -1,8 +1,7 @@
 import type { Admission, Logger } from "#api/base/index.ts";
-import { Circuit, errorMessage } from "#api/base/index.ts";
+import { backoffMs, Circuit, errorMessage } from "#api/base/index.ts";
 
 import type { World } from "../base/timers.ts";
-import { backoffMs } from "../base/timers.ts";
 import { CircuitOpenError, TransportError } from "./errors.ts";
 import type { ApiRequest, ApiResponse, Transport, WatchResponse } from "./transport.ts";
 

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 
 import type { Logger } from "#api/base/index.ts";
-import { cutUtf8, errorMessage } from "#api/base/index.ts";
+import { backoffMs, cutUtf8, errorMessage } from "#api/base/index.ts";
 
 import type { Client } from "../client/client.ts";
 import { ApiError, isStatus, TransportError } from "../client/errors.ts";
@@ -10,7 +10,7 @@ import type { KubeObject, Live } from "../kinds/kind.ts";
 import type { Metrics } from "../base/metrics.ts";
 import { microTime } from "./micro-time.ts";
 import type { CancelTimer, World } from "../base/timers.ts";
-import { backoffMs, sleep } from "../base/timers.ts";
+import { sleep } from "../base/timers.ts";
 
 /** One thing to tell about an object. */
 export interface EventInput {

@@ -1,6 +1,7 @@
+import { backoffMs } from "#api/base/index.ts";
+
 import type { Metrics } from "../base/metrics.ts";
 import type { CancelTimer, World } from "../base/timers.ts";
-import { backoffMs } from "../base/timers.ts";
 
 /** How urgent a key is. `edit` is a user's change, `background` is start-up and resync. */
 export type Priority = "edit" | "change" | "background";
@@ -239,8 +240,7 @@ export class WorkQueue {
     const ends = troubles.map((one) =>
       one === undefined
         ? 0
-        : one.atMs +
-          Math.min(TROUBLED_MS, (ITEM_BACKOFF.baseMs / 2) * 2 ** Math.min(one.count, 20)),
+        : one.atMs + backoffMs({ baseMs: ITEM_BACKOFF.baseMs / 2, maxMs: TROUBLED_MS }, one.count),
     );
     return Math.max(...ends);
   }

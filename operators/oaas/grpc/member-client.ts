@@ -17,7 +17,7 @@ import {
   ResignRequestSchema,
 } from "#api/gen/oaas-admin_pb.ts";
 import type { Retry } from "#api/base/index.ts";
-import { PlatformError } from "#api/base/index.ts";
+import { backoffMs, PlatformError } from "#api/base/index.ts";
 import type { MemberTarget, MemberView } from "#controllers/odgm-collection/port.ts";
 
 import { methodDefinition } from "./definition.ts";
@@ -34,8 +34,7 @@ const getServed = methodDefinition(OdgmAdmin.method.getServed);
 const resign = methodDefinition(OdgmAdmin.method.resign);
 
 const CALL_DEADLINE_MS = 10_000;
-const RECONNECT_MIN_MS = 250;
-const RECONNECT_MAX_MS = 10_000;
+const RECONNECT = { baseMs: 250, maxMs: 10_000 };
 
 /** Codes of {@link MemberError}. */
 export type MemberErrorCode =
@@ -80,8 +79,8 @@ export class MemberClient {
       "grpc.keepalive_time_ms": 10_000,
       "grpc.keepalive_timeout_ms": 5_000,
       "grpc.keepalive_permit_without_calls": 1,
-      "grpc.initial_reconnect_backoff_ms": RECONNECT_MIN_MS,
-      "grpc.max_reconnect_backoff_ms": RECONNECT_MAX_MS,
+      "grpc.initial_reconnect_backoff_ms": RECONNECT.baseMs,
+      "grpc.max_reconnect_backoff_ms": RECONNECT.maxMs,
       "grpc.use_local_subchannel_pool": 1,
     });
     this.#watch();
@@ -171,10 +170,7 @@ export class MemberClient {
     if (this.#view.kind !== "unreachable" || this.#view.message !== message) {
       this.#set({ kind: "unreachable", message });
     }
-    const delayMs = Math.min(
-      RECONNECT_MAX_MS,
-      RECONNECT_MIN_MS * 2 ** Math.min(this.#failures, 10),
-    );
+    const delayMs = backoffMs(RECONNECT, this.#failures);
     this.#failures += 1;
     this.#timer = setTimeout(
       () => {

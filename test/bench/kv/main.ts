@@ -9,7 +9,8 @@ import { monitorEventLoopDelay } from "node:perf_hooks";
 import { parseArgs } from "node:util";
 
 import type { KvEngine, Store, StoreWrite } from "#workloads/core/grid/store/index.ts";
-import { openLmdbStore, openLogStore } from "#workloads/platform/kv/index.ts";
+import { openLogStore } from "#workloads/platform/kv/index.ts";
+import { openLmdbStore } from "#workloads/platform/kv/testing/lmdb-store.ts";
 
 const { values } = parseArgs({
   options: {

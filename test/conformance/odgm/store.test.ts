@@ -16,7 +16,7 @@ import { afterAll, describe, expect, it } from "@jest/globals";
 import { status } from "@grpc/grpc-js";
 
 import { systemKey } from "#workloads/core/grid/store/index.ts";
-import { openLmdbStore } from "#workloads/platform/kv/index.ts";
+import { openLmdbStore } from "#workloads/platform/kv/testing/lmdb-store.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { DataClient, failureOf } from "./data-client.ts";

@@ -19,9 +19,9 @@ import type { RunningKeeper } from "#workloads/csi-driver/keeper/keeper.ts";
 import { startKeeper } from "#workloads/csi-driver/keeper/keeper.ts";
 import { nodeService } from "#workloads/csi-driver/node/service.ts";
 import { NodeVolumes } from "#workloads/csi-driver/node/volumes.ts";
-import { SerialCalls } from "#workloads/csi-driver/serial-calls.ts";
 import { mayUseReservedResources } from "#workloads/platform/kernel/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
+import { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { MemoryDevice } from "./memory-device.ts";
 
@@ -43,7 +43,7 @@ beforeEach(async () => {
     open: () => Promise.resolve(device),
     log: silentLogger,
   });
-  service = nodeService({ nodeName: "node-1", volumes, serial: new SerialCalls() });
+  service = nodeService({ nodeName: "node-1", volumes, serial: new KeyedSerialQueue() });
 });
 
 afterEach(async () => {

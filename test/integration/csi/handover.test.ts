@@ -20,11 +20,11 @@ import { readMounts } from "#workloads/csi-driver/node/mount-table.ts";
 import { nodeService } from "#workloads/csi-driver/node/service.ts";
 import { watchUnused } from "#workloads/csi-driver/node/unused.ts";
 import { NodeVolumes } from "#workloads/csi-driver/node/volumes.ts";
-import { SerialCalls } from "#workloads/csi-driver/serial-calls.ts";
 import { openSource } from "#workloads/csi-driver/source.ts";
 import type { ServerContext } from "#workloads/platform/grpc/index.ts";
 import { status } from "#workloads/platform/grpc/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
+import { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 import { NodeAttachments, openVolume } from "#workloads/rawstor/index.ts";
 
 jest.setTimeout(120_000);
@@ -41,7 +41,7 @@ class TestNode {
   volumes!: NodeVolumes;
   /** The file system, or `block`. */
   type = "ext4";
-  readonly serial = new SerialCalls();
+  readonly serial = new KeyedSerialQueue();
   #stopUnstaging: (() => Promise<void>) | undefined;
   readonly #name: string;
   readonly #folder: string;
@@ -327,9 +327,9 @@ it("a volume stays staged if its first publish was ahead in the queue", async ()
   const { attachment } = bed.spec();
   expect(a.volumes.unused(await readMounts(), 600_000).size).toBe(0);
   const gate = Promise.withResolvers<void>();
-  const slow = a.serial.take(volumeId, () => gate.promise);
+  const slow = a.serial.run(volumeId, () => gate.promise);
   const publishing = a.publish("slow");
-  const take = jest.spyOn(a.serial, "take");
+  const take = jest.spyOn(a.serial, "run");
   a.unstageUnused(20);
   await until("the unstage to be queued", () => take.mock.calls.length > 0);
   gate.resolve();

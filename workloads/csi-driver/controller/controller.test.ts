@@ -9,9 +9,9 @@ import { create } from "@bufbuild/protobuf";
 import { status } from "#workloads/platform/grpc/index.ts";
 import type { KubeRequest } from "#workloads/platform/kube/index.ts";
 import { KubeError } from "#workloads/platform/kube/index.ts";
+import { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { parseLocation, parseTargetObject } from "../source.ts";
-import { SerialCalls } from "../serial-calls.ts";
 import { missingRoom, roomFor } from "./capacity.ts";
 import { parsePolicy } from "./parameters.ts";
 import { bytesOf } from "./quantity.ts";
@@ -44,7 +44,7 @@ const capability = (mode: number, fsType = ""): VolumeCapability =>
 
 describe("CreateVolume", () => {
   const call = (range: readonly [bigint, bigint], one = capability(1)) => {
-    const service = controllerService(memoryVolumes(), new SerialCalls());
+    const service = controllerService(memoryVolumes(), new KeyedSerialQueue());
     const request = create(CreateVolumeRequestSchema, {
       name: "a",
       capacityRange: { requiredBytes: range[0], limitBytes: range[1] },
@@ -87,7 +87,7 @@ it("ListVolumes gives pages that end", async () => {
   for (const name of ["a", "b", "c"]) {
     await volumes.create({ name, sizeBytes: MIB, parameters: {} });
   }
-  const service = controllerService(volumes, new SerialCalls());
+  const service = controllerService(volumes, new KeyedSerialQueue());
   const list = async (startingToken: string) =>
     await service.listVolumes?.(
       create(ListVolumesRequestSchema, { maxEntries: 2, startingToken }),
@@ -250,16 +250,16 @@ it("objects of published targets are named as upstream names them", () => {
 });
 
 it("calls for one volume take turns, those for others do not wait", async () => {
-  const serial = new SerialCalls();
+  const serial = new KeyedSerialQueue();
   const order: string[] = [];
   let finish = (): void => undefined;
-  const first = serial.take("a", async () => {
+  const first = serial.run("a", async () => {
     await new Promise<void>((resolve) => (finish = resolve));
     order.push("a1");
     throw new Error("a1 failed");
   });
-  const second = serial.take("a", () => Promise.resolve(order.push("a2")));
-  await serial.take("b", () => Promise.resolve(order.push("b")));
+  const second = serial.run("a", () => Promise.resolve(order.push("a2")));
+  await serial.run("b", () => Promise.resolve(order.push("b")));
   finish();
   await expect(first).rejects.toThrow("a1 failed");
   await second;

@@ -17,10 +17,10 @@ import {
 import { CSI_TOPOLOGY } from "#api/workload/csi.ts";
 import type { ServiceHandlers } from "#workloads/platform/grpc/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
+import type { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { XFS_BYTES_MIN } from "../node/file-system.ts";
 import { invalid, notFound, required, requiredUsage, usageOf } from "../refusals.ts";
-import type { SerialCalls } from "../serial-calls.ts";
 import type { KnownVolume, Volumes } from "./volumes.ts";
 
 const MIB = 1 << 20;
@@ -40,22 +40,22 @@ function capabilitiesOf({ canGrow }: Volumes): readonly Capability[] {
 /** The handlers of what is served. */
 export function controllerService(
   volumes: Volumes,
-  serial: SerialCalls,
+  serial: KeyedSerialQueue,
 ): Partial<ServiceHandlers<typeof Controller>> {
   return {
     createVolume: async (request) => {
       const name = required(request.name, "name");
-      const volume = await serial.take(name, () => createVolume(volumes, request));
+      const volume = await serial.run(name, () => createVolume(volumes, request));
       return create(CreateVolumeResponseSchema, { volume: shown(volume) });
     },
     deleteVolume: async ({ volumeId }) => {
-      await serial.take(required(volumeId, "volume_id"), () => volumes.remove(volumeId));
+      await serial.run(required(volumeId, "volume_id"), () => volumes.remove(volumeId));
       return create(DeleteVolumeResponseSchema);
     },
     controllerExpandVolume: async ({ volumeId, capacityRange }) => {
       required(volumeId, "volume_id");
       const wanted = sizeOf(required(capacityRange, "capacity_range"));
-      const size = await serial.take(volumeId, () => volumes.grow(volumeId, wanted));
+      const size = await serial.run(volumeId, () => volumes.grow(volumeId, wanted));
       const grown = { capacityBytes: BigInt(size), nodeExpansionRequired: true };
       return create(ControllerExpandVolumeResponseSchema, grown);
     },

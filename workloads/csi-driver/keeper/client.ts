@@ -1,7 +1,8 @@
 // The driver's side of the keeper.
 import { request } from "node:http";
 
-import { SerialCalls } from "../serial-calls.ts";
+import { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
+
 import type { Held } from "./held.ts";
 import { HELD_PATH } from "./held.ts";
 
@@ -10,7 +11,7 @@ const ANSWER_MS = 5000;
 /** Calls reject if the keeper is away or refuses. Changes of one volume arrive in their order. */
 export class KeeperClient {
   readonly #socket: string;
-  readonly #changes = new SerialCalls();
+  readonly #changes = new KeyedSerialQueue();
 
   constructor(socket: string) {
     this.#socket = socket;
@@ -23,13 +24,13 @@ export class KeeperClient {
 
   /** Gives it a copy of a descriptor of this process. */
   async hold(held: Held): Promise<void> {
-    await this.#changes.take(held.name, () => this.#ask("PUT", HELD_PATH, JSON.stringify(held)));
+    await this.#changes.run(held.name, () => this.#ask("PUT", HELD_PATH, JSON.stringify(held)));
   }
 
   /** It closes its copy. */
   async drop(name: string): Promise<void> {
     const path = `${HELD_PATH}?name=${encodeURIComponent(name)}`;
-    await this.#changes.take(name, () => this.#ask("DELETE", path));
+    await this.#changes.run(name, () => this.#ask("DELETE", path));
   }
 
   #ask(method: string, path: string, body?: string): Promise<string> {

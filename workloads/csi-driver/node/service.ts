@@ -34,9 +34,9 @@ import { CSI_TOPOLOGY } from "#api/workload/csi.ts";
 import type { ServiceHandlers } from "#workloads/platform/grpc/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import { bindMount, blockingCall, unmount } from "#workloads/platform/kernel/index.ts";
+import type { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { notFound, notNow, required, requiredUsage } from "../refusals.ts";
-import type { SerialCalls } from "../serial-calls.ts";
 import type { FileSystem } from "./file-system.ts";
 import { FILE_SYSTEMS } from "./file-system.ts";
 import type { MountHealth } from "./health.ts";
@@ -51,7 +51,7 @@ export interface NodeServiceOptions {
   /** Kubernetes' name of this node. */
   readonly nodeName: string;
   readonly volumes: NodeVolumes;
-  readonly serial: SerialCalls;
+  readonly serial: KeyedSerialQueue;
 }
 
 const CAPABILITIES = [
@@ -68,7 +68,7 @@ export function nodeService(options: NodeServiceOptions): Partial<ServiceHandler
   const { volumes, serial, nodeName } = options;
   return {
     nodeStageVolume: async (request) => {
-      await serial.take(required(request.volumeId, "volume_id"), () =>
+      await serial.run(required(request.volumeId, "volume_id"), () =>
         stage(volumes, stagingOf(request)),
       );
       return create(NodeStageVolumeResponseSchema);
@@ -76,20 +76,20 @@ export function nodeService(options: NodeServiceOptions): Partial<ServiceHandler
     nodeUnstageVolume: async (request) => {
       const id = required(request.volumeId, "volume_id");
       const path = required(request.stagingTargetPath, "staging_target_path");
-      await serial.take(id, () => unstage(volumes, id, path));
+      await serial.run(id, () => unstage(volumes, id, path));
       return create(NodeUnstageVolumeResponseSchema);
     },
     nodePublishVolume: async (request) => {
-      await serial.take(required(request.volumeId, "volume_id"), () => publish(volumes, request));
+      await serial.run(required(request.volumeId, "volume_id"), () => publish(volumes, request));
       return create(NodePublishVolumeResponseSchema);
     },
     nodeUnpublishVolume: async (request) => {
-      await serial.take(required(request.volumeId, "volume_id"), () => unpublish(request));
+      await serial.run(required(request.volumeId, "volume_id"), () => unpublish(request));
       return create(NodeUnpublishVolumeResponseSchema);
     },
     nodeExpandVolume: async (request) => {
       const id = required(request.volumeId, "volume_id");
-      const size = await serial.take(id, () => expand(volumes, request));
+      const size = await serial.run(id, () => expand(volumes, request));
       return create(NodeExpandVolumeResponseSchema, { capacityBytes: BigInt(size) });
     },
     nodeGetVolumeStats: (request) => stats(volumes, request),

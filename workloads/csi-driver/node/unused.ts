@@ -3,8 +3,8 @@
 // believes the volume staged, its next NodePublish stages it again.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
+import type { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 
-import type { SerialCalls } from "../serial-calls.ts";
 import { readMounts } from "./mount-table.ts";
 import { unstage } from "./staging.ts";
 import type { NodeVolumes } from "./volumes.ts";
@@ -13,7 +13,7 @@ import type { NodeVolumes } from "./volumes.ts";
 export interface UnusedOptions {
   readonly volumes: NodeVolumes;
   /** The queue of the CSI calls. */
-  readonly serial: SerialCalls;
+  readonly serial: KeyedSerialQueue;
   readonly log: Logger;
   /** Counts from the last pod's mount, the last staging, or the start of the driver. */
   readonly unusedMs: number;
@@ -39,7 +39,7 @@ export function watchUnused(options: UnusedOptions): () => Promise<void> {
     for (const volumeId of volumes.unused(await readMounts(), unusedMs).keys()) {
       if (running.has(volumeId)) continue;
       const done = serial
-        .take(volumeId, () => release(volumeId))
+        .run(volumeId, () => release(volumeId))
         .catch((cause: unknown) => warn(cause, volumeId))
         .finally(() => running.delete(volumeId));
       running.set(volumeId, done);

@@ -4,6 +4,7 @@ import { readFile, rename, writeFile } from "node:fs/promises";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
+import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import type { Held } from "../keeper/held.ts";
 import type { MountPoint } from "./mount-table.ts";
@@ -40,7 +41,7 @@ export class VolumeStore {
   readonly #log: Logger;
   readonly #volumes = new Map<string, StoredVolume>();
   #bootId = "";
-  #saved: Promise<void> = Promise.resolve();
+  readonly #saves = new SerialQueue();
 
   /** Without a file, the next driver learns nothing. */
   constructor(file: string | undefined, log: Logger) {
@@ -85,14 +86,13 @@ export class VolumeStore {
   #save(): Promise<void> {
     const file = this.#file;
     if (file === undefined) return Promise.resolve();
-    this.#saved = this.#saved
-      .then(async () => {
+    return this.#saves
+      .run(async () => {
         const content: Content = { bootId: this.#bootId, volumes: [...this.#volumes.values()] };
         await writeFile(`${file}.new`, JSON.stringify(content), { mode: 0o600, flush: true });
         await rename(`${file}.new`, file);
       })
       .catch((cause: unknown) => this.#logError("write", cause));
-    return this.#saved;
   }
 
   #logError(verb: string, cause: unknown): void {

@@ -10,13 +10,13 @@ import {
   LOOP_NAME_BYTES_MAX,
   Readiness,
 } from "#workloads/platform/kernel/index.ts";
+import { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 
 import type { AttachmentOptions } from "../device/attachment.ts";
 import { Attachment } from "../device/attachment.ts";
 import type { KeeperClient } from "../keeper/client.ts";
 import type { Held } from "../keeper/held.ts";
 import { unavailable } from "../refusals.ts";
-import { SerialCalls } from "../serial-calls.ts";
 import type { Lost, Served } from "./adoption.ts";
 import { adopt, numberOf } from "./adoption.ts";
 import type { MountHealth } from "./health.ts";
@@ -79,7 +79,7 @@ export class NodeVolumes {
   /** Volumes that are being detached: the end of their block device is no failure. */
   readonly #ending = new Set<string>();
   /** A running look at a mount would make its unmount fail with EBUSY. */
-  readonly #looks = new SerialCalls();
+  readonly #looks = new KeyedSerialQueue();
   readonly #records: MapRecords | undefined;
   readonly #store: VolumeStore;
   /** When each volume was last staged, or seen in a pod. */
@@ -187,7 +187,7 @@ export class NodeVolumes {
         const { failure } = this.#store.get(volumeId) ?? {};
         if (failure !== undefined) return { kind: "failed", reason: failure };
         const table = mounts ?? (await readMounts());
-        const health = await this.#looks.take(volumeId, () =>
+        const health = await this.#looks.run(volumeId, () =>
           observeHealth(known, this.#isServed(known) ? table : []),
         );
         return health.kind === "failed" && this.#ending.has(volumeId)
@@ -253,7 +253,7 @@ export class NodeVolumes {
     if (this.#stopped) throw unavailable(`the driver is ending; the next one takes ${volumeId}`);
     this.#ending.add(volumeId);
     try {
-      await this.#looks.take(volumeId, () => Promise.resolve());
+      await this.#looks.run(volumeId, () => Promise.resolve());
       await unmount(known?.kind === "served" ? known.attachment : undefined);
       if (known?.kind === "served") {
         // Ours is the last descriptor then, so that its end is the end of the file system.

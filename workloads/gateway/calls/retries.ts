@@ -1,5 +1,6 @@
 // When a call is sent again: after a pause that grows, as long as there are attempts and time. What
 // passes by itself, as the start of a member or an election, is waited for until the deadline.
+import { backoffMs } from "#api/base/index.ts";
 import type { ByteBudget } from "#workloads/platform/bytes/index.ts";
 
 /** How often and after how long. */
@@ -38,9 +39,8 @@ export class Retries {
     const { retryAttempts, retryBackoffMs, random, onRetry, waiting } = this.#options;
     const mayWait = isPassing && this.#hasRoom(waiting);
     if (!mayWait && this.#count >= retryAttempts) return false;
-    const backoffMs = retryBackoffMs * 2 ** this.#count;
-    const jitter = 0.5 + (random ?? Math.random)() / 2;
-    const delayMs = (mayWait ? Math.min(backoffMs, PASSING_BACKOFF_MAX_MS) : backoffMs) * jitter;
+    const policy = { baseMs: retryBackoffMs, maxMs: mayWait ? PASSING_BACKOFF_MAX_MS : Infinity };
+    const delayMs = backoffMs(policy, this.#count, { next: random ?? Math.random });
     if (performance.now() + delayMs >= endsAtMs) return false;
     this.#count += 1;
     this.#timer = setTimeout(start, delayMs);

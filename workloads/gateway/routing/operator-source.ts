@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { create } from "@bufbuild/protobuf";
 
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { backoffMs, errorMessage } from "#api/base/index.ts";
 import { ClsRoutingRequestSchema, RoutingService } from "#api/gen/oprc-route_pb.ts";
 import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
 import type { TlsFolder } from "#workloads/platform/tls/index.ts";
@@ -29,8 +29,7 @@ export interface OperatorSourceOptions {
   readonly onPresence?: (present: boolean) => void;
 }
 
-const BACKOFF_MIN_MS = 200;
-const BACKOFF_MAX_MS = 5000;
+const BACKOFF = { baseMs: 200, maxMs: 5000 };
 /**
  * The first word of a watch comes at once, also where there are no classes. While an operator's pod
  * is not up yet, a connection to its Service may neither be made nor refused for two minutes.
@@ -55,7 +54,8 @@ export function identityFromFile(path: string): () => Promise<string> {
 export class OperatorSource {
   readonly #options: OperatorSourceOptions;
   readonly #stop = new AbortController();
-  #backoffMs = BACKOFF_MIN_MS;
+  /** Watches that have ended since the last routes arrived. */
+  #failures = 0;
   #complaint: string | undefined;
   #running: Promise<void> | undefined;
 
@@ -83,8 +83,8 @@ export class OperatorSource {
       if (this.#stop.signal.aborted) return;
       if (why !== this.#complaint) log.warn("the watch of routes ended", { address, why });
       this.#complaint = why;
-      const delayMs = this.#backoffMs * (0.5 + Math.random() / 2);
-      this.#backoffMs = Math.min(this.#backoffMs * 2, BACKOFF_MAX_MS);
+      const delayMs = backoffMs(BACKOFF, this.#failures, { next: Math.random });
+      this.#failures += 1;
       await sleep(delayMs, undefined, { signal: this.#stop.signal }).catch(() => undefined);
     }
   }
@@ -110,7 +110,7 @@ export class OperatorSource {
         clearTimeout(limit);
         table.watchEvent(entry);
         if (!entry.snapshotEnd) continue;
-        this.#backoffMs = BACKOFF_MIN_MS;
+        this.#failures = 0;
         this.#complaint = undefined;
         onPresence?.(true);
         log.info("the operator's routes are complete", { address, classes: table.size });

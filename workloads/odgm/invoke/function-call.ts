@@ -1,5 +1,6 @@
 // One call of a function, counted, and made again where that is safe: if it surely did not arrive,
 // or changes nothing.
+import { backoffMs } from "#api/base/index.ts";
 import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { Condition } from "#api/workload/condition.ts";
@@ -114,7 +115,7 @@ export function callFunction(host: CallingHost, job: Job, done: CallEnded): () =
     cancel = functions.call(sent, (result, maybeSent) => {
       const failure = result instanceof GrpcFailure ? result : undefined;
       const isSafe = failure?.status === status.UNAVAILABLE && (!maybeSent || fn.immutable);
-      const delayMs = BACKOFF_MS * 2 ** retries;
+      const delayMs = backoffMs({ baseMs: BACKOFF_MS, maxMs: Infinity }, retries);
       if (isSafe && retries < RETRIES_MAX && performance.now() + delayMs < endsAt) {
         const timer = setTimeout(() => attempt(retries + 1), delayMs);
         cancel = () => clearTimeout(timer);

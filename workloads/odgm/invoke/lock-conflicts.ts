@@ -3,6 +3,7 @@
 // with it all calls up to the first of its chain, which begins anew here, as old as before.
 import { randomBytes } from "node:crypto";
 
+import { backoffMs } from "#api/base/index.ts";
 import {
   chainOf,
   lockNames,
@@ -17,8 +18,7 @@ import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";
 
 const RANDOM_BYTES = 6;
-const PAUSE_MS = 5;
-const PAUSE_MAX_MS = 100;
+const BACKOFF = { baseMs: 5, maxMs: 100 };
 
 /** Whether the call failed because of its locks: nothing that it has written there counts. */
 export function isLockConflict(result: Uint8Array | GrpcFailure): result is GrpcFailure {
@@ -51,21 +51,21 @@ export function runUnconflicted(
   if (lockNames(headers).length > 0) return run({ ...call, headers }, respond);
   const endsAtMs = performance.now() + call.timeoutMs;
   let cancel: Cancel;
-  const attempt = (pauseMs: number): void => {
+  const attempt = (retries: number): void => {
     const timeoutMs = Math.max(1, endsAtMs - performance.now());
     cancel = run(
       { ...call, headers, timeoutMs },
       {
         ok: (responses, extras) => respond.ok(responses, extras),
         fail: (failure) => {
-          const delayMs = pauseMs * (0.5 + Math.random());
+          const delayMs = backoffMs(BACKOFF, retries) * (0.5 + Math.random());
           if (!isLockConflict(failure) || performance.now() + delayMs >= endsAtMs) {
             respond.fail(failure);
             return;
           }
           const timer = setTimeout(() => {
             try {
-              attempt(Math.min(pauseMs * 2, PAUSE_MAX_MS));
+              attempt(retries + 1);
             } catch (cause: unknown) {
               respond.fail(toFailure(cause));
             }
@@ -75,6 +75,6 @@ export function runUnconflicted(
       },
     );
   };
-  attempt(PAUSE_MS);
+  attempt(0);
   return () => cancel?.();
 }

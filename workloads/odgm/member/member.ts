@@ -6,6 +6,7 @@ import { systemKey } from "#workloads/core/grid/store/index.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import { systemClock, systemRng } from "#workloads/platform/clock/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
+import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { refuse } from "../base/errors.ts";
 import { nodeTimers } from "../base/timers.ts";
@@ -65,7 +66,8 @@ export class Member {
   #open: OpenStore | undefined;
   #closing = false;
   #resignedUntilMs = 0;
-  #changing: Promise<unknown> = Promise.resolve();
+  /** Changes of the served collections run one at a time. */
+  readonly #changes = new SerialQueue();
 
   private constructor(options: MemberOptions) {
     this.#options = options;
@@ -179,7 +181,7 @@ export class Member {
 
   /** Formats an empty store; on one formatted for the same owner answers its incarnation. */
   format(owner: Owner, identity: string): Promise<string> {
-    return this.#serially(async () => {
+    return this.#changes.run(async () => {
       const state = this.#state;
       const { collection, ordinal } = this.owner;
       if (owner.collection !== collection || owner.ordinal !== ordinal) {
@@ -237,7 +239,7 @@ export class Member {
 
   /** Serves this generation from now on, and after a restart; answers the one in force. */
   apply(spec: CollectionSpec): Promise<bigint> {
-    return this.#serially(async () => {
+    return this.#changes.run(async () => {
       const { host, format, meta } = this.#requireStore();
       this.#requireName(spec.collection);
       const served = this.#collections.get(spec.collection);
@@ -275,7 +277,7 @@ export class Member {
    * kept, it is part of the shards' numbers.
    */
   adopt(specs: readonly CollectionSpec[]): Promise<void> {
-    return this.#serially(async () => {
+    return this.#changes.run(async () => {
       const { host } = this.#requireStore();
       assert(this.#collections.size === 0, "collections are adopted once");
       for (const spec of specs) {
@@ -325,7 +327,7 @@ export class Member {
   /** Takes no new calls, waits for what is on its way to the disk, closes. */
   async close(): Promise<void> {
     this.#closing = true;
-    await this.#changing.catch(() => undefined);
+    await this.#changes.drained();
     for (const collection of this.collections) collection.close();
     this.#open?.host.groups.close();
     await this.#open?.host.committer.drain();
@@ -482,13 +484,6 @@ export class Member {
     const { collection } = this.owner;
     if (collection === name || collection === STANDALONE_OWNER.collection) return;
     throw refuse("WRONG_MEMBER", `this is a member of ${collection}, not of ${name}`);
-  }
-
-  /** Changes of what is served happen one after the other. */
-  #serially<T>(change: () => Promise<T>): Promise<T> {
-    const result = this.#changing.then(change);
-    this.#changing = result.catch(() => undefined);
-    return result;
   }
 
   #changed(): void {

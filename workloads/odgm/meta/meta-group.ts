@@ -10,6 +10,7 @@ import {
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { Store } from "#workloads/core/grid/store/index.ts";
 import { systemKey } from "#workloads/core/grid/store/index.ts";
+import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { refuse } from "../base/errors.ts";
 import type { CommandOutcome, Group, WantedGroup } from "../raft/group.ts";
@@ -47,7 +48,8 @@ export class MetaGroup implements MetaLog {
   readonly #waiting = new Set<() => void>();
   #group: Group | undefined;
   #served: CollectionSpec | undefined;
-  #last: Promise<unknown> = Promise.resolve();
+  /** Proposals run one at a time, so that each is checked against the result of the last. */
+  readonly #proposals = new SerialQueue();
 
   constructor(options: MetaGroupOptions) {
     this.#options = options;
@@ -86,7 +88,7 @@ export class MetaGroup implements MetaLog {
   }
 
   propose(expected: bigint, wanted: CollectionSpec): Promise<ProposeOutcome> {
-    return this.#serially(async () => {
+    return this.#proposals.run(async () => {
       if (this.#group === undefined) {
         this.#requireFounder();
         // Only a proposer that expects no earlier generation may found the group.
@@ -110,7 +112,7 @@ export class MetaGroup implements MetaLog {
   }
 
   adopt(spec: CollectionSpec): Promise<ProposeOutcome> {
-    return this.#serially(async () => {
+    return this.#proposals.run(async () => {
       if (this.#group === undefined) await this.#found();
       const group = await this.#leading();
       if (group === undefined) return this.#notLeader();
@@ -258,13 +260,6 @@ export class MetaGroup implements MetaLog {
     if (outcome.kind === "unknown") return { kind: "not-leader", leader: "" };
     if (outcome.kind === "refused") return { kind: "not-leader", leader: outcome.leader ?? "" };
     return decodeOutcome(outcome.result);
-  }
-
-  /** One at a time: the next one is judged against what this one has made. */
-  #serially(change: () => Promise<ProposeOutcome>): Promise<ProposeOutcome> {
-    const outcome = this.#last.then(change);
-    this.#last = outcome.catch(() => undefined);
-    return outcome;
   }
 
   #wake(): void {

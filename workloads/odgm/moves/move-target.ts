@@ -1,6 +1,6 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
-import { errorMessage } from "#api/base/index.ts";
+import { backoffMs, errorMessage } from "#api/base/index.ts";
 import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
 import { GroupMessageSchema, Method } from "#api/gen/oaas-stream_pb.ts";
 import type { MoveCommand, MoveOutcome } from "#workloads/core/grid/moves/index.ts";
@@ -24,10 +24,8 @@ import { MstShard } from "../shards/mst/mst-shard.ts";
 
 /** A part that is not answered in this time is sent again. */
 const ANSWER_MS = 5_000;
-/** The target is asked again after ... */
-const AGAIN_MS = 25;
-/** ... and at most after. */
-const AGAIN_MAX_MS = 500;
+/** Delay between two requests to the target. */
+const BACKOFF = { baseMs: 25, maxMs: 500 };
 
 /** The member of the source, as far as reaching a target needs it. */
 export interface MoveTargetHost extends Pick<Member, "incarnation" | "mayGrow"> {
@@ -64,14 +62,14 @@ export class MoveTarget {
   /** Asks until there is an answer. Rejects with what `check` throws. */
   async run(command: MoveCommand): Promise<MoveOutcome> {
     const payload = encodeMoveCommand(command);
-    for (let againMs = AGAIN_MS; ; againMs = Math.min(againMs * 2, AGAIN_MAX_MS)) {
+    for (let attempt = 0; ; attempt += 1) {
       this.#options.check();
       const outcome = await this.#ask(command, payload);
       if (!(outcome instanceof GrpcFailure)) return outcome;
       if (this.#follow(outcome)) continue;
       this.#leader = undefined;
       this.#turn += 1;
-      const waitMs = againMs;
+      const waitMs = backoffMs(BACKOFF, attempt);
       await new Promise<void>((resolve) => void this.#options.timers.after(waitMs, resolve));
     }
   }

@@ -2,6 +2,7 @@
 // waits for those that run, and counts only when it is durable; a crash on the way leaves the old
 // epoch, and its client was never told otherwise.
 import type { VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
+import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { OstError } from "../errors.ts";
 import { Running } from "./running.ts";
@@ -31,7 +32,7 @@ export class VolumeGate {
   /** The highest epoch that was asked for. */
   #fence: number;
   readonly #running = new Running();
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #installs = new SerialQueue();
 
   /** `store` makes it durable, and forgets the volume at epoch 0. */
   constructor(store: (installed: Installed) => Promise<void>, installed: Installed = nothing) {
@@ -51,11 +52,11 @@ export class VolumeGate {
     return this.#running.run(work);
   }
 
-  /** See the top. Harmless to repeat; OST_EXISTS if the epoch is installed with another map. */
+  /** Fences older epochs. Harmless to repeat; OST_EXISTS if the epoch is installed with another map. */
   async install(epoch: number, map: VolumeMapDocument): Promise<void> {
     if (epoch < this.#fence) throw new FencedError(this.#fence);
     this.#fence = epoch;
-    await this.#serially(() => this.#install({ epoch, map }));
+    await this.#installs.run(() => this.#install({ epoch, map }));
   }
 
   /** Forgets the volume after its last object; called within `run`. */
@@ -81,11 +82,5 @@ export class VolumeGate {
       if (this.#fence === next.epoch) this.#fence = this.#installed.epoch;
       throw cause;
     }
-  }
-
-  #serially<T>(change: () => Promise<T>): Promise<T> {
-    const done = this.#last.then(change);
-    this.#last = done.catch(() => undefined); // The caller has the error.
-    return done;
   }
 }

@@ -28,11 +28,12 @@ import {
   writeBytes,
 } from "#workloads/core/grid/store/index.ts";
 
+import { SerialQueue } from "../serial/index.ts";
 import { checkpointLayer, CheckpointWriter } from "./checkpoint-writer.ts";
+import { damagedValue } from "./damaged-value.ts";
 import type { EngineParts } from "./engine-parts.ts";
 import { expiryRecords, sweepExpired } from "./expiry.ts";
 import { checkKeys, clipped } from "./key-rules.ts";
-import { damagedValue } from "./lmdb-store.ts";
 import type { SegmentLog } from "./segment-log.ts";
 import { restoreSnapshot, takeSnapshot } from "./snapshots.ts";
 
@@ -69,9 +70,9 @@ export class LogEngine implements KvEngine {
   /** Indexes of what is accepted and cannot be read yet; built on first use. */
   #accepted: Map<string, number | undefined> | undefined;
   #isRunning = false;
-  #maintenance: Promise<unknown> = Promise.resolve();
+  readonly #maintenance = new SerialQueue();
   #isMaintaining = false;
-  #restoring: Promise<unknown> = Promise.resolve();
+  readonly #restoring = new SerialQueue();
   #cancelMark: (() => void) | undefined;
   #broken: StoreError | undefined;
   /** No maintenance begins any more; then nothing is committed any more. */
@@ -178,11 +179,7 @@ export class LogEngine implements KvEngine {
   }
 
   restore(range: StoreRange, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const restored = this.#restoring.then(() =>
-      restoreSnapshot(this.#parts, this, { range, chunks }),
-    );
-    this.#restoring = restored.catch(() => undefined);
-    return restored;
+    return this.#restoring.run(() => restoreSnapshot(this.#parts, this, { range, chunks }));
   }
 
   checkpoint(): Promise<void> {
@@ -253,8 +250,8 @@ export class LogEngine implements KvEngine {
     this.#isEnding = true;
     this.#cancelMark?.();
     if (this.#broken === undefined) {
-      await this.#maintenance;
-      await this.#restoring;
+      await this.#maintenance.drained();
+      await this.#restoring.drained();
       // The last mark says that everything before it is durable.
       await this.#barrier(NOTHING);
       if (!this.#log.isMarked) await this.#barrier(NOTHING);
@@ -367,7 +364,7 @@ export class LogEngine implements KvEngine {
   }
 
   #maintain<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#maintenance.then(async () => {
+    return this.#maintenance.run(async () => {
       this.#assertWell();
       this.#isMaintaining = true;
       try {
@@ -376,8 +373,6 @@ export class LogEngine implements KvEngine {
         this.#isMaintaining = false;
       }
     });
-    this.#maintenance = done.catch(() => undefined);
-    return done;
   }
 
   /** Everything that can be read now is durable, and belongs to the overlay that is returned. */

@@ -2,7 +2,6 @@
 export { storeCrc32 } from "./crc32.ts";
 export type { EngineGround, EngineLimits } from "./engine-parts.ts";
 export { ENGINE_LIMITS } from "./engine-parts.ts";
-export { openLmdbStore } from "./lmdb-store.ts";
 export type { LogStoreOptions } from "./log-store.ts";
 export { CHECKPOINT_FILE, LOG_FOLDER, openLogStore } from "./log-store.ts";
 export type { OpenOutcome } from "./open.ts";

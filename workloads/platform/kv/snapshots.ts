@@ -28,8 +28,8 @@ import {
 } from "#workloads/core/grid/store/index.ts";
 
 import { reservedKey } from "./checkpoint-meta.ts";
+import { damagedValue } from "./damaged-value.ts";
 import type { EngineGround } from "./engine-parts.ts";
-import { damagedValue } from "./lmdb-store.ts";
 
 const SNAPSHOT_ID = Buffer.from("SNAPSHOT", "latin1");
 const RESTORE_KEY = reservedKey("restore");

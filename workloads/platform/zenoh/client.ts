@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import type { Clock, Logger } from "#api/base/index.ts";
+import { backoffMs } from "#api/base/index.ts";
 import type { HostPort } from "#api/workload/gateway.ts";
 import { formatHostPort } from "#api/workload/gateway.ts";
 import type { SessionSettings } from "#workloads/core/net/zenoh/index.ts";
@@ -25,8 +26,7 @@ export interface ZenohClientOptions {
 const LEASE_MS = 10_000;
 const OPENING_MS = 10_000;
 /** Between rounds in which no router answered, doubled each time. */
-const PAUSE_MS = 100;
-const PAUSE_MS_MAX = 5_000;
+const BACKOFF = { baseMs: 100, maxMs: 5_000 };
 /** Polling interval while waiting for running work to end. */
 const LOOK_MS = 20;
 
@@ -39,7 +39,8 @@ export class ZenohClient {
   #connection: ZenohConnection | undefined;
   #isOpen = false;
   #isClosed = false;
-  #pauseMs = PAUSE_MS;
+  /** Rounds in which no router answered. A session that opens resets it. */
+  #failedRounds = 0;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: ZenohClientOptions) {
@@ -74,8 +75,9 @@ export class ZenohClient {
     const { routers, handler, log } = this.#options;
     const peer = routers[at];
     if (peer === undefined) {
-      this.#timer = setTimeout(() => this.#connect(0), this.#pauseMs).unref();
-      this.#pauseMs = Math.min(this.#pauseMs * 2, PAUSE_MS_MAX);
+      const pauseMs = backoffMs(BACKOFF, this.#failedRounds);
+      this.#timer = setTimeout(() => this.#connect(0), pauseMs).unref();
+      this.#failedRounds += 1;
       return;
     }
     const router = formatHostPort(peer);
@@ -87,7 +89,7 @@ export class ZenohClient {
       onOpen: () => {
         log.info("connected to a Zenoh router", { router });
         this.#isOpen = true;
-        this.#pauseMs = PAUSE_MS;
+        this.#failedRounds = 0;
         this.#connection?.declare(this.#declarations);
       },
       onPassedOver: (why) => log.warn("a Zenoh message was ignored", { router, why }),
@@ -97,7 +99,7 @@ export class ZenohClient {
         if (this.#isClosed) return;
         // A router that stays unreachable is logged once.
         const text = wasOpen ? "lost a Zenoh router" : "no Zenoh router";
-        if (this.#pauseMs === PAUSE_MS) log.warn(text, { router, why });
+        if (this.#failedRounds === 0) log.warn(text, { router, why });
         else log.debug(text, { router, why });
         // After a loss all are tried from the first, with a pause: it may just be starting again.
         this.#connect(wasOpen ? routers.length : at + 1);

@@ -1,6 +1,6 @@
 // One copy of the volume, on one target: keeps a connection with the present epoch installed, makes
 // it again when it breaks, and repeats what was asked as long as no write can have been lost.
-import { PlatformError } from "#api/base/index.ts";
+import { backoffMs, PlatformError } from "#api/base/index.ts";
 import type { CopyFailure } from "#workloads/core/rawstor/volume/index.ts";
 import type {
   Incarnation,
@@ -50,8 +50,7 @@ export interface CopyLinkOptions {
   readonly retryForMs: number;
 }
 
-const DELAY_MIN_MS = 20;
-const DELAY_MAX_MS = 500;
+const BACKOFF = { baseMs: 20, maxMs: 500 };
 /** A target that announced its stop gets this long to show that it is back. */
 const STOPPED_CONNECT_MS = 400;
 const LOST = "restarted, and may have lost writes";
@@ -212,7 +211,7 @@ export class CopyLink {
     } catch (cause: unknown) {
       // These failures come without delay, and the last copy is asked again at once.
       const isPrompt = this.hasLost || (cause instanceof CopyError && cause.isMissing);
-      if (isPrompt) await pause(this.#options.time, DELAY_MIN_MS);
+      if (isPrompt) await pause(this.#options.time, BACKOFF.baseMs);
       throw cause;
     }
   }
@@ -225,7 +224,7 @@ export class CopyLink {
   async #repeat<T>(run: () => Promise<T>): Promise<T> {
     const { time, retryForMs, target } = this.#options;
     const untilMs = time.nowMs() + retryForMs;
-    for (let delayMs = DELAY_MIN_MS; ; delayMs = Math.min(DELAY_MAX_MS, delayMs * 2)) {
+    for (let attempt = 0; ; attempt += 1) {
       if (this.#isClosed) throw new CopyError("gone", target, "the volume is closed");
       try {
         return await run();
@@ -237,7 +236,7 @@ export class CopyLink {
           throw new CopyError("gone", target, why, { cause });
         }
       }
-      await pause(time, delayMs);
+      await pause(time, backoffMs(BACKOFF, attempt));
     }
   }
 

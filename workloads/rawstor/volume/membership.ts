@@ -10,6 +10,7 @@ import type {
   VolumeMapDocument,
 } from "#workloads/core/rawstor/ost/index.ts";
 import type { MembersView } from "#workloads/core/rawstor/volume/index.ts";
+import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { RawstorError } from "../errors.ts";
 import { CopyError, CopyLink, isSame } from "./copy-link.ts";
@@ -71,7 +72,7 @@ export class Membership {
   /** A client before may have told something. */
   #trouble: string | undefined = NOT_TOLD;
   #isRecoveryUntold = false;
-  #changing: Promise<unknown> = Promise.resolve();
+  readonly #changes = new SerialQueue();
 
   constructor(options: MembershipOptions, view: VolumeView) {
     this.options = options;
@@ -124,18 +125,16 @@ export class Membership {
    * out only while another one answers that has every write; until then the answer is `LastCopy`.
    */
   change(change: HolderChange, onFailed: OnFailed): Promise<ChangeAnswer> {
-    const next = this.#changing.then(async () => {
+    return this.#changes.run(async () => {
       const answer = await this.#store(change, onFailed);
       if (answer.kind === "ok") await this.#adopt(answer.view, onFailed);
       return answer;
     });
-    this.#changing = next.catch(() => undefined);
-    return next;
   }
 
   /** Learns what others have changed; `fenced` if the volume is another client's. */
   refresh(onFailed: OnFailed): Promise<"held" | "fenced"> {
-    const next = this.#changing.then(async () => {
+    return this.#changes.run(async () => {
       const view = await this.options.maps.get();
       // An answer of the past says nothing, nor does a service that does not know the volume yet:
       // if it was deleted, its targets fence this client off.
@@ -145,8 +144,6 @@ export class Membership {
       this.#view = view;
       return "held";
     });
-    this.#changing = next.catch(() => undefined);
-    return next;
   }
 
   /** True if the volume serves again and mds has not taken the report. */

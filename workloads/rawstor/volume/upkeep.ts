@@ -1,4 +1,4 @@
-import { errorMessage } from "#api/base/index.ts";
+import { backoffMs, errorMessage } from "#api/base/index.ts";
 import type { MapCopy } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
 import { CHECKSUMS_RANGE_BYTES_MAX, REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
@@ -124,7 +124,7 @@ export class Upkeep {
       return true;
     } catch (cause: unknown) {
       const count = (this.#failures.get(what)?.count ?? 0) + 1;
-      const delayMs = Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** (count - 1));
+      const delayMs = backoffMs({ baseMs: RETRY_MIN_MS, maxMs: RETRY_MAX_MS }, count - 1);
       this.#failures.set(what, { count, untilMs: membership.options.time.nowMs() + delayMs });
       this.#fail(cause);
       if (!membership.isClosing) {

@@ -1,4 +1,4 @@
-import { assert } from "#api/base/index.ts";
+import { assert, backoffMs } from "#api/base/index.ts";
 
 import type { EventTarget, StoredEvent } from "./event.ts";
 import { eventIdText } from "./event.ts";
@@ -37,7 +37,7 @@ export function fateOf(verdict: Verdict, tries: number): Fate {
   if (verdict === "taken") return { kind: "taken" };
   const triesMax = verdict === "failed" ? FAILED_TRIES_MAX : UNREACHED_TRIES_MAX;
   if (verdict === "refused" || tries >= triesMax) return { kind: "dead" };
-  return { kind: "again", inMs: Math.min(RETRY_MS * 2 ** (tries - 1), RETRY_MS_MAX) };
+  return { kind: "again", inMs: backoffMs({ baseMs: RETRY_MS, maxMs: RETRY_MS_MAX }, tries - 1) };
 }
 
 /**

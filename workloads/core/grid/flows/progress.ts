@@ -1,6 +1,6 @@
 import type { Flow, FlowStep } from "#api/workload/flow/index.ts";
 import { evaluate } from "#api/workload/flow/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { backoffMs, errorMessage } from "#api/base/index.ts";
 
 /** What a flow runs on. */
 export interface FlowStart {
@@ -92,7 +92,7 @@ export class FlowProgress {
     if (this.#fault === undefined && step !== undefined && attempt < step.attemptsMax) {
       this.#attempts.set(call.step, attempt + 1);
       this.#running += 1;
-      const delayMs = Math.min(step.backoffMs * 2 ** (attempt - 1), BACKOFF_MAX_MS);
+      const delayMs = backoffMs({ baseMs: step.backoffMs, maxMs: BACKOFF_MAX_MS }, attempt - 1);
       return { ...call, key: this.#keyOf(call.step, attempt + 1), delayMs };
     }
     this.#fault ??= `step ${call.step}: ${end.message}`;

@@ -28,8 +28,6 @@ export const SEGMENT_HEADER_BYTES = 32;
 export const FRAME_HEADER_BYTES = 40;
 /** Positions of one segment; no frame ends beyond. */
 export const SEGMENT_SPAN = 2 ** 27;
-/** Bytes of a store id. */
-export const STORE_ID_BYTES = 8;
 
 /** The first four bytes of a frame. */
 export const FRAME_MAGIC = 0x4f46_524d;

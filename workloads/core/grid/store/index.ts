@@ -69,7 +69,6 @@ export {
   readMark,
   SEGMENT_HEADER_BYTES,
   SEGMENT_SPAN,
-  STORE_ID_BYTES,
 } from "./frame.ts";
 export type { Frame, FrameMark, LogIdentity, LogRecord } from "./frame.ts";
 export type { Checkpoint, Disk, DiskFile, SealedItem, SealedWrite, Timers } from "./ground.ts";

@@ -1,4 +1,5 @@
 import type { Logger } from "#api/base/index.ts";
+import { backoffMs } from "#api/base/index.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import type { Invocation, ListedInvocation } from "#workloads/core/grid/invocations/index.ts";
 import {
@@ -141,7 +142,7 @@ export class InvocationQueue {
   }
 
   #failed(name: string, invocation: Invocation, failure: GrpcFailure): void {
-    const delay = Math.min(BACKOFF_MAX_MS, BACKOFF_MS * 2 ** invocation.attempt);
+    const delay = backoffMs({ baseMs: BACKOFF_MS, maxMs: BACKOFF_MAX_MS }, invocation.attempt);
     this.#again.set(name, this.#host.time.clock.monotonicMs() + delay);
     const isRoutine = isNotDone(failure.code);
     if (!isRoutine) this.#host.log.warn("an invocation has failed", { name, reason: failure.code });

@@ -2,7 +2,7 @@
 // through the gateway. A run is remembered by the partition with the flow as it was when the run
 // was accepted; the next leader begins it again from its start, and calls that have ended are
 // answered from memory.
-import { utf8Encode } from "#api/base/index.ts";
+import { backoffMs, utf8Encode } from "#api/base/index.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { Macro } from "#api/oaas/v1alpha1/index.ts";
 import { readFlow } from "#api/workload/flow/index.ts";
@@ -32,8 +32,7 @@ const RUN_OPTION = "oaas-macro-run";
 const RUN_BYTES_MAX = 384 * 1024;
 /** Macros that call each other: so deep, and no deeper. */
 const DEPTH_MAX = 16;
-const AGAIN_MS = 100;
-const AGAIN_MAX_MS = 2_000;
+const BACKOFF = { baseMs: 100, maxMs: 2_000 };
 
 /** What a run keeps. */
 interface DurableRun {
@@ -180,14 +179,14 @@ class MacroRun {
         const late = (): void => this.#ended(attempt, { ok: false, message });
         attempt.stopTimer = this.#host.time.timers.after(stepMs, late);
       }
-      this.#try(attempt, AGAIN_MS);
+      this.#try(attempt, 0);
     };
     if (call.delayMs === 0) begin();
     else this.#host.time.timers.after(call.delayMs, begin);
   }
 
   /** Calls until it is known what has come of it: under one key it happens once. */
-  #try(attempt: StepAttempt, pauseMs: number): void {
+  #try(attempt: StepAttempt, retries: number): void {
     if (this.#isOver || attempt.isOver) return;
     const { call, untilMs } = attempt;
     const { routes, time } = this.#host;
@@ -204,9 +203,9 @@ class MacroRun {
     const options = { "content-type": "application/json" };
     invoker.invoke({ ...what, options, headers: this.#headers(key) }, (outcome) => {
       const isAgain = outcome.kind === "failed" && outcome.again;
+      const pauseMs = backoffMs(BACKOFF, retries);
       if (isAgain && this.#nowMs + pauseMs < untilMs) {
-        const nextMs = Math.min(pauseMs * 2, AGAIN_MAX_MS);
-        time.timers.after(pauseMs, () => this.#try(attempt, nextMs));
+        time.timers.after(pauseMs, () => this.#try(attempt, retries + 1));
       } else {
         this.#ended(attempt, endOf(outcome));
       }

@@ -12,8 +12,9 @@ import type {
 import { openSealed, sealValue, StoreError } from "#workloads/core/grid/store/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 
-import { storeCrc32 } from "./crc32.ts";
-import { LmdbFile } from "./lmdb.ts";
+import { storeCrc32 } from "../crc32.ts";
+import { damagedValue } from "../damaged-value.ts";
+import { LmdbFile } from "../lmdb.ts";
 
 /**
  * Opens or makes the store in this file, as {@link LmdbFile} does. Values that expire do so when
@@ -95,11 +96,4 @@ function unseal(key: Uint8Array, sealed: Uint8Array): StoreValue | undefined {
   if (opened === undefined) throw damagedValue(key);
   const { value, index, expiresAtMs } = opened;
   return expiresAtMs !== undefined && expiresAtMs <= Date.now() ? undefined : { value, index };
-}
-
-/** The failure of a read whose checksum does not hold. */
-export function damagedValue(key: Uint8Array): StoreError {
-  const name = Buffer.from(key).toString("hex");
-  const text = `checksum of key ${name} does not hold`;
-  return new StoreError("STORE_DAMAGED", text, undefined, new Uint8Array(key));
 }
