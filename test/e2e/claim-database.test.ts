@@ -123,8 +123,12 @@ async function isMissed(name: string): Promise<void> {
   }
 }
 
-/** Loses a node, declares it lost as the guide says, and takes it back. */
-async function loseNode(name: string, how: "stop" | "cut"): Promise<void> {
+/** Loses a node, declares it lost as the guide says, runs `meanwhile`, and takes the node back. */
+async function loseNode(
+  name: string,
+  how: "stop" | "cut",
+  meanwhile?: () => Promise<void>,
+): Promise<void> {
   const node = world.cluster.node(name);
   let isTainted = false;
   try {
@@ -138,6 +142,7 @@ async function loseNode(name: string, how: "stop" | "cut"): Promise<void> {
       const volume = await world.kube.get("rawstorvolume", await volumeOf(pod));
       expect(volume?.status?.["node"]).toBe(await nodeOf(pod));
     }
+    await meanwhile?.();
   } finally {
     await (how === "stop" ? node.start() : node.heal());
     if (isTainted) await world.kube.run("taint", "node", name, `${OUT_OF_SERVICE}-`);
@@ -199,6 +204,20 @@ describe("a database and fio on claims of two copies", () => {
   it("go on elsewhere when the database's node is cut off and keeps running", async () => {
     await loseNode(await nodeOf(DATABASE_POD), "cut");
   });
+
+  it("hold up evictions only until their copies have left a dead node", async () => {
+    const [name = "", other = ""] = await places(UNUSED);
+    const { nodeName } = DISKS.find((one) => one.name === name) as TargetDisk;
+    await loseNode(nodeName, "stop", async () => {
+      await expect(tryEviction(other)).rejects.toThrow("disruption budget");
+      // Without a drain, the copies would move only after five minutes.
+      await world.kube.patch("osttarget", name, { spec: { maintenance: "Drain" } });
+      const isVacated = { type: "Vacated", status: "True" };
+      await waitCondition(world.kube, { kind: "osttarget", name }, isVacated, 3 * MINUTES_3);
+      await eventually("an eviction to be allowed", MINUTES_3, () => tryEviction(other));
+      await world.kube.patch("osttarget", name, { spec: { maintenance: null } });
+    });
+  }, 900_000);
 
   it("leave a target that is drained", async () => {
     const [name = ""] = await places(await volumeOf(DATABASE_POD));
