@@ -55,11 +55,11 @@ it("ends the lease of a client on a lost node once, and no other", async () => {
   const find = (name: string) =>
     Promise.resolve(name === "gone" ? undefined : nodeThat("True", "2030-01-01T00:00:00Z"));
   const nodes = new LostNodes(store, find, silentLogger);
-  await nodes.look(NOW_MS);
+  await nodes.check(NOW_MS);
   expect(maps.get("gone")?.spec.lease).toBeUndefined();
   expect(maps.get("well")?.spec.lease?.holder).toBe("client-well");
   // It runs all the same, and takes its lease again.
   await store.change("gone", { kind: "open", holder: "client-gone", node: "gone" });
-  await nodes.look(NOW_MS);
+  await nodes.check(NOW_MS);
   expect(maps.get("gone")?.spec.lease?.holder).toBe("client-gone");
 });

@@ -1,6 +1,6 @@
-// Ends the leases of clients on lost nodes, so that their volumes can be repaired. A client that is
-// still running takes its lease again and is left alone from then on. The attachment stays: only
-// the operator, which sees the pods, may take a volume from its node.
+// Ends the leases of clients on lost nodes, so that mds can repair their volumes. A client that is
+// in fact still running reacquires its lease, which is then not ended a second time. The volume
+// stays attached: only the operator, which sees the pods, may take a volume from its node.
 import type { V1Node } from "@kubernetes/client-node";
 
 import type { Logger } from "#api/base/index.ts";
@@ -8,14 +8,14 @@ import { errorMessage } from "#api/base/index.ts";
 
 import type { MapStore } from "./maps.ts";
 
-const LOOK_MS = 60_000;
-/** Kubernetes has moved the pods of a node that has not been ready for so long. */
+const CHECK_INTERVAL_MS = 60_000;
+/** A node that has not been ready for this long counts as lost. Kubernetes has evicted its pods. */
 const LOST_AFTER_MS = 10 * 60_000;
 
-/** Undefined: there is no such Node. */
+/** Reads a Kubernetes Node by name. Resolves to undefined if the Node does not exist. */
 export type FindNode = (name: string) => Promise<V1Node | undefined>;
 
-/** Whether no client is to be expected there any more. */
+/** Whether a Node was deleted or has not been ready for at least ten minutes. */
 export function isLost(node: V1Node | undefined, nowMs: number): boolean {
   if (node === undefined) return true;
   const ready = node.status?.conditions?.find(({ type }) => type === "Ready");
@@ -24,44 +24,49 @@ export function isLost(node: V1Node | undefined, nowMs: number): boolean {
   return nowMs - sinceMs >= LOST_AFTER_MS;
 }
 
-/** Looks at the nodes of all leases once a minute. */
+/** Checks the node of every lease holder once a minute, and ends the leases on lost nodes. */
 export class LostNodes {
   readonly #maps: MapStore;
-  readonly #find: FindNode;
+  readonly #findNode: FindNode;
   readonly #log: Logger;
-  /** Leases that were ended once, by volume and client. */
-  readonly #ended = new Set<string>();
+  /**
+   * The leases that this process has tried to end, as "VOLUME HOLDER", so that a client that
+   * reacquires its lease keeps it. `check` deletes an entry when it finds that lease gone.
+   */
+  readonly #endedLeases = new Set<string>();
   #timer: NodeJS.Timeout | undefined;
 
   constructor(maps: MapStore, find: FindNode, log: Logger) {
     this.#maps = maps;
-    this.#find = find;
+    this.#findNode = find;
     this.#log = log;
   }
 
   start(): void {
-    this.#timer = setInterval(() => void this.look(Date.now()), LOOK_MS);
+    this.#timer = setInterval(() => void this.check(Date.now()), CHECK_INTERVAL_MS);
   }
 
   stop(): void {
     clearInterval(this.#timer);
   }
 
-  /** One look; what fails is looked at again next time. */
-  async look(nowMs: number): Promise<void> {
+  /** Checks all leases once. A node that cannot be read is logged and checked again next time. */
+  async check(nowMs: number): Promise<void> {
     const leases = this.#maps.list().flatMap(({ metadata, spec: { lease } }) => {
       if (lease === undefined || lease.background === true) return [];
       return [{ ...lease, volume: metadata.name ?? "" }];
     });
     const held = new Set(leases.map(({ volume, holder }) => `${volume} ${holder}`));
-    for (const key of this.#ended) if (!held.has(key)) this.#ended.delete(key);
-    for (const [node, some] of Map.groupBy(leases, (lease) => lease.node)) {
-      const fresh = some.filter(({ volume, holder }) => !this.#ended.has(`${volume} ${holder}`));
-      if (fresh.length === 0) continue;
+    for (const key of this.#endedLeases) if (!held.has(key)) this.#endedLeases.delete(key);
+    for (const [node, nodeLeases] of Map.groupBy(leases, (lease) => lease.node)) {
+      const candidates = nodeLeases.filter(
+        ({ volume, holder }) => !this.#endedLeases.has(`${volume} ${holder}`),
+      );
+      if (candidates.length === 0) continue;
       try {
-        if (!isLost(await this.#find(node), nowMs)) continue;
-        for (const { volume, holder } of fresh) {
-          this.#ended.add(`${volume} ${holder}`);
+        if (!isLost(await this.#findNode(node), nowMs)) continue;
+        for (const { volume, holder } of candidates) {
+          this.#endedLeases.add(`${volume} ${holder}`);
           await this.#maps.change(volume, { kind: "close", holder });
           this.#log.warn("the lease of a client on a lost node has ended", { volume, node });
         }

@@ -1,13 +1,14 @@
-// What the worker needs besides the maps: objects on targets, and a client of its own.
+// The dependencies of the mds worker besides the map store: operations on targets, and repairs.
 import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 
-/** What the worker does on a target. */
+/** Operations on the object that holds a volume's replica on a storage target. */
 export interface TargetObjects {
-  /** Makes the object of a volume, or finds it made. */
+  /** Creates the replica's object. Succeeds if the object already exists. */
   make(copy: MapCopy, volumeId: string, spec: RawstorMapSpec): Promise<void>;
   /**
-   * Releases it, or finds it gone. `confirm` gets the target's epoch and throws to keep the object;
-   * the release fails if a client installs a newer epoch after that.
+   * Deletes the replica's object, and succeeds if it is already gone. `confirm` is called with the
+   * target's epoch first and may throw to keep the object. The deletion fails if a client installs
+   * a newer epoch after that call.
    */
   release(
     copy: MapCopy,
@@ -18,7 +19,7 @@ export interface TargetObjects {
   epoch(copy: MapCopy, volumeId: string): Promise<number>;
 }
 
-/** Brings copies of a volume without a client in order. */
+/** Maintains the replicas of volumes that no client has open. */
 export interface Repairs {
   needs(spec: RawstorMapSpec, volumeId: string): boolean;
   run(volumeId: string): Promise<void>;

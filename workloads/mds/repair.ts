@@ -1,5 +1,6 @@
-// Brings copies back, mends damage, grows volumes and empties targets while no client has the
-// volume open. It opens it as a client does, in the background: a new client fences it off.
+// Maintains volumes that no client has open: rebuilds replicas, repairs damaged blocks, grows
+// volumes and retires replicas. mds opens the volume with the ordinary client library under a
+// background lease, so a regular client can take the volume over at any time.
 import { randomUUID } from "node:crypto";
 
 import type { Logger } from "#api/base/index.ts";
@@ -15,15 +16,15 @@ import { openRedundantVolume } from "#workloads/rawstor/volume/redundant-volume.
 import type { MapStore } from "./maps.ts";
 import { MapRefusedError } from "./maps.ts";
 
-const LOOK_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 const TIMEOUT_MS = 60_000;
-/** Leaves room for volumes that are used. */
-const BYTES_PER_SECOND = 50_000_000;
+/** The rate limit of a background rebuild, which leaves bandwidth for volumes that are in use. */
+const REBUILD_BYTES_PER_SECOND = 50_000_000;
 
-/** Whether copies of the volume are not as they shall be. */
+/** Whether the volume has a replica to rebuild or retire, or is waiting to grow. */
 function needsRepair({ copies, policy, growToBytes, epoch }: RawstorMapSpec): boolean {
   const current = copies.filter(({ state }) => state === "Current");
-  // Without a current copy there is nothing to repair from.
+  // A repair needs a volume whose objects exist, and a current replica to copy from.
   if (epoch === 0 || current.length === 0) return false;
   const isStale = copies.some(({ state, retiring }) => state !== "Current" && retiring !== true);
   const staying = current.filter(({ retiring }) => retiring !== true);
@@ -31,14 +32,18 @@ function needsRepair({ copies, policy, growToBytes, epoch }: RawstorMapSpec): bo
   return isStale || isSurplus || growToBytes !== undefined;
 }
 
-/** Works on volumes as a client on this node. */
+/** Opens unused volumes inside the mds process, to repair them or to fence a previous client. */
 export class Repair {
   readonly #maps: MapStore;
   readonly #keyOf: (volumeId: string) => Uint8Array;
   readonly #node: string;
   readonly #log: Logger;
-  /** By volume: the damage of its last repair. Blocks that no copy has are not tried again. */
-  readonly #tried = new Map<string, string>();
+  /**
+   * For each volume, the damage reports that its last completed repair worked on. The same reports
+   * start no second repair, so blocks that are damaged on every replica are not retried forever.
+   * `run` sets an entry, and `needs` deletes it once no repairable damage is reported.
+   */
+  readonly #attemptedDamage = new Map<string, string>();
   isStopped = false;
 
   constructor(
@@ -57,37 +62,42 @@ export class Repair {
 
   /** Whether {@link run} has work to do. */
   needs(spec: RawstorMapSpec, volumeId: string): boolean {
-    const damage = this.#damageOf(spec, volumeId);
-    if (damage === undefined) this.#tried.delete(volumeId);
-    return needsRepair(spec) || damage !== this.#tried.get(volumeId);
+    const damage = this.#damageFingerprint(spec, volumeId);
+    if (damage === undefined) this.#attemptedDamage.delete(volumeId);
+    return needsRepair(spec) || damage !== this.#attemptedDamage.get(volumeId);
   }
 
-  /** The reports of the current copies as text; undefined without damage or a second copy. */
-  #damageOf(spec: RawstorMapSpec | undefined, volumeId: string): string | undefined {
+  /**
+   * Serializes the scrub damage that the targets of the current replicas report for a volume.
+   * Returns undefined if there is no damage, or no second replica to repair it from.
+   */
+  #damageFingerprint(spec: RawstorMapSpec | undefined, volumeId: string): string | undefined {
     const current = spec?.copies.filter(({ state }) => state === "Current") ?? [];
     const targets = this.#maps.targets();
     const reports = current.map(({ target }) => {
       const { status } = targets.find(({ metadata }) => metadata.name === target) ?? {};
       return status?.damage?.find(({ id }) => id === volumeId);
     });
-    const isMendable = current.length > 1 && reports.some((report) => report !== undefined);
-    return isMendable ? JSON.stringify(reports) : undefined;
+    const isRepairable = current.length > 1 && reports.some((report) => report !== undefined);
+    return isRepairable ? JSON.stringify(reports) : undefined;
   }
 
-  /** Repairs until the volume is whole, or a client wants it. */
+  /** Keeps the volume open until it is repaired, a client takes it over, or mds stops. */
   async run(volumeId: string): Promise<void> {
-    const damage = this.#damageOf(this.#maps.get(volumeId)?.spec, volumeId);
+    const damage = this.#damageFingerprint(this.#maps.get(volumeId)?.spec, volumeId);
     const opened = await this.#open(volumeId);
     this.#log.info("repairing a volume that is not in use", { volume: volumeId });
-    while (!opened.isFenced && !opened.isWhole && !this.isStopped) {
-      await pause(systemTime, LOOK_MS);
+    while (!opened.isFenced && !opened.isFullyRepaired && !this.isStopped) {
+      await pause(systemTime, POLL_INTERVAL_MS);
     }
-    if (opened.isWhole && damage !== undefined) this.#tried.set(volumeId, damage);
-    this.#log.info("repair ended", { volume: volumeId, isWhole: opened.isWhole });
+    if (opened.isFullyRepaired && damage !== undefined) this.#attemptedDamage.set(volumeId, damage);
+    this.#log.info("repair ended", { volume: volumeId, isWhole: opened.isFullyRepaired });
     await opened.close();
   }
 
-  /** Calls `then` once every current copy has a new epoch and the other copies are left out. */
+  /**
+   * Takes the volume over, which fences earlier clients, then calls `then` and closes the volume.
+   */
   async takeOver(volumeId: string, then: () => Promise<void>): Promise<void> {
     const opened = await this.#open(volumeId);
     try {
@@ -110,12 +120,12 @@ export class Repair {
       isBackground: true,
       retryForMs: RETRY_FOR_MS,
       timeoutMs: TIMEOUT_MS,
-      rebuildBytesPerSecond: BYTES_PER_SECOND,
+      rebuildBytesPerSecond: REBUILD_BYTES_PER_SECOND,
     });
   }
 }
 
-/** The map of one volume without a detour over the network. */
+/** Gives the client library direct access to one map in this process's store, without gRPC. */
 class LocalMaps implements MapService {
   readonly #maps: MapStore;
   readonly #id: string;

@@ -1,5 +1,6 @@
-// Makes the objects of new volumes, releases those of deleted ones, and fences revoked nodes. Every
-// replica of mds does so: each step may be repeated, and done twice at once.
+// The reconcile loop of mds. It creates the objects of new volumes, deletes those of deleted
+// volumes and retired replicas, fences revoked nodes, and starts repairs. Every mds instance runs
+// it without leader election, so each step must be safe to repeat and to run concurrently.
 import type { Logger } from "#api/base/index.ts";
 import { backoffMs, errorMessage, PlatformError } from "#api/base/index.ts";
 import type { MapCopy, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
@@ -9,16 +10,24 @@ import { Fencing } from "./fencing.ts";
 import type { MapStore } from "./maps.ts";
 import type { Repairs, TargetObjects } from "./ports.ts";
 
-/** A volume is left to the client that may come back to it for so long. */
-const UNUSED_MS = 30_000;
-/** Another replica that works on a volume changes its map at least so often. */
-const OTHERS_MS = 60_000;
-/** How often the targets are asked while another client takes a revoked volume over. */
-const FENCE_LOOK_MS = 1_000;
+/**
+ * How long the map of an unused volume must stay unchanged before a repair starts. The delay gives
+ * a restarting client time to reopen the volume.
+ */
+const REPAIR_DELAY_MS = 30_000;
+/**
+ * How long a map may stay unchanged under another mds instance's lease before that instance's
+ * repair counts as abandoned.
+ */
+const PEER_REPAIR_TIMEOUT_MS = 60_000;
+/**
+ * The interval for polling the targets' epochs while another client takes over a revoked volume.
+ */
+const FENCE_POLL_MS = 1_000;
 const RETRY_MIN_MS = 500;
 const RETRY_MAX_MS = 30_000;
 
-/** A step was decided on a map that has changed since; the cache will catch up. */
+/** A step was chosen from a cached map that has changed since. It is retried without a report. */
 class OutdatedError extends PlatformError {
   override readonly name = "OutdatedError";
   override readonly code = "MAP_OUTDATED";
@@ -28,18 +37,24 @@ class OutdatedError extends PlatformError {
   }
 }
 
-/** Works on one map at a time per id, and on many ids side by side. */
+/** Reconciles volume maps. Each volume runs one step at a time; volumes proceed concurrently. */
 export class Worker {
   readonly #maps: MapStore;
   readonly #objects: TargetObjects;
   readonly #repairs: Repairs;
   readonly #fencing: Fencing;
   readonly #log: Logger;
-  /** State of each map that may need a repair, and when it was first seen so. */
-  readonly #seen = new Map<string, { readonly version: string; readonly atMs: number }>();
+  /**
+   * For each volume that needs a repair, its map's resourceVersion and when that version was first
+   * seen. The entry is deleted when the volume is in use or needs no repair.
+   */
+  readonly #unchangedSince = new Map<string, { readonly version: string; readonly atMs: number }>();
+  /** The volumes for which a step is running. */
   readonly #running = new Set<string>();
-  readonly #again = new Set<string>();
-  readonly #failures = new Map<string, number>();
+  /** The volumes whose map changed during a running step. They are reconciled again afterwards. */
+  readonly #dirty = new Set<string>();
+  /** The number of consecutive failed steps of each volume, which determines the retry backoff. */
+  readonly #failureCounts = new Map<string, number>();
   readonly #timers = new Set<NodeJS.Timeout>();
   #unwatch: () => void = () => undefined;
   #stopped = false;
@@ -53,8 +68,8 @@ export class Worker {
   }
 
   start(): void {
-    this.#unwatch = this.#maps.watch((id) => this.#wake(id));
-    for (const map of this.#maps.list()) this.#wake(nameOf(map));
+    this.#unwatch = this.#maps.watch((id) => this.#reconcile(id));
+    for (const map of this.#maps.list()) this.#reconcile(nameOf(map));
   }
 
   stop(): void {
@@ -63,69 +78,72 @@ export class Worker {
     for (const timer of this.#timers) clearTimeout(timer);
   }
 
-  #wake(id: string): void {
+  #reconcile(id: string): void {
     if (this.#stopped) return;
     if (this.#running.has(id)) {
-      this.#again.add(id);
+      this.#dirty.add(id);
       return;
     }
     const map = this.#maps.get(id);
-    const step = map === undefined ? undefined : this.#stepOf(map);
+    const step = map === undefined ? undefined : this.#nextStep(map);
     if (step === undefined) {
-      this.#failures.delete(id);
+      this.#failureCounts.delete(id);
       return;
     }
     this.#running.add(id);
     void this.#run(id, step);
   }
 
-  /** What is to be done for a map. */
-  #stepOf(map: RawstorMap): (() => Promise<void>) | undefined {
-    if (isGoing(map)) return () => this.#release(map);
-    if (map.spec.epoch === 0) return () => this.#make(map);
+  /** Chooses the most urgent step for a volume, or undefined if there is nothing to do now. */
+  #nextStep(map: RawstorMap): (() => Promise<void>) | undefined {
+    if (isBeingDeleted(map)) return () => this.#deleteObjects(map);
+    if (map.spec.epoch === 0) return () => this.#createObjects(map);
     const { revocation } = map.spec;
     if (revocation !== undefined && revocation.fenced !== true) return () => this.#fence(map);
-    const left = map.spec.copies.find((copy) => this.#mayForget(copy));
-    if (left !== undefined) return () => this.#forget(nameOf(map), left);
+    const retired = map.spec.copies.find((copy) => this.#mayDeleteCopy(copy));
+    if (retired !== undefined) return () => this.#deleteCopy(nameOf(map), retired);
     const isUsed = map.spec.lease !== undefined && map.spec.lease.background !== true;
     if (isUsed || !this.#repairs.needs(map.spec, nameOf(map))) {
-      this.#seen.delete(nameOf(map));
+      this.#unchangedSince.delete(nameOf(map));
       return undefined;
     }
-    return this.#isQuiet(map) ? () => this.#repairs.run(nameOf(map)) : undefined;
+    return this.#isRepairDue(map) ? () => this.#repairs.run(nameOf(map)) : undefined;
   }
 
-  /** Nothing has happened to the map for a while; else it is looked at again then. */
-  #isQuiet({ metadata, spec }: RawstorMap): boolean {
+  /**
+   * Whether the map has been unchanged long enough to start a repair. If not, requeues the volume.
+   */
+  #isRepairDue({ metadata, spec }: RawstorMap): boolean {
     const { name: id = "", resourceVersion: version = "" } = metadata;
     const nowMs = performance.now();
-    const known = this.#seen.get(id);
+    const known = this.#unchangedSince.get(id);
     const since = known?.version === version ? known : { version, atMs: nowMs };
-    this.#seen.set(id, since);
-    const leftMs = since.atMs + (spec.lease === undefined ? UNUSED_MS : OTHERS_MS) - nowMs;
-    // Replicas do not begin together.
-    if (leftMs > 0) this.#later(id, leftMs + Math.random() * UNUSED_MS);
-    return leftMs <= 0;
+    this.#unchangedSince.set(id, since);
+    const remainingMs =
+      since.atMs + (spec.lease === undefined ? REPAIR_DELAY_MS : PEER_REPAIR_TIMEOUT_MS) - nowMs;
+    // The jitter keeps several mds instances from starting the same repair at the same time.
+    if (remainingMs > 0) this.#requeueAfter(id, remainingMs + Math.random() * REPAIR_DELAY_MS);
+    return remainingMs <= 0;
   }
 
   async #run(id: string, step: () => Promise<void>): Promise<void> {
     let delayMs: number | undefined;
     try {
       await step();
-      this.#failures.delete(id);
+      this.#failureCounts.delete(id);
     } catch (cause: unknown) {
-      const count = (this.#failures.get(id) ?? 0) + 1;
-      this.#failures.set(id, count);
+      const count = (this.#failureCounts.get(id) ?? 0) + 1;
+      this.#failureCounts.set(id, count);
       delayMs = backoffMs({ baseMs: RETRY_MIN_MS, maxMs: RETRY_MAX_MS }, count - 1);
       const isOutdated = cause instanceof OutdatedError;
-      if (!isOutdated) await this.#complain(id, errorMessage(cause));
+      if (!isOutdated) await this.#reportFailure(id, errorMessage(cause));
     }
     this.#running.delete(id);
-    if (delayMs !== undefined) this.#later(id, delayMs);
-    else if (this.#again.delete(id)) this.#wake(id);
+    if (delayMs !== undefined) this.#requeueAfter(id, delayMs);
+    else if (this.#dirty.delete(id)) this.#reconcile(id);
   }
 
-  async #complain(id: string, trouble: string): Promise<void> {
+  async #reportFailure(id: string, trouble: string): Promise<void> {
     this.#log.warn("work on a volume failed", { volume: id, error: trouble });
     try {
       await this.#maps.report(id, { trouble: trouble.slice(0, 1024) });
@@ -134,20 +152,20 @@ export class Worker {
     }
   }
 
-  #later(id: string, delayMs: number): void {
+  #requeueAfter(id: string, delayMs: number): void {
     if (this.#stopped) return;
     const timer = setTimeout(() => {
       this.#timers.delete(timer);
-      this.#again.delete(id);
-      this.#wake(id);
+      this.#dirty.delete(id);
+      this.#reconcile(id);
     }, delayMs);
     this.#timers.add(timer);
   }
 
-  async #make(map: RawstorMap): Promise<void> {
+  async #createObjects(map: RawstorMap): Promise<void> {
     const id = nameOf(map);
     const copies = copiesIn(map.spec, "Current");
-    await all(copies, (copy) => this.#objects.make(copy, id, map.spec));
+    await forAllCopies(copies, (copy) => this.#objects.make(copy, id, map.spec));
     await this.#maps.change(id, { kind: "made", sizeBytes: map.spec.sizeBytes });
     await this.#maps.report(id, undefined);
     this.#log.info("volume is made", { volume: id, targets: copies.map(({ target }) => target) });
@@ -157,20 +175,22 @@ export class Worker {
     const volume = nameOf(map);
     if (await this.#fencing.step(map, performance.now())) {
       this.#log.info("a node is fenced off", { volume, node: map.spec.revocation?.node });
-    } else this.#later(volume, FENCE_LOOK_MS);
+    } else this.#requeueAfter(volume, FENCE_POLL_MS);
   }
 
-  /** It has gone from the volume, and its target can be asked or is gone itself. */
-  #mayForget({ target: name, state, retiring }: MapCopy): boolean {
+  /** Whether a replica is retired and out, and its target is either ready or has been deleted. */
+  #mayDeleteCopy({ target: name, state, retiring }: MapCopy): boolean {
     if (retiring !== true || state !== "Out") return false;
     const target = this.#maps.targets().find(({ metadata }) => metadata.name === name);
     const ready = target?.status?.conditions?.find(({ type }) => type === "Ready");
     return target === undefined || ready?.status === "True";
   }
 
-  async #forget(id: string, copy: MapCopy): Promise<void> {
-    const isThere = this.#maps.targets().some(({ metadata }) => metadata.name === copy.target);
-    // The cache that decided this may be old, and the target may have a new copy by now.
+  /** Deletes a retired replica's object from its target, then removes the replica from the map. */
+  async #deleteCopy(id: string, copy: MapCopy): Promise<void> {
+    const targetExists = this.#maps.targets().some(({ metadata }) => metadata.name === copy.target);
+    // Reread the map before deleting: the cache may be stale, and the target may hold a new replica
+    // of this volume by now.
     const confirm = async (epoch: number): Promise<void> => {
       const { spec } = await this.#maps.read(id);
       const now = spec.copies.find(({ target }) => target === copy.target);
@@ -180,27 +200,27 @@ export class Worker {
         throw new Error(`${copy.target} has ${newer}: run mds reconstruct`);
       }
     };
-    if (isThere) await this.#objects.release(copy, id, confirm);
+    if (targetExists) await this.#objects.release(copy, id, confirm);
     await this.#maps.change(id, { kind: "forget", target: copy.target });
     this.#log.info("a copy was removed from its target", { volume: id, target: copy.target });
   }
 
-  async #release(map: RawstorMap): Promise<void> {
+  async #deleteObjects(map: RawstorMap): Promise<void> {
     const id = nameOf(map);
     const known = new Set(this.#maps.targets().map((target) => target.metadata.name));
-    // The disk of a target that is gone cannot be reached, and no program waits for it.
+    // Skip targets whose OstTarget was deleted, because their disks can no longer be reached.
     const copies = map.spec.copies.filter(({ target }) => known.has(target));
     const confirm = async (): Promise<void> => {
-      if (!isGoing(await this.#maps.read(id))) throw new OutdatedError();
+      if (!isBeingDeleted(await this.#maps.read(id))) throw new OutdatedError();
     };
-    await all(copies, (copy) => this.#objects.release(copy, id, confirm));
+    await forAllCopies(copies, (copy) => this.#objects.release(copy, id, confirm));
     await this.#maps.finish(id);
     this.#log.info("volume is released", { volume: id });
   }
 }
 
-/** All at once; every one is tried, then the first failure counts. */
-async function all(
+/** Runs an operation on all replicas concurrently, waits for all, then throws the first error. */
+async function forAllCopies(
   copies: readonly MapCopy[],
   run: (copy: MapCopy) => Promise<void>,
 ): Promise<void> {
@@ -222,6 +242,6 @@ function nameOf({ metadata }: RawstorMap): string {
   return metadata.name ?? "";
 }
 
-function isGoing({ metadata }: RawstorMap): boolean {
+function isBeingDeleted({ metadata }: RawstorMap): boolean {
   return (metadata as { readonly deletionTimestamp?: unknown }).deletionTimestamp !== undefined;
 }

@@ -18,7 +18,7 @@ import type { ObjectIdentity } from "./object-bytes.ts";
 import { ObjectBytes } from "./object-bytes.ts";
 import type { DirtyRegions } from "./volumes/dirty.ts";
 import type { Owner } from "./volumes/owner.ts";
-import { WrittenBytes } from "./volumes/written.ts";
+import { FillTracker } from "./volumes/fill-tracker.ts";
 
 /** What an object of a volume has beside its bytes. */
 export interface Owned {
@@ -54,7 +54,7 @@ export class StoredObject {
   #released = false;
   /** Changes up to this count are durable. */
   #syncedCount = 0;
-  #written: WrittenBytes | undefined;
+  #fillTracker: FillTracker | undefined;
 
   constructor(object: ObjectIdentity, disk: DiskContext, owned?: Owned) {
     this.id = object.id;
@@ -136,7 +136,7 @@ export class StoredObject {
   /** From now on `fill` keeps what is written. Ends a fill that was going on. */
   startFill(token: FillToken): void {
     this.#assertThere();
-    this.#written = new WrittenBytes(token, this.sizeBytes);
+    this.#fillTracker = new FillTracker(token, this.sizeBytes);
   }
 
   /**
@@ -150,7 +150,7 @@ export class StoredObject {
 
   /** Writes are counted no more. Harmless if the fill has ended. */
   endFill(token: FillToken): void {
-    if (this.#written?.token === token) this.#written = undefined;
+    if (this.#fillTracker?.token === token) this.#fillTracker = undefined;
   }
 
   /** The file and its header say so already. */
@@ -183,20 +183,20 @@ export class StoredObject {
 
   /** Counted before it is written: what a failed write leaves is not a copier's to mend. */
   #put(segments: readonly Segment[], payload: Uint8Array, hash: bigint | undefined): void {
-    this.#written?.add(segments[0]?.offset ?? 0, payload.byteLength);
+    this.#fillTracker?.add(segments[0]?.offset ?? 0, payload.byteLength);
     this.#bytes.write(segments, payload, hash);
   }
 
   async #fill(token: FillToken, offset: number, payload: Uint8Array): Promise<void> {
     const segments = segmentsOf(offset, payload.byteLength);
     await this.#ready(segments, false);
-    if (this.#written?.token !== token) {
+    if (this.#fillTracker?.token !== token) {
       throw new OstError(
         "OST_FILL_ENDED",
         `object ${this.id}: no such fill; start one and compare`,
       );
     }
-    for (const { start, end } of this.#written.gaps(offset, payload.byteLength)) {
+    for (const { start, end } of this.#fillTracker.gaps(offset, payload.byteLength)) {
       const part = payload.subarray(start - offset, end - offset);
       this.#bytes.write(segmentsOf(start, end - start), part);
     }
@@ -361,7 +361,7 @@ export class StoredObject {
       const segments = all.slice(i, i + DISCARD_GROUPS);
       await this.#ready(segments);
       for (const segment of segments) {
-        this.#written?.add(segment.offset, segment.lengthBytes);
+        this.#fillTracker?.add(segment.offset, segment.lengthBytes);
         this.#bytes.discard(segment);
       }
     }

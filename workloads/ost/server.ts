@@ -15,7 +15,7 @@ import type { OstMetrics } from "./metrics.ts";
 import { Session } from "./session.ts";
 import type { OstStore } from "./store.ts";
 import type { KeyRing } from "./volumes/keys.ts";
-import { Wakefulness } from "./wakefulness.ts";
+import { BusyPollPolicy } from "./busy-poll.ts";
 import { VolumeSession } from "./volumes/session.ts";
 import { WriteGrants } from "./volumes/write-grants.ts";
 
@@ -48,7 +48,7 @@ export class OstServer {
   #awakeUntilMs = 0;
   #spinning = false;
   #answers = 0;
-  readonly #wakefulness = new Wakefulness();
+  readonly #busyPoll = new BusyPollPolicy();
   readonly #watch: NodeJS.Timeout;
 
   private constructor(options: ServerOptions) {
@@ -130,17 +130,17 @@ export class OstServer {
     });
   }
 
-  /** See wakefulness.ts. */
+  /** Keeps the event loop polling briefly after a response, if {@link BusyPollPolicy} allows it. */
   #stayAwake(): void {
     this.#answers += 1;
     this.#awakeUntilMs = performance.now() + this.#options.spinMicroseconds / 1000;
-    if (this.#spinning || !this.#wakefulness.isWorthIt()) return;
+    if (this.#spinning || !this.#busyPoll.shouldPoll()) return;
     this.#spinning = true;
     const before = this.#answers;
     const spin = () => {
       this.#spinning = performance.now() < this.#awakeUntilMs;
       if (this.#spinning) setImmediate(spin);
-      else this.#wakefulness.ended(this.#answers > before);
+      else this.#busyPoll.recordPoll(this.#answers > before);
     };
     setImmediate(spin);
   }

@@ -26,7 +26,7 @@ import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 import { corkTurn } from "#workloads/platform/sockets/index.ts";
 
 import type { BufferPool } from "./buffers.ts";
-import { endSoon, OUTPUT_BYTES_MAX } from "./leaving.ts";
+import { endSoon, OUTPUT_BYTES_MAX } from "./socket-output.ts";
 import type { OstMetrics } from "./metrics.ts";
 import { StallWatch } from "./stall-watch.ts";
 import type { OstStore } from "./store.ts";

@@ -1,19 +1,19 @@
-// Room on the file system of a target.
+// Measures the size and free space of a target's file system. space-budget.ts decides what fits.
 import { statfs } from "node:fs/promises";
 
-/** Bytes that this process may use, in all and now. */
+/** The total and the currently free bytes of a file system, as far as this process may use them. */
 export interface Space {
   readonly totalBytes: number;
   readonly availableBytes: number;
 }
 
-/** File systems keep some blocks for root, which no other user gets. */
+/** Measures the file system that contains `folder`. */
 export async function observeSpace(folder: string): Promise<Space> {
   const { blocks, bfree, bavail, bsize } = await statfs(folder);
   return spaceOf({ blocks, bfree, bavail, bsize }, process.geteuid?.() === 0);
 }
 
-/** See {@link observeSpace}. */
+/** Converts a statfs(2) result. Blocks reserved for root count towards the total only for root. */
 export function spaceOf(
   file: {
     readonly blocks: number;

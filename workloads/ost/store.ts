@@ -27,7 +27,7 @@ import { groupKey, Intents } from "./intents.ts";
 import type { OstMetrics } from "./metrics.ts";
 import type { StoredObject } from "./object.ts";
 import { ObjectTable } from "./object-table.ts";
-import { Room } from "./room.ts";
+import { SpaceBudget } from "./space-budget.ts";
 import { readScrubRecord } from "./scrub/record.ts";
 import type { ScrubSettings } from "./scrub/scrubber.ts";
 import { Scrubber } from "./scrub/scrubber.ts";
@@ -53,7 +53,7 @@ interface Parts {
   readonly state: DiskState;
   readonly keeping: Housekeeping;
   readonly table: ObjectTable;
-  readonly room: Room;
+  readonly budget: SpaceBudget;
   readonly volumes: Volumes;
   readonly scrubber: Scrubber;
 }
@@ -91,14 +91,14 @@ export class OstStore {
         state.remember("Checksum", message);
       },
     );
-    const room = new Room({ folder, table, capacityBytes: options.capacityBytes });
-    const volumes = await Volumes.load({ disk, table, room, allocationGate, state });
+    const budget = new SpaceBudget({ folder, table, capacityBytes: options.capacityBytes });
+    const volumes = await Volumes.load({ disk, table, budget, allocationGate, state });
     const { dataDir } = disk;
     const scrubber = new Scrubber(
       { settings: options.scrub, dataDir, table, damage: keeping.damage, state, logger },
       await readScrubRecord(dataDir, logger),
     );
-    const parts = { intents, allocationGate, state, keeping, table, room, volumes, scrubber };
+    const parts = { intents, allocationGate, state, keeping, table, budget, volumes, scrubber };
     const store = new OstStore(options, parts);
     metrics.watch(() => store.status().then((status) => store.#gauges(status)));
     return { store, left };
@@ -167,7 +167,7 @@ export class OstStore {
   }
 
   async status(): Promise<OstStatus> {
-    const { state, table, allocationGate, room, keeping, scrubber } = this.#parts;
+    const { state, table, allocationGate, budget, keeping, scrubber } = this.#parts;
     const { formatVersion, cluster, target, incarnation } = this.#options.disk.superblock;
     return {
       cluster,
@@ -175,7 +175,7 @@ export class OstStore {
       incarnation,
       formatVersion,
       state: state.state,
-      capacityBytes: await room.capacityBytes(),
+      capacityBytes: await budget.capacityBytes(),
       usedBytes: table.usedBytes,
       availableBytes: (await observeSpace(this.#folder)).availableBytes,
       // Of one moment: no object is on its way that is not counted.
@@ -212,7 +212,7 @@ export class OstStore {
   }
 
   #execute(operation: StoreOperation): StoreOutcome | Promise<StoreOutcome> {
-    const { table, room } = this.#parts;
+    const { table, budget } = this.#parts;
     switch (operation.kind) {
       case "read":
         return this.#read(operation);
@@ -233,7 +233,7 @@ export class OstStore {
       case "spec":
         return payload(encodeSpec(table.get(operation.id).sizeBytes));
       case "location-info":
-        return room
+        return budget
           .capacityBytes()
           .then((totalBytes) =>
             payload(encodeLocationInfo({ usedBytes: table.usedBytes, totalBytes })),
@@ -281,11 +281,11 @@ export class OstStore {
   }
 
   async #allocate(id: ObjectId, sizeBytes: number): Promise<StoreOutcome> {
-    const { keeping, table, allocationGate, room } = this.#parts;
+    const { keeping, table, allocationGate, budget } = this.#parts;
     keeping.assertWritable();
     if (table.has(id)) return { result: -errno.EEXIST };
     if (allocationGate.isClosed) return { result: -errno.EROFS };
-    await table.create({ id, sizeBytes }, () => room.assertFor(id, sizeBytes));
+    await table.create({ id, sizeBytes }, () => budget.assertFits(id, sizeBytes));
     return { result: 0 };
   }
 

@@ -1,5 +1,5 @@
 // Deliberate bugs in the client library of volumes, around the machine: connections to copies, the map,
-// takeover and upkeep; and in the target's own fence.
+// takeover and maintenance; and in the target's own fence.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -19,7 +19,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
   {
     id: "damage-stays",
     breaks: "a block that no copy has keeps all later blocks from being mended",
-    file: `${CLIENT}/mending.ts`,
+    file: `${CLIENT}/block-repair.ts`,
     find: 'cause.failure === "damaged") return true;',
     replace: 'cause.failure === "damaged") return false;',
     killers: [inSimulation("mends damage that no read meets, also behind blocks that no copy has")],
@@ -28,7 +28,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     id: "lossy-copy-is-spare",
     breaks: "the copy with the last writes is left out because one without them answers",
     file: `${CLIENT}/membership.ts`,
-    find: 'if (!link.isWhole && !haveAllLost) throw new CopyError("gone", copy.target, "lacks writes");',
+    find: 'if (!link.isComplete && !haveAllLost) throw new CopyError("gone", copy.target, "lacks writes");',
     replace: "",
     killers: [lossy],
   },
@@ -47,8 +47,8 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     id: "restart-forgotten",
     breaks: "the next client takes a copy for whole whose target was restarted",
     file: `${CLIENT}/takeover.ts`,
-    find: "link.whole = whole[link.target] ?? link.whole;",
-    replace: "link.whole = link.incarnation;",
+    find: "link.completeIncarnation = complete[link.target] ?? link.completeIncarnation;",
+    replace: "link.completeIncarnation = link.incarnation;",
     killers: [lossy],
   },
   {
@@ -71,8 +71,8 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     id: "restart-unnoticed",
     breaks: "writes that a loss of power took are never missed",
     file: `${CLIENT}/copy-link.ts`,
-    find: "if (isOther && this.#changeCount > this.#flushedCount) {",
-    replace: "if (isOther && this.#changeCount < this.#flushedCount) {",
+    find: "if (isNewIncarnation && this.#changeCount > this.#flushedCount) {",
+    replace: "if (isNewIncarnation && this.#changeCount < this.#flushedCount) {",
     killers: [inDoubt, lossy],
   },
   {
@@ -87,8 +87,8 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     id: "uneven-copies-opened",
     breaks: "two reads of one block differ after a client died while it wrote",
     file: `${CLIENT}/takeover.ts`,
-    find: "const regions = links.length < 2 ? [] : [...marked];",
-    replace: "const regions = links.length < 9 ? [] : [...marked];",
+    find: "const regions = links.length < 2 ? [] : [...dirty];",
+    replace: "const regions = links.length < 9 ? [] : [...dirty];",
     killers: [inSimulation("makes copies equal after a client that died in the middle of a write")],
   },
   {
@@ -102,7 +102,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
   {
     id: "copy-not-filled",
     breaks: "a copy that was away counts as current without the writes it has missed",
-    file: `${CLIENT}/upkeep.ts`,
+    file: `${CLIENT}/maintenance.ts`,
     find: 'await write(piece, await io.request({ kind: "read", ...piece }));',
     replace: 'await io.request({ kind: "read", ...piece });',
     killers: [inSimulation("fills a copy that was away, while it takes every new write")],
@@ -111,7 +111,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     id: "late-writes-land",
     breaks: "a write of a broken connection lands on top of a later one",
     file: "workloads/ost/volumes/write-grants.ts",
-    find: "if (!this.#isOver) return this.#running.run(change);",
+    find: "if (!this.#isRevoked) return this.#running.run(change);",
     replace: "if (this.#running !== undefined) return this.#running.run(change);",
     killers: [
       inGrants("a new connection waits for the changes of the old one, which makes no more"),

@@ -38,7 +38,7 @@ export const OUTAGE_MUTANTS: readonly Mutant[] = [
     id: "flush-ignores-loss",
     breaks: "a flush succeeds on a copy that has lost the writes before it",
     file: `${CLIENT}/copy-link.ts`,
-    find: "await this.#whole(() => this.sync());",
+    find: "await this.#failIfWritesLost(() => this.sync());",
     replace: "await this.sync();",
     killers: [
       inOutages("lost writes fail a flush that waited for 900 ms"),
@@ -49,8 +49,8 @@ export const OUTAGE_MUTANTS: readonly Mutant[] = [
     id: "open-requests-hide-loss",
     breaks: "a flush that is under way when the loss is found succeeds",
     file: "workloads/core/rawstor/volume/machine.ts",
-    find: 'if (!isChange(op)) this.#reject(op, "in-doubt");',
-    replace: 'if (op.lacking.size > 0) this.#reject(op, "in-doubt");',
+    find: 'if (!isExclusive(op)) this.#rejectAndRemove(op, "in-doubt");',
+    replace: 'if (op.failedOn.size > 0) this.#rejectAndRemove(op, "in-doubt");',
     killers: [
       inMachine(
         "after the last copy has lost writes every flush and read under way fails, also one that the copy has not failed",
@@ -61,8 +61,8 @@ export const OUTAGE_MUTANTS: readonly Mutant[] = [
     id: "lossy-copies-wait-for-each-other",
     breaks: "a volume whose copies all lost power never serves again",
     file: `${CLIENT}/membership.ts`,
-    find: "!link.isWhole && !haveAllLost",
-    replace: "!link.isWhole",
+    find: "!link.isComplete && !haveAllLost",
+    replace: "!link.isComplete",
     killers: [inOutages("lost writes on all 2 copies are reported, and the volume recovers")],
   },
   {
@@ -89,8 +89,8 @@ export const OUTAGE_MUTANTS: readonly Mutant[] = [
     id: "every-restart-counts-as-flushed",
     breaks: "a loss of power is taken for an orderly reboot",
     file: `${CLIENT}/copy-link.ts`,
-    find: 'if (this.#latest?.stop === "flushed")',
-    replace: "if (this.#latest !== undefined)",
+    find: 'if (this.#lastConnection?.stop === "flushed")',
+    replace: "if (this.#lastConnection !== undefined)",
     killers: [inOutages("lost writes on all 1 copies are reported, and the volume recovers")],
   },
 ];

@@ -22,7 +22,7 @@ import { corkTurn } from "#workloads/platform/sockets/index.ts";
 
 import type { BufferPool } from "../buffers.ts";
 import { OstError, resultOf } from "../errors.ts";
-import { endSoon, OUTPUT_BYTES_MAX } from "../leaving.ts";
+import { endSoon, OUTPUT_BYTES_MAX } from "../socket-output.ts";
 import type { OstMetrics } from "../metrics.ts";
 import { StallWatch } from "../stall-watch.ts";
 import { giveBack } from "../session.ts";

@@ -19,7 +19,7 @@ import { OstError } from "../errors.ts";
 import type { AllocationGate } from "../allocation-gate.ts";
 import type { StoredObject } from "../object.ts";
 import type { ObjectTable } from "../object-table.ts";
-import type { Room } from "../room.ts";
+import type { SpaceBudget } from "../space-budget.ts";
 import type { OpenDisk } from "../superblock.ts";
 import { VOLUMES } from "../superblock.ts";
 import { bootId } from "./boot.ts";
@@ -31,7 +31,7 @@ import { readVolumeRecords, writeVolumeRecord } from "./records.ts";
 export interface VolumesOptions {
   readonly disk: OpenDisk;
   readonly table: ObjectTable;
-  readonly room: Room;
+  readonly budget: SpaceBudget;
   readonly allocationGate: AllocationGate;
   readonly state: DiskState;
 }
@@ -84,8 +84,8 @@ export class Volumes {
   }
 
   async space(): Promise<TargetSpace> {
-    const { room } = this.#options;
-    return { capacityBytes: await room.capacityBytes(), freeBytes: await room.freeBytes() };
+    const { budget } = this.#options;
+    return { capacityBytes: await budget.capacityBytes(), freeBytes: await budget.freeBytes() };
   }
 
   /** Durable, and older epochs fenced, when it resolves. */
@@ -141,7 +141,7 @@ export class Volumes {
 
   /** Makes an object; harmless to repeat by the same client. Called within `run`. */
   async allocate(client: VolumeClient, id: ObjectId, sizeBytes: number): Promise<void> {
-    const { table, room, allocationGate, state } = this.#options;
+    const { table, budget, allocationGate, state } = this.#options;
     assertWholeBlocks(sizeBytes);
     state.assertWritable();
     const there = table.find(id);
@@ -154,18 +154,18 @@ export class Volumes {
     if (allocationGate.isClosed)
       throw new OstError("OST_CLOSED", "the target takes no new objects");
     const owner = { volume: client.volume, client: client.client };
-    await table.create({ id, sizeBytes, owner }, () => room.assertFor(id, sizeBytes, true));
+    await table.create({ id, sizeBytes, owner }, () => budget.assertFits(id, sizeBytes, true));
   }
 
   /** Grows an object; harmless to repeat. Called within `run`. */
   async resize(volume: VolumeId, id: ObjectId, sizeBytes: number): Promise<void> {
-    const { table, room, state } = this.#options;
+    const { table, budget, state } = this.#options;
     assertWholeBlocks(sizeBytes);
     state.assertWritable();
     const object = this.find(volume, id);
     const more = sizeBytes - object.sizeBytes;
     if (more < 0) throw new OstError("OST_INVALID", "sizeBytes: an object only grows");
-    if (more > 0) await table.grow(object, sizeBytes, () => room.assertFor(id, more, true));
+    if (more > 0) await table.grow(object, sizeBytes, () => budget.assertFits(id, more, true));
   }
 
   /** Removes an object, and the volume with its last one. */

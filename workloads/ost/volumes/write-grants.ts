@@ -1,48 +1,50 @@
-// One connection at a time may change the copy of a client. A client whose connection broke repeats
-// its writes on the next one; what the kernel still has of the old one would land on top of later
-// writes.
+// Lets only the newest connection of a client write. After a reconnect, the client resends its
+// unacknowledged writes. The originals may still be in the old socket's buffer, and would otherwise
+// be applied later, on top of newer writes.
 import { OstError } from "../errors.ts";
 import { Running } from "./running.ts";
 
-/** The right of one connection to make changes. */
+/** The permission of one connection to modify a replica. */
 export class WriteGrant {
-  readonly #before: Promise<void> | undefined;
+  readonly #previousEnded: Promise<void> | undefined;
   readonly #running = new Running();
-  #isOver = false;
+  #isRevoked = false;
 
-  /** `before`: the end of the grant before. */
-  constructor(before?: Promise<void>) {
-    this.#before = before;
+  /** `previousEnded` resolves when the writes of the client's previous connection have finished. */
+  constructor(previousEnded?: Promise<void>) {
+    this.#previousEnded = previousEnded;
   }
 
-  /** Makes a change. Throws OST_DENIED once the grant is over. */
+  /** Runs a modifying request. Throws OST_DENIED if the grant has been revoked. */
   run<T>(change: () => T | Promise<T>): T | Promise<T> {
-    if (!this.#isOver) return this.#running.run(change);
+    if (!this.#isRevoked) return this.#running.run(change);
     throw new OstError("OST_DENIED", "the client has a newer connection");
   }
 
-  /** No change of this grant or one before it is under way when it resolves, or will ever be. */
+  /** Revokes the grant, and waits until the writes of this and all earlier grants have finished. */
   async end(): Promise<void> {
-    this.#isOver = true;
-    await this.#before;
+    this.#isRevoked = true;
+    await this.#previousEnded;
     await this.#running.ended();
   }
 }
 
-/** The grants of all clients of a target. */
+/** Tracks the newest write grant of each client of a target. */
 export class WriteGrants {
   readonly #newest = new Map<string, WriteGrant>();
 
-  /** Begins a grant once the one before of the same client has ended. */
+  /**
+   * Revokes the client's previous grant, waits for its writes to finish, and returns a new grant.
+   */
   async begin(client: string): Promise<WriteGrant> {
-    const before = this.#newest.get(client)?.end();
-    const grant = new WriteGrant(before);
+    const previousEnded = this.#newest.get(client)?.end();
+    const grant = new WriteGrant(previousEnded);
     this.#newest.set(client, grant);
-    await before;
+    await previousEnded;
     return grant;
   }
 
-  /** The connection is closed. */
+  /** Revokes the grant of a connection that has closed. */
   async end(client: string, grant: WriteGrant): Promise<void> {
     await grant.end();
     if (this.#newest.get(client) === grant) this.#newest.delete(client);

@@ -1,5 +1,7 @@
-// One copy of the volume, on one target: keeps a connection with the present epoch installed, makes
-// it again when it breaks, and repeats what was asked as long as no write can have been lost.
+// The client's connection to one replica of a volume. It reconnects and retries after network
+// errors, installs the client's epoch before any I/O, and detects when the target may have lost
+// acknowledged writes. A target reports an incarnation, which changes when its machine reboots or a
+// sync of its disk fails; unflushed writes survive only within one incarnation.
 import { backoffMs, PlatformError } from "#api/base/index.ts";
 import type { CopyFailure } from "#workloads/core/rawstor/volume/index.ts";
 import type {
@@ -15,14 +17,14 @@ import { RawstorError } from "../errors.ts";
 import type { Connect, VolumeTime } from "./ports.ts";
 import { pause } from "./ports.ts";
 
-/** A copy did not do its part, and asking again does not help now. */
+/** A replica failed a request, and retries are either exhausted or pointless. */
 export class CopyError extends PlatformError {
   override readonly name = "CopyError";
   override readonly code = "COPY_FAILED";
-  /** `fenced`: another client has the volume. */
+  /** The kind of failure. `fenced` means that another client has installed a newer epoch. */
   readonly failure: CopyFailure | "fenced";
   readonly target: string;
-  /** The target has no object of the volume. */
+  /** True if the target answered but has no object of the volume, as after a disk replacement. */
   readonly isMissing: boolean;
 
   constructor(
@@ -38,7 +40,7 @@ export class CopyError extends PlatformError {
   }
 }
 
-/** Where a copy is, and how patient to be. */
+/** The address of one replica and the settings for connecting to it. */
 export interface CopyLinkOptions {
   readonly target: string;
   readonly address: string;
@@ -46,45 +48,80 @@ export interface CopyLinkOptions {
   readonly client: string;
   readonly connect: Connect;
   readonly time: VolumeTime;
-  /** How long a target that does not answer is asked again. */
+  /** How long a request to an unreachable target is retried before it fails. */
   readonly retryForMs: number;
 }
 
 const BACKOFF = { baseMs: 20, maxMs: 500 };
-/** A target that announced its stop gets this long to show that it is back. */
+/** The connect timeout for a target that has announced its shutdown. */
 const STOPPED_CONNECT_MS = 400;
-const LOST = "restarted, and may have lost writes";
+const LOST_WRITES_MESSAGE = "restarted, and may have lost writes";
 
-/** The connection to one copy, and what is known about writes that the copy may have lost. */
+/**
+ * The connection to one replica. It also tracks whether the replica has all acknowledged writes:
+ * - Complete (`isComplete`): the replica has all of them, as far as this client knows.
+ * - Unverified (neither flag): the target's incarnation changed before this client connected, or it
+ *   has not answered yet. The takeover checks or resyncs the replica, then calls `markComplete`.
+ * - Lost writes (`hasLostWrites`): the incarnation changed while this client had unflushed writes
+ *   on the replica. Reads and flushes fail until the owner of the link has handled the loss.
+ */
 export class CopyLink {
   readonly target: string;
-  /** What the target knew of the volume when it was first reached; undefined: nothing. */
-  before: VolumeRecord | undefined;
+  /**
+   * The epoch and map that the target held when this client first connected. Undefined before that,
+   * and if the target did not know the volume.
+   */
+  initialRecord: VolumeRecord | undefined;
+  /**
+   * The incarnation that the target reported on the newest connection; undefined before the first.
+   */
   incarnation: Incarnation | undefined;
-  /** The incarnation of the target when the copy last had every answered write. */
-  whole: Incarnation | undefined;
-  /** Writes that had been answered may be gone; cleared by the caller that deals with it. */
-  hasLost = false;
+  /**
+   * The target's last incarnation in which the replica had all acknowledged writes. The takeover
+   * loads it from the targets' records; without a record it is the first incarnation seen. It
+   * advances in `markComplete`, and on a reconnect if all writes had been flushed.
+   */
+  completeIncarnation: Incarnation | undefined;
+  /**
+   * True if the replica may have lost acknowledged writes. Set when a reconnect finds a new
+   * incarnation while writes were unflushed. Reset by `markComplete` and `assumeUnflushed`.
+   */
+  hasLostWrites = false;
   readonly #options: CopyLinkOptions;
   #address: string;
   #connection: VolumeTarget | undefined;
-  /** The newest connection, also after it broke. */
-  #latest: VolumeTarget | undefined;
-  #isNeeded = false;
-  #isLeaving = false;
+  /** The newest connection, kept after it breaks so that its shutdown notice can still be read. */
+  #lastConnection: VolumeTarget | undefined;
+  /**
+   * True while the volume cannot continue without this replica, so that it is retried even after a
+   * shutdown notice. Set by `markRequired`; reset by the next successful connect.
+   */
+  #isRequired = false;
+  /**
+   * True while a newer epoch on the target may come from mds deleting this replica, rather than
+   * from another client. Set by `expectRelease`; reset when `setEpoch` raises the epoch.
+   */
+  #isReleaseExpected = false;
   #connecting: Promise<VolumeTarget> | undefined;
   #object: TargetObject | undefined;
   #opening: Promise<TargetObject> | undefined;
+  /** The epoch that requests must carry. `setEpoch` sets it together with `#map`. */
   #epoch = 0;
   #map: VolumeMapDocument | undefined;
+  /** The epoch that was installed over the present connection; -1 after a disconnect. */
   #installedEpoch = -1;
-  /** Its map was sent: the target refuses another one of the same epoch. */
-  #toldEpoch = -1;
   /**
-   * Counts changes that were answered without sync; those up to `#flushedCount` are durable. -1:
-   * changes of the client before may not be.
+   * The last epoch whose map was sent to the target. `setEpoch` does not replace that map, because
+   * a target refuses a different map for an epoch that it has installed.
    */
+  #sentEpoch = -1;
+  /** The number of writes and discards that the replica has completed without a sync. */
   #changeCount = 0;
+  /**
+   * The value of `#changeCount` that the last flush covered. While it is lower than `#changeCount`,
+   * a new incarnation means lost writes. It starts at -1 because the previous client may have left
+   * unflushed writes.
+   */
   #flushedCount = -1;
   #isClosed = false;
 
@@ -94,106 +131,119 @@ export class CopyLink {
     this.#address = options.address;
   }
 
-  /** The next connection goes to this address; false if that is no change. */
-  moveTo(address: string): boolean {
-    const isOther = address !== this.#address;
+  /** Sets the target's address for future connections. Returns whether the address changed. */
+  setAddress(address: string): boolean {
+    const isChanged = address !== this.#address;
     this.#address = address;
-    return isOther;
+    return isChanged;
   }
 
-  /** Whether the copy has every write that was answered, as far as this client knows. */
-  get isWhole(): boolean {
-    return !this.hasLost && isSame(this.whole, this.incarnation);
+  /** Whether the replica has every acknowledged write, as far as this client knows. */
+  get isComplete(): boolean {
+    return !this.hasLostWrites && isSameIncarnation(this.completeIncarnation, this.incarnation);
   }
 
-  /** The copy counts as it is now. */
-  settle(): void {
-    this.hasLost = false;
-    this.whole = this.incarnation;
-  }
-
-  /** Until the next flush, a restart of the target counts as a loss whatever was written. */
-  distrust(): void {
-    this.hasLost = false;
-    this.#flushedCount = -1;
-  }
-
-  /** The volume cannot go on without this copy: it is retried even if its target has stopped. */
-  waitForReturn(): void {
-    this.#isNeeded = true;
+  /** Accepts the replica's present data as complete, after a resync or once a loss is reported. */
+  markComplete(): void {
+    this.hasLostWrites = false;
+    this.completeIncarnation = this.incarnation;
   }
 
   /**
-   * The map is about to leave this copy out. mds releases a retired copy under a higher epoch, so
-   * until this client's next epoch a refusal by the target does not prove another client.
+   * Prepares the replica for a resync: clears a detected loss of writes, and treats any restart of
+   * the target before the next flush as a new loss.
    */
-  expectRelease(): void {
-    this.#isLeaving = true;
+  assumeUnflushed(): void {
+    this.hasLostWrites = false;
+    this.#flushedCount = -1;
   }
 
-  /** From now on everything is asked under this epoch; older ones are fenced off. */
-  want(epoch: number, map: VolumeMapDocument): void {
-    if (epoch === this.#toldEpoch) return;
-    if (epoch > this.#epoch) this.#isLeaving = false;
+  /** Keeps retrying this replica even if its target has announced a shutdown. */
+  markRequired(): void {
+    this.#isRequired = true;
+  }
+
+  /**
+   * Notes that this replica is about to be left out of the volume map. mds deletes a retired
+   * replica under a higher epoch, so until this client's next epoch a fencing error from this
+   * target counts as a failed replica, not as a takeover by another client.
+   */
+  expectRelease(): void {
+    this.#isReleaseExpected = true;
+  }
+
+  /** Sets the epoch and map that are installed on the target before the next request. */
+  setEpoch(epoch: number, map: VolumeMapDocument): void {
+    if (epoch === this.#sentEpoch) return;
+    if (epoch > this.#epoch) this.#isReleaseExpected = false;
     this.#epoch = epoch;
     this.#map = map;
   }
 
-  /** Reaches the target and learns its identity, without installing anything. */
-  async greet(): Promise<void> {
-    await this.#repeat(() => this.#connected());
+  /** Connects to the target and loads its incarnation and record, without installing an epoch. */
+  async handshake(): Promise<void> {
+    await this.#retry(() => this.#ensureConnected());
   }
 
-  /** The epoch is installed when it resolves. */
+  /** Installs the epoch on the target, which fences all clients with an older epoch. */
   async install(): Promise<void> {
-    await this.#repeat(async () => {
-      await this.#installed();
+    await this.#retry(async () => {
+      await this.#ensureInstalled();
     });
   }
 
-  /** Asks the copy. Throws {@link CopyError} once that is of no more use. */
+  /**
+   * Runs a request on the replica's object. Reconnects and retries after network errors, so `use`
+   * must be idempotent. Throws {@link CopyError} on a permanent error or when retries run out.
+   */
   async run<T>(use: (object: TargetObject) => Promise<T>): Promise<T> {
-    return this.#repeat(async () => use(await this.#ready()));
+    return this.#retry(async () => use(await this.#ensureOpen()));
   }
 
   /**
-   * Data of the copy. Fails while answered writes may be missing: requests that waited for the new
-   * connection would find it well.
+   * Reads from the replica. Fails if the replica may have lost writes, even if another request
+   * detected the loss while this read was waiting for the reconnect.
    */
   read(offset: number, lengthBytes: number): Promise<Uint8Array> {
-    return this.#whole(() => this.run((object) => object.read(offset, lengthBytes)));
+    return this.#failIfWritesLost(() => this.run((object) => object.read(offset, lengthBytes)));
   }
 
-  /** Checksums of the copy, under the same condition as {@link read}. */
+  /** Reads the replica's block checksums. Fails if the replica may have lost writes. */
   checksums(offset: number, lengthBytes: number): Promise<BigUint64Array> {
-    return this.#whole(() => this.run((object) => object.checksums(offset, lengthBytes)));
+    return this.#failIfWritesLost(() =>
+      this.run((object) => object.checksums(offset, lengthBytes)),
+    );
   }
 
-  /** Asks the target itself, with the epoch installed. */
+  /** Like {@link run}, for requests that need no open object, such as allocate and resize. */
   async runOnTarget<T>(use: (target: VolumeTarget) => Promise<T>): Promise<T> {
-    return this.#repeat(async () => use(await this.#installed()));
+    return this.#retry(async () => use(await this.#ensureInstalled()));
   }
 
-  /** A change whose answer does not say that it is durable. */
-  async change(use: (object: TargetObject) => Promise<void>): Promise<void> {
+  /** Runs a write or discard without sync, and counts it as unflushed. */
+  async runChange(use: (object: TargetObject) => Promise<void>): Promise<void> {
     await this.run(use);
-    // Not earlier: a flush that overtook it does not cover it.
+    // Count the change only after it completes: a flush that started earlier does not cover it.
     this.#changeCount += 1;
   }
 
-  /** Makes everything durable that was answered before the call. Fails as {@link read} does. */
+  /** Makes all completed writes durable. Fails if the replica may have lost some of them. */
   async flush(): Promise<void> {
-    await this.#whole(() => this.sync());
+    await this.#failIfWritesLost(() => this.sync());
   }
 
-  /** Makes durable what the copy has now, even if it has lost writes. */
+  /**
+   * Makes the replica's present data durable. Unlike `flush`, it ignores an earlier loss of writes.
+   */
   async sync(): Promise<void> {
     const upTo = this.#changeCount;
     await this.run((object) => object.flush());
     this.#flushedCount = Math.max(this.#flushedCount, upTo);
   }
 
-  /** The object has changed: it is opened again. */
+  /**
+   * Drops the cached object handle after an allocate or resize; the next request opens a new one.
+   */
   reopen(): void {
     this.#object = undefined;
   }
@@ -203,25 +253,29 @@ export class CopyLink {
     this.#connection?.close();
   }
 
-  async #whole<T>(ask: () => Promise<T>): Promise<T> {
+  async #failIfWritesLost<T>(request: () => Promise<T>): Promise<T> {
     try {
-      const found = await ask();
-      if (this.hasLost) throw new CopyError("gone", this.target, LOST);
-      return found;
+      const result = await request();
+      if (this.hasLostWrites) throw new CopyError("gone", this.target, LOST_WRITES_MESSAGE);
+      return result;
     } catch (cause: unknown) {
-      // These failures come without delay, and the last copy is asked again at once.
-      const isPrompt = this.hasLost || (cause instanceof CopyError && cause.isMissing);
-      if (isPrompt) await pause(this.#options.time, BACKOFF.baseMs);
+      // These failures involve no timeout, and the state machine retries the last replica at once.
+      // The pause prevents a busy loop.
+      const isImmediate = this.hasLostWrites || (cause instanceof CopyError && cause.isMissing);
+      if (isImmediate) await pause(this.#options.time, BACKOFF.baseMs);
       throw cause;
     }
   }
 
-  /** The target has announced its stop, so retries would only delay leaving the copy out. */
+  /**
+   * True if the target has announced its shutdown and the volume may continue without it. Retries
+   * are then skipped, because they would only delay leaving the replica out.
+   */
   get #hasStopped(): boolean {
-    return this.#latest?.stop !== undefined && !this.#isNeeded;
+    return this.#lastConnection?.stop !== undefined && !this.#isRequired;
   }
 
-  async #repeat<T>(run: () => Promise<T>): Promise<T> {
+  async #retry<T>(run: () => Promise<T>): Promise<T> {
     const { time, retryForMs, target } = this.#options;
     const untilMs = time.nowMs() + retryForMs;
     for (let attempt = 0; ; attempt += 1) {
@@ -229,7 +283,7 @@ export class CopyLink {
       try {
         return await run();
       } catch (cause: unknown) {
-        const failure = this.#judge(cause);
+        const failure = this.#classifyError(cause);
         if (failure !== undefined) throw failure;
         if (this.#hasStopped || time.nowMs() >= untilMs) {
           const why = cause instanceof Error ? cause.message : String(cause);
@@ -240,17 +294,22 @@ export class CopyLink {
     }
   }
 
-  /** Undefined: it may be asked again. */
-  #judge(cause: unknown): CopyError | undefined {
+  /**
+   * Converts an error to the CopyError to throw, or returns undefined if the request can be
+   * retried.
+   */
+  #classifyError(cause: unknown): CopyError | undefined {
     if (cause instanceof CopyError) return cause;
     if (!(cause instanceof RawstorError)) throw cause;
     const { target } = this;
     const { message } = cause;
     switch (cause.code) {
       case "RAWSTOR_FENCED":
-        // Our own next epoch overtook the request.
+        // The target's epoch is not newer than ours: the request raced with our own epoch change.
         if ((cause.epoch ?? 0) <= this.#epoch) return undefined;
-        return new CopyError(this.#isLeaving ? "gone" : "fenced", target, message, { cause });
+        return new CopyError(this.#isReleaseExpected ? "gone" : "fenced", target, message, {
+          cause,
+        });
       case "RAWSTOR_NO_SPACE":
         return new CopyError("full", target, message, { cause });
       case "RAWSTOR_DAMAGED":
@@ -259,22 +318,22 @@ export class CopyLink {
       case "RAWSTOR_TIMEOUT":
       case "RAWSTOR_BUSY":
       case "RAWSTOR_PROTOCOL":
-      case "RAWSTOR_CLOSED": // By `#drop`, for another request; the copy is well.
-        this.#drop();
+      case "RAWSTOR_CLOSED": // Another request closed the connection; the replica may be healthy.
+        this.#disconnect();
         return undefined;
       default:
         return new CopyError("broken", target, message, { cause });
     }
   }
 
-  #drop(): void {
+  #disconnect(): void {
     this.#connection?.close();
     this.#connection = undefined;
     this.#object = undefined;
     this.#installedEpoch = -1;
   }
 
-  #ready(): Promise<TargetObject> {
+  #ensureOpen(): Promise<TargetObject> {
     const isOpen = this.#connection?.broken === false && this.#installedEpoch === this.#epoch;
     if (this.#object !== undefined && isOpen) return Promise.resolve(this.#object);
     this.#opening ??= this.#open().finally(() => (this.#opening = undefined));
@@ -282,7 +341,7 @@ export class CopyLink {
   }
 
   async #open(): Promise<TargetObject> {
-    const connection = await this.#installed();
+    const connection = await this.#ensureInstalled();
     const object = this.#object ?? (await connection.open(this.#options.volume));
     if (object === undefined) {
       const message = "the target has no object of the volume";
@@ -292,32 +351,39 @@ export class CopyLink {
     return object;
   }
 
-  async #installed(): Promise<VolumeTarget> {
-    const connection = await this.#connected();
+  async #ensureInstalled(): Promise<VolumeTarget> {
+    const connection = await this.#ensureConnected();
     const epoch = this.#epoch;
     if (this.#installedEpoch !== epoch && this.#map !== undefined) {
-      this.#toldEpoch = epoch;
+      this.#sentEpoch = epoch;
       await connection.install(epoch, this.#map);
       this.#installedEpoch = epoch;
     }
     return connection;
   }
 
-  /** One attempt at a time: a second connection would end the first with all that runs on it. */
-  #connected(): Promise<VolumeTarget> {
-    const known = this.#connection;
-    if (known?.broken === false) return Promise.resolve(known);
+  /**
+   * Returns the open connection, or connects. Concurrent callers share one attempt, because the
+   * target refuses writes on a client's older connection once a newer one exists.
+   */
+  #ensureConnected(): Promise<VolumeTarget> {
+    const existing = this.#connection;
+    if (existing?.broken === false) return Promise.resolve(existing);
     this.#connecting ??= this.#connect().finally(() => (this.#connecting = undefined));
     if (!this.#hasStopped) return this.#connecting;
-    // The address of a deleted pod may drop packets instead of refusing them.
-    const late = pause(this.#options.time, STOPPED_CONNECT_MS).then((): never => {
+    // Use a short timeout: the address of a deleted pod may drop packets instead of refusing them.
+    const timeout = pause(this.#options.time, STOPPED_CONNECT_MS).then((): never => {
       throw new RawstorError("RAWSTOR_UNREACHABLE", "the target has stopped");
     });
-    return Promise.race([this.#connecting, late]);
+    return Promise.race([this.#connecting, timeout]);
   }
 
+  /**
+   * Opens a new connection. If the target has a new incarnation and writes were unflushed, sets
+   * `hasLostWrites` and throws. A target that flushed during an orderly shutdown has lost nothing.
+   */
   async #connect(): Promise<VolumeTarget> {
-    this.#drop();
+    this.#disconnect();
     const { connect, volume, client } = this.#options;
     const address = this.#address;
     const connection = await connect({ address, volume, client, epoch: this.#epoch });
@@ -326,26 +392,30 @@ export class CopyLink {
       throw new RawstorError("RAWSTOR_UNREACHABLE", "the volume is closed");
     }
     const { incarnation } = connection.hello;
-    if (this.incarnation === undefined) this.before = await connection.record();
-    const isOther = this.incarnation !== undefined && !isSame(incarnation, this.incarnation);
-    const { isWhole } = this;
+    if (this.incarnation === undefined) this.initialRecord = await connection.record();
+    const isNewIncarnation =
+      this.incarnation !== undefined && !isSameIncarnation(incarnation, this.incarnation);
+    const { isComplete } = this;
     this.incarnation = incarnation;
-    if (this.#latest?.stop === "flushed") this.#flushedCount = this.#changeCount;
+    if (this.#lastConnection?.stop === "flushed") this.#flushedCount = this.#changeCount;
     this.#connection = connection;
-    this.#latest = connection;
-    this.#isNeeded = false;
-    if (isOther && this.#changeCount > this.#flushedCount) {
+    this.#lastConnection = connection;
+    this.#isRequired = false;
+    if (isNewIncarnation && this.#changeCount > this.#flushedCount) {
       this.#flushedCount = this.#changeCount;
-      this.hasLost = true;
-      throw new CopyError("gone", this.target, LOST);
+      this.hasLostWrites = true;
+      throw new CopyError("gone", this.target, LOST_WRITES_MESSAGE);
     }
-    if (isOther && isWhole) this.whole = incarnation;
-    this.whole ??= incarnation;
+    if (isNewIncarnation && isComplete) this.completeIncarnation = incarnation;
+    this.completeIncarnation ??= incarnation;
     return connection;
   }
 }
 
-/** Whether both are known and no answered write was lost between them. */
-export function isSame(one: Incarnation | undefined, other: Incarnation | undefined): boolean {
+/** Whether two incarnations of a target are known and equal, so no write was lost between them. */
+export function isSameIncarnation(
+  one: Incarnation | undefined,
+  other: Incarnation | undefined,
+): boolean {
   return one !== undefined && one.boot === other?.boot && one.failedSyncs === other.failedSyncs;
 }

@@ -1,20 +1,21 @@
-// Makes copies equal by their lists of checksums, so that only what differs travels.
+// Resyncs a byte range between replicas. It compares per-block checksums first, so that only the
+// blocks that differ cross the network.
 import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { CopyLink } from "./copy-link.ts";
 import { CopyError } from "./copy-link.ts";
 
-/** Data that is read and written at a time. */
+/** The largest amount of data that a resync copies with one read and one write. */
 const PIECE_BYTES_MAX = 1 << 20;
 
-/** A range of bytes. */
+/** A byte range of the volume. */
 export interface Piece {
   readonly offset: number;
   readonly lengthBytes: number;
 }
 
-/** Pieces in which the checksums of the two copies differ. */
-export async function differencesOf(
+/** Returns the parts of a range in which two replicas' checksums differ, in ascending order. */
+export async function findDifferences(
   one: CopyLink,
   other: CopyLink,
   { offset, lengthBytes }: Piece,
@@ -25,8 +26,9 @@ export async function differencesOf(
   const count = Math.ceil(lengthBytes / CHECKSUM_BLOCK_BYTES);
   for (let block = 0; block <= count; block += 1) {
     const differs = block < count && a?.[block] !== b?.[block];
-    const isLong = begin !== undefined && (block - begin) * CHECKSUM_BLOCK_BYTES >= PIECE_BYTES_MAX;
-    if (begin !== undefined && (!differs || isLong)) {
+    const isAtSizeLimit =
+      begin !== undefined && (block - begin) * CHECKSUM_BLOCK_BYTES >= PIECE_BYTES_MAX;
+    if (begin !== undefined && (!differs || isAtSizeLimit)) {
       pieces.push(pieceOf(offset, begin, block, offset + lengthBytes));
       begin = undefined;
     }
@@ -41,34 +43,38 @@ function pieceOf(offset: number, from: number, to: number, end: number): Piece {
 }
 
 /**
- * Makes all copies of a range what the first of them has; where that is damaged, what the next one
- * has. Nothing else may change the range meanwhile.
+ * Makes a range identical on all replicas by copying it from the first replica in `links`. Where
+ * that replica is damaged, the next undamaged one is the source. The caller must prevent concurrent
+ * writes to the range.
  */
 export async function equalize(links: readonly CopyLink[], range: Piece): Promise<void> {
   const [first, ...others] = links;
   if (first === undefined) return;
   for (const other of others) {
-    for (const piece of await differencesOf(first, other, range)) {
-      const { from, data } = await readAny(links, piece);
+    for (const piece of await findDifferences(first, other, range)) {
+      const { from, data } = await readUndamaged(links, piece);
       const to = from === first ? [other] : links.filter((link) => link !== from);
-      for (const link of to) await link.change((object) => object.write(piece.offset, data));
+      for (const link of to) await link.runChange((object) => object.write(piece.offset, data));
     }
   }
 }
 
-/** The range from the first copy that has it without damage. Throws {@link CopyError}. */
-export async function readAny(
+/**
+ * Reads a range from the first replica that has no checksum error in it. Throws {@link CopyError}
+ * if all replicas are damaged there, or if one fails for another reason.
+ */
+export async function readUndamaged(
   links: readonly CopyLink[],
   { offset, lengthBytes }: Piece,
 ): Promise<{ readonly from: CopyLink; readonly data: Uint8Array }> {
-  let last: unknown;
+  let lastError: unknown;
   for (const from of links) {
     try {
       return { from, data: await from.read(offset, lengthBytes) };
     } catch (cause: unknown) {
       if (!(cause instanceof CopyError) || cause.failure !== "damaged") throw cause;
-      last = cause;
+      lastError = cause;
     }
   }
-  throw last;
+  throw lastError;
 }

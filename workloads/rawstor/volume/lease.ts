@@ -1,4 +1,5 @@
-// Takes the lease of a volume at mds, and with it the attachment if the client asks for one.
+// Acquires a volume's lease from mds, which makes this client the only writer and starts a new
+// epoch. If the client asks for it, the same request attaches the volume to the client's node.
 import type { MapRefusal } from "#api/workload/volume-map.ts";
 
 import type { RawstorErrorCode } from "../errors.ts";
@@ -8,15 +9,18 @@ import type { ChangeAnswer, VolumeView } from "./ports.ts";
 import { pause } from "./ports.ts";
 
 const RETRY_MS = 500;
-/** Refusals that waiting does not end. */
-const FINAL: Partial<Record<MapRefusal | "Missing", RawstorErrorCode>> = {
+/** The refusals of mds that are not retried, and the error code that each one is reported as. */
+const PERMANENT_REFUSALS: Partial<Record<MapRefusal | "Missing", RawstorErrorCode>> = {
   Missing: "RAWSTOR_NOT_FOUND",
   InUse: "RAWSTOR_BUSY",
   Attached: "RAWSTOR_BUSY",
   Fenced: "RAWSTOR_FENCED",
 };
 
-/** The map with this client's lease. Tries until `deadlineAtMs`, then throws the last cause. */
+/**
+ * Acquires the lease and returns the volume map that records it. Retries temporary failures until
+ * `deadlineAtMs`, then throws the last error.
+ */
 export async function takeLease(
   options: MembershipOptions,
   deadlineAtMs: number,
@@ -25,11 +29,13 @@ export async function takeLease(
   for (;;) {
     let why = "the map service does not answer";
     try {
-      const answer = await ask(options);
+      const answer = await requestLease(options);
       if (answer.kind === "ok") return answer.view;
-      // A repair yields to the client that was faster.
+      // A background repair gives up if another client changed the map first.
       const code =
-        isBackground && answer.reason === "Stale" ? "RAWSTOR_BUSY" : FINAL[answer.reason];
+        isBackground && answer.reason === "Stale"
+          ? "RAWSTOR_BUSY"
+          : PERMANENT_REFUSALS[answer.reason];
       if (code !== undefined) throw new RawstorError(code, answer.message);
       why = answer.message;
     } catch (cause: unknown) {
@@ -40,11 +46,15 @@ export async function takeLease(
   }
 }
 
-/** The request names the epoch that it saw, so that it does nothing if it arrives late. */
-async function ask(options: MembershipOptions): Promise<ChangeAnswer> {
+/**
+ * Makes one attempt to acquire the lease. The request carries the epoch that was just read, so that
+ * mds refuses it if it is delayed until another client has opened the volume.
+ */
+async function requestLease(options: MembershipOptions): Promise<ChangeAnswer> {
   const { maps, holder, node, isBackground, attach } = options;
   const { lease, epoch = 0 } = (await maps.get())?.spec ?? {};
-  // An older mds knows no attachments and would hand over the lease.
+  // Refuse a volume that another node is using. An older mds does not check attachments and would
+  // hand over the lease.
   if (
     attach !== undefined &&
     lease !== undefined &&

@@ -1,5 +1,6 @@
-// The map of an open volume: changes of it, one after another, and telling every copy of each new
-// epoch before anything that rests on it is acknowledged.
+// The replica membership of an open volume. It serializes this client's changes to the volume map,
+// and installs each new epoch on the replicas before any write that depends on the change is
+// acknowledged.
 import type { MapAttachment, MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { AttachRequest } from "#api/workload/volume-attachment.ts";
 import type { HolderChange } from "#api/workload/volume-map.ts";
@@ -13,65 +14,94 @@ import type { MembersView } from "#workloads/core/rawstor/volume/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { RawstorError } from "../errors.ts";
-import { CopyError, CopyLink, isSame } from "./copy-link.ts";
+import { CopyError, CopyLink, isSameIncarnation } from "./copy-link.ts";
 import type { ChangeAnswer, Connect, MapService, VolumeTime, VolumeView } from "./ports.ts";
 import { pause } from "./ports.ts";
 
-/** The client that opens the volume, and what for. */
+/** Identifies the client that opens a volume, and supplies its dependencies. */
 export interface MembershipOptions {
   readonly maps: MapService;
   readonly connect: Connect;
   readonly time: VolumeTime;
   readonly volume: ObjectId;
+  /** The unique id of this client, which the volume map records as the holder of the lease. */
   readonly holder: string;
   readonly node: string;
-  /** Only to repair copies; yields to a client. */
+  /** True if mds opens the volume only to repair it. Any regular client may take the lease away. */
   readonly isBackground: boolean;
-  /** Absent: the client does not attach the volume, and the next client may take it. */
+  /**
+   * Attaches the volume to the node, or resumes an attachment. If absent, the client holds only the
+   * lease, which the next client may take.
+   */
   readonly attach?: AttachRequest;
-  /** How long a target that does not answer is asked before the volume goes on without it. */
+  /** How long an unreachable target is retried before its replica counts as failed. */
   readonly retryForMs: number;
 }
 
-/** What targets store with an epoch, so that maps can be made again from them alone. */
+/**
+ * The part of the volume map that each target stores with an epoch. A lost or outdated map can be
+ * reconstructed from these records.
+ */
 export interface StoredMap {
   readonly sizeBytes: number;
   readonly policy: RawstorMapSpec["policy"];
   readonly copies: readonly Pick<MapCopy, "target" | "state">[];
   readonly volume?: RawstorMapSpec["volume"];
   readonly attachment?: MapAttachment;
-  /** Of each target when its copy last had every answered write. */
+  /**
+   * For each target, its last incarnation (boot) in which the replica had all acknowledged writes.
+   */
   readonly incarnations: Readonly<Record<string, Incarnation>>;
 }
 
 type OnFailed = (target: string, cause: CopyError) => void;
 
 const RETRY_MS = 250;
-const NOT_TOLD = "";
+/** The value of `#reportedStall` while the client does not know which report mds holds. */
+const REPORT_UNKNOWN = "";
 const TROUBLE_LENGTH_MAX = 1024;
 
-/** The map and the connections of one open volume. */
+/** Holds the volume map and the replica connections of one open volume. */
 export class Membership {
   readonly options: MembershipOptions;
-  /** The attachment under which the volume was opened; a repair passes on that of the node. */
+  /**
+   * The node attachment that the volume had when it was opened. A background repair attaches
+   * nothing itself, but keeps storing the existing attachment on the targets.
+   */
   readonly attachment: MapAttachment | undefined;
-  /** Connections to copies that take writes, and to those that are being brought in. */
+  /**
+   * The connections to replicas, by target name. `linkTo` adds an entry and `unlink` removes it.
+   */
   readonly links = new Map<string, CopyLink>();
-  /** Copies that take every write. */
-  readonly admitted = new Set<string>();
-  /** No user is left: what cannot be done at once is left to the next client. */
+  /**
+   * The targets whose replicas receive every write; a subset of `links`. The takeover adds the
+   * current replicas, a rebuild adds its replica when it starts copying, and `unlink` removes one.
+   */
+  readonly writeSet = new Set<string>();
+  /**
+   * Set when the volume starts to close. From then on rebuilds and repairs stop, and a map change
+   * fails instead of waiting for mds. The next client finishes that work.
+   */
   isClosing = false;
+  /** Set when the volume is aborted or closed, or its takeover fails. Map changes then throw. */
   isClosed = false;
-  /** A change is waiting because the map service does not answer. */
-  isServiceAway = false;
-  /** False: the mount's caches are invalid, so the targets no longer store its attachment. */
+  /** True while a map change is being retried because mds does not answer. Only for status text. */
+  isMdsUnreachable = false;
+  /**
+   * Whether the node's mount may be resumed by a later client. Set to false, for good, when writes
+   * were lost or the attachment has ended; later epochs are then stored without the attachment.
+   */
   isResumable = true;
   #view: VolumeView;
-  /** What the targets were told with the present epoch. */
-  #told: StoredMap["incarnations"] = {};
-  /** A client before may have told something. */
-  #trouble: string | undefined = NOT_TOLD;
-  #isRecoveryUntold = false;
+  /** The incarnations in the newest record that `install` built for the targets. */
+  #storedIncarnations: StoredMap["incarnations"] = {};
+  /**
+   * The reason for stalled I/O that was last reported to mds, or undefined after a recovery was
+   * reported. It is REPORT_UNKNOWN after a failed report, and at the start, because the previous
+   * client may have left a report.
+   */
+  #reportedStall: string | undefined = REPORT_UNKNOWN;
+  #isRecoveryUnreported = false;
   readonly #changes = new SerialQueue();
 
   constructor(options: MembershipOptions, view: VolumeView) {
@@ -84,26 +114,32 @@ export class Membership {
     return this.#view.spec;
   }
 
-  /** The copies that take writes, as the machine wants them. */
+  /** The replicas that receive writes, in the form that the volume state machine takes. */
   get members(): MembersView {
     const { nodes } = this.#view;
     const { copies, policy } = this.spec;
     const members = copies.flatMap(({ target, state }) => {
-      if (state === "Out" || !this.admitted.has(target)) return [];
-      return [{ target, state, isNear: nodes[target] === this.options.node }];
+      if (state === "Out" || !this.writeSet.has(target)) return [];
+      return [{ target, state, isLocal: nodes[target] === this.options.node }];
     });
     return { members, minCopies: policy.minCopies };
   }
 
-  /** Whether the targets know since when the copies have been whole. */
-  get isRecorded(): boolean {
-    return [...this.admitted].every((target) => {
+  /**
+   * Whether the targets' records name the present incarnation of every complete replica. It becomes
+   * false when a target restarts without losing writes; maintenance then stores a new epoch.
+   */
+  get areIncarnationsStored(): boolean {
+    return [...this.writeSet].every((target) => {
       const link = this.links.get(target);
-      return link?.isWhole !== true || isSame(this.#told[target], link.whole);
+      return (
+        link?.isComplete !== true ||
+        isSameIncarnation(this.#storedIncarnations[target], link.completeIncarnation)
+      );
     });
   }
 
-  /** The connection to a copy, made when it is first wanted. */
+  /** Returns the link to a replica, and creates it on first use. */
   linkTo({ target, address }: Pick<MapCopy, "target" | "address">): CopyLink {
     const known = this.links.get(target);
     if (known !== undefined) return known;
@@ -116,68 +152,69 @@ export class Membership {
   unlink(target: string): void {
     this.links.get(target)?.close();
     this.links.delete(target);
-    this.admitted.delete(target);
+    this.writeSet.delete(target);
   }
 
   /**
-   * Stores a change, however long the service is away, and has every copy know the new epoch.
-   * `onFailed` hears of copies that cannot be told. One change at a time. A current copy is left
-   * out only while another one answers that has every write; until then the answer is `LastCopy`.
+   * Commits a change of the volume map to mds, and installs the resulting epoch on the replicas.
+   * Changes run one at a time and are retried while mds is unreachable. `onFailed` is called for
+   * each replica that fails meanwhile. Leaving out a current replica is refused with `LastCopy`
+   * unless another current replica can replace it.
    */
   change(change: HolderChange, onFailed: OnFailed): Promise<ChangeAnswer> {
     return this.#changes.run(async () => {
-      const answer = await this.#store(change, onFailed);
-      if (answer.kind === "ok") await this.#adopt(answer.view, onFailed);
+      const answer = await this.#commit(change, onFailed);
+      if (answer.kind === "ok") await this.#applyView(answer.view, onFailed);
       return answer;
     });
   }
 
-  /** Learns what others have changed; `fenced` if the volume is another client's. */
+  /** Reloads the volume map from mds. Returns `fenced` if this client has lost the lease. */
   refresh(onFailed: OnFailed): Promise<"held" | "fenced"> {
     return this.#changes.run(async () => {
       const view = await this.options.maps.get();
-      // An answer of the past says nothing, nor does a service that does not know the volume yet:
-      // if it was deleted, its targets fence this client off.
+      // An older or missing map may come from a lagging mds, so it proves nothing. If the volume
+      // was really deleted, its targets fence this client.
       if (view === undefined || view.spec.epoch < this.spec.epoch) return "held";
-      if (await this.#retake(view, onFailed)) return "held";
+      if (await this.#reacquireLease(view, onFailed)) return "held";
       if (view.spec.lease?.holder !== this.options.holder) return "fenced";
       this.#view = view;
       return "held";
     });
   }
 
-  /** True if the volume serves again and mds has not taken the report. */
-  get isRecoveryUntold(): boolean {
-    return this.#isRecoveryUntold;
+  /** True if I/O has recovered from a stall but reporting that to mds failed. */
+  get isRecoveryUnreported(): boolean {
+    return this.#isRecoveryUnreported;
   }
 
-  /** True while the last report says that I/O waits; no other report may replace it. */
-  get isComplaining(): boolean {
-    return this.#trouble !== undefined && this.#trouble !== NOT_TOLD;
+  /** True while the volume's status reports stalled I/O. Progress reports must not replace that. */
+  get isStallReported(): boolean {
+    return this.#reportedStall !== undefined && this.#reportedStall !== REPORT_UNKNOWN;
   }
 
-  /** Tells users why the volume does not serve, or that it does again. */
-  async complain(trouble: string | undefined): Promise<void> {
-    if (trouble === this.#trouble) return;
-    this.#trouble = trouble;
-    this.#isRecoveryUntold = false;
+  /** Reports in the volume's status why I/O is stalled, or with undefined that it has recovered. */
+  async reportStall(trouble: string | undefined): Promise<void> {
+    if (trouble === this.#reportedStall) return;
+    this.#reportedStall = trouble;
+    this.#isRecoveryUnreported = false;
     try {
       const text = `${IO_WAITS}${trouble ?? ""}`.slice(0, TROUBLE_LENGTH_MAX);
       await this.options.maps.report(trouble === undefined ? undefined : { trouble: text });
     } catch {
-      if (this.#trouble !== trouble) return;
-      // A complaint is repeated by the next round of its caller, a recovery by the upkeep.
-      this.#trouble = NOT_TOLD;
-      this.#isRecoveryUntold = trouble === undefined;
+      if (this.#reportedStall !== trouble) return;
+      // The caller's retry loop repeats a stall report; maintenance repeats a recovery report.
+      this.#reportedStall = REPORT_UNKNOWN;
+      this.#isRecoveryUnreported = trouble === undefined;
     }
   }
 
-  /** Installs the present epoch on every copy that takes writes. */
+  /** Installs the map's epoch on every replica that receives writes; failures go to `onFailed`. */
   async install(onFailed: OnFailed): Promise<void> {
-    const document = this.#document();
-    for (const link of this.links.values()) link.want(this.spec.epoch, document);
+    const document = this.#buildStoredMap();
+    for (const link of this.links.values()) link.setEpoch(this.spec.epoch, document);
     await Promise.all(
-      [...this.admitted].map(async (target) => {
+      [...this.writeSet].map(async (target) => {
         try {
           await this.links.get(target)?.install();
         } catch (cause: unknown) {
@@ -187,38 +224,45 @@ export class Membership {
     );
   }
 
-  async #store(change: HolderChange, onFailed: OnFailed): Promise<ChangeAnswer> {
+  /**
+   * Sends a change to mds until mds accepts or refuses it. On the way it reacquires a lease that
+   * mds has ended, and corrects a map that was restored from a backup.
+   */
+  async #commit(change: HolderChange, onFailed: OnFailed): Promise<ChangeAnswer> {
     const { maps, time } = this.options;
     for (;;) {
       if (this.isClosed) throw new RawstorError("RAWSTOR_CLOSED", "the volume is closed");
-      // Each time anew: the others may have failed while the service was away.
-      if (change.kind === "leave-out" && !(await this.#isSpare(change.target, onFailed))) {
+      // Check on every attempt: the other replicas may have failed while mds was unreachable.
+      if (change.kind === "leave-out" && !(await this.#mayLeaveOut(change.target, onFailed))) {
         const message = `the copy on ${change.target} is needed: no other one has every write`;
-        this.isServiceAway = false;
+        this.isMdsUnreachable = false;
         return { kind: "refused", reason: "LastCopy", message };
       }
       if (change.kind === "leave-out") this.#expectRelease(change.target);
       try {
-        const answer = await this.#ask(change);
-        this.isServiceAway = false;
+        const answer = await this.#sendChange(change);
+        this.isMdsUnreachable = false;
         const isFenced = answer.kind === "refused" && answer.reason === "Fenced";
-        if (isFenced && (await this.#retake(await maps.get(), onFailed))) continue;
+        if (isFenced && (await this.#reacquireLease(await maps.get(), onFailed))) continue;
         if (answer.kind === "refused" || !isBehind(answer.view.spec, this.spec)) return answer;
-        // The map was restored from a backup: it may count copies that were left out since.
+        // The map was restored from a backup, and may list replicas as current that are not.
         const corrected = await maps.change(this.#correction());
         if (corrected.kind === "refused") return corrected;
         if (change.kind === "close") return answer;
-        await this.#adopt(corrected.view, onFailed);
+        await this.#applyView(corrected.view, onFailed);
       } catch {
         if (this.isClosing) throw new RawstorError("RAWSTOR_CLOSED", "the volume is closing");
-        this.isServiceAway = true;
+        this.isMdsUnreachable = true;
         await pause(time, RETRY_MS);
       }
     }
   }
 
-  /** An older mds refuses to leave out a copy that it has forgotten, although that is done. */
-  async #ask(change: HolderChange): Promise<ChangeAnswer> {
+  /**
+   * Sends one change to mds. An older mds refuses to leave out a replica that it has already
+   * deleted from the map; that refusal is turned into a success.
+   */
+  async #sendChange(change: HolderChange): Promise<ChangeAnswer> {
     const { maps, holder } = this.options;
     const answer = await maps.change({ ...change, seenEpoch: this.spec.epoch });
     const hasNoCopy = answer.kind === "refused" && answer.reason === "NoCopy";
@@ -230,17 +274,21 @@ export class Membership {
     throw new RawstorError("RAWSTOR_REFUSED", answer.message);
   }
 
-  /** The last current copy is never left out, and it alone can tell of another client. */
+  /**
+   * Warns a replica's link that mds may delete the replica under a higher epoch. The last current
+   * replica is exempt: it is never left out, and only its fencing errors can reveal a takeover.
+   */
   #expectRelease(target: string): void {
     const hasOther = copiesIn(this.spec, "Current").some((one) => one.target !== target);
     if (hasOther) this.links.get(target)?.expectRelease();
   }
 
   /**
-   * Takes a lease again that was ended because its node seemed lost. mds refuses that after any new
-   * epoch, such as a revocation's, and after a detach, however old `view` is.
+   * Reacquires a lease that mds ended because this client's node seemed lost, and returns whether
+   * that succeeded. A stale `view` is harmless: mds refuses the request if the epoch has advanced,
+   * as after a revocation, or if the volume was detached.
    */
-  async #retake(view: VolumeView | undefined, onFailed: OnFailed): Promise<boolean> {
+  async #reacquireLease(view: VolumeView | undefined, onFailed: OnFailed): Promise<boolean> {
     if (view?.spec.lease !== undefined || view?.spec.epoch !== this.spec.epoch) return false;
     const { maps, holder, node, isBackground } = this.options;
     const number = this.options.attach === undefined ? undefined : this.attachment?.number;
@@ -253,18 +301,20 @@ export class Membership {
       ...(number === undefined ? {} : { attach: { kind: "resume", number } }),
     });
     if (answer.kind === "refused") return false;
-    await this.#adopt(answer.view, onFailed);
+    await this.#applyView(answer.view, onFailed);
     return true;
   }
 
   /**
-   * Whether another current copy answers, has every write and makes it durable. Until then this
-   * copy may be the only one that has the data. What the map alone can judge is true.
+   * Whether the replica on `target` can be left out without losing acknowledged writes. That
+   * requires another current replica that is complete and has just flushed. Returns true if
+   * `target` is not current or is the only current replica, because mds decides those cases.
    *
-   * If every current copy has lost unflushed writes, waiting brings nothing back. Each still has
-   * all flushed writes, so any one that answers will do; the last one reports the loss.
+   * If all current replicas have lost unflushed writes, waiting cannot bring them back. Each still
+   * has all flushed writes, so any replica that answers suffices, and the last one reports the
+   * loss.
    */
-  async #isSpare(target: string, onFailed: OnFailed): Promise<boolean> {
+  async #mayLeaveOut(target: string, onFailed: OnFailed): Promise<boolean> {
     const current = copiesIn(this.spec, "Current");
     const others = current.filter((one) => one.target !== target);
     if (others.length === 0 || others.length === current.length) return true;
@@ -272,8 +322,11 @@ export class Membership {
       const link = this.linkTo(copy);
       try {
         await link.sync();
-        const haveAllLost = current.every((one) => this.links.get(one.target)?.hasLost === true);
-        if (!link.isWhole && !haveAllLost) throw new CopyError("gone", copy.target, "lacks writes");
+        const haveAllLost = current.every(
+          (one) => this.links.get(one.target)?.hasLostWrites === true,
+        );
+        if (!link.isComplete && !haveAllLost)
+          throw new CopyError("gone", copy.target, "lacks writes");
       } catch (cause: unknown) {
         if (cause instanceof CopyError && this.links.get(copy.target) === link) {
           onFailed(copy.target, cause);
@@ -291,14 +344,17 @@ export class Membership {
     }
   }
 
-  async #adopt(view: VolumeView, onFailed: OnFailed): Promise<void> {
+  /**
+   * Adopts a map from mds: disconnects replicas that are out, and installs the epoch if it is new.
+   */
+  async #applyView(view: VolumeView, onFailed: OnFailed): Promise<void> {
     const isNew = view.spec.epoch > this.spec.epoch;
     this.#view = view;
     const out = view.spec.copies.filter(({ state }) => state === "Out").map((one) => one.target);
-    const left = [...this.links.keys()].filter(
+    const removed = [...this.links.keys()].filter(
       (target) => out.includes(target) || !view.spec.copies.some((one) => one.target === target),
     );
-    for (const target of left) this.unlink(target);
+    for (const target of removed) this.unlink(target);
     if (isNew) await this.install(onFailed);
   }
 
@@ -307,14 +363,14 @@ export class Membership {
     return { kind: "correct", holder: this.options.holder, epoch, sizeBytes, copies };
   }
 
-  #document(): VolumeMapDocument {
+  #buildStoredMap(): VolumeMapDocument {
     const { sizeBytes, policy, copies, volume } = this.spec;
     const incarnations = Object.fromEntries(
-      [...this.links.values()].flatMap(({ target, whole }) =>
-        whole === undefined ? [] : [[target, whole] as const],
+      [...this.links.values()].flatMap(({ target, completeIncarnation: complete }) =>
+        complete === undefined ? [] : [[target, complete] as const],
       ),
     );
-    this.#told = incarnations;
+    this.#storedIncarnations = incarnations;
     const attachment = this.isResumable ? this.attachment : undefined;
     const stored: StoredMap = {
       sizeBytes,
@@ -329,8 +385,9 @@ export class Membership {
 }
 
 /**
- * Whether `stored` comes from a backup older than `known`. A change on top of a backup can reach
- * the known epoch with other copies, while a true epoch has only one set of current copies.
+ * Whether the map `stored` in mds was restored from a backup that is older than the map `known` to
+ * this client. Equal epochs do not rule that out, because a change can advance a restored map to
+ * the same epoch; in that case the sets of current replicas are compared.
  */
 function isBehind(stored: RawstorMapSpec, known: RawstorMapSpec): boolean {
   if (stored.epoch !== known.epoch) return stored.epoch < known.epoch;
@@ -350,7 +407,7 @@ function attachmentIn(
     const { failure: _, ...attachment } = spec.attachment;
     return attachment;
   }
-  // An older mds does not send the attachment, but the targets must keep it.
+  // An older mds does not return the attachment, but the targets must keep storing it.
   const number = attach?.kind === "resume" ? attach.number : undefined;
   return number === undefined ? undefined : { node, number };
 }

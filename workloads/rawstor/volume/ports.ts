@@ -1,16 +1,16 @@
-// What a client of a redundant volume needs of the world: the service that has its map, its
-// targets, and time. Simulations bring their own.
+// The dependencies of a replicated volume's client: the metadata service (mds) that stores the
+// volume map, connections to the storage targets, and a clock. Simulations supply their own.
 import type { MapWork, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { HolderChange, MapRefusal } from "#api/workload/volume-map.ts";
 import type { ObjectId, VolumeTarget } from "#workloads/core/rawstor/ost/index.ts";
 
-/** A map, and the node of each target in it. */
+/** A volume map, together with the name of the node that each of its targets runs on. */
 export interface VolumeView {
   readonly spec: RawstorMapSpec;
   readonly nodes: Readonly<Record<string, string>>;
 }
 
-/** What the service says to a change. */
+/** The reply of mds to a change of the volume map: the resulting map, or a refusal. */
 export type ChangeAnswer =
   | { readonly kind: "ok"; readonly view: VolumeView }
   | {
@@ -19,23 +19,23 @@ export type ChangeAnswer =
       readonly message: string;
     };
 
-/** The map of one volume. Every call rejects if the service is not to be had now. */
+/** Access to the map of one volume. Every async method rejects while mds is unreachable. */
 export interface MapService {
-  /** Undefined if there is no such volume. */
+  /** Reads the volume map. Resolves to undefined if the volume does not exist. */
   get(): Promise<VolumeView | undefined>;
-  /** Harmless to repeat. */
+  /** Applies a change to the volume map. It is safe to retry a change whose reply was lost. */
   change(change: HolderChange): Promise<ChangeAnswer>;
-  /** Progress of work on the copies, for the volume's status; undefined: there is none. */
+  /** Publishes rebuild progress or an error in the volume's status. Undefined clears the report. */
   report(work: MapWork | undefined): Promise<void>;
-  /** Calls when the map may have changed, until the returned function is called. */
+  /** Calls `changed` whenever the map may have changed. Returns a function that ends the watch. */
   watch(changed: () => void): () => void;
   close(): void;
 }
 
-/** Monotonic milliseconds, and timers. */
+/** A monotonic clock in milliseconds, with timers. */
 export interface VolumeTime {
   nowMs(): number;
-  /** Runs once after so long unless the returned function is called before. */
+  /** Calls `run` once after `delayMs`. Returns a function that cancels the timer. */
   schedule(delayMs: number, run: () => void): () => void;
 }
 
@@ -44,12 +44,12 @@ export type Connect = (to: {
   /** host:port */
   readonly address: string;
   readonly volume: ObjectId;
-  /** Name of the client, for messages. */
+  /** Identifies the client to the target, which lets only its newest connection write. */
   readonly client: string;
   readonly epoch: number;
 }) => Promise<VolumeTarget>;
 
-/** Resolves after so long. */
+/** Resolves after `delayMs` on the given clock. */
 export function pause(time: VolumeTime, delayMs: number): Promise<void> {
   return new Promise((resolve) => void time.schedule(delayMs, resolve));
 }

@@ -1,5 +1,5 @@
-// An open volume with copies on several targets: joins the state machine of
-// workloads/core/rawstor/volume, its copies, the map and upkeep into a block device.
+// A replicated volume as a block device. This file connects the volume state machine
+// (workloads/core/rawstor/volume) to the replicas, the volume map and the background maintenance.
 import { copiesIn } from "#api/workload/volume-map.ts";
 import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import type { VolumeRequest, VolumeState } from "#workloads/core/rawstor/volume/index.ts";
@@ -12,33 +12,39 @@ import { CopyError } from "./copy-link.ts";
 import { takeLease } from "./lease.ts";
 import type { MembershipOptions } from "./membership.ts";
 import { Membership } from "./membership.ts";
-import { Mending } from "./mending.ts";
+import { BlockRepair } from "./block-repair.ts";
 import { pause } from "./ports.ts";
 import { takeOver } from "./takeover.ts";
-import { Upkeep } from "./upkeep.ts";
+import { Maintenance } from "./maintenance.ts";
 import { failureOf, VolumeIo } from "./volume-io.ts";
 import { waitReason } from "./wait-reason.ts";
 
-/** How a volume is opened. */
+/** The options of {@link openRedundantVolume}. */
 export interface RedundantVolumeOptions extends MembershipOptions {
-  /** Time limit of opening, of growing and of each step of upkeep. */
+  /** The timeout for opening the volume, for waiting on growth, and for maintenance requests. */
   readonly timeoutMs: number;
-  /** Time limit of a read, write, flush or discard. Absent: it waits for copies and for space. */
+  /**
+   * The timeout of a read, write, flush or discard. If absent, a request waits indefinitely for
+   * replicas to return and for free space.
+   */
   readonly requestTimeoutMs?: number;
-  /** Bytes per second that copies are filled with. */
+  /** The rate limit for copying data to a replica that is being rebuilt. */
   readonly rebuildBytesPerSecond: number;
 }
 
 const TICK_MS = 500;
-const UPKEEP_MS = 1_000;
-const REVIVE_MS = 500;
-const GROWTH_MS = 100;
-/** Largest read of one copy; longer ones come from several side by side. */
+const MAINTENANCE_IDLE_MS = 1_000;
+const RECOVERY_POLL_MS = 500;
+const GROWTH_POLL_MS = 100;
+/** The largest read sent to one replica. Longer reads are split into concurrent requests. */
 const READ_BYTES_MAX = 1 << 20;
 const WRITE_BYTES_MAX = 16 << 20;
 const DISCARD_BYTES_MAX = 1 << 30;
 
-/** Takes the volume over and opens it. Throws {@link RawstorError}. */
+/**
+ * Opens a volume: acquires its lease, fences the previous client and resyncs the replicas. Throws
+ * {@link RawstorError}, and then tries to give the lease back.
+ */
 export async function openRedundantVolume(
   options: RedundantVolumeOptions,
 ): Promise<RedundantVolume> {
@@ -55,27 +61,38 @@ export async function openRedundantVolume(
   }
 }
 
-/** An open volume; made by {@link openRedundantVolume}. */
+/**
+ * An open replicated volume, created by {@link openRedundantVolume}. `health` reports its state:
+ * - `serving`: requests complete promptly.
+ * - `waiting`: a request has been pending for a second or more, for example on a replica or on mds.
+ * - `failed`: another client has fenced this one, or acknowledged writes may have been lost. The
+ *   state is permanent; the volume must be opened again.
+ */
 export class RedundantVolume implements RemoteDevice {
   readonly #options: RedundantVolumeOptions;
   readonly #membership: Membership;
   readonly #io: VolumeIo;
   readonly #state: VolumeState;
-  readonly #upkeep: Upkeep;
-  readonly #mending: Mending;
-  readonly #written = new Map<number, number>();
+  readonly #maintenance: Maintenance;
+  readonly #blockRepair: BlockRepair;
+  /** The time of the last write to each dirty region, by region number. Maintenance clears it. */
+  readonly #dirtyRegions = new Map<number, number>();
   readonly #calls: RunningCalls;
-  readonly #stops: (() => void)[] = [];
-  readonly #keeping: Promise<void>;
-  /** Ends the pause of upkeep, so that a handover does not wait for it. */
-  #wakeUpkeep: () => void = () => undefined;
+  readonly #unsubscribes: (() => void)[] = [];
+  readonly #maintenanceLoop: Promise<void>;
+  /** Ends the maintenance loop's idle sleep, so that `close` does not have to wait for it. */
+  #wakeMaintenance: () => void = () => undefined;
   #isClosed = false;
+  /** Set when the last current replica returns without its unflushed writes. Never reset. */
   #hasLostWrites = false;
-  #isLookingAtMap = false;
-  /** The map may have been changed by others. */
-  #isMapNews = false;
+  #isCheckingMap = false;
+  /**
+   * True if mds may have a newer volume map than this client. Set by the map watch and by a failed
+   * reload; reset when a reload starts.
+   */
+  #isMapStale = false;
 
-  /** `regions` have marks of the client before. */
+  /** `regions` are the regions that the previous client left marked as dirty. */
   constructor(options: RedundantVolumeOptions, membership: Membership, regions: readonly number[]) {
     const { time } = options;
     this.#options = options;
@@ -89,44 +106,46 @@ export class RedundantVolume implements RemoteDevice {
       timeoutMs: options.timeoutMs,
       onLeaveOut: ({ target }) => void this.#leaveOut(target),
       onDamaged: (targets, offset, lengthBytes) =>
-        void this.#mending.mend(targets, offset, lengthBytes),
+        void this.#blockRepair.repair(targets, offset, lengthBytes),
     });
-    this.#mending = new Mending({
+    this.#blockRepair = new BlockRepair({
       membership,
       io: this.#io,
-      onWritten: ({ offset, lengthBytes }) => this.#mark(offset, lengthBytes),
+      onWritten: ({ offset, lengthBytes }) => this.#recordWrite(offset, lengthBytes),
       onFailed: this.#onFailed,
     });
-    this.#upkeep = new Upkeep({
+    this.#maintenance = new Maintenance({
       membership,
       io: this.#io,
-      written: this.#written,
+      dirtyRegions: this.#dirtyRegions,
       rebuildBytesPerSecond: options.rebuildBytesPerSecond,
       onFailed: this.#onFailed,
     });
-    for (const region of regions) this.#written.set(region, -Infinity);
-    this.#stops.push(options.maps.watch(() => (this.#isMapNews = true)));
+    for (const region of regions) this.#dirtyRegions.set(region, -Infinity);
+    this.#unsubscribes.push(options.maps.watch(() => (this.#isMapStale = true)));
     this.#tick();
-    this.#keeping = this.#keepUp();
+    this.#maintenanceLoop = this.#runMaintenance();
   }
 
   get sizeBytes(): number {
     return this.#membership.spec.sizeBytes;
   }
 
-  /** Undefined if the volume is not attached, or mds is too old to know attachments. */
+  /**
+   * The number of the node's attachment. Undefined if there is none or mds is too old to send it.
+   */
   get attachmentNumber(): number | undefined {
     return this.#membership.attachment?.number;
   }
 
-  /** Another client has the volume: nothing works any more. */
+  /** True once another client has taken the volume over. All requests fail from then on. */
   get isFenced(): boolean {
     return this.#state.isFenced;
   }
 
-  /** Whether all copies are current, as large as they shall be, and mended where possible. */
-  get isWhole(): boolean {
-    return this.#upkeep.isDone && this.#mending.isDone;
+  /** Whether no rebuild, growth, retirement or block repair remains to be done. */
+  get isFullyRepaired(): boolean {
+    return this.#maintenance.isDone && this.#blockRepair.isDone;
   }
 
   get health(): DeviceHealth {
@@ -145,7 +164,7 @@ export class RedundantVolume implements RemoteDevice {
   }
 
   async read(offset: number, lengthBytes: number): Promise<Uint8Array> {
-    // Until a flush has told so, its user takes the last writes for done.
+    // Writes were lost and no flush has reported it yet. A read would silently return old data.
     if (this.#state.isInDoubt) {
       throw new RawstorError("RAWSTOR_IN_DOUBT", "writes since the last flush may be lost");
     }
@@ -154,14 +173,14 @@ export class RedundantVolume implements RemoteDevice {
         this.#request({ kind: "read", offset, lengthBytes }),
       );
     }
-    const whole = new Uint8Array(lengthBytes);
+    const data = new Uint8Array(lengthBytes);
     await this.#inPieces(offset, lengthBytes, READ_BYTES_MAX, async (from, size) => {
-      whole.set(
+      data.set(
         await this.#request({ kind: "read", offset: from, lengthBytes: size }),
         from - offset,
       );
     });
-    return whole;
+    return data;
   }
 
   async write(
@@ -173,7 +192,7 @@ export class RedundantVolume implements RemoteDevice {
     await this.#inPieces(offset, data.byteLength, WRITE_BYTES_MAX, async (from, lengthBytes) => {
       const part = data.subarray(from - offset, from - offset + lengthBytes);
       await this.#request({ kind: "write", offset: from, lengthBytes }, { data: part, isSync });
-      this.#mark(from, lengthBytes);
+      this.#recordWrite(from, lengthBytes);
     });
   }
 
@@ -183,21 +202,21 @@ export class RedundantVolume implements RemoteDevice {
 
   async discard(offset: number, lengthBytes: number): Promise<void> {
     await this.#run(offset, lengthBytes, async () => {
-      // One after another, so that each has its time.
+      // Discard the pieces sequentially, so that each piece gets the full request timeout.
       for (let from = offset; from < offset + lengthBytes; from += DISCARD_BYTES_MAX) {
         const size = Math.min(DISCARD_BYTES_MAX, offset + lengthBytes - from);
         await this.#request({ kind: "discard", offset: from, lengthBytes: size });
-        this.#mark(from, size);
+        this.#recordWrite(from, size);
       }
     });
   }
 
   async resized(): Promise<number> {
-    await this.#refresh();
+    await this.#refreshMap();
     const { time, timeoutMs } = this.#options;
     const untilMs = time.nowMs() + timeoutMs;
-    while (this.#upkeep.isGrowing && this.#isInUse && time.nowMs() < untilMs) {
-      await pause(time, GROWTH_MS);
+    while (this.#maintenance.isGrowing && this.#isInUse && time.nowMs() < untilMs) {
+      await pause(time, GROWTH_POLL_MS);
     }
     return this.sizeBytes;
   }
@@ -207,29 +226,29 @@ export class RedundantVolume implements RemoteDevice {
     this.#membership.isClosing = true;
     this.#membership.isClosed = true;
     for (const target of [...this.#membership.links.keys()]) this.#membership.unlink(target);
-    this.#io.take({ kind: "abort" });
+    this.#io.handle({ kind: "abort" });
   }
 
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
     await this.#calls.close(() => this.abort());
-    for (const stop of this.#stops) stop();
+    for (const stop of this.#unsubscribes) stop();
     this.#membership.isClosing = true;
-    this.#wakeUpkeep();
-    await this.#keeping;
-    // After a loss the marks stay: they may be all that tells the next client of it.
-    if (!this.isFenced && !this.#hasLostWrites) await this.#leaveClean();
+    this.#wakeMaintenance();
+    await this.#maintenanceLoop;
+    // Keep the dirty marks after lost writes: the next client may need them to detect the loss.
+    if (!this.isFenced && !this.#hasLostWrites) await this.#clearAllDirtyRegions();
     this.abort();
     const { options } = this.#membership;
-    // The next client takes the lease whether it was given back or not.
+    // A failure to release the lease is harmless, because the next client takes the lease anyway.
     await options.maps.change({ kind: "close", holder: options.holder }).catch(() => undefined);
     options.maps.close();
   }
 
-  /** Without marks the next client has nothing to compare. */
-  async #leaveClean(): Promise<void> {
-    while (await this.#upkeep.clean(() => true));
+  /** Clears all dirty marks on close, so that the next takeover has no regions to resync. */
+  async #clearAllDirtyRegions(): Promise<void> {
+    while (await this.#maintenance.clearDirtyRegions(() => true));
   }
 
   #run<T>(offset: number, lengthBytes: number, call: () => Promise<T>): Promise<T> {
@@ -261,21 +280,25 @@ export class RedundantVolume implements RemoteDevice {
     });
   }
 
-  #mark(offset: number, lengthBytes: number): void {
+  #recordWrite(offset: number, lengthBytes: number): void {
     const nowMs = this.#options.time.nowMs();
     const last = Math.floor((offset + Math.max(1, lengthBytes) - 1) / REGION_BYTES);
     for (let region = Math.floor(offset / REGION_BYTES); region <= last; region += 1) {
-      this.#written.set(region, nowMs);
+      this.#dirtyRegions.set(region, nowMs);
     }
   }
 
   readonly #onFailed = (target: string, cause: CopyError): void => {
     const failure = failureOf(cause);
-    if (failure === "fenced") this.#io.take({ kind: "fenced" });
-    else if (failure !== "damaged") this.#io.take({ kind: "lost", target, failure });
+    if (failure === "fenced") this.#io.handle({ kind: "fenced" });
+    else if (failure !== "damaged") this.#io.handle({ kind: "lost", target, failure });
   };
 
-  /** Has the map go on without a copy; one that it does not let go of is waited for. */
+  /**
+   * Removes a failed replica from the volume map. If no other replica can replace it, reports the
+   * stall and keeps trying until the replica recovers, can be removed, or the volume is closed or
+   * fenced.
+   */
   async #leaveOut(target: string): Promise<void> {
     const { holder, time } = this.#options;
     try {
@@ -285,70 +308,76 @@ export class RedundantVolume implements RemoteDevice {
           this.#onFailed,
         );
         if (answer.kind === "ok") {
-          this.#io.take({ kind: "members", ...this.#membership.members });
-          await this.#membership.complain(undefined);
+          this.#io.handle({ kind: "members", ...this.#membership.members });
+          await this.#membership.reportStall(undefined);
           return;
         }
         if (answer.reason !== "LastCopy") {
-          this.#io.take({ kind: "fenced" });
+          this.#io.handle({ kind: "fenced" });
           return;
         }
-        if (this.#isLast) this.#io.take({ kind: "kept", target });
-        if (await this.#isBack(target)) {
-          await this.#membership.complain(undefined);
+        if (this.#hasOneCurrentCopy) this.#io.handle({ kind: "kept", target });
+        if (await this.#tryRecover(target)) {
+          await this.#membership.reportStall(undefined);
           return;
         }
-        await this.#membership.complain(answer.message);
-        await pause(time, REVIVE_MS);
+        await this.#membership.reportStall(answer.message);
+        await pause(time, RECOVERY_POLL_MS);
       }
     } catch (cause: unknown) {
       if (!(cause instanceof RawstorError) || cause.code !== "RAWSTOR_CLOSED") throw cause;
     }
   }
 
-  /** Whether the map has one current copy only. */
-  get #isLast(): boolean {
+  get #hasOneCurrentCopy(): boolean {
     return copiesIn(this.#membership.spec, "Current").length === 1;
   }
 
-  async #isBack(target: string): Promise<boolean> {
+  /**
+   * Probes a failed replica with a sync, and puts it back into service if it answers. Returns true
+   * if the replica has recovered or has left the map meanwhile.
+   */
+  async #tryRecover(target: string): Promise<boolean> {
     const link = this.#membership.links.get(target);
     if (link === undefined) return true;
-    link.waitForReturn();
+    link.markRequired();
     try {
       await link.sync();
     } catch (cause: unknown) {
-      if (failureOf(cause) === "fenced") this.#io.take({ kind: "fenced" });
+      if (failureOf(cause) === "fenced") this.#io.handle({ kind: "fenced" });
       return false;
     }
-    const { hasLost } = link;
-    // Another copy may have what this one lost.
-    if (hasLost && !this.#isLast) return false;
-    link.settle();
-    this.#hasLostWrites ||= hasLost;
-    if (hasLost) this.#membership.isResumable = false;
-    this.#io.take({ kind: "back", target, hasLost });
+    const { hasLostWrites } = link;
+    // Accept lost writes only on the last current replica: another one may still have them.
+    if (hasLostWrites && !this.#hasOneCurrentCopy) return false;
+    link.markComplete();
+    this.#hasLostWrites ||= hasLostWrites;
+    if (hasLostWrites) this.#membership.isResumable = false;
+    this.#io.handle({ kind: "back", target, hasLostWrites });
     return true;
   }
 
-  /** Learns what others have changed in the map. */
-  async #refresh(): Promise<void> {
-    this.#isMapNews = false;
+  /** Reloads the volume map, and fences this client if it has lost the lease. */
+  async #refreshMap(): Promise<void> {
+    this.#isMapStale = false;
     try {
       if ((await this.#membership.refresh(this.#onFailed)) === "fenced")
-        this.#io.take({ kind: "fenced" });
+        this.#io.handle({ kind: "fenced" });
     } catch {
-      // The service is away; what is known holds on.
-      this.#isMapNews = true;
+      // mds is unreachable. Keep using the known map and reload it later.
+      this.#isMapStale = true;
     }
   }
 
-  /** A recreated target has another address and perhaps an empty disk: it is asked at once. */
-  #followMoves(): void {
+  /**
+   * Applies changed target addresses from the volume map. A current replica with a new address is
+   * probed at once with a flush, because its target may have been recreated with an empty disk.
+   */
+  #followAddressChanges(): void {
     const { spec, links } = this.#membership;
     for (const { target, address, state } of spec.copies) {
       const link = links.get(target);
-      if (link?.moveTo(address) !== true || state !== "Current") continue;
+      if (link?.setAddress(address) !== true || state !== "Current") continue;
       link.flush().catch((cause: unknown) => {
         if (!(cause instanceof CopyError)) throw cause;
         if (links.get(target) === link) this.#onFailed(target, cause);
@@ -360,38 +389,42 @@ export class RedundantVolume implements RemoteDevice {
     return !this.#calls.isClosed && !this.isFenced;
   }
 
-  async #lookAtMap(): Promise<void> {
-    if (this.#isLookingAtMap) return;
-    this.#isLookingAtMap = true;
-    if (this.#isMapNews) await this.#refresh();
-    this.#followMoves();
-    this.#isLookingAtMap = false;
+  async #checkMap(): Promise<void> {
+    if (this.#isCheckingMap) return;
+    this.#isCheckingMap = true;
+    if (this.#isMapStale) await this.#refreshMap();
+    this.#followAddressChanges();
+    this.#isCheckingMap = false;
   }
 
-  /** A lock would queue behind a write that waits for free space, and hold up reads meanwhile. */
-  get #mayKeepUp(): boolean {
+  /**
+   * Maintenance stops when the client is fenced, and pauses while a write waits for free space: its
+   * range locks would queue behind that write and block reads.
+   */
+  get #mayRunMaintenance(): boolean {
     return !this.isFenced && this.#io.fullTarget === undefined;
   }
 
-  async #keepUp(): Promise<void> {
+  async #runMaintenance(): Promise<void> {
     while (this.#isInUse) {
-      await this.#lookAtMap();
-      if (this.#mayKeepUp && (await this.#upkeep.step())) continue;
-      if (this.#mayKeepUp && (await this.#mending.step())) continue;
+      await this.#checkMap();
+      if (this.#mayRunMaintenance && (await this.#maintenance.step())) continue;
+      if (this.#mayRunMaintenance && (await this.#blockRepair.step())) continue;
       if (!this.#isInUse) return;
       await new Promise<void>((resolve) => {
-        this.#wakeUpkeep = resolve;
-        this.#options.time.schedule(UPKEEP_MS, resolve);
+        this.#wakeMaintenance = resolve;
+        this.#options.time.schedule(MAINTENANCE_IDLE_MS, resolve);
       });
     }
   }
 
   #tick(): void {
-    // Locks of upkeep end in time, too, while the volume closes.
+    // Keep ticking while the volume is closing, so that maintenance locks can still time out.
     if (this.#membership.isClosed) return;
-    this.#io.take({ kind: "tick" });
-    // Upkeep may be waiting, too, and the map may tell of a fence or of a target's new address.
-    if (this.#calls.waitingForMs !== undefined) void this.#lookAtMap();
+    this.#io.handle({ kind: "tick" });
+    // While I/O is stalled, the maintenance loop may be blocked too. Check the map here, because it
+    // may show a takeover or a target's new address.
+    if (this.#calls.waitingForMs !== undefined) void this.#checkMap();
     this.#options.time.schedule(TICK_MS, () => this.#tick());
   }
 }

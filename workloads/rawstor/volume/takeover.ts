@@ -1,5 +1,6 @@
-// The beginning of each opening: every copy is fenced off from the client before, and made equal
-// where that client may have been in the middle of a write.
+// The takeover, which runs whenever a client opens a volume and has obtained the lease. It fences
+// the previous client by installing a new epoch on the replicas, then resyncs the dirty regions,
+// where an interrupted write may have left the replicas different. See docs/design/takeover.md.
 import { copiesIn } from "#api/workload/volume-map.ts";
 import type { VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
 import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
@@ -13,38 +14,44 @@ import type { Membership, StoredMap } from "./membership.ts";
 import { pause } from "./ports.ts";
 import { mayResume } from "./stored-attachment.ts";
 
-/** Regions that are compared side by side. */
-const REGIONS_AT_ONCE = 4;
+/** The number of dirty regions that are resynced concurrently. */
+const RESYNC_CONCURRENCY = 4;
 const RETRY_MS = 250;
-/** Stale copies may be away for long: opening does not wait for them. */
-const CONSULT_MS = 1_000;
+/**
+ * How long the takeover waits for its first probe of all targets. The limit is short because the
+ * target of an out-of-date replica may be down for a long time.
+ */
+const PROBE_TIMEOUT_MS = 1_000;
 
 /**
- * Every current copy that can be had is equal and has the present epoch when it resolves; the
- * others are out of the map. Answers the regions that have marks. Throws RawstorError if that
- * cannot be done until `deadlineAtMs`.
+ * Fences the previous client and resyncs the replicas. On success, all current replicas hold the
+ * same data and have this client's epoch; replicas that failed are marked `Out` in the volume map.
+ * Returns the numbers of the regions that are still marked dirty. Throws RawstorError if the client
+ * is fenced, cannot resume its attachment, or does not finish by `deadlineAtMs`.
  */
 export async function takeOver(
   membership: Membership,
   deadlineAtMs: number,
 ): Promise<readonly number[]> {
-  await consult(membership);
-  // What the last client was filling begins anew.
+  await probeAllTargets(membership);
+  // A rebuild that the previous client left unfinished cannot be continued; it restarts later.
   for (const { target } of copiesIn(membership.spec, "Syncing")) await leaveOut(membership, target);
-  const reached = await reach(membership, deadlineAtMs);
+  const reached = await fenceCurrentCopies(membership, deadlineAtMs);
   for (let links = reached; ;) {
-    if (!links.some((link) => link.isWhole)) acceptLoss(membership);
-    const done = await attempt(links, membership.spec.sizeBytes);
-    if (!(done instanceof CopyError)) return done;
-    links = await without(membership, done, deadlineAtMs);
+    if (!links.some((link) => link.isComplete)) handleLossOnAllCopies(membership);
+    const result = await resyncDirtyRegions(links, membership.spec.sizeBytes);
+    if (!(result instanceof CopyError)) return result;
+    links = await leaveOutAndFenceAgain(membership, result, deadlineAtMs);
   }
 }
 
 /**
- * Every copy has restarted while regions were dirty. A new mount recovers as after a power cut; one
- * that lives on would take its unflushed writes for stored, so it must not resume.
+ * Handles the case that every replica restarted with dirty regions and may have lost unflushed
+ * writes. A new mount recovers as after a power failure. An existing mount would assume that those
+ * writes are stored, so resuming it fails with RAWSTOR_IN_DOUBT. A background repair removes the
+ * attachment from the targets, so that a later attempt to resume fails too.
  */
-function acceptLoss(membership: Membership): void {
+function handleLossOnAllCopies(membership: Membership): void {
   const { attach, isBackground } = membership.options;
   if (attach?.kind === "resume") {
     const message = "every copy restarted and may have lost the writes since the last flush";
@@ -54,77 +61,89 @@ function acceptLoss(membership: Membership): void {
 }
 
 /**
- * Asks all targets of the map for a newer epoch, those of stale copies, too: in the map of a backup
- * the one with the last writes may be among them.
+ * Asks every target in the volume map for its epoch, and corrects the map if it is outdated. `Out`
+ * replicas are asked too: in a map restored from a backup, one of them may hold the newest writes.
+ * Afterwards only the connections to current replicas stay open.
  */
-async function consult(membership: Membership): Promise<void> {
+async function probeAllTargets(membership: Membership): Promise<void> {
   const links = membership.spec.copies.map((copy) => membership.linkTo(copy));
-  const asked = Promise.allSettled(links.map((link) => link.greet()));
-  await Promise.race([asked, pause(membership.options.time, CONSULT_MS)]);
+  const handshakes = Promise.allSettled(links.map((link) => link.handshake()));
+  await Promise.race([handshakes, pause(membership.options.time, PROBE_TIMEOUT_MS)]);
   assertResumable(membership, links);
-  await correct(membership, links);
+  await correctOutdatedMap(membership, links);
   const current = copiesIn(membership.spec, "Current").map(({ target }) => target);
   for (const target of [...membership.links.keys()]) {
     if (!current.includes(target)) membership.unlink(target);
   }
 }
 
-/** Links of all current copies, with the epoch installed. */
-async function reach(membership: Membership, deadlineAtMs: number): Promise<readonly CopyLink[]> {
+/**
+ * Installs this client's epoch on every current replica and returns the connections to them. A
+ * replica whose object is missing is left out of the map at once; an unreachable replica only after
+ * the previous client's read lease has expired. If no other replica has all acknowledged writes,
+ * the failed one is retried until `deadlineAtMs`.
+ */
+async function fenceCurrentCopies(
+  membership: Membership,
+  deadlineAtMs: number,
+): Promise<readonly CopyLink[]> {
   const { time } = membership.options;
-  /**
-   * When the first copy had the new epoch: from then on the client before loses its right to read.
-   */
+  // When the first replica accepted the new epoch. From then on the previous client cannot renew
+  // its read lease.
   let fencedAtMs = Infinity;
   for (;;) {
     const current = copiesIn(membership.spec, "Current");
     const links = current.map((copy) => membership.linkTo(copy));
-    await Promise.allSettled(links.map((link) => link.greet()));
+    await Promise.allSettled(links.map((link) => link.handshake()));
     assertResumable(membership, links);
-    for (const { target } of current) membership.admitted.add(target);
-    if (await correct(membership, links)) continue;
-    learn(links);
+    for (const { target } of current) membership.writeSet.add(target);
+    if (await correctOutdatedMap(membership, links)) continue;
+    loadCompleteIncarnations(links);
     const failed = new Map<string, CopyError>();
     await membership.install((target, cause) => failed.set(target, cause));
     if (failed.size < links.length) fencedAtMs = Math.min(fencedAtMs, time.nowMs());
     const fenced = [...failed.values()].find(({ failure }) => failure === "fenced");
     if (fenced !== undefined) throw fencedError(fenced);
-    // A target may have answered for the first time during the installation.
+    // Check again: a target may have answered for the first time while the epoch was installed.
     assertResumable(membership, links);
-    learn(links);
+    loadCompleteIncarnations(links);
     const reached = links.filter(({ target }) => !failed.has(target));
-    const empty = await inspect(reached);
-    const [lost] = [...empty, ...failed.keys()];
-    if (lost === undefined) {
-      await membership.complain(undefined);
+    const missing = await markCleanAndFindMissing(reached);
+    const [unavailable] = [...missing, ...failed.keys()];
+    if (unavailable === undefined) {
+      await membership.reportStall(undefined);
       return links;
     }
-    const isOver = time.nowMs() >= fencedAtMs + TAKEOVER_MS;
-    const mayGo = empty.includes(lost) || isOver;
-    if (mayGo && (await leaveOut(membership, lost)) === "out") continue;
-    const why = failed.get(lost)?.message ?? `${lost} has no object of the volume`;
-    const others = reached.filter((one) => !empty.includes(one.target) && !one.isWhole);
-    const lossy = others.map(({ target }) => `; ${target} was restarted and may lack writes`);
-    const message = `a required copy is unavailable: ${why}${lossy.join("")}`;
-    if (mayGo) await membership.complain(message);
+    const hasReadLeaseExpired = time.nowMs() >= fencedAtMs + TAKEOVER_MS;
+    const mayLeaveOut = missing.includes(unavailable) || hasReadLeaseExpired;
+    if (mayLeaveOut && (await leaveOut(membership, unavailable)) === "out") continue;
+    const why = failed.get(unavailable)?.message ?? `${unavailable} has no object of the volume`;
+    const incomplete = reached.filter((one) => !missing.includes(one.target) && !one.isComplete);
+    const restartNotes = incomplete.map(
+      ({ target }) => `; ${target} was restarted and may lack writes`,
+    );
+    const message = `a required copy is unavailable: ${why}${restartNotes.join("")}`;
+    if (mayLeaveOut) await membership.reportStall(message);
     if (time.nowMs() >= deadlineAtMs) throw new RawstorError("RAWSTOR_UNREACHABLE", message);
     await pause(time, RETRY_MS);
   }
 }
 
 /**
- * Throws if the client resumes an attachment that the targets have seen end: its node's caches
- * would not match the data. A repair does not store such an attachment again. Stale copies count
- * only if they know more than the map.
+ * Throws RAWSTOR_FENCED if this client resumes an attachment that has ended according to the newest
+ * record on the targets, because the node's page cache may then be stale. A background repair does
+ * not throw, but stops storing that attachment on the targets. The record of an `Out` replica
+ * counts only if its epoch shows that the volume map is outdated.
  */
 function assertResumable(membership: Membership, links: readonly CopyLink[]): void {
   const { options, spec, attachment } = membership;
   const { attach, node, isBackground } = options;
   const current = copiesIn(spec, "Current").map(({ target }) => target);
   const witnesses = links.filter(
-    ({ target, before }) => current.includes(target) || (before?.epoch ?? 0) >= spec.epoch,
+    ({ target, initialRecord }) =>
+      current.includes(target) || (initialRecord?.epoch ?? 0) >= spec.epoch,
   );
-  const newest = recordsOf(witnesses).findLast(({ map }) => "copies" in map);
+  const newest = sortedInitialRecords(witnesses).findLast(({ map }) => "copies" in map);
   if (newest === undefined) return;
   if (isBackground && attachment !== undefined) {
     membership.isResumable &&= mayResume(newest.map, attachment.node, attachment.number);
@@ -137,12 +156,16 @@ function assertResumable(membership: Membership, links: readonly CopyLink[]): vo
 }
 
 /**
- * Has the map follow a target with a newer epoch; false if there is none. Then the map is that of
- * a backup, and may count a copy that was left out since.
+ * Corrects the volume map if a target already had this client's epoch or a newer one, and returns
+ * whether it did. Such a map was restored from a backup, and may list a replica as current that has
+ * missed writes since.
  */
-async function correct(membership: Membership, links: readonly CopyLink[]): Promise<boolean> {
-  // One without copies is of a volume that no client has had, or is being released.
-  const newest = recordsOf(links).findLast(({ map }) => "copies" in map);
+async function correctOutdatedMap(
+  membership: Membership,
+  links: readonly CopyLink[],
+): Promise<boolean> {
+  // Skip records without a replica list, which mds writes when it creates or deletes an object.
+  const newest = sortedInitialRecords(links).findLast(({ map }) => "copies" in map);
   if (newest === undefined || newest.epoch < membership.spec.epoch) return false;
   const { epoch, map } = newest;
   const { sizeBytes = 0, copies = [] } = map as Partial<StoredMap>;
@@ -154,29 +177,39 @@ async function correct(membership: Membership, links: readonly CopyLink[]): Prom
   throw new RawstorError(code, answer.message);
 }
 
-/** What the targets knew before this client, oldest first. */
-function recordsOf(links: readonly CopyLink[]): readonly VolumeRecord[] {
-  const records = links.flatMap(({ before }) => (before === undefined ? [] : [before]));
+/** The epoch and map that each target held before this client connected, oldest epoch first. */
+function sortedInitialRecords(links: readonly CopyLink[]): readonly VolumeRecord[] {
+  const records = links.flatMap(({ initialRecord: record }) =>
+    record === undefined ? [] : [record],
+  );
   return records.sort((a, b) => a.epoch - b.epoch);
 }
 
-/** Which copies have had every answered write, and in which incarnation, the targets know. */
-function learn(links: readonly CopyLink[]): void {
-  const known = recordsOf(links).map(({ map }) => (map as Partial<StoredMap>).incarnations);
-  const whole: StoredMap["incarnations"] = Object.assign({}, ...known);
-  for (const link of links) link.whole = whole[link.target] ?? link.whole;
+/**
+ * Loads from the targets' records the incarnation (boot) in which each replica last had all
+ * acknowledged writes. The newest record wins. A replica whose target has a different incarnation
+ * now may have lost unflushed writes.
+ */
+function loadCompleteIncarnations(links: readonly CopyLink[]): void {
+  const stored = sortedInitialRecords(links).map(
+    ({ map }) => (map as Partial<StoredMap>).incarnations,
+  );
+  const complete: StoredMap["incarnations"] = Object.assign({}, ...stored);
+  for (const link of links)
+    link.completeIncarnation = complete[link.target] ?? link.completeIncarnation;
 }
 
 /**
- * Settles copies that cannot lack anything: nothing was written since all were equal. Answers the
- * targets that have nothing of the volume: their disk is another one.
+ * Marks each replica without dirty regions as complete: it had no unflushed writes that a restart
+ * could have lost. Returns the targets that have no object of the volume, for example because their
+ * disk was replaced.
  */
-async function inspect(links: readonly CopyLink[]): Promise<readonly string[]> {
+async function markCleanAndFindMissing(links: readonly CopyLink[]): Promise<readonly string[]> {
   const found = await Promise.all(
     links.map(async (link) => {
       try {
-        const marked = await link.run((object) => object.dirtyRegions());
-        if (marked.length === 0) link.settle();
+        const dirty = await link.run((object) => object.dirtyRegions());
+        if (dirty.length === 0) link.markComplete();
         return [];
       } catch (cause: unknown) {
         return cause instanceof CopyError && cause.isMissing ? [link.target] : [];
@@ -186,41 +219,51 @@ async function inspect(links: readonly CopyLink[]): Promise<readonly string[]> {
   return found.flat();
 }
 
-/** Makes the copies equal in all regions with marks, which it answers, or the copy that failed. */
-async function attempt(
+/**
+ * Makes the replicas identical in every region that is dirty on any of them, and flushes them. The
+ * source is a replica with all acknowledged writes, if there is one. Returns the dirty regions, or
+ * the error of a replica that failed.
+ */
+async function resyncDirtyRegions(
   links: readonly CopyLink[],
   sizeBytes: number,
 ): Promise<readonly number[] | CopyError> {
-  for (const link of links) link.distrust();
-  const ordered = [...links].sort((a, b) => Number(b.isWhole) - Number(a.isWhole));
+  for (const link of links) link.assumeUnflushed();
+  const ordered = [...links].sort((a, b) => Number(b.isComplete) - Number(a.isComplete));
   try {
     const lists = await Promise.all(
       ordered.map((link) => link.run((object) => object.dirtyRegions())),
     );
-    const marked = [...new Set(lists.flat())];
-    const regions = links.length < 2 ? [] : [...marked];
-    const work = async (): Promise<void> => {
+    const dirty = [...new Set(lists.flat())];
+    const regions = links.length < 2 ? [] : [...dirty];
+    const resyncRemaining = async (): Promise<void> => {
       for (let region = regions.pop(); region !== undefined; region = regions.pop()) {
         const offset = region * REGION_BYTES;
         const lengthBytes = Math.min(REGION_BYTES, sizeBytes - offset);
         if (lengthBytes > 0) await equalize(ordered, { offset, lengthBytes });
       }
     };
-    // None may go on: a write that is late would land on what the next user writes.
-    const ended = await Promise.allSettled(Array.from({ length: REGIONS_AT_ONCE }, work));
-    const failed = ended.find((one) => one.status === "rejected");
+    // Wait for all workers even if one fails: a late resync write could overwrite newer user data.
+    const results = await Promise.allSettled(
+      Array.from({ length: RESYNC_CONCURRENCY }, resyncRemaining),
+    );
+    const failed = results.find((one) => one.status === "rejected");
     if (failed !== undefined) throw failed.reason;
     await Promise.all(ordered.map((link) => link.flush()));
-    for (const link of ordered) link.settle();
-    return marked;
+    for (const link of ordered) link.markComplete();
+    return dirty;
   } catch (cause: unknown) {
     if (cause instanceof CopyError) return cause;
     throw cause;
   }
 }
 
-/** The links to go on with after one failed; all are fenced, so it may go unless it is needed. */
-async function without(
+/**
+ * Leaves out a replica that failed during the resync, unless it is the only complete one, and
+ * returns the connections for the next attempt. All replicas are fenced by now, so there is no read
+ * lease to wait for.
+ */
+async function leaveOutAndFenceAgain(
   membership: Membership,
   failed: CopyError,
   deadlineAtMs: number,
@@ -230,12 +273,12 @@ async function without(
   if (membership.options.time.nowMs() >= deadlineAtMs) {
     throw new RawstorError("RAWSTOR_UNREACHABLE", `copies cannot be made equal: ${failed.message}`);
   }
-  return reach(membership, deadlineAtMs);
+  return fenceCurrentCopies(membership, deadlineAtMs);
 }
 
 async function leaveOut(membership: Membership, target: string): Promise<"out" | "kept"> {
   const { holder } = membership.options;
-  // Copies that cannot be told of the new epoch are found by the next round.
+  // Failures to install the new epoch are ignored here; `fenceCurrentCopies` detects them next.
   const answer = await membership.change({ kind: "leave-out", holder, target }, () => undefined);
   if (answer.kind === "ok") return "out";
   if (answer.reason === "LastCopy") return "kept";

@@ -1,4 +1,6 @@
-// Performs what the machine of workloads/core/rawstor/volume decides: asks copies, answers users.
+// The I/O side of the volume state machine (workloads/core/rawstor/volume). It feeds requests to
+// the machine, sends them to the replicas that the machine chooses, and settles the callers'
+// promises.
 import type {
   OpId,
   VolumeEffect,
@@ -16,52 +18,62 @@ import type { CopyLink } from "./copy-link.ts";
 import type { VolumeTime } from "./ports.ts";
 import { pause } from "./ports.ts";
 
-interface Pending {
+/** The buffers and promise callbacks of a request, which the state machine knows only by its id. */
+interface PendingRequest {
   readonly request: VolumeRequest;
-  /** Of a write. Copied when its caller is answered while copies still need it. */
+  /**
+   * The payload of a write. It is the caller's buffer until the caller gets a result. If a replica
+   * may still be sent the write after that, `#releaseBuffer` replaces it with a private copy.
+   */
   data: Uint8Array;
-  /** Number of copies that are being asked; each may repeat the request. */
+  /** The number of replicas to which this request is in flight. Each may resend `data` on retry. */
   sendCount: number;
   readonly isSync: boolean;
-  /** What copies have read, by target. */
-  readonly found: Map<string, Uint8Array>;
+  /** The data that a read returned, by the name of the target that served it. */
+  readonly readResults: Map<string, Uint8Array>;
   resolve: (data: Uint8Array) => void;
   reject: (cause: RawstorError) => void;
 }
 
-/** What the machine needs of its owner. */
+/** The dependencies of {@link VolumeIo}. */
 export interface IoParts {
   readonly state: VolumeState;
   readonly links: ReadonlyMap<string, CopyLink>;
   readonly time: VolumeTime;
-  /** Time limit of requests that name none. */
+  /** The timeout of requests that do not specify their own. */
   readonly timeoutMs: number;
   readonly onLeaveOut: (effect: Extract<VolumeEffect, { kind: "leave-out" }>) => void;
   readonly onDamaged: (targets: readonly string[], offset: number, lengthBytes: number) => void;
 }
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 const FULL_RETRY_MS = 500;
 
-/** Requests of users and of upkeep, side by side. */
+/** Runs user I/O and maintenance requests concurrently through one volume state machine. */
 export class VolumeIo {
   readonly #parts: IoParts;
-  readonly #pending = new Map<OpId, Pending>();
-  /** Requests that wait for free space, with the target that refused them. */
-  readonly #refused = new Map<OpId, string>();
+  readonly #pending = new Map<OpId, PendingRequest>();
+  /**
+   * The requests that are being retried because a target is full, with the name of that target. An
+   * entry is added on the first refusal and deleted when the retries end.
+   */
+  readonly #waitingForSpace = new Map<OpId, string>();
   #nextId: OpId = 1;
 
   constructor(parts: IoParts) {
     this.#parts = parts;
   }
 
-  /** The target of the last current copy while requests wait for free space on it. */
+  /** The name of the full target that requests are waiting for, or undefined if none is waiting. */
   get fullTarget(): string | undefined {
-    const [target] = this.#refused.values();
+    const [target] = this.#waitingForSpace.values();
     return target;
   }
 
-  /** Bytes read, or none. Rejects with RawstorError. */
+  /**
+   * Submits a request. Resolves to the data of a read, and to an empty array for other requests.
+   * Rejects with RawstorError.
+   */
   request(
     request: VolumeRequest,
     options: {
@@ -72,34 +84,35 @@ export class VolumeIo {
   ): Promise<Uint8Array> {
     const id = this.#nextId;
     this.#nextId += 1;
-    const { data = NOTHING, isSync = false, timeoutMs = this.#parts.timeoutMs } = options;
+    const { data = EMPTY, isSync = false, timeoutMs = this.#parts.timeoutMs } = options;
     return new Promise((resolve, reject) => {
       this.#pending.set(id, {
         request,
         data,
         isSync,
         sendCount: 0,
-        found: new Map(),
+        readResults: new Map(),
         resolve,
         reject,
       });
       const deadlineAtMs = this.#parts.time.nowMs() + timeoutMs;
-      this.take({ kind: "request", id, request, deadlineAtMs });
+      this.handle({ kind: "request", id, request, deadlineAtMs });
     });
   }
 
-  /** Alone on the range once it resolves, until the returned function is called. */
+  /** Acquires exclusive access to a byte range. Resolves to the function that releases the lock. */
   async lock(offset: number, lengthBytes: number): Promise<() => void> {
     const id = this.#nextId;
     await this.request({ kind: "lock", offset, lengthBytes });
-    return () => this.take({ kind: "release", id });
+    return () => this.handle({ kind: "release", id });
   }
 
-  take(input: VolumeInput): void {
+  /** Feeds one input to the state machine and performs the resulting effects. */
+  handle(input: VolumeInput): void {
     const { state, time } = this.#parts;
     for (const effect of stepVolume(state, input, time.nowMs()).effects) this.#perform(effect);
     if (input.kind !== "tick") return;
-    for (const id of this.#pending.keys()) if (!isOpen(state, id)) this.#pending.delete(id);
+    for (const id of this.#pending.keys()) if (!isUnfinished(state, id)) this.#pending.delete(id);
   }
 
   #perform(effect: VolumeEffect): void {
@@ -108,7 +121,7 @@ export class VolumeIo {
         void this.#send(effect.id, effect.target);
         return;
       case "confirm":
-        void this.#confirm(effect.target);
+        void this.#probe(effect.target);
         return;
       case "leave-out":
         this.#parts.onLeaveOut(effect);
@@ -118,7 +131,7 @@ export class VolumeIo {
         return;
       case "reject": {
         const pending = this.#pending.get(effect.id);
-        this.#forget(effect.id);
+        this.#releaseBuffer(effect.id);
         pending?.reject(errorOf(effect.failure));
       }
     }
@@ -127,20 +140,23 @@ export class VolumeIo {
   #answer({ id, target, damaged }: Extract<VolumeEffect, { kind: "answer" }>): void {
     const pending = this.#pending.get(id);
     if (pending === undefined) return;
-    this.#forget(id);
-    pending.resolve(pending.found.get(target ?? "") ?? NOTHING);
+    this.#releaseBuffer(id);
+    pending.resolve(pending.readResults.get(target ?? "") ?? EMPTY);
     const { request } = pending;
     if (damaged !== undefined && request.kind === "read") {
       this.#parts.onDamaged(damaged, request.offset, request.lengthBytes);
     }
   }
 
-  /** A change that copies still have to make keeps its own copy of the data. */
-  #forget(id: OpId): void {
+  /**
+   * Stops using the caller's buffer, which the caller may reuse once it has a result. A write that
+   * may still be sent to a replica gets a private copy of its data.
+   */
+  #releaseBuffer(id: OpId): void {
     const pending = this.#pending.get(id);
     if (pending === undefined) return;
-    const isNeeded = isOpen(this.#parts.state, id);
-    // @NOTE `slice` of a Buffer would be a view of the caller's memory.
+    const isNeeded = isUnfinished(this.#parts.state, id);
+    // @NOTE `Buffer.slice` would not copy: it returns a view of the caller's memory.
     if (isNeeded || pending.sendCount > 0) pending.data = new Uint8Array(pending.data);
     if (!isNeeded) this.#pending.delete(id);
   }
@@ -155,64 +171,72 @@ export class VolumeIo {
       }
       pending.sendCount += 1;
       try {
-        await this.#askUntilRoom(id, link, pending);
+        await this.#sendRetryingWhileFull(id, link, pending);
       } finally {
         pending.sendCount -= 1;
-        if (this.#refused.get(id) === target) this.#refused.delete(id);
+        if (this.#waitingForSpace.get(id) === target) this.#waitingForSpace.delete(id);
       }
-      this.take({ kind: "done", id, target, sentAtMs });
+      this.handle({ kind: "done", id, target, sentAtMs });
     } catch (cause: unknown) {
       const failure = failureOf(cause);
-      if (failure === "fenced") this.take({ kind: "fenced" });
-      else this.take({ kind: "failed", id, target, failure });
+      if (failure === "fenced") this.handle({ kind: "fenced" });
+      else this.handle({ kind: "failed", id, target, failure });
     }
   }
 
-  /** Retries here, so that the copy stays in service for reads, discards and overwrites. */
-  async #askUntilRoom(id: OpId, link: CopyLink, pending: Pending): Promise<void> {
+  /**
+   * Sends a request to a replica, and retries while that replica is the only current one and is
+   * full. Reporting the failure to the state machine instead would mark the replica as failed and
+   * stall discards and overwrites, which need no free space.
+   */
+  async #sendRetryingWhileFull(id: OpId, link: CopyLink, pending: PendingRequest): Promise<void> {
     const { state, time } = this.#parts;
     const { target } = link;
     for (;;) {
       try {
-        await ask(link, pending);
+        await sendToCopy(link, pending);
         return;
       } catch (cause: unknown) {
-        if (failureOf(cause) !== "full" || !waitsForRoom(state, id, target)) throw cause;
-        this.#refused.set(id, target);
+        if (failureOf(cause) !== "full" || !waitsForSpace(state, id, target)) throw cause;
+        this.#waitingForSpace.set(id, target);
         await pause(time, FULL_RETRY_MS);
-        if (!waitsForRoom(state, id, target)) throw cause;
+        if (!waitsForSpace(state, id, target)) throw cause;
       }
     }
   }
 
-  async #confirm(target: string): Promise<void> {
+  /** Renews the read lease with a small read, which succeeds only if the replica is not fenced. */
+  async #probe(target: string): Promise<void> {
     const sentAtMs = this.#parts.time.nowMs();
     try {
       await this.#parts.links.get(target)?.run((object) => object.read(0, 512));
-      this.take({ kind: "confirmed", target, sentAtMs });
+      this.handle({ kind: "confirmed", target, sentAtMs });
     } catch (cause: unknown) {
       const failure = failureOf(cause);
-      if (failure === "fenced") this.take({ kind: "fenced" });
-      // Its answer is all that counts.
-      else if (failure === "damaged") this.take({ kind: "confirmed", target, sentAtMs });
-      else this.take({ kind: "lost", target, failure });
+      if (failure === "fenced") this.handle({ kind: "fenced" });
+      // A checksum error also proves that the target still accepts this client's epoch.
+      else if (failure === "damaged") this.handle({ kind: "confirmed", target, sentAtMs });
+      else this.handle({ kind: "lost", target, failure });
     }
   }
 }
 
-/** Whether the machine will still say something of a request, or have copies asked. */
-function isOpen({ ops, held }: VolumeState, id: OpId): boolean {
-  return ops.has(id) || held.has(id);
+/** Whether the state machine may still send or acknowledge the request. */
+function isUnfinished({ ops, unacknowledged }: VolumeState, id: OpId): boolean {
+  return ops.has(id) || unacknowledged.has(id);
 }
 
-/** Whether the request is open, has no time limit, and the target has the only current copy. */
-function waitsForRoom({ ops, members }: VolumeState, id: OpId, target: string): boolean {
+/**
+ * Whether a request should wait for free space on `target`: it is still in flight there, it has no
+ * deadline, and no other replica is current.
+ */
+function waitsForSpace({ ops, members }: VolumeState, id: OpId, target: string): boolean {
   const op = ops.get(id);
-  if (op?.deadlineAtMs !== Infinity || !op.asked.has(target)) return false;
+  if (op?.deadlineAtMs !== Infinity || !op.pendingOn.has(target)) return false;
   return [...members.values()].every((one) => one.target === target || one.state !== "Current");
 }
 
-async function ask(link: CopyLink, pending: Pending): Promise<void> {
+async function sendToCopy(link: CopyLink, pending: PendingRequest): Promise<void> {
   const { request, isSync: sync } = pending;
   switch (request.kind) {
     case "read": {
@@ -220,15 +244,15 @@ async function ask(link: CopyLink, pending: Pending): Promise<void> {
       if (data.byteLength < request.lengthBytes) {
         throw new CopyError("broken", link.target, "its object ends before the volume");
       }
-      pending.found.set(link.target, data);
+      pending.readResults.set(link.target, data);
       return;
     }
     case "write":
       if (sync) await link.run((one) => one.write(request.offset, pending.data, { sync }));
-      else await link.change((one) => one.write(request.offset, pending.data));
+      else await link.runChange((one) => one.write(request.offset, pending.data));
       return;
     case "discard":
-      await link.change((one) => one.discard(request.offset, request.lengthBytes));
+      await link.runChange((one) => one.discard(request.offset, request.lengthBytes));
       return;
     case "flush":
       await link.flush();
@@ -237,7 +261,7 @@ async function ask(link: CopyLink, pending: Pending): Promise<void> {
   }
 }
 
-/** What the machine is told of an error; anything that is none of a copy is a bug. */
+/** Returns the failure kind of a {@link CopyError}. Any other error is a bug and is rethrown. */
 export function failureOf(cause: unknown): CopyError["failure"] {
   if (cause instanceof CopyError) return cause.failure;
   throw cause;

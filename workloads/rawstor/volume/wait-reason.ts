@@ -10,7 +10,7 @@ const FAILURES: Readonly<Record<CopyFailure, string>> = {
   damaged: "has damaged blocks",
 };
 
-/** One line. It stays the same as long as the causes do. */
+/** Describes in one line why I/O is stalled. The text changes only when the causes change. */
 export function waitReason(
   { members, minCopies }: VolumeState,
   membership: Membership,
@@ -18,7 +18,7 @@ export function waitReason(
 ): string {
   const all = [...members.values()];
   const reasons = all.flatMap(({ target, failure }) => {
-    if (membership.links.get(target)?.hasLost === true) {
+    if (membership.links.get(target)?.hasLostWrites === true) {
       return [`target ${target} restarted and may have lost writes`];
     }
     const cause = failure ?? (target === fullTarget ? "full" : undefined);
@@ -28,6 +28,6 @@ export function waitReason(
   if (count < minCopies) {
     reasons.push(`writes need ${String(minCopies)} current copies and have ${String(count)}`);
   }
-  if (membership.isServiceAway) reasons.push("mds does not answer");
+  if (membership.isMdsUnreachable) reasons.push("mds does not answer");
   return reasons.length === 0 ? "a target is slow to answer" : reasons.join("; ");
 }

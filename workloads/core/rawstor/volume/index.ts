@@ -1,4 +1,4 @@
-// Public face: the client of a redundant volume as a machine, without I/O.
+// The state machine of a replicated volume's client, without I/O. machine.ts states its guarantees.
 export { READ_LEASE_MS, stepVolume, TAKEOVER_MS } from "./machine.ts";
 export { isBusy, startVolume } from "./state.ts";
 export type { VolumeState } from "./state.ts";

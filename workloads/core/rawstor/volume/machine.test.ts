@@ -5,8 +5,8 @@ import { READ_LEASE_MS, stepVolume } from "./machine.ts";
 import type { MemberView, OpId, VolumeEffect, VolumeInput, VolumeRequest } from "./model.ts";
 import { startVolume } from "./state.ts";
 
-const a: MemberView = { target: "a", state: "Current", isNear: false };
-const b: MemberView = { target: "b", state: "Current", isNear: true };
+const a: MemberView = { target: "a", state: "Current", isLocal: false };
+const b: MemberView = { target: "b", state: "Current", isLocal: true };
 
 /** A volume, and what it answers to each input, such as `send 1 a`. */
 function volume(members: readonly MemberView[] = [a, b], minCopies = 1) {
@@ -56,7 +56,7 @@ describe("a write", () => {
     ask(1, write);
     expect(failed(1, "a")).toEqual(["leave-out a gone"]);
     expect(take({ kind: "kept", target: "a" })).toEqual([]);
-    expect(take({ kind: "back", target: "a", hasLost: false })).toEqual(["send 1 a"]);
+    expect(take({ kind: "back", target: "a", hasLostWrites: false })).toEqual(["send 1 a"]);
     expect(done(1, "a")).toEqual(["answer 1"]);
   });
 
@@ -130,7 +130,7 @@ describe("after the last copy has lost writes", () => {
     ask(2, { kind: "flush" });
     ask(3, read);
     failed(1, "a");
-    expect(take({ kind: "back", target: "a", hasLost: true })).toEqual([
+    expect(take({ kind: "back", target: "a", hasLostWrites: true })).toEqual([
       "reject 1 in-doubt",
       "reject 2 in-doubt",
       "reject 3 in-doubt",
@@ -141,7 +141,7 @@ describe("after the last copy has lost writes", () => {
     const { ask, done, take } = volume([a, { ...b, state: "Syncing" }]);
     ask(1, write);
     done(1, "a");
-    expect(take({ kind: "back", target: "a", hasLost: true })).toEqual(["send 1 a"]);
+    expect(take({ kind: "back", target: "a", hasLostWrites: true })).toEqual(["send 1 a"]);
     expect(done(1, "b")).toEqual([]);
   });
 
@@ -150,7 +150,7 @@ describe("after the last copy has lost writes", () => {
     ask(1, write);
     done(1, "a");
     take({ kind: "members", members: [a], minCopies: 2 });
-    expect(take({ kind: "back", target: "a", hasLost: true })).toEqual(["reject 1 in-doubt"]);
+    expect(take({ kind: "back", target: "a", hasLostWrites: true })).toEqual(["reject 1 in-doubt"]);
   });
 });
 
@@ -168,7 +168,7 @@ describe("a flush", () => {
     const { ask, take, done } = volume([a]);
     take({ kind: "lost", target: "a", failure: "gone" });
     take({ kind: "kept", target: "a" });
-    take({ kind: "back", target: "a", hasLost: true });
+    take({ kind: "back", target: "a", hasLostWrites: true });
     expect(ask(1, { kind: "flush" })).toEqual(["reject 1 in-doubt"]);
     expect(ask(2, { kind: "flush" })).toEqual(["send 2 a"]);
     expect(done(2, "a")).toEqual(["answer 2"]);
@@ -179,7 +179,7 @@ describe("a flush", () => {
     ask(1, { kind: "flush" });
     failed(1, "a");
     take({ kind: "kept", target: "a" });
-    const back = take({ kind: "back", target: "a", hasLost: true });
+    const back = take({ kind: "back", target: "a", hasLostWrites: true });
     expect(back).toEqual(["reject 1 in-doubt"]);
     expect(ask(2, { kind: "flush" })).toEqual(["send 2 a"]);
   });

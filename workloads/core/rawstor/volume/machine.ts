@@ -1,13 +1,14 @@
-// The client of a volume with copies on several targets, without I/O. What it guarantees:
+// The state machine of a replicated volume's client, without I/O. It guarantees:
 //
-// - A change is acknowledged when every copy of the current map has it, and there are as many
-//   current ones as the volume's policy wants at least. A copy that does not do its part is left
-//   out of the map first.
-// - Requests that overlap a change wait for it, so that copies never apply two in different orders.
-// - A copy is read only while every other current one has answered lately: another client that
-//   takes the volume over waits as long before it goes on without a copy that it cannot reach.
+// - A write is acknowledged only when every replica in the volume map has it and at least
+//   `minCopies` replicas are current. A replica that fails the write is first removed from the map.
+// - A request that overlaps an unfinished write waits for it, so all replicas apply overlapping
+//   writes in the same order.
+// - A replica is read only under the read lease: every other current replica must have answered
+//   recently. A client that was fenced therefore cannot read stale data.
 //
-// Targets, the map service and time are the shell's (workloads/rawstor/volume).
+// The caller (workloads/rawstor/volume) talks to the targets and to mds, and supplies the time.
+// docs/design/takeover.md describes the whole protocol.
 import { assertNever } from "#api/base/index.ts";
 
 import type {
@@ -23,25 +24,32 @@ import type { Member, Op, VolumeState } from "./state.ts";
 import { setMembers } from "./state.ts";
 
 /**
- * So long after a question that was answered, another client cannot have gone on without the copies
- * that this one reads. One that takes over waits {@link TAKEOVER_MS}.
+ * The duration of the read lease. A client may read from one replica only if every other current
+ * replica has answered a request sent within this time. A fenced replica stops answering the old
+ * client, so that client stops reading at most this long after the first replica was fenced.
  */
 export const READ_LEASE_MS = 6_000;
-/** {@link READ_LEASE_MS} and what clocks may drift meanwhile. */
+/**
+ * How long a new client waits, after it has fenced the first replica, before it continues without
+ * an unreachable replica. It is the old client's read lease plus a margin for clock drift.
+ */
 export const TAKEOVER_MS = 7_000;
 
-/** Takes one input and says what follows, in order. `state` is changed in place. */
+/** Applies one input to `state` in place, and returns the effects to perform in order. */
 export function stepVolume(
   state: VolumeState,
   input: VolumeInput,
   nowMs: number,
 ): { readonly state: VolumeState; readonly effects: readonly VolumeEffect[] } {
   const step = new Step(state, nowMs);
-  step.take(input);
+  step.handle(input);
   return { state, effects: step.effects };
 }
 
-function isChange({ request }: Op): boolean {
+/**
+ * Whether later requests that overlap `op` must wait for it. Reads and flushes do not block I/O.
+ */
+function isExclusive({ request }: Op): boolean {
   return request.kind === "write" || request.kind === "discard" || request.kind === "lock";
 }
 
@@ -50,6 +58,7 @@ function overlaps(a: VolumeRequest, b: VolumeRequest): boolean {
   return a.offset < b.offset + b.lengthBytes && b.offset < a.offset + a.lengthBytes;
 }
 
+/** Handles a single input and collects the resulting effects. */
 class Step {
   readonly effects: VolumeEffect[] = [];
   readonly #state: VolumeState;
@@ -60,83 +69,92 @@ class Step {
     this.#nowMs = nowMs;
   }
 
-  take(input: VolumeInput): void {
+  handle(input: VolumeInput): void {
     switch (input.kind) {
       case "request":
-        return this.#request(input);
+        return this.#onRequest(input);
       case "release":
         return this.#remove(this.#state.ops.get(input.id));
       case "done":
-        return this.#done(input);
+        return this.#onDone(input);
       case "failed":
-        return this.#failed(input);
+        return this.#onFailed(input);
       case "confirmed":
-        return this.#confirmed(input.target, input.sentAtMs);
+        return this.#renewReadLease(input.target, input.sentAtMs);
       case "lost":
-        return this.#lose(input.target, input.failure);
+        return this.#markFailed(input.target, input.failure);
       case "members":
-        return this.#setMembers(input);
+        return this.#onMembers(input);
       case "kept":
-        return this.#keep(input.target);
+        return this.#onKept(input.target);
       case "back":
-        return this.#back(input.target, input.hasLost);
+        return this.#onBack(input.target, input.hasLostWrites);
       case "fenced":
         return this.#fence();
       case "abort":
         return this.#abort();
       case "tick":
-        return this.#tick();
+        return this.#onTick();
       default:
         assertNever(input);
     }
   }
 
-  #request({ id, request, deadlineAtMs }: Extract<VolumeInput, { kind: "request" }>): void {
+  /** Registers a new request, and starts it unless it must wait for an overlapping one. */
+  #onRequest({ id, request, deadlineAtMs }: Extract<VolumeInput, { kind: "request" }>): void {
     const { isFenced, isAborted } = this.#state;
     if (isFenced || isAborted) {
       this.effects.push({ kind: "reject", id, failure: isFenced ? "fenced" : "aborted" });
       return;
     }
-    const before = [...this.#state.ops.values()].filter(
-      (op) => (isChange(op) || request.kind === "lock") && overlaps(op.request, request),
+    const conflicts = [...this.#state.ops.values()].filter(
+      (op) => (isExclusive(op) || request.kind === "lock") && overlaps(op.request, request),
     );
     const op: Op = {
       id,
       request,
       deadlineAtMs,
-      after: new Set(before.map((one) => one.id)),
-      hasBegun: false,
+      blockedBy: new Set(conflicts.map((one) => one.id)),
+      isStarted: false,
       isAnswered: false,
-      asked: new Set(),
-      lacking: new Map(),
-      did: new Set(),
-      damaged: new Set(),
+      pendingOn: new Set(),
+      failedOn: new Map(),
+      doneOn: new Set(),
+      damagedOn: new Set(),
     };
     this.#state.ops.set(id, op);
-    if (!this.#isEnough) this.#letPass(op);
-    if (op.after.size === 0) this.#begin(op);
+    if (!this.#hasMinCopies) this.#prioritizeLock(op);
+    if (op.blockedBy.size === 0) this.#start(op);
   }
 
-  /** A lock goes before changes that wait for more copies: it is taken to bring them. */
-  #letPass(lock: Op): void {
-    if (lock.request.kind !== "lock" || lock.hasBegun) return;
-    for (const id of lock.after) {
+  /**
+   * Moves a range lock ahead of the unstarted requests that block it. Used while fewer than
+   * `minCopies` replicas are current: writes then wait for a rebuild, and the rebuild needs the
+   * lock, so arrival order would deadlock.
+   */
+  #prioritizeLock(lock: Op): void {
+    if (lock.request.kind !== "lock" || lock.isStarted) return;
+    for (const id of lock.blockedBy) {
       const op = this.#state.ops.get(id);
-      if (op === undefined || op.hasBegun || op.request.kind === "lock") continue;
-      lock.after.delete(id);
-      op.after.add(lock.id);
+      if (op === undefined || op.isStarted || op.request.kind === "lock") continue;
+      lock.blockedBy.delete(id);
+      op.blockedBy.add(lock.id);
     }
   }
 
-  #begin(op: Op): void {
-    const isPlain = op.request.kind === "read" || op.request.kind === "lock";
-    if (!isPlain && !this.#isEnough) {
+  /**
+   * Starts an unblocked request. A lock is granted at once and a read goes to one replica. Any
+   * other request goes to all healthy replicas, or is parked while too few replicas are current.
+   */
+  #start(op: Op): void {
+    const isReadOrLock = op.request.kind === "read" || op.request.kind === "lock";
+    if (!isReadOrLock && !this.#hasMinCopies) {
       this.#state.parked.add(op.id);
       return;
     }
     this.#state.parked.delete(op.id);
-    op.hasBegun = true;
-    if (op.request.kind === "read") return this.#read(op);
+    op.isStarted = true;
+    if (op.request.kind === "read") return this.#dispatchRead(op);
     if (op.request.kind === "lock") {
       this.effects.push({ kind: "answer", id: op.id });
       op.isAnswered = true;
@@ -144,34 +162,39 @@ class Step {
     }
     if (op.request.kind === "flush" && this.#state.isInDoubt) {
       this.#state.isInDoubt = false;
-      return this.#reject(op, "in-doubt");
+      return this.#rejectAndRemove(op, "in-doubt");
     }
     for (const member of this.#state.members.values()) {
       if (member.failure === undefined) this.#send(op, member);
-      else op.lacking.set(member.target, member.failure);
+      else op.failedOn.set(member.target, member.failure);
     }
-    this.#settle(op);
+    this.#finishIfReplicated(op);
   }
 
   #send(op: Op, member: Member): void {
-    op.asked.add(member.target);
-    member.load += 1;
+    op.pendingOn.add(member.target);
+    member.inFlightCount += 1;
     this.effects.push({ kind: "send", id: op.id, target: member.target });
   }
 
-  /** Sends a read to the best copy, or parks it until one may be read. */
-  #read(op: Op): void {
+  /**
+   * Sends a read to a current replica, preferring a local one and then the least loaded one. Parks
+   * the read if no replica is usable or the read lease has expired.
+   */
+  #dispatchRead(op: Op): void {
     const current = [...this.#state.members.values()].filter(({ state }) => state === "Current");
-    const open = current.filter(({ target }) => !op.damaged.has(target));
-    if (open.length === 0 && current.length > 0) return this.#reject(op, "damaged");
-    const well = open.filter(({ failure }) => failure === undefined);
-    // A copy that the map keeps has every acknowledged write, but is asked only if none is well.
-    const usable = well.length > 0 ? well : open.filter((one) => one.isKept);
+    const undamaged = current.filter(({ target }) => !op.damagedOn.has(target));
+    if (undamaged.length === 0 && current.length > 0) return this.#rejectAndRemove(op, "damaged");
+    const healthy = undamaged.filter(({ failure }) => failure === undefined);
+    // A failed replica that is kept as the last current one is read only if none is healthy.
+    const usable = healthy.length > 0 ? healthy : undamaged.filter((one) => one.isKept);
     const [best] = usable.sort(
       (a, b) =>
-        Number(b.isNear) - Number(a.isNear) || a.load - b.load || (a.target < b.target ? -1 : 1),
+        Number(b.isLocal) - Number(a.isLocal) ||
+        a.inFlightCount - b.inFlightCount ||
+        (a.target < b.target ? -1 : 1),
     );
-    if (best !== undefined && this.#mayRead(best, current)) {
+    if (best !== undefined && this.#checkReadLease(best, current)) {
       this.#state.parked.delete(op.id);
       this.#send(op, best);
       return;
@@ -179,72 +202,82 @@ class Step {
     this.#state.parked.add(op.id);
   }
 
-  #mayRead(best: Member, current: readonly Member[]): boolean {
-    const silent = current.filter(
+  /**
+   * Returns whether the read lease allows reading from `best`, and probes each replica whose lease
+   * has expired. `best` needs no lease itself: if it is fenced, it rejects the read.
+   */
+  #checkReadLease(best: Member, current: readonly Member[]): boolean {
+    const expired = current.filter(
       (one) => one !== best && this.#nowMs >= one.confirmedAtMs + READ_LEASE_MS,
     );
-    for (const member of silent) {
-      if (member.isAskedToConfirm || member.failure !== undefined) continue;
-      member.isAskedToConfirm = true;
+    for (const member of expired) {
+      if (member.isProbePending || member.failure !== undefined) continue;
+      member.isProbePending = true;
       this.effects.push({ kind: "confirm", target: member.target });
     }
-    return silent.length === 0;
+    return expired.length === 0;
   }
 
-  #done({ id, target, sentAtMs }: Extract<VolumeInput, { kind: "done" }>): void {
-    this.#answered(id, target);
-    this.#confirmed(target, sentAtMs);
+  #onDone({ id, target, sentAtMs }: Extract<VolumeInput, { kind: "done" }>): void {
+    this.#decrementInFlight(id, target);
+    this.#renewReadLease(target, sentAtMs);
     const op = this.#state.ops.get(id);
-    if (op === undefined || !op.asked.delete(target)) return;
+    if (op === undefined || !op.pendingOn.delete(target)) return;
     if (op.request.kind === "read") {
-      const damaged = [...op.damaged];
+      const damaged = [...op.damagedOn];
       this.effects.push({ kind: "answer", id, target, ...(damaged.length > 0 ? { damaged } : {}) });
       return this.#remove(op);
     }
-    op.did.add(target);
-    this.#settle(op);
+    op.doneOn.add(target);
+    this.#finishIfReplicated(op);
   }
 
-  #failed({ id, target, failure }: Extract<VolumeInput, { kind: "failed" }>): void {
-    this.#answered(id, target);
+  /**
+   * Handles a replica's failure of a request. A read is retried on another replica; any other
+   * request waits until the failed replica leaves the map or recovers. A checksum error on a read
+   * does not mark the replica as failed, because its other blocks are still valid.
+   */
+  #onFailed({ id, target, failure }: Extract<VolumeInput, { kind: "failed" }>): void {
+    this.#decrementInFlight(id, target);
     const op = this.#state.ops.get(id);
-    const isAsked = op?.asked.delete(target) === true;
-    if (op?.request.kind === "read" && failure === "damaged") op.damaged.add(target);
-    else this.#lose(target, failure);
-    if (op === undefined || !isAsked) return;
+    const wasPending = op?.pendingOn.delete(target) === true;
+    if (op?.request.kind === "read" && failure === "damaged") op.damagedOn.add(target);
+    else this.#markFailed(target, failure);
+    if (op === undefined || !wasPending) return;
     const member = this.#state.members.get(target);
     if (op.request.kind === "read") {
       const isLast = member?.state === "Current" && this.#currentCount === 1;
-      return failure === "broken" && isLast ? this.#reject(op, "broken") : this.#read(op);
+      return failure === "broken" && isLast
+        ? this.#rejectAndRemove(op, "broken")
+        : this.#dispatchRead(op);
     }
     if (member !== undefined) {
-      op.lacking.set(target, failure);
-      if (member.isKept) this.#giveUp(op, member);
+      op.failedOn.set(target, failure);
+      if (member.isKept) this.#failIfRefused(op, member);
     }
-    this.#settle(op);
+    this.#finishIfReplicated(op);
   }
 
-  #answered(id: OpId, target: string): void {
+  #decrementInFlight(id: OpId, target: string): void {
     const member = this.#state.members.get(target);
-    const isOpen = this.#state.ops.get(id)?.asked.has(target) === true;
-    if (member !== undefined && isOpen) member.load -= 1;
+    const isPending = this.#state.ops.get(id)?.pendingOn.has(target) === true;
+    if (member !== undefined && isPending) member.inFlightCount -= 1;
   }
 
-  #confirmed(target: string, sentAtMs: number): void {
+  #renewReadLease(target: string, sentAtMs: number): void {
     const member = this.#state.members.get(target);
     if (member === undefined) return;
-    member.isAskedToConfirm = false;
+    member.isProbePending = false;
     member.confirmedAtMs = Math.max(member.confirmedAtMs, sentAtMs);
-    this.#takeUp();
+    this.#retryParked();
   }
 
-  /** Looks again at what is parked. */
-  #takeUp(): void {
+  #retryParked(): void {
     for (const id of [...this.#state.parked]) {
       const op = this.#state.ops.get(id);
       if (op === undefined) this.#state.parked.delete(id);
-      else if (op.request.kind === "read") this.#read(op);
-      else if (op.after.size === 0) this.#begin(op);
+      else if (op.request.kind === "read") this.#dispatchRead(op);
+      else if (op.blockedBy.size === 0) this.#start(op);
     }
   }
 
@@ -254,127 +287,149 @@ class Step {
     return count;
   }
 
-  get #isEnough(): boolean {
+  get #hasMinCopies(): boolean {
     return this.#currentCount >= this.#state.minCopies;
   }
 
-  /** The copy lacks something, or will: the map has to go on without it. */
-  #lose(target: string, failure: CopyFailure): void {
+  /** Marks a replica as failed and, on its first failure, requests its removal from the map. */
+  #markFailed(target: string, failure: CopyFailure): void {
     const member = this.#state.members.get(target);
     if (member === undefined) return;
-    member.isAskedToConfirm = false;
+    member.isProbePending = false;
     if (member.failure !== undefined) return;
     member.failure = failure;
     this.effects.push({ kind: "leave-out", target, failure });
   }
 
-  #setMembers(view: MembersView): void {
+  /**
+   * Applies a new set of replicas. Requests stop waiting for removed replicas, and reads that were
+   * in flight to those replicas are sent elsewhere.
+   */
+  #onMembers(view: MembersView): void {
     setMembers(this.#state, view, this.#nowMs);
-    const { members, ops, held } = this.#state;
-    if (this.#isEnough) {
-      for (const id of held.keys()) this.effects.push({ kind: "answer", id });
-      held.clear();
+    const { members, ops, unacknowledged } = this.#state;
+    if (this.#hasMinCopies) {
+      for (const id of unacknowledged.keys()) this.effects.push({ kind: "answer", id });
+      unacknowledged.clear();
     } else {
       for (const op of [...ops.values()]) {
-        this.#letPass(op);
-        if (!op.hasBegun && op.after.size === 0 && op.request.kind === "lock") this.#begin(op);
+        this.#prioritizeLock(op);
+        if (!op.isStarted && op.blockedBy.size === 0 && op.request.kind === "lock") this.#start(op);
       }
     }
     for (const op of [...ops.values()]) {
       if (op.request.kind === "read") {
-        const left = [...op.asked].filter((target) => !members.has(target));
-        for (const target of left) op.asked.delete(target);
-        if (left.length > 0) this.#read(op);
+        const removed = [...op.pendingOn].filter((target) => !members.has(target));
+        for (const target of removed) op.pendingOn.delete(target);
+        if (removed.length > 0) this.#dispatchRead(op);
         continue;
       }
-      for (const target of [...op.asked]) if (!members.has(target)) op.asked.delete(target);
-      for (const target of [...op.lacking.keys()]) {
-        if (!members.has(target)) op.lacking.delete(target);
+      for (const target of [...op.pendingOn]) if (!members.has(target)) op.pendingOn.delete(target);
+      for (const target of [...op.failedOn.keys()]) {
+        if (!members.has(target)) op.failedOn.delete(target);
       }
-      this.#settle(op);
+      this.#finishIfReplicated(op);
     }
-    this.#takeUp();
+    this.#retryParked();
   }
 
-  #keep(target: string): void {
+  #onKept(target: string): void {
     const member = this.#state.members.get(target);
     if (member?.failure === undefined) return;
     member.isKept = true;
     for (const op of [...this.#state.ops.values()]) {
-      if (op.lacking.has(target)) this.#giveUp(op, member);
+      if (op.failedOn.has(target)) this.#failIfRefused(op, member);
     }
-    this.#takeUp();
+    this.#retryParked();
   }
 
-  /** Fails a request that the last copy refused. Without a time limit it waits for free space. */
-  #giveUp(op: Op, { target }: Member): void {
-    const failure = op.lacking.get(target);
+  /**
+   * Fails a request that the last current replica refused because of a full or failing disk. The
+   * request keeps waiting if the replica is only unreachable, or if the disk is full and the
+   * request has no deadline.
+   */
+  #failIfRefused(op: Op, { target }: Member): void {
+    const failure = op.failedOn.get(target);
     if (failure === undefined || failure === "gone") return;
     if (failure === "full" && op.deadlineAtMs === Infinity) return;
-    const isUneven = op.did.size > 0 || op.asked.size > 0;
-    const told = failure === "full" ? "full" : "broken";
-    if (!isUneven) return this.#reject(op, told);
-    // The range stays locked: copies differ there until the copy is back or out.
-    this.#tell(op, told);
+    const mayDiverge = op.doneOn.size > 0 || op.pendingOn.size > 0;
+    const reported = failure === "full" ? "full" : "broken";
+    if (!mayDiverge) return this.#rejectAndRemove(op, reported);
+    // Another replica may have applied the write. Keep the range blocked until the refusing replica
+    // has applied it too, or has left the map.
+    this.#rejectCaller(op, reported);
   }
 
-  #back(target: string, hasLost: boolean): void {
+  /** Marks a recovered replica as healthy and resends the requests that it missed. */
+  #onBack(target: string, hasLostWrites: boolean): void {
     const member = this.#state.members.get(target);
     if (member === undefined) return;
     member.failure = undefined;
     member.isKept = false;
-    const waiting = [...this.#state.ops.values()].filter(
-      // A change that is not acknowledged yet may be among the lost ones.
-      (op) => op.lacking.delete(target) || (hasLost && op.did.delete(target)),
+    const toResend = [...this.#state.ops.values()].filter(
+      // A replica that lost writes must also repeat the unfinished requests that it had completed.
+      (op) => op.failedOn.delete(target) || (hasLostWrites && op.doneOn.delete(target)),
     );
-    if (hasLost) this.#reportLoss();
-    for (const op of waiting) if (this.#state.ops.has(op.id)) this.#send(op, member);
-    this.#takeUp();
+    if (hasLostWrites) this.#reportLostWrites();
+    for (const op of toResend) if (this.#state.ops.has(op.id)) this.#send(op, member);
+    this.#retryParked();
   }
 
-  /** Fails every open request whose success would hide that acknowledged writes are gone. */
-  #reportLoss(): void {
+  /**
+   * Reports that acknowledged writes may be lost. Fails every pending read and flush, and every
+   * write that only awaits its acknowledgement, because their success would hide the loss.
+   */
+  #reportLostWrites(): void {
     const ops = [...this.#state.ops.values()];
-    this.#rejectHeld("in-doubt");
-    for (const op of ops) if (!isChange(op)) this.#reject(op, "in-doubt");
-    // If no flush is under way, the next one fails.
+    this.#rejectUnacknowledged("in-doubt");
+    for (const op of ops) if (!isExclusive(op)) this.#rejectAndRemove(op, "in-doubt");
+    // A flush must report the loss. If none was pending, the next flush fails.
     this.#state.isInDoubt = !ops.some(({ request }) => request.kind === "flush");
   }
 
-  #rejectHeld(failure: VolumeFailure): void {
-    for (const id of this.#state.held.keys()) this.effects.push({ kind: "reject", id, failure });
-    this.#state.held.clear();
+  #rejectUnacknowledged(failure: VolumeFailure): void {
+    for (const id of this.#state.unacknowledged.keys())
+      this.effects.push({ kind: "reject", id, failure });
+    this.#state.unacknowledged.clear();
   }
 
-  #settle(op: Op): void {
-    if (!op.hasBegun || op.request.kind === "lock") return;
-    if (op.asked.size > 0 || op.lacking.size > 0) return;
-    if (!op.isAnswered && this.#isEnough) this.effects.push({ kind: "answer", id: op.id });
-    else if (!op.isAnswered) this.#state.held.set(op.id, op);
+  /**
+   * Finishes a write, discard or flush once every replica in the map has completed it. The
+   * acknowledgement is deferred while fewer than `minCopies` replicas are current.
+   */
+  #finishIfReplicated(op: Op): void {
+    if (!op.isStarted || op.request.kind === "lock") return;
+    if (op.pendingOn.size > 0 || op.failedOn.size > 0) return;
+    if (!op.isAnswered && this.#hasMinCopies) this.effects.push({ kind: "answer", id: op.id });
+    else if (!op.isAnswered) this.#state.unacknowledged.set(op.id, op);
     op.isAnswered = true;
     this.#remove(op);
   }
 
-  #tell(op: Op, failure: VolumeFailure): void {
+  /**
+   * Returns an error to the caller but leaves the request unfinished, so its range stays blocked.
+   */
+  #rejectCaller(op: Op, failure: VolumeFailure): void {
     if (!op.isAnswered) this.effects.push({ kind: "reject", id: op.id, failure });
     op.isAnswered = true;
   }
 
-  #reject(op: Op, failure: VolumeFailure): void {
-    this.#tell(op, failure);
+  #rejectAndRemove(op: Op, failure: VolumeFailure): void {
+    this.#rejectCaller(op, failure);
     this.#remove(op);
   }
 
-  /** The request is over everywhere; what waited for it begins. */
+  /** Removes a finished request and starts the requests that were blocked only by it. */
   #remove(op: Op | undefined): void {
     if (op === undefined || !this.#state.ops.delete(op.id)) return;
     this.#state.parked.delete(op.id);
-    for (const target of op.asked) {
+    for (const target of op.pendingOn) {
       const member = this.#state.members.get(target);
-      if (member !== undefined) member.load -= 1;
+      if (member !== undefined) member.inFlightCount -= 1;
     }
     for (const next of [...this.#state.ops.values()]) {
-      if (next.after.delete(op.id) && next.after.size === 0 && !next.hasBegun) this.#begin(next);
+      if (next.blockedBy.delete(op.id) && next.blockedBy.size === 0 && !next.isStarted)
+        this.#start(next);
     }
   }
 
@@ -389,24 +444,29 @@ class Step {
   }
 
   #rejectAll(failure: VolumeFailure): void {
-    for (const op of this.#state.ops.values()) this.#tell(op, failure);
-    this.#rejectHeld(failure);
+    for (const op of this.#state.ops.values()) this.#rejectCaller(op, failure);
+    this.#rejectUnacknowledged(failure);
     this.#state.ops.clear();
     this.#state.parked.clear();
   }
 
-  #tick(): void {
-    for (const [id, { deadlineAtMs }] of this.#state.held) {
+  /**
+   * Fails requests whose deadline has passed. A write or discard that was already sent stays
+   * unfinished: it may still reach a replica, and must not land on top of a later write.
+   */
+  #onTick(): void {
+    for (const [id, { deadlineAtMs }] of this.#state.unacknowledged) {
       if (this.#nowMs < deadlineAtMs) continue;
-      this.#state.held.delete(id);
+      this.#state.unacknowledged.delete(id);
       this.effects.push({ kind: "reject", id, failure: "timeout" });
     }
     for (const op of [...this.#state.ops.values()]) {
       if (op.isAnswered || this.#nowMs < op.deadlineAtMs) continue;
-      const isHarmless = !op.hasBegun || op.request.kind === "read" || op.request.kind === "flush";
-      if (isHarmless) this.#reject(op, "timeout");
-      else this.#tell(op, "timeout");
+      const isSafeToDrop =
+        !op.isStarted || op.request.kind === "read" || op.request.kind === "flush";
+      if (isSafeToDrop) this.#rejectAndRemove(op, "timeout");
+      else this.#rejectCaller(op, "timeout");
     }
-    this.#takeUp();
+    this.#retryParked();
   }
 }

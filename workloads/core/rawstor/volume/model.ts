@@ -1,12 +1,12 @@
-// What goes into and comes out of the machine that a client of a redundant volume is; see
-// machine.ts.
+// The inputs and effects of the volume state machine (machine.ts). The API calls a replica a
+// "copy"; each replica is identified by the name of the storage target that holds it.
 
-/** Names a request while it runs. */
+/** Identifies a request from its submission until the state machine has finished with it. */
 export type OpId = number;
 
 /**
- * What a user wants. `lock` is alone on its range: it waits for every change before it and holds up
- * every request after it, until it is released.
+ * An I/O request to the volume. A `lock` gives maintenance exclusive access to a byte range: it
+ * waits for earlier requests that overlap the range, and blocks later ones until it is released.
  */
 export type VolumeRequest =
   | {
@@ -16,43 +16,60 @@ export type VolumeRequest =
     }
   | { readonly kind: "flush" };
 
-/** A copy that takes writes, as the map has it. */
+/** A replica that receives the volume's writes, as listed in the volume map. */
 export interface MemberView {
   readonly target: string;
-  /** Syncing copies take every write and are not read. */
+  /**
+   * - `Current`: the replica has every acknowledged write and may serve reads.
+   * - `Syncing`: the replica is being rebuilt. It receives new writes but serves no reads.
+   */
   readonly state: "Current" | "Syncing";
-  /** It is on the client's own node. */
-  readonly isNear: boolean;
+  /** True if the replica is on the client's own node. Reads prefer such a replica. */
+  readonly isLocal: boolean;
 }
 
-/** The copies that take writes, and how many of them have to be current for changes to count. */
+/**
+ * The replicas that receive writes. Writes are acknowledged only while at least `minCopies` of
+ * these replicas are `Current`.
+ */
 export interface MembersView {
   readonly members: readonly MemberView[];
   readonly minCopies: number;
 }
 
 /**
- * Why a copy did not do what it was asked. `gone`: it does not answer, or has lost writes. `full`:
- * no space. `broken`: its disk fails. `damaged`: what it has there does not match its checksum.
+ * Why a replica failed a request.
+ * - `gone`: the target does not answer, has no object of the volume, or has lost writes.
+ * - `full`: the target has no free space.
+ * - `broken`: the target reported a disk error or another permanent error.
+ * - `damaged`: the stored data does not match its checksum.
  */
 export type CopyFailure = "gone" | "full" | "broken" | "damaged";
 
-/** Why a request fails. `in-doubt`: writes before the flush may be lost. */
+/**
+ * Why the volume failed a request.
+ * - `timeout`: the request's deadline has passed.
+ * - `full`, `broken`: the last current replica has no free space, or has a failing disk.
+ * - `damaged`: every current replica has a checksum error in the range that was read.
+ * - `in-doubt`: writes acknowledged since the last flush may have been lost.
+ * - `fenced`: another client has taken the volume over.
+ * - `aborted`: the volume was closed.
+ */
 export type VolumeFailure =
   "timeout" | "full" | "broken" | "damaged" | "in-doubt" | "fenced" | "aborted";
 
-/** What may happen to an open volume. Times are monotonic milliseconds. */
+/** An event that drives the volume state machine. Times are monotonic milliseconds. */
 export type VolumeInput =
   | {
       readonly kind: "request";
       readonly id: OpId;
       readonly request: VolumeRequest;
-      /** Infinity: the request waits without a limit. */
+      /** When the request fails with `timeout`. Infinity means that it never times out. */
       readonly deadlineAtMs: number;
     }
-  /** A lock is given back. */
+  /** Releases the range lock that was granted to request `id`. */
   | { readonly kind: "release"; readonly id: OpId }
-  /** A copy did it. It was asked at `sentAtMs`. */
+  /** A replica completed request `id`, which was sent to it at `sentAtMs`. */
   | {
       readonly kind: "done";
       readonly id: OpId;
@@ -65,31 +82,41 @@ export type VolumeInput =
       readonly target: string;
       readonly failure: CopyFailure;
     }
-  /** The copy answered a `confirm`, asked at `sentAtMs`. */
+  /** A replica answered the read-lease probe (`confirm` effect) that was sent at `sentAtMs`. */
   | { readonly kind: "confirmed"; readonly target: string; readonly sentAtMs: number }
-  /** The copy cannot be relied on, whatever it was asked. */
+  /** A replica failed outside an I/O request, for example during a probe or maintenance. */
   | { readonly kind: "lost"; readonly target: string; readonly failure: CopyFailure }
-  /** A new map is stored, and known to every copy in it. */
+  /**
+   * The set of replicas has changed. mds has stored the new map, and the client has installed its
+   * epoch on each replica or reported that replica as failed.
+   */
   | ({ readonly kind: "members" } & MembersView)
-  /** The map does not let go of a failing copy: too few current ones would be left. */
+  /** A failed replica stays in the volume map because it is the last current replica. */
   | { readonly kind: "kept"; readonly target: string }
-  /** A kept copy serves again. With `hasLost`, without the writes since the last flush, maybe. */
-  | { readonly kind: "back"; readonly target: string; readonly hasLost: boolean }
-  /** Another client has the volume. */
+  /**
+   * A failed replica that is still in the volume map answers again. `hasLostWrites` is true if it
+   * may have lost the writes since the last flush.
+   */
+  | { readonly kind: "back"; readonly target: string; readonly hasLostWrites: boolean }
+  /** Another client has taken the volume over. All pending and future requests fail. */
   | { readonly kind: "fenced" }
-  /** The user gives the volume up: open and later requests fail. */
+  /** The volume is being closed. All pending and future requests fail. */
   | { readonly kind: "abort" }
+  /** A periodic timer event, which expires deadlines and retries parked requests. */
   | { readonly kind: "tick" };
 
-/** What the shell is to do, in order. */
+/** An action that the state machine asks its caller to perform. Effects are performed in order. */
 export type VolumeEffect =
-  /** Ask the copy; answered by `done` or `failed`. */
+  /** Send request `id` to a replica, and report the result with the input `done` or `failed`. */
   | { readonly kind: "send"; readonly id: OpId; readonly target: string }
-  /** Ask the copy for any answer; answered by `confirmed` or `lost`. */
+  /**
+   * Probe a replica to renew the read lease, and report the result with the input `confirmed` or
+   * `lost`.
+   */
   | { readonly kind: "confirm"; readonly target: string }
   /**
-   * The request is done; `target` has what was read. Copies in `damaged` have bad blocks in the
-   * range, which are to be written again.
+   * Acknowledge request `id` to its caller. For a read, `target` is the replica whose data to
+   * return, and `damaged` lists replicas that had checksum errors and need the range rewritten.
    */
   | {
       readonly kind: "answer";
@@ -98,5 +125,8 @@ export type VolumeEffect =
       readonly damaged?: readonly string[];
     }
   | { readonly kind: "reject"; readonly id: OpId; readonly failure: VolumeFailure }
-  /** Have the map leave the copy out; answered by `members`, `kept` or `fenced`. */
+  /**
+   * Mark a failed replica as `Out` in the volume map. Report the result with the input `members`,
+   * `kept`, `back` or `fenced`.
+   */
   | { readonly kind: "leave-out"; readonly target: string; readonly failure: CopyFailure };

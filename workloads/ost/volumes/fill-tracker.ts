@@ -1,46 +1,52 @@
-// Which bytes of an object were written since FILL_START: what a copier brings must not replace
-// them. Whole blocks are bits; a block that was written in part keeps its ranges until they are the
-// whole block.
 import type { FillToken } from "#workloads/core/rawstor/ost/index.ts";
 
 import { BLOCK_BYTES } from "../layout.ts";
 
-/** From `start` up to `end`, which is not in it. */
+/** A byte range from `start` (inclusive) to `end` (exclusive). */
 export interface Span {
   readonly start: number;
   readonly end: number;
 }
 
-/** Memory: one bit for each block, of which only pages that are used are real. */
-export class WrittenBytes {
+/**
+ * Tracks which bytes of an object the client has written since a rebuild started (FILL_START).
+ * Rebuild data (FILL) may be older than those writes, so it goes only into the gaps between them.
+ * The tracker lives in memory only: after a restart of the target, the rebuild starts again.
+ */
+export class FillTracker {
   readonly token: FillToken;
-  readonly #blocks: Uint8Array;
-  readonly #parts = new Map<number, readonly Span[]>();
+  /** One bit per block, set once the whole block has been written. Bits are never cleared. */
+  readonly #fullBlocks: Uint8Array;
+  /**
+   * The written ranges of each partly written block, sorted and disjoint. When they cover the
+   * block, the entry is deleted and the block's bit in `#fullBlocks` is set.
+   */
+  readonly #partialBlocks = new Map<number, readonly Span[]>();
 
   constructor(token: FillToken, sizeBytes: number) {
     this.token = token;
-    this.#blocks = new Uint8Array(Math.ceil(sizeBytes / BLOCK_BYTES / 8));
+    this.#fullBlocks = new Uint8Array(Math.ceil(sizeBytes / BLOCK_BYTES / 8));
   }
 
-  /** Counts a range as written. Beyond the size at the start everything is new and counts, too. */
+  /** Records a write or discard of a byte range. */
   add(offset: number, lengthBytes: number): void {
     const end = offset + lengthBytes;
     for (let at = offset; at < end;) {
       const block = Math.floor(at / BLOCK_BYTES);
       const blockEnd = (block + 1) * BLOCK_BYTES;
       const span = { start: at, end: Math.min(end, blockEnd) };
-      if (!this.#has(block)) this.#addPart(block, span);
+      if (!this.#isFullyWritten(block)) this.#addPart(block, span);
       at = blockEnd;
     }
   }
 
-  /** The parts of a range of whole blocks that were not written, ascending. */
+  /** Returns the unwritten parts of a block-aligned range, in ascending order. */
   gaps(offset: number, lengthBytes: number): readonly Span[] {
     const gaps: Span[] = [];
     for (let at = offset; at < offset + lengthBytes; at += BLOCK_BYTES) {
       const block = at / BLOCK_BYTES;
-      if (this.#has(block)) continue;
-      for (const gap of complement(this.#parts.get(block) ?? [], at)) {
+      if (this.#isFullyWritten(block)) continue;
+      for (const gap of complement(this.#partialBlocks.get(block) ?? [], at)) {
         const last = gaps.at(-1);
         if (last?.end === gap.start) gaps[gaps.length - 1] = { start: last.start, end: gap.end };
         else gaps.push(gap);
@@ -49,19 +55,23 @@ export class WrittenBytes {
     return gaps;
   }
 
-  #has(block: number): boolean {
-    const byte = this.#blocks[block >> 3];
+  /**
+   * Blocks beyond the bitmap count as written: the object grew after the rebuild started, so they
+   * hold no old data to copy.
+   */
+  #isFullyWritten(block: number): boolean {
+    const byte = this.#fullBlocks[block >> 3];
     return byte === undefined || (byte & (1 << (block & 7))) !== 0;
   }
 
   #addPart(block: number, span: Span): void {
-    const parts = merge([...(this.#parts.get(block) ?? []), span]);
+    const parts = merge([...(this.#partialBlocks.get(block) ?? []), span]);
     const [only] = parts;
     if (only !== undefined && only.end - only.start === BLOCK_BYTES) {
-      this.#parts.delete(block);
-      this.#blocks[block >> 3] = (this.#blocks[block >> 3] ?? 0) | (1 << (block & 7));
+      this.#partialBlocks.delete(block);
+      this.#fullBlocks[block >> 3] = (this.#fullBlocks[block >> 3] ?? 0) | (1 << (block & 7));
     } else {
-      this.#parts.set(block, parts);
+      this.#partialBlocks.set(block, parts);
     }
   }
 }
@@ -76,7 +86,7 @@ function merge(spans: readonly Span[]): readonly Span[] {
   return merged;
 }
 
-/** What `parts`, which are ascending and apart, leave of the block at `start`. */
+/** Returns the ranges of the block at `start` that the sorted, disjoint `parts` do not cover. */
 function complement(parts: readonly Span[], start: number): readonly Span[] {
   const gaps: Span[] = [];
   let at = start;

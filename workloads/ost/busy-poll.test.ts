@@ -1,24 +1,24 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { Wakefulness } from "./wakefulness.ts";
+import { BusyPollPolicy } from "./busy-poll.ts";
 
-describe("Wakefulness", () => {
+describe("BusyPollPolicy", () => {
   it("gives polling up when it keeps finding nothing, and tries it now and then", () => {
-    const awake = new Wakefulness();
+    const policy = new BusyPollPolicy();
     let polls = 0;
     for (let answer = 0; answer < 2570; answer++) {
-      if (!awake.isWorthIt()) continue;
+      if (!policy.shouldPoll()) continue;
       polls += 1;
-      awake.ended(false);
+      policy.recordPoll(false);
     }
     expect(polls).toBe(16 + 9);
   });
 
   it("goes on for a client that asks at once", () => {
-    const awake = new Wakefulness();
+    const policy = new BusyPollPolicy();
     for (let answer = 0; answer < 1000; answer++) {
-      expect(awake.isWorthIt()).toBe(true);
-      awake.ended(answer % 10 === 0);
+      expect(policy.shouldPoll()).toBe(true);
+      policy.recordPoll(answer % 10 === 0);
     }
   });
 });

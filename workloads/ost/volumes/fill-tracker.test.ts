@@ -3,7 +3,7 @@ import fc from "fast-check";
 
 import type { FillToken } from "#workloads/core/rawstor/ost/index.ts";
 
-import { WrittenBytes } from "./written.ts";
+import { FillTracker } from "./fill-tracker.ts";
 
 const BLOCKS = 6;
 const SIZE = BLOCKS * 4096;
@@ -11,11 +11,11 @@ const range = fc
   .tuple(fc.nat(SIZE - 1), fc.integer({ min: 1, max: 9000 }))
   .map(([offset, length]) => ({ offset, length: Math.min(length, SIZE - offset) }));
 
-describe("WrittenBytes", () => {
+describe("FillTracker", () => {
   it("leaves exactly the bytes that were not written (property)", () => {
     fc.assert(
       fc.property(fc.array(range, { maxLength: 12 }), fc.nat(BLOCKS - 1), (writes, first) => {
-        const written = new WrittenBytes(1 as FillToken, SIZE);
+        const written = new FillTracker(1 as FillToken, SIZE);
         const model = new Uint8Array(SIZE);
         for (const { offset, length } of writes) {
           written.add(offset, length);
@@ -34,6 +34,6 @@ describe("WrittenBytes", () => {
   });
 
   it("counts everything beyond the size at its start as written", () => {
-    expect(new WrittenBytes(1 as FillToken, 8 * 4096).gaps(8 * 4096, 4096)).toEqual([]);
+    expect(new FillTracker(1 as FillToken, 8 * 4096).gaps(8 * 4096, 4096)).toEqual([]);
   });
 });

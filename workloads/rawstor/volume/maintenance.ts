@@ -7,103 +7,115 @@ import { RawstorError } from "../errors.ts";
 import type { CopyLink } from "./copy-link.ts";
 import { CopyError } from "./copy-link.ts";
 import type { Piece } from "./equalize.ts";
-import { differencesOf } from "./equalize.ts";
+import { findDifferences } from "./equalize.ts";
 import type { Membership } from "./membership.ts";
 import { pause } from "./ports.ts";
 import type { VolumeIo } from "./volume-io.ts";
 
-/** A copy that could not be brought back is tried again after so long, twice as long each time. */
+/** The first delay before a failed maintenance task is retried. It doubles with each failure. */
 const RETRY_MIN_MS = 1_000;
 const RETRY_MAX_MS = 60_000;
-/** A region that has not been written for so long loses its mark. */
+/** A region's dirty mark is cleared once the region has not been written for this long. */
 const CLEAN_AFTER_MS = 30_000;
-const CLEAN_AT_ONCE = 64;
-const REPORT_MS = 5_000;
-/** Data that is compared at a time. */
+const CLEAN_BATCH_SIZE = 64;
+const REPORT_INTERVAL_MS = 5_000;
+/** The size of the range whose checksums a rebuild compares in one request. */
 const COMPARE_BYTES = Math.min(64 << 20, CHECKSUMS_RANGE_BYTES_MAX);
 
-/** What upkeep works on. */
-export interface UpkeepParts {
+/** The dependencies of {@link Maintenance}. */
+export interface MaintenanceParts {
   readonly membership: Membership;
   readonly io: VolumeIo;
-  /** When each region was written last; those without a mark are not in it. */
-  readonly written: Map<number, number>;
-  /** Bytes per second that may be copied. */
+  /**
+   * The time of the last write to each dirty region, by region number. The volume adds entries
+   * after writes; `clearDirtyRegions` deletes them.
+   */
+  readonly dirtyRegions: Map<number, number>;
+  /** The rate limit for copying data to a replica that is being rebuilt. */
   readonly rebuildBytesPerSecond: number;
-  /** Copies that failed: as when a request fails there. */
+  /** Reports a replica that failed during maintenance, so that it is left out of the map. */
   readonly onFailed: (target: string, cause: CopyError) => void;
 }
 
 /**
- * What an open volume does beside the requests of its user: brings copies back, grows, lets copies
- * go, and takes marks off regions that are equal everywhere. One step at a time, the next one when
- * the last is done.
+ * The background work of an open volume. In order of priority, it grows the volume, records
+ * restarts of targets, rebuilds out-of-date replicas, retires surplus replicas, and clears dirty
+ * marks. The volume calls `step` in a loop, so only one task runs at a time.
  */
-export class Upkeep {
-  readonly #parts: UpkeepParts;
+export class Maintenance {
+  readonly #parts: MaintenanceParts;
+  /**
+   * The retry state of each failed task, keyed by "grow", "record" or a target name. `#runTask`
+   * updates an entry when the task fails and deletes it when the task succeeds.
+   */
   readonly #failures = new Map<string, { readonly count: number; readonly untilMs: number }>();
   #reportedAtMs = -Infinity;
 
-  constructor(parts: UpkeepParts) {
+  constructor(parts: MaintenanceParts) {
     this.#parts = parts;
   }
 
-  /** Does the first thing that is to be done; false if there was none. */
+  /** Runs the most urgent task that is due. Returns false if none was due or the task failed. */
   async step(): Promise<boolean> {
-    if (this.#parts.membership.isRecoveryUntold) await this.#parts.membership.complain(undefined);
+    if (this.#parts.membership.isRecoveryUnreported)
+      await this.#parts.membership.reportStall(undefined);
     const { spec, options } = this.#parts.membership;
     const { copies, growToBytes = 0, sizeBytes } = spec;
     if (growToBytes > sizeBytes && this.#isDue("grow")) {
-      return this.#try("grow", () => this.#grow(growToBytes));
+      return this.#runTask("grow", () => this.#grow(growToBytes));
     }
-    if (!this.#parts.membership.isRecorded && this.#isDue("record")) {
-      return this.#try("record", () => this.#record());
+    if (!this.#parts.membership.areIncarnationsStored && this.#isDue("record")) {
+      return this.#runTask("record", () => this.#storeIncarnations());
     }
     const stale = copies.find(
       (copy) => copy.state !== "Current" && copy.retiring !== true && this.#isDue(copy.target),
     );
-    if (stale !== undefined) return this.#try(stale.target, () => this.#bringIn(stale));
-    const retiring = copies.find((copy) => this.#mayGo(copy));
-    if (retiring !== undefined) return this.#try(retiring.target, () => this.#letGo(retiring));
+    if (stale !== undefined) return this.#runTask(stale.target, () => this.#rebuild(stale));
+    const retiring = copies.find((copy) => this.#mayRetire(copy));
+    if (retiring !== undefined) return this.#runTask(retiring.target, () => this.#retire(retiring));
     const idleSinceMs = options.time.nowMs() - CLEAN_AFTER_MS;
-    return this.clean((writtenAtMs) => writtenAtMs <= idleSinceMs);
+    return this.clearDirtyRegions((writtenAtMs) => writtenAtMs <= idleSinceMs);
   }
 
-  /** Whether anything is left but marks. */
+  /** Whether no growth, rebuild or retirement remains. Dirty marks may still be set. */
   get isDone(): boolean {
     const { copies, growToBytes = 0, sizeBytes } = this.#parts.membership.spec;
-    const isWell = copies.every(({ state, retiring }) =>
+    const isInPlace = copies.every(({ state, retiring }) =>
       retiring === true ? state === "Out" : state === "Current",
     );
-    return growToBytes <= sizeBytes && isWell;
+    return growToBytes <= sizeBytes && isInPlace;
   }
 
-  /** Whether the volume is about to be larger; false once an attempt has failed. */
+  /** Whether the volume is waiting to grow and no attempt to grow it has failed. */
   get isGrowing(): boolean {
     const { growToBytes = 0, sizeBytes } = this.#parts.membership.spec;
     return growToBytes > sizeBytes && !this.#failures.has("grow");
   }
 
-  /** Takes marks off regions that were written when `isIdle` says so; false if there was none. */
-  async clean(isIdle: (writtenAtMs: number) => boolean): Promise<boolean> {
-    const { written, io } = this.#parts;
-    const regions = [...written].flatMap(([region, atMs]) => (isIdle(atMs) ? [region] : []));
-    const some = regions.slice(0, CLEAN_AT_ONCE);
-    if (some.length === 0) return false;
+  /**
+   * Clears the dirty marks of one batch of regions whose last write time satisfies `isIdle`. The
+   * regions are locked and all replicas flushed first, so a region without a mark is identical and
+   * durable everywhere. Returns false if no mark was cleared.
+   */
+  async clearDirtyRegions(isIdle: (writtenAtMs: number) => boolean): Promise<boolean> {
+    const { dirtyRegions, io } = this.#parts;
+    const regions = [...dirtyRegions].flatMap(([region, atMs]) => (isIdle(atMs) ? [region] : []));
+    const batch = regions.slice(0, CLEAN_BATCH_SIZE);
+    if (batch.length === 0) return false;
     const locks: (() => void)[] = [];
     try {
-      // In order, so that two that lock several do not wait for each other.
-      for (const region of some.sort((a, b) => a - b)) {
+      // Lock in ascending order, so that two callers cannot deadlock.
+      for (const region of batch.sort((a, b) => a - b)) {
         locks.push(await io.lock(region * REGION_BYTES, REGION_BYTES));
       }
-      const links = this.#admitted();
+      const links = this.#writeSetLinks();
       await Promise.all(links.map((link) => link.flush()));
-      // Such a copy lacks answered writes, and the map may not say so yet.
-      if (links.some((link) => link.hasLost)) return false;
-      await Promise.all(links.map((link) => link.run((object) => object.clean(some))));
-      for (const region of some) written.delete(region);
+      // Keep the marks if a replica has lost writes: the map may still list it as current.
+      if (links.some((link) => link.hasLostWrites)) return false;
+      await Promise.all(links.map((link) => link.run((object) => object.clean(batch))));
+      for (const region of batch) dirtyRegions.delete(region);
     } catch (cause: unknown) {
-      this.#fail(cause);
+      this.#handleError(cause);
       return false;
     } finally {
       for (const release of locks) release();
@@ -116,17 +128,17 @@ export class Upkeep {
     return time.nowMs() >= (this.#failures.get(target)?.untilMs ?? -Infinity);
   }
 
-  async #try(what: string, run: () => Promise<void>): Promise<boolean> {
+  async #runTask(task: string, run: () => Promise<void>): Promise<boolean> {
     const { membership } = this.#parts;
     try {
       await run();
-      this.#failures.delete(what);
+      this.#failures.delete(task);
       return true;
     } catch (cause: unknown) {
-      const count = (this.#failures.get(what)?.count ?? 0) + 1;
+      const count = (this.#failures.get(task)?.count ?? 0) + 1;
       const delayMs = backoffMs({ baseMs: RETRY_MIN_MS, maxMs: RETRY_MAX_MS }, count - 1);
-      this.#failures.set(what, { count, untilMs: membership.options.time.nowMs() + delayMs });
-      this.#fail(cause);
+      this.#failures.set(task, { count, untilMs: membership.options.time.nowMs() + delayMs });
+      this.#handleError(cause);
       if (!membership.isClosing) {
         await this.#report({ trouble: errorMessage(cause).slice(0, 1024) });
       }
@@ -134,19 +146,25 @@ export class Upkeep {
     }
   }
 
-  /** A request that failed has told the machine itself; what is neither is a bug. */
-  #fail(cause: unknown): void {
+  /**
+   * Reports a failed replica to the volume. A RawstorError, such as a timeout, blames no replica
+   * and needs no report. Any other error is a bug and is rethrown.
+   */
+  #handleError(cause: unknown): void {
     if (cause instanceof CopyError) this.#parts.onFailed(cause.target, cause);
     else if (!(cause instanceof RawstorError)) throw cause;
   }
 
-  #admitted(): readonly CopyLink[] {
+  #writeSetLinks(): readonly CopyLink[] {
     const { membership } = this.#parts;
-    return [...membership.links.values()].filter(({ target }) => membership.admitted.has(target));
+    return [...membership.links.values()].filter(({ target }) => membership.writeSet.has(target));
   }
 
-  /** Else the next client would not rely on a copy whose target was restarted. */
-  async #record(): Promise<void> {
+  /**
+   * Starts a new epoch so that the targets record each replica's present incarnation. Otherwise the
+   * next client would suspect lost writes on a replica whose target restarted without losing any.
+   */
+  async #storeIncarnations(): Promise<void> {
     const { membership, onFailed } = this.#parts;
     const { holder } = membership.options;
     const answer = await membership.change({ kind: "renew", holder }, onFailed);
@@ -157,26 +175,30 @@ export class Upkeep {
     const { membership, onFailed } = this.#parts;
     const { volume, holder } = membership.options;
     await Promise.all(
-      this.#admitted().map(async (link) => {
-        await link.runOnTarget((target) => target.resize(volume, toBytes)).catch(asNoFault);
+      this.#writeSetLinks().map(async (link) => {
+        await link.runOnTarget((target) => target.resize(volume, toBytes)).catch(asGrowthError);
         link.reopen();
       }),
     );
     await membership.change({ kind: "grown", holder, sizeBytes: toBytes }, onFailed);
   }
 
-  /** Fills a copy that lacks writes, while the volume is used. */
-  async #bringIn(copy: MapCopy): Promise<void> {
+  /**
+   * Rebuilds an out-of-date replica while the volume stays in use. The replica goes from `Out` to
+   * `Syncing`, starts to receive new writes, is sent the blocks that differ from a current replica,
+   * is flushed, and becomes `Current`.
+   */
+  async #rebuild(copy: MapCopy): Promise<void> {
     const { membership, io, onFailed } = this.#parts;
     const { holder, volume } = membership.options;
     const { target } = copy;
     if (copy.state === "Syncing") {
-      // It failed while it was filled: it begins anew.
+      // An earlier rebuild of this replica failed midway, so start again from `Out`.
       await membership.change({ kind: "leave-out", holder, target }, onFailed);
     }
     membership.unlink(target);
     const link = membership.linkTo(copy);
-    await link.greet();
+    await link.handshake();
     const joined = await membership.change({ kind: "join", holder, target }, onFailed);
     if (joined.kind === "refused") throw new RawstorError("RAWSTOR_REFUSED", joined.message);
     const { sizeBytes } = membership.spec;
@@ -186,32 +208,36 @@ export class Upkeep {
       else if (present.sizeBytes < sizeBytes) await one.resize(volume, sizeBytes);
     });
     link.reopen();
-    const token = await this.#admit(link, sizeBytes);
-    await this.#fill(link, sizeBytes, (piece, data) =>
-      link.change((object) => object.fill(token, piece.offset, data)),
+    const token = await this.#addToWriteSet(link, sizeBytes);
+    await this.#copyDifferences(link, sizeBytes, (piece, data) =>
+      link.runChange((object) => object.fill(token, piece.offset, data)),
     );
     await link.flush();
     await membership.change({ kind: "synced", holder, target }, onFailed);
-    io.take({ kind: "members", ...membership.members });
+    io.handle({ kind: "members", ...membership.members });
     await link.run((object) => object.endFill(token));
     await this.#report(undefined);
   }
 
-  /** From now on the copy takes every write; nothing is under way when that begins. */
-  async #admit(link: CopyLink, sizeBytes: number) {
+  /**
+   * Starts sending every write to a replica that is being rebuilt, and returns the token for its
+   * fill requests. The whole volume is locked meanwhile, so that no write in flight misses the
+   * replica. From then on the target keeps rebuild data from overwriting newer writes.
+   */
+  async #addToWriteSet(link: CopyLink, sizeBytes: number) {
     const { membership, io } = this.#parts;
     const release = await io.lock(0, sizeBytes);
     try {
       const token = await link.run((object) => object.startFill());
-      membership.admitted.add(link.target);
-      io.take({ kind: "members", ...membership.members });
+      membership.writeSet.add(link.target);
+      io.handle({ kind: "members", ...membership.members });
       return token;
     } finally {
       release();
     }
   }
 
-  async #fill(
+  async #copyDifferences(
     link: CopyLink,
     sizeBytes: number,
     write: (piece: Piece, data: Uint8Array) => Promise<void>,
@@ -221,9 +247,9 @@ export class Upkeep {
     for (let offset = 0; offset < sizeBytes; offset += COMPARE_BYTES) {
       const lengthBytes = Math.min(COMPARE_BYTES, sizeBytes - offset);
       if (membership.isClosing) throw new RawstorError("RAWSTOR_CLOSED", "the volume is closing");
-      const source = this.#source(link.target);
-      for (const piece of await differencesOf(source, link, { offset, lengthBytes })) {
-        // Read as a user reads: from any current copy, and mended where one is damaged.
+      const source = this.#pickSource(link.target);
+      for (const piece of await findDifferences(source, link, { offset, lengthBytes })) {
+        // Use the normal read path, which picks any current replica and repairs damaged blocks.
         await write(piece, await io.request({ kind: "read", ...piece }));
         await pause(time, (piece.lengthBytes / rebuildBytesPerSecond) * 1_000);
         await this.#reportProgress(piece.offset, sizeBytes);
@@ -231,7 +257,7 @@ export class Upkeep {
     }
   }
 
-  #source(target: string): CopyLink {
+  #pickSource(target: string): CopyLink {
     const { membership } = this.#parts;
     const [copy] = copiesIn(membership.spec, "Current").filter((one) => one.target !== target);
     const link = copy === undefined ? undefined : membership.links.get(copy.target);
@@ -239,33 +265,38 @@ export class Upkeep {
     throw new CopyError("gone", target, "there is no current copy to fill it from");
   }
 
-  /** A copy goes once there are enough others that stay. */
-  #mayGo({ target, state, retiring }: MapCopy): boolean {
+  /**
+   * Whether a retiring replica may be left out now. A current one must stay until the policy's
+   * number of replicas is current without counting retiring ones.
+   */
+  #mayRetire({ target, state, retiring }: MapCopy): boolean {
     if (retiring !== true || state === "Out" || !this.#isDue(target)) return false;
     const { spec } = this.#parts.membership;
     const others = copiesIn(spec, "Current").filter((one) => one.retiring !== true);
     return state === "Syncing" || others.length >= spec.policy.copies;
   }
 
-  /** Its object is released by mds. */
-  async #letGo({ target }: MapCopy): Promise<void> {
+  /** Marks a retiring replica as `Out` in the map. mds then deletes its object from the target. */
+  async #retire({ target }: MapCopy): Promise<void> {
     const { membership, io, onFailed } = this.#parts;
     const { holder } = membership.options;
     const out = await membership.change({ kind: "leave-out", holder, target }, onFailed);
     if (out.kind === "refused") throw new RawstorError("RAWSTOR_REFUSED", out.message);
-    io.take({ kind: "members", ...membership.members });
+    io.handle({ kind: "members", ...membership.members });
   }
 
   async #reportProgress(doneBytes: number, totalBytes: number): Promise<void> {
     const nowMs = this.#parts.membership.options.time.nowMs();
-    if (nowMs < this.#reportedAtMs + REPORT_MS) return;
+    if (nowMs < this.#reportedAtMs + REPORT_INTERVAL_MS) return;
     this.#reportedAtMs = nowMs;
     await this.#report({ totalBytes, doneBytes });
   }
 
-  /** Progress is for people: the work goes on if it cannot be told. */
+  /**
+   * Publishes progress or an error in the volume's status. A failed report does not stop the task.
+   */
   async #report(work: Parameters<Membership["options"]["maps"]["report"]>[0]): Promise<void> {
-    if (this.#parts.membership.isComplaining) return;
+    if (this.#parts.membership.isStallReported) return;
     try {
       await this.#parts.membership.options.maps.report(work);
     } catch {
@@ -274,8 +305,11 @@ export class Upkeep {
   }
 }
 
-/** A target without room to grow has everything all the same: its copy stays. */
-function asNoFault(cause: unknown): never {
+/**
+ * Rethrows a target's refusal to resize as an error of the growth, not of the replica. The replica
+ * still has all its data, so it must not be left out of the map.
+ */
+function asGrowthError(cause: unknown): never {
   if (cause instanceof CopyError && (cause.failure === "full" || cause.failure === "broken")) {
     throw new RawstorError("RAWSTOR_NO_SPACE", `cannot grow: ${cause.message}`, { cause });
   }

@@ -2,7 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import { fileBytes } from "./layout.ts";
-import { freeForObjects } from "./room.ts";
+import { freeForObjects } from "./space-budget.ts";
 
 describe("freeForObjects", () => {
   it("is the largest object whose file fits beside promises and reserve (property)", () => {

@@ -1,0 +1,14 @@
+// Output limits and connection shutdown, shared by both protocols that a target serves.
+import type { Socket } from "node:net";
+
+/**
+ * Backpressure limit: a session starts no new request while this many response bytes are unsent.
+ */
+export const OUTPUT_BYTES_MAX = 16 << 20;
+/** How long a peer gets to close its side of the connection before the socket is destroyed. */
+const LINGER_MS = 200;
+
+/** Closes a connection after its responses are sent, even if the peer keeps its side open. */
+export function endSoon(socket: Socket): void {
+  socket.end(() => setTimeout(() => socket.destroy(), LINGER_MS));
+}

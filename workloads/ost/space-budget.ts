@@ -1,0 +1,103 @@
+// Decides whether a new or larger object fits on the disk. Objects are sparse files, so a disk can
+// be overcommitted. That is forbidden once the disk holds a replica of a volume: every object's
+// full size is then reserved, so that a write to a replica does not run out of space.
+import { stat } from "node:fs/promises";
+import { join } from "node:path";
+
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
+
+import { OstError } from "./errors.ts";
+import type { ObjectTable } from "./object-table.ts";
+import { BLOCK_BYTES, fileBytes, GROUP_BYTES, SUMS_BYTES } from "./layout.ts";
+import type { Space } from "./space.ts";
+import { observeSpace } from "./space.ts";
+
+/** Space kept free for the file system's own metadata, in addition to 1 % of the disk. */
+const HEADROOM_BYTES = 4 << 20;
+const STAT_CONCURRENCY = 64;
+/** The unit of `st_blocks` in the result of stat(2). */
+const SECTOR_BYTES = 512;
+
+/** Accounts for the space that objects have reserved on one disk. */
+export class SpaceBudget {
+  readonly #folder: string;
+  readonly #table: ObjectTable;
+  readonly #capacityBytes: number | undefined;
+
+  constructor(options: {
+    readonly folder: string;
+    readonly table: ObjectTable;
+    readonly capacityBytes: number | undefined;
+  }) {
+    this.#folder = options.folder;
+    this.#table = options.table;
+    this.#capacityBytes = options.capacityBytes;
+  }
+
+  /**
+   * The limit on the total size of all objects: the configured capacity, or the file system's size.
+   */
+  async capacityBytes(): Promise<number> {
+    return this.#capacityBytes ?? (await observeSpace(this.#folder)).totalBytes;
+  }
+
+  /** The size of the largest replica that can be allocated now. */
+  async freeBytes(): Promise<number> {
+    const capacityBytes = await this.capacityBytes();
+    return Math.max(
+      0,
+      Math.min(await this.#unreservedBytes(), capacityBytes - this.#table.usedBytes),
+    );
+  }
+
+  /**
+   * Throws OST_NO_ROOM unless an object can grow by `moreBytes`, which the object table must
+   * already count. The capacity limit always applies. Free disk space is checked only if this
+   * object or another one on the disk belongs to a volume.
+   */
+  async assertFits(id: ObjectId, moreBytes: number, isVolume = false): Promise<void> {
+    const capacityBytes = await this.capacityBytes();
+    const excessBytes = this.#table.usedBytes - capacityBytes;
+    const strict = isVolume || this.#table.hasOwned;
+    const otherPendingBytes = this.#table.comingBytes - moreBytes;
+    const free =
+      strict && excessBytes <= 0 ? (await this.#unreservedBytes()) - otherPendingBytes : moreBytes;
+    if (excessBytes <= 0 && moreBytes <= free) return;
+    const left = Math.max(0, excessBytes > 0 ? moreBytes - excessBytes : free);
+    const message = `object ${id}: ${String(moreBytes)} bytes wanted, ${String(left)} are free`;
+    throw new OstError("OST_NO_ROOM", message);
+  }
+
+  async #unreservedBytes(): Promise<number> {
+    return freeForObjects(await observeSpace(this.#folder), await this.#reservedBytes());
+  }
+
+  /**
+   * The disk space that sparse objects may still consume: their full size minus allocated blocks.
+   */
+  async #reservedBytes(): Promise<number> {
+    const objects = [...this.#table.objects];
+    let reserved = 0;
+    for (let i = 0; i < objects.length; i += STAT_CONCURRENCY) {
+      const batch = objects.slice(i, i + STAT_CONCURRENCY).map(async ({ id, sizeBytes }) => {
+        const { blocks } = await stat(join(this.#folder, id)).catch(() => ({ blocks: 0 }));
+        return Math.max(0, fileBytes(sizeBytes) - blocks * SECTOR_BYTES);
+      });
+      for (const bytes of await Promise.all(batch)) reserved += bytes;
+    }
+    return reserved;
+  }
+}
+
+/**
+ * The size of the largest object that fits into the unreserved space together with its header and
+ * checksums. The result is a multiple of 4 KiB.
+ */
+export function freeForObjects(space: Space, reservedBytes: number): number {
+  const headroom = HEADROOM_BYTES + Math.ceil(space.totalBytes / 100);
+  const left = space.availableBytes - reservedBytes - headroom - BLOCK_BYTES;
+  if (left <= 0) return 0;
+  const groups = Math.floor(left / (GROUP_BYTES + SUMS_BYTES));
+  const rest = Math.max(0, left - groups * (GROUP_BYTES + SUMS_BYTES) - SUMS_BYTES);
+  return groups * GROUP_BYTES + Math.floor(rest / BLOCK_BYTES) * BLOCK_BYTES;
+}

@@ -1,0 +1,124 @@
+import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
+
+import { RawstorError } from "../errors.ts";
+import { CopyError } from "./copy-link.ts";
+import type { Piece } from "./equalize.ts";
+import { readUndamaged } from "./equalize.ts";
+import type { Membership } from "./membership.ts";
+import type { VolumeIo } from "./volume-io.ts";
+
+/** The interval at which each target is asked for its list of damaged blocks. */
+const POLL_INTERVAL_MS = 60_000;
+
+/** The dependencies of {@link BlockRepair}. */
+export interface BlockRepairParts {
+  readonly membership: Membership;
+  readonly io: VolumeIo;
+  readonly onWritten: (range: Piece) => void;
+  /** Reports a replica that failed during a repair, so that it is left out of the map. */
+  readonly onFailed: (target: string, cause: CopyError) => void;
+}
+
+/**
+ * Repairs blocks with checksum errors by rewriting them from another replica. The damage is found
+ * either by a read or by a target's scrub, whose results this class polls.
+ */
+export class BlockRepair {
+  readonly #parts: BlockRepairParts;
+  /**
+   * For each target, when to poll it next and at which block number its damage list continues.
+   * `step` updates the entry after each poll; a target without an entry is due at once.
+   */
+  readonly #nextPoll = new Map<string, { readonly atMs: number; readonly block: number }>();
+
+  constructor(parts: BlockRepairParts) {
+    this.#parts = parts;
+  }
+
+  /** Whether every current replica was polled recently and its repairable blocks were rewritten. */
+  get isDone(): boolean {
+    return this.#dueTarget() === undefined;
+  }
+
+  /** Polls one target for damaged blocks and repairs them. Returns false if no poll was due. */
+  async step(): Promise<boolean> {
+    const { membership } = this.#parts;
+    const target = this.#dueTarget();
+    if (target === undefined) return false;
+    const first = this.#nextPoll.get(target)?.block ?? 0;
+    const link = membership.links.get(target);
+    const blocks =
+      (await this.#catchFailure(() => link?.run((one) => one.damagedBlocks(first)))) ?? [];
+    let last: number | undefined;
+    // Repair each block separately: the source replica may be damaged in a neighbouring block.
+    for (const block of blocks) {
+      const shouldContinue =
+        !membership.isClosing &&
+        (await this.repair([target], block * CHECKSUM_BLOCK_BYTES, CHECKSUM_BLOCK_BYTES));
+      last = shouldContinue ? block : undefined;
+      if (!shouldContinue) break;
+    }
+    const atMs = membership.options.time.nowMs() + (last === undefined ? POLL_INTERVAL_MS : 0);
+    this.#nextPoll.set(target, { atMs, block: last === undefined ? 0 : last + 1 });
+    return true;
+  }
+
+  /**
+   * Rewrites the blocks of a range on `targets` from another current replica. Returns false if a
+   * replica is unavailable or the range cannot be locked. A range that is damaged on every source
+   * is skipped and returns true, so that it does not hold up the repair of later blocks.
+   */
+  async repair(targets: readonly string[], offset: number, lengthBytes: number): Promise<boolean> {
+    const { membership, io, onWritten } = this.#parts;
+    const from = Math.floor(offset / CHECKSUM_BLOCK_BYTES) * CHECKSUM_BLOCK_BYTES;
+    const end = Math.ceil((offset + lengthBytes) / CHECKSUM_BLOCK_BYTES) * CHECKSUM_BLOCK_BYTES;
+    const range = { offset: from, lengthBytes: Math.min(membership.spec.sizeBytes, end) - from };
+    const isDone = await this.#catchFailure(async () => {
+      const release = await io.lock(range.offset, range.lengthBytes);
+      try {
+        const others = this.#currentTargets().filter((target) => !targets.includes(target));
+        const sources = others.flatMap((target) => membership.links.get(target) ?? []);
+        if (sources.length === 0) return false;
+        const { data } = await readUndamaged(sources, range);
+        for (const target of targets) {
+          await membership.links.get(target)?.runChange((object) => object.write(from, data));
+        }
+        onWritten(range);
+        return true;
+      } catch (cause: unknown) {
+        if (cause instanceof CopyError && cause.failure === "damaged") return true;
+        throw cause;
+      } finally {
+        release();
+      }
+    });
+    return isDone ?? false;
+  }
+
+  #currentTargets(): readonly string[] {
+    const { members } = this.#parts.membership.members;
+    return members.flatMap(({ target, state }) => (state === "Current" ? [target] : []));
+  }
+
+  /** The next target to poll. There is none with a single current replica, which has no source. */
+  #dueTarget(): string | undefined {
+    const nowMs = this.#parts.membership.options.time.nowMs();
+    const current = this.#currentTargets();
+    if (current.length < 2) return undefined;
+    return current.find((target) => (this.#nextPoll.get(target)?.atMs ?? -Infinity) <= nowMs);
+  }
+
+  /**
+   * Runs a repair operation and returns undefined if it fails. The target keeps listing the damaged
+   * blocks, so the next poll retries them.
+   */
+  async #catchFailure<T>(run: () => Promise<T> | undefined): Promise<T | undefined> {
+    try {
+      return await run();
+    } catch (cause: unknown) {
+      if (cause instanceof CopyError) this.#parts.onFailed(cause.target, cause);
+      else if (!(cause instanceof RawstorError)) throw cause;
+      return undefined;
+    }
+  }
+}
