@@ -1,5 +1,6 @@
-// The maps of all volumes and the targets, as the Kubernetes API has them. mds keeps nothing of its
-// own: it reads from a watch and writes by compare-and-swap, so that any replica may answer.
+// Access to the RawstorMap and OstTarget objects in the Kubernetes API. mds has no state of its
+// own: it reads from a watch cache and writes by compare-and-swap, so any instance can serve a
+// call.
 import { setTimeout as delay } from "node:timers/promises";
 
 import type { Informer, KubeConfig, KubernetesObject, ObjectCache } from "@kubernetes/client-node";
@@ -18,7 +19,7 @@ import { OST_TARGET, RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import type { MapChange, MapRefusal } from "#api/workload/volume-map.ts";
 import { changeMap, MAP_FINALIZER } from "#api/workload/volume-map.ts";
 
-/** A map does not allow a change, or does not exist (`Missing`). */
+/** A change to a volume map was refused, or the map does not exist (reason `Missing`). */
 export class MapRefusedError extends PlatformError {
   override readonly name = "MapRefusedError";
   override readonly code = "MAP_REFUSED";
@@ -30,46 +31,47 @@ export class MapRefusedError extends PlatformError {
   }
 }
 
-/** What the services and the worker need of the maps. */
+/** The store of volume maps, as the gRPC services and the worker use it. */
 export interface MapStore {
-  /** As last seen. */
+  /** Returns a map from the watch cache, which may be stale. */
   get(id: string): RawstorMap | undefined;
-  /** As it is stored now, not from the cache. Throws {@link MapRefusedError} if it is missing. */
+  /** Reads a map from the API server. Throws {@link MapRefusedError} if the map does not exist. */
   read(id: string): Promise<RawstorMap>;
   list(): readonly RawstorMap[];
   targets(): readonly OstTarget[];
   /**
-   * Calls with the id of each map that came, changed or went, or for which a target reports damage,
-   * until the returned function is called.
+   * Calls `listener` with the volume id whenever a map is added, changed or deleted, or a target
+   * reports damage in that volume. Returns a function that ends the watch.
    */
   watch(listener: (id: string) => void): () => void;
   /**
-   * Makes the change on the newest map; answers the map after it. Throws {@link MapRefusedError}.
+   * Applies a change to the latest version of a map and returns the result. Throws
+   * {@link MapRefusedError} if the map does not allow the change.
    */
   change(id: string, change: MapChange): Promise<RawstorMapSpec>;
-  /** Tells users how the work goes. */
+  /** Writes progress or an error to the map's `status.work`. Undefined clears that field. */
   report(id: string, work: MapWork | undefined): Promise<void>;
-  /** The objects of a deleted map are gone: lets it go. */
+  /** Removes the finalizer of a deleted map, after its objects were deleted from the targets. */
   finish(id: string): Promise<void>;
 }
 
-/** Another writer was faster so often; the caller tries again later. */
-const ATTEMPTS = 10;
+/** How many times a write is attempted on version conflicts before the error reaches the caller. */
+const CONFLICT_ATTEMPTS_MAX = 10;
 const RESTART_MS = 2_000;
 const RETRY_MS = 200;
 const FIELD_MANAGER = "rawstor-mds";
 
 type Cache<T extends KubernetesObject> = Informer<T> & ObjectCache<T>;
 
-/** The store over a real API server. */
+/** Implements {@link MapStore} on a Kubernetes API server. */
 export class KubeMaps implements MapStore {
   readonly #api: CustomObjectsApi;
   readonly #maps: Cache<RawstorMap & KubernetesObject>;
   readonly #targets: Cache<OstTarget & KubernetesObject>;
   readonly #listeners = new Set<(id: string) => void>();
   readonly #log: Logger;
-  /** Kinds that have been read as a whole. */
-  readonly #listed = new Set<string>();
+  /** The resource kinds whose initial list has succeeded. `open` waits until both are present. */
+  readonly #listedKinds = new Set<string>();
   #stopped = false;
 
   private constructor(config: KubeConfig, log: Logger) {
@@ -77,24 +79,24 @@ export class KubeMaps implements MapStore {
     this.#log = log;
     this.#maps = this.#informer<RawstorMap & KubernetesObject>(config, RAWSTOR_MAP);
     this.#targets = this.#informer<OstTarget & KubernetesObject>(config, OST_TARGET);
-    const tell = ({ metadata }: KubernetesObject): void => {
+    const notify = ({ metadata }: KubernetesObject): void => {
       for (const listener of this.#listeners) listener(metadata?.name ?? "");
     };
-    for (const verb of ["add", "update", "delete"] as const) this.#maps.on(verb, tell);
+    for (const verb of ["add", "update", "delete"] as const) this.#maps.on(verb, notify);
     for (const verb of ["add", "update"] as const) {
       this.#targets.on(verb, ({ status }) => {
-        for (const { id } of status?.damage ?? []) tell({ metadata: { name: id } });
+        for (const { id } of status?.damage ?? []) notify({ metadata: { name: id } });
       });
     }
   }
 
-  /** Reads everything once. */
+  /** Starts the watches, and resolves once all maps and targets have been listed. */
   static async open(config: KubeConfig, log: Logger): Promise<KubeMaps> {
     const store = new KubeMaps(config, log);
     await store.#maps.start();
     await store.#targets.start();
-    // A service that has read nothing would say that there are no volumes.
-    while (store.#listed.size < 2) await delay(RETRY_MS);
+    // With an empty cache, mds would tell clients that their volumes do not exist.
+    while (store.#listedKinds.size < 2) await delay(RETRY_MS);
     return store;
   }
 
@@ -122,15 +124,18 @@ export class KubeMaps implements MapStore {
   }
 
   async change(id: string, change: MapChange): Promise<RawstorMapSpec> {
-    return this.#swap(id, (map) => {
-      const outcome = changeMap(map.spec, this.#addressed(change));
+    return this.#compareAndSwap(id, (map) => {
+      const outcome = changeMap(map.spec, this.#withAddresses(change));
       if (outcome.kind === "refused") throw new MapRefusedError(outcome.reason, outcome.message);
       return outcome.kind === "same" ? undefined : { ...map, spec: outcome.spec };
     });
   }
 
-  /** Targets store no addresses. */
-  #addressed(change: MapChange): MapChange {
+  /**
+   * Adds the targets' present addresses to a map correction. The correction comes from a record
+   * stored on a target, which holds no addresses.
+   */
+  #withAddresses(change: MapChange): MapChange {
     if (change.kind !== "correct") return change;
     const copies = change.copies.map((copy) => {
       const target = this.targets().find(({ metadata }) => metadata.name === copy.target);
@@ -141,31 +146,35 @@ export class KubeMaps implements MapStore {
   }
 
   async report(id: string, work: MapWork | undefined): Promise<void> {
-    // Not from the cache: a report that I/O waits, or goes on, is sent once and must not be lost.
+    // Compare with the stored map, not the cache: clients report a stall or a recovery only once,
+    // so a stale cache must not make the report look redundant.
     for (let attempt = 1; ; attempt++) {
       try {
-        const map = (await this.#api.getClusterCustomObject(place(id))) as RawstorMap;
+        const map = (await this.#api.getClusterCustomObject(mapRequest(id))) as RawstorMap;
         if (JSON.stringify(map.status?.work) === JSON.stringify(work)) return;
         const { work: _, ...status } = map.status ?? {};
         const body = { ...map, status: work === undefined ? status : { ...status, work } };
-        await this.#api.replaceClusterCustomObjectStatus({ ...place(id), body });
+        await this.#api.replaceClusterCustomObjectStatus({ ...mapRequest(id), body });
         return;
       } catch (cause: unknown) {
-        if (isCode(cause, 404)) return;
-        if (!isCode(cause, 409) || attempt === ATTEMPTS) throw cause;
+        if (hasHttpStatus(cause, 404)) return;
+        if (!hasHttpStatus(cause, 409) || attempt === CONFLICT_ATTEMPTS_MAX) throw cause;
       }
     }
   }
 
   async finish(id: string): Promise<void> {
-    await this.#swap(id, ({ metadata, ...map }) => {
+    await this.#compareAndSwap(id, ({ metadata, ...map }) => {
       const finalizers = metadata.finalizers?.filter((name) => name !== MAP_FINALIZER) ?? [];
       return { ...map, metadata: { ...metadata, finalizers } };
     });
   }
 
-  /** Stores what `next` makes of the newest map; undefined: it stays. */
-  async #swap(
+  /**
+   * Reads the latest map, stores the result of `next`, and retries on a version conflict. If `next`
+   * returns undefined, nothing is written.
+   */
+  async #compareAndSwap(
     id: string,
     next: (map: RawstorMap) => RawstorMap | undefined,
   ): Promise<RawstorMapSpec> {
@@ -174,20 +183,24 @@ export class KubeMaps implements MapStore {
       const body = next(map);
       if (body === undefined) return map.spec;
       try {
-        // What was stored counts: an older CRD drops the fields that it does not know.
-        const stored: unknown = await this.#api.replaceClusterCustomObject({ ...place(id), body });
+        // Return the map as the API server stored it, because an older CRD prunes unknown fields.
+        const stored: unknown = await this.#api.replaceClusterCustomObject({
+          ...mapRequest(id),
+          body,
+        });
         return (stored as RawstorMap).spec;
       } catch (cause: unknown) {
-        if (!isCode(cause, 409) || attempt === ATTEMPTS) throw cause;
+        if (!hasHttpStatus(cause, 409) || attempt === CONFLICT_ATTEMPTS_MAX) throw cause;
       }
     }
   }
 
   async read(id: string): Promise<RawstorMap> {
     try {
-      return (await this.#api.getClusterCustomObject(place(id))) as RawstorMap;
+      return (await this.#api.getClusterCustomObject(mapRequest(id))) as RawstorMap;
     } catch (cause: unknown) {
-      if (isCode(cause, 404)) throw new MapRefusedError("Missing", `there is no volume ${id}`);
+      if (hasHttpStatus(cause, 404))
+        throw new MapRefusedError("Missing", `there is no volume ${id}`);
       throw cause;
     }
   }
@@ -196,7 +209,7 @@ export class KubeMaps implements MapStore {
     const { group, version, plural } = kind;
     const list = async (): Promise<{ items: T[] }> => {
       const found = await this.#api.listClusterCustomObject({ group, version, plural });
-      this.#listed.add(plural);
+      this.#listedKinds.add(plural);
       return found as { items: T[] };
     };
     const informer = makeInformer<T>(config, `/apis/${group}/${version}/${plural}`, list);
@@ -211,11 +224,11 @@ export class KubeMaps implements MapStore {
   }
 }
 
-function place(name: string) {
+function mapRequest(name: string) {
   const { group, version, plural } = RAWSTOR_MAP;
   return { group, version, plural, name, fieldManager: FIELD_MANAGER };
 }
 
-function isCode(cause: unknown, code: number): boolean {
+function hasHttpStatus(cause: unknown, code: number): boolean {
   return cause instanceof ApiException && cause.code === code;
 }

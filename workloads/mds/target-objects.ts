@@ -1,4 +1,5 @@
-// Objects of volumes on targets, by the volume protocol: made closed to clients without the key.
+// Creates and deletes the objects that hold replicas on storage targets. It uses the volume
+// protocol, so only clients with the volume's key can access those objects.
 import type { MapCopy } from "#api/rawstor/v1alpha1/index.ts";
 import type { ObjectId, VolumeTarget } from "#workloads/core/rawstor/ost/index.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
@@ -7,12 +8,16 @@ import { connectWith } from "#workloads/rawstor/volume/open-volume.ts";
 
 import type { TargetObjects } from "./ports.ts";
 
-/** In what a target stores with a volume: its object here is being released. */
+/**
+ * A flag in a target's record of a volume, set while mds is deleting the replica on that target.
+ */
 export const RELEASED = "isReleased";
-/** All replicas are one client to the targets: what one has begun another may end. */
+/**
+ * All mds instances use this client name on targets, so that one can retry another's allocation.
+ */
 const CLIENT = "mds";
 
-/** Works on targets whose key `keyOf` tells for each volume. */
+/** Implements {@link TargetObjects} over TCP. `keyOf` returns the access key of a volume. */
 export function targetObjects(keyOf: (volumeId: string) => Uint8Array): TargetObjects {
   const withTarget = async <T>(
     { address }: MapCopy,
@@ -32,11 +37,12 @@ export function targetObjects(keyOf: (volumeId: string) => Uint8Array): TargetOb
   return {
     make: (copy, volumeId, spec) =>
       withTarget(copy, volumeId, async (target, id) => {
-        // The same each time: the volume may have been edited since another attempt.
+        // Install an empty map. A retry must send the same map for epoch 1, even if the volume was
+        // edited in between.
         await target.install(1, {});
-        const made = await target.open(id);
-        if (made === undefined) await target.allocate(id, spec.sizeBytes);
-        else if (made.sizeBytes < spec.sizeBytes) await target.resize(id, spec.sizeBytes);
+        const existing = await target.open(id);
+        if (existing === undefined) await target.allocate(id, spec.sizeBytes);
+        else if (existing.sizeBytes < spec.sizeBytes) await target.resize(id, spec.sizeBytes);
       }),
     epoch: (copy, volumeId) =>
       withTarget(copy, volumeId, async (target) => (await target.record())?.epoch ?? 0),
@@ -44,8 +50,9 @@ export function targetObjects(keyOf: (volumeId: string) => Uint8Array): TargetOb
       withTarget(copy, volumeId, async (target, id) => {
         const record = await target.record();
         if (record === undefined) return;
-        // Fences off a client that still believes to have the volume. Once only: an epoch that rose
-        // with each attempt would pass for newer than the volume's.
+        // Raise the epoch to fence any client that still uses this replica. Raise it only on the
+        // first attempt: an epoch that grew with each retry would make the volume map look
+        // outdated.
         const isMarked = record.map[RELEASED] === true;
         await confirm(isMarked ? record.epoch - 1 : record.epoch);
         if (isMarked) await target.install(record.epoch, record.map);

@@ -28,7 +28,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     id: "lossy-copy-is-spare",
     breaks: "the copy with the last writes is left out because one without them answers",
     file: `${CLIENT}/membership.ts`,
-    find: 'if (!link.isComplete && !haveAllLost) throw new CopyError("gone", copy.target, "lacks writes");',
+    find: 'throw new CopyError("gone", copy.target, "lacks writes");',
     replace: "",
     killers: [lossy],
   },

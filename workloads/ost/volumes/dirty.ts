@@ -1,7 +1,7 @@
-// The dirty regions of one object: a region is marked durably before its first change and stays
-// marked until the client says that all copies are equal there. One bit a region, behind the page
-// that says whose object it is (owner.ts), in a file of fixed size, so that its fdatasync is one
-// disk write.
+// The dirty-region bitmap of one replica. A region is marked durably before its first write, and
+// stays marked until the client confirms that all replicas are identical there. After a crash, only
+// marked regions need a resync. The bitmap follows the owner page (owner.ts) in a file of fixed
+// size, so an fdatasync costs a single disk write.
 import { closeSync } from "node:fs";
 
 import {
@@ -14,23 +14,30 @@ import {
 
 import { OWNER_BYTES } from "./owner.ts";
 
-/** Bits are padded to this, so that an object that grows a little needs no longer file. */
+/**
+ * The bitmap is padded to a multiple of this size, so that small resizes do not extend the file.
+ */
 const PAGE_BYTES = 4096;
 
-/** Length of the marks of so many regions; a fresh file has zeros there. */
+/** The size in bytes of the bitmap for `regions` regions, including padding. */
 export function dirtyBytes(regions: number): number {
   return Math.max(1, Math.ceil(regions / 8 / PAGE_BYTES)) * PAGE_BYTES;
 }
 
-/** Marks of one object. The caller never changes a region that `isMarked` denies. */
+/**
+ * The dirty marks of one object. The caller may write to a region only while `isMarked` is true.
+ */
 export class DirtyRegions {
   readonly #fd: number;
-  /** As the file has them, synced or not. */
+  /** The in-memory copy of the bitmap file, including marks that are not synced yet. */
   #bits: Uint8Array;
-  /** Marks that are on their way to the disk, with the turn in which they were set. */
+  /**
+   * The regions whose mark is written but not yet durable, each with the sequence number of the
+   * `mark` call that set it. An entry is deleted when a sync covers it or the region is cleaned.
+   */
   readonly #pending = new Map<number, number>();
   readonly #sync: GroupSync;
-  #turn = 0;
+  #markSequence = 0;
 
   private constructor(fd: number, bits: Uint8Array) {
     this.#fd = fd;
@@ -38,37 +45,41 @@ export class DirtyRegions {
     this.#sync = new GroupSync(() => syncData(fd));
   }
 
-  /** As the last run left them; marks that are missing in the file count as set. */
+  /** Loads the bitmap. If the file is too short, the missing regions count as dirty. */
   static async open(path: string, regions: number): Promise<DirtyRegions> {
     const fd = openOrCreate(path);
     const bits = new Uint8Array(dirtyBytes(regions));
     const found = await readFully(fd, bits, OWNER_BYTES);
     bits.fill(0xff, found);
     if (found < bits.byteLength) writeFullySync(fd, bits.subarray(found), OWNER_BYTES + found);
-    // A process that crashed may have set marks without syncing them.
+    // A previous process may have crashed before syncing its marks, so sync them before any write.
     if (bits.some((byte) => byte !== 0)) await syncData(fd);
     return new DirtyRegions(fd, bits);
   }
 
-  /** Whether the region may be changed now: its mark is durable. */
+  /** Whether the region's dirty mark is durable, which allows writing to the region. */
   isMarked(region: number): boolean {
     return this.#has(region) && !this.#pending.has(region);
   }
 
-  /** Marks regions; ask `isMarked` again once it resolves. Rejects if the sync fails. */
+  /**
+   * Marks regions as dirty and syncs the bitmap; rejects if the sync fails. The caller must check
+   * `isMarked` again afterwards, because a concurrent `clean` may have cleared a mark.
+   */
   async mark(regions: readonly number[]): Promise<void> {
-    this.#turn += 1;
-    const turn = this.#turn;
+    this.#markSequence += 1;
+    const sequence = this.#markSequence;
     for (const region of regions) {
       if (this.#has(region)) continue;
       this.#set(region, true);
-      this.#pending.set(region, turn);
+      this.#pending.set(region, sequence);
     }
     await this.#sync.wait();
-    for (const [region, since] of this.#pending) if (since <= turn) this.#pending.delete(region);
+    for (const [region, since] of this.#pending)
+      if (since <= sequence) this.#pending.delete(region);
   }
 
-  /** Unmarks regions. After a crash they may still be marked, which costs only time. */
+  /** Clears dirty marks without a sync. A mark that reappears after a crash only costs a resync. */
   clean(regions: readonly number[]): void {
     for (const region of regions) {
       this.#pending.delete(region);
@@ -76,7 +87,7 @@ export class DirtyRegions {
     }
   }
 
-  /** A copy of the marks of the first `regions`. */
+  /** Returns a copy of the bitmap for the first `regions` regions. */
   bitmap(regions: number): Uint8Array {
     const bits = this.#bits.slice(0, Math.ceil(regions / 8));
     const last = bits.byteLength - 1;
@@ -84,7 +95,7 @@ export class DirtyRegions {
     return bits;
   }
 
-  /** Makes room for an object that has grown; what is new is not marked. */
+  /** Extends the bitmap after the object has grown. The new regions start clean. */
   grow(regions: number): void {
     const bits = new Uint8Array(dirtyBytes(regions));
     if (bits.byteLength <= this.#bits.byteLength) return;

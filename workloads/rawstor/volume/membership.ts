@@ -325,8 +325,9 @@ export class Membership {
         const haveAllLost = current.every(
           (one) => this.links.get(one.target)?.hasLostWrites === true,
         );
-        if (!link.isComplete && !haveAllLost)
+        if (!link.isComplete && !haveAllLost) {
           throw new CopyError("gone", copy.target, "lacks writes");
+        }
       } catch (cause: unknown) {
         if (cause instanceof CopyError && this.links.get(copy.target) === link) {
           onFailed(copy.target, cause);

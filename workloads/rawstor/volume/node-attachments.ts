@@ -1,4 +1,4 @@
-// What a node tells mds about its attachments while it does not have their volumes open.
+// Lets a node list, end or fail its volume attachments at mds without opening the volumes.
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import type { NodeChange } from "#api/workload/volume-attachment.ts";
 
@@ -7,13 +7,16 @@ import { MdsClient } from "./mds-client.ts";
 import { dialMds } from "./mds-dial.ts";
 import type { OpenVolumeOptions } from "./open-volume.ts";
 
-/** Where mds is, and which node calls. */
+/** The address of mds, the credentials for it, and the name of the calling node. */
 export type NodeAttachmentsOptions = Pick<
   OpenVolumeOptions,
   "mds" | "node" | "tokenFile" | "tlsFolder"
 >;
 
-/** Each call is harmless to repeat, and rejects if mds is unavailable or too old to know it. */
+/**
+ * The attachments of one node. Every call is idempotent, and rejects if mds is unreachable or too
+ * old to support attachments.
+ */
 export class NodeAttachments {
   readonly #options: NodeAttachmentsOptions;
 
@@ -21,20 +24,20 @@ export class NodeAttachments {
     this.#options = options;
   }
 
-  /** The numbers of the driver's attachments by volume id; those of pods are left out. */
+  /** Returns the CSI driver's attachment numbers by volume id, without attachments held by pods. */
   async list(): Promise<ReadonlyMap<string, number>> {
-    const all = await this.#with("", (mds) => mds.attachments(this.#options.node));
+    const all = await this.#withMds("", (mds) => mds.attachments(this.#options.node));
     return new Map(
       [...all].flatMap(([id, { pod, number }]) => (pod === undefined ? [[id, number]] : [])),
     );
   }
 
-  /** Ends the attachment with this number; without a number, the one that the driver has now. */
+  /** Ends the attachment `number`, or the CSI driver's present attachment if no number is given. */
   async detach(volumeId: string, number?: number): Promise<void> {
     await this.#change(volumeId, number, (id) => ({ kind: "detach", ...id }));
   }
 
-  /** Records why the mount has failed; `number` as for {@link detach}. */
+  /** Records in the volume map why the mount has failed. `number` works as in {@link detach}. */
   async fail(volumeId: string, number: number | undefined, message: string): Promise<void> {
     await this.#change(volumeId, number, (id) => ({ kind: "fail", ...id, message }));
   }
@@ -45,8 +48,8 @@ export class NodeAttachments {
     changeOf: (id: { readonly node: string; readonly number: number }) => NodeChange,
   ): Promise<void> {
     const { node } = this.#options;
-    return this.#with(volumeId, async (mds) => {
-      const number = known ?? (await this.#numberIn(mds));
+    return this.#withMds(volumeId, async (mds) => {
+      const number = known ?? (await this.#currentNumber(mds));
       if (number === undefined) return;
       const answer = await mds.change(changeOf({ node, number }));
       if (answer.kind === "refused" && answer.reason !== "Missing") {
@@ -55,14 +58,14 @@ export class NodeAttachments {
     });
   }
 
-  async #numberIn(mds: MdsClient): Promise<number | undefined> {
+  async #currentNumber(mds: MdsClient): Promise<number | undefined> {
     const view = await mds.get();
     const present = view && attachmentOf(view.spec);
     const isOurs = present?.node === this.#options.node && present.pod === undefined;
     return isOurs ? present.number : undefined;
   }
 
-  async #with<T>(volumeId: string, use: (mds: MdsClient) => Promise<T>): Promise<T> {
+  async #withMds<T>(volumeId: string, use: (mds: MdsClient) => Promise<T>): Promise<T> {
     const { mds: address, tlsFolder, tokenFile } = this.#options;
     const dial = await dialMds(address, tlsFolder);
     const token = tokenFile === undefined ? {} : { tokenFile };

@@ -25,8 +25,8 @@ import { setMembers } from "./state.ts";
 
 /**
  * The duration of the read lease. A client may read from one replica only if every other current
- * replica has answered a request sent within this time. A fenced replica stops answering the old
- * client, so that client stops reading at most this long after the first replica was fenced.
+ * replica has answered a request sent within this time. A fenced replica rejects the old client's
+ * requests, so that client stops reading at most this long after the first replica was fenced.
  */
 export const READ_LEASE_MS = 6_000;
 /**
