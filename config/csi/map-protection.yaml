@@ -9,12 +9,17 @@ spec:
   paramKind:
     apiVersion: v1
     kind: PersistentVolume
+  # The defaults are written out: this field is atomic, and Argo CD would see them as a difference.
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
       - apiGroups: [rawstor.io]
         apiVersions: ["*"]
         resources: [rawstormaps]
         operations: [DELETE]
+        scope: "*"
   matchConditions:
     # DeleteVolume, and the deletionPolicy of a RawstorVolume that was not provisioned.
     - name: not-rawstor

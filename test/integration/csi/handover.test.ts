@@ -2,7 +2,7 @@
 // The tests play the kubelet and the operator. Needs root, /dev/fuse and loop devices.
 import { execFile } from "node:child_process";
 import { closeSync } from "node:fs";
-import { mkdir } from "node:fs/promises";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
@@ -19,6 +19,7 @@ import { startKeeper } from "#workloads/csi-driver/keeper/keeper.ts";
 import { readMounts } from "#workloads/csi-driver/node/mount-table.ts";
 import { nodeService } from "#workloads/csi-driver/node/service.ts";
 import { watchUnused } from "#workloads/csi-driver/node/unused.ts";
+import type { StoredVolume } from "#workloads/csi-driver/node/volume-store.ts";
 import { NodeVolumes } from "#workloads/csi-driver/node/volumes.ts";
 import { openSource } from "#workloads/csi-driver/source.ts";
 import type { ServerContext } from "#workloads/platform/grpc/index.ts";
@@ -55,7 +56,11 @@ class TestNode {
   }
 
   get staged(): string {
-    return join(this.#folder, "staged");
+    return join(this.#folder, "globalmount");
+  }
+
+  get storeFile(): string {
+    return join(this.#folder, "volumes.json");
   }
 
   async startDriver(): Promise<void> {
@@ -71,7 +76,7 @@ class TestNode {
       patienceMs: 3000,
       lookMs: 10,
       shownMs: 50,
-      storeFile: join(this.#folder, "volumes.json"),
+      storeFile: this.storeFile,
     });
     const { volumes } = this;
     this.#service = nodeService({ nodeName: this.#name, volumes, serial: this.serial });
@@ -359,6 +364,25 @@ it("a volume that was lost with the keeper stays failed through restarts of the 
   expect(await a.isUnused()).toBe(false);
   await expect(a.unstage()).rejects.toThrow("cached writes may be lost");
   expect(bed.spec().attachment).toBeUndefined();
+});
+
+// An older driver does not update the file, and neither does one whose disk is full.
+it("an outdated record does not claim the mounts of the volume that has its device now", async () => {
+  await a.stage();
+  await a.publish("pod");
+  await a.stopDriver();
+  const content = JSON.parse(await readFile(a.storeFile, "utf8")) as { volumes: StoredVolume[] };
+  const { held } = content.volumes[0] as StoredVolume;
+  const outdated = (id: string): StoredVolume => {
+    return { held: { ...held, name: id, volumeId: id, context: {} }, deadMounts: [] };
+  };
+  content.volumes.push(outdated("shop/gone"), { ...outdated("shop/failed"), failure: "EIO" });
+  await writeFile(a.storeFile, JSON.stringify(content));
+  await a.startDriver();
+  expect(await a.volumes.find("shop/gone")).toBeUndefined();
+  expect(await a.volumes.health("shop/failed")).toEqual({ kind: "failed", reason: "EIO" });
+  a.volumes.touch("shop/failed");
+  expect([...a.volumes.unused(await readMounts(), 0)]).toEqual([["shop/failed", ""]]);
 });
 
 it("a write-back that fails shows in the map before the volume is detached", async () => {

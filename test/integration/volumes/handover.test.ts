@@ -1,6 +1,6 @@
 // The rawstor operator and the CSI controller under their own rights, with Kubernetes' namespace and
 // volume controllers and no kubelet. The test plays mds and the provisioner.
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -10,6 +10,7 @@ import { assert } from "#api/base/index.ts";
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { claimVolumeMetadata } from "#api/workload/claim-volume.ts";
 import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
+import { objectsOf } from "#hack/release/config.ts";
 import type { Running } from "#test/integration/rights/world.ts";
 import { eventually, repositoryRoot, World } from "#test/integration/rights/world.ts";
 import { rawstorVolumes } from "#workloads/csi-driver/controller/rawstor-volumes.ts";
@@ -122,6 +123,17 @@ it("a deleted RawstorVolume of a bound claim comes back with its data", async ()
 it("the column Size has the size that clients see", async () => {
   await kubectl("patch", "rvol", NAME, "-n", NS, "--type=merge", "-p", '{"spec":{"size":"2Gi"}}');
   expect(await kubectl("get", "rvol", "-n", NS)).toMatch(/pvc-data +1Gi /);
+});
+
+// Argo CD would show a default within an atomic field as a difference that no sync removes.
+it("the API server adds no default to the policy for maps", async () => {
+  const file = join(repositoryRoot, "config", "csi", "map-protection.yaml");
+  const manifests = objectsOf(await readFile(file, "utf8"));
+  expect(manifests).toHaveLength(2);
+  for (const { kind, metadata, spec } of manifests) {
+    const live = await kubectl("get", kind, metadata.name, "-o", "jsonpath={.spec}");
+    expect(JSON.parse(live)).toEqual(spec);
+  }
 });
 
 it("a map that a PersistentVolume names cannot be deleted, and another map can", async () => {

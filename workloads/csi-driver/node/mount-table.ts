@@ -41,12 +41,16 @@ export async function otherMounts(
   return pathsOfDevice(await readMounts(), device).filter((path) => !paths.includes(path));
 }
 
-/** Where a block device is mounted, or itself bound to. A node in a container has /dev on tmpfs. */
+/**
+ * Where a block device is mounted, or itself bound to. A node in a container has /dev on tmpfs, and
+ * may get the device by a bind mount at its own path, which is no use of it.
+ */
 export function pathsOfDevice(mounts: readonly MountPoint[], device: string): readonly string[] {
   const node = device.slice("/dev".length);
   const isBound = ({ root, type }: MountPoint): boolean =>
     ["devtmpfs", "tmpfs"].includes(type) && root.replace(/\/\/deleted$/, "").endsWith(node);
-  return mounts.filter((one) => one.source === device || isBound(one)).map(({ path }) => path);
+  const found = mounts.filter((one) => one.source === device || isBound(one));
+  return found.map(({ path }) => path).filter((path) => path !== device);
 }
 
 /** The lines of /proc/self/mountinfo (proc(5)), lowest mounts first. */

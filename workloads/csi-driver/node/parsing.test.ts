@@ -115,6 +115,7 @@ it("finds a block device in pods, whether /dev is devtmpfs or tmpfs", () => {
     "3 0 0:6 /loop1 /container rw - tmpfs tmpfs rw",
     "4 0 0:5 /loop11 /other rw - devtmpfs udev rw",
     "5 0 8:1 /loop1 /folder rw - ext4 /dev/sda1 rw",
+    "6 0 0:5 /loop1 /dev/loop1 rw - devtmpfs udev rw",
   ];
   const found = pathsOfDevice(parseMounts(lines.join("\n")), "/dev/loop1");
   expect(found).toEqual(["/staged", "/host", "/container"]);

@@ -106,7 +106,7 @@ export class VolumeStore {
 
 /** Where the volume is staged. Without a stored path, the kubelet's name for such a mount tells. */
 export function stagingPathOf(volume: StoredVolume, mounts: readonly MountPoint[]): string {
-  const paths = pathsOfDevice(mounts, volume.held.path);
+  const paths = volume.hasEnded === true ? [] : pathsOfDevice(mounts, volume.held.path);
   return volume.stagingPath ?? paths.find((path) => path.endsWith("/globalmount")) ?? "";
 }
 

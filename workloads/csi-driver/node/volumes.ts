@@ -114,7 +114,10 @@ export class NodeVolumes {
     const mounts = await readMounts();
     for (const { held, failure } of await this.#store.load()) {
       if (kept.some(({ volumeId }) => volumeId === held.volumeId)) continue;
-      if (failure === undefined && pathsOfDevice(mounts, held.path).length === 0) {
+      // The file is outdated if an older driver ran meanwhile, or if it could not be written.
+      const isReused = kept.some(({ path }) => path === held.path);
+      if (isReused) await this.#store.set(held, { hasEnded: true });
+      if (failure === undefined && (isReused || pathsOfDevice(mounts, held.path).length === 0)) {
         await this.#store.delete(held.volumeId);
       } else await this.#lose(held, failure ?? "neither a driver nor the keeper held the volume");
     }
