@@ -9,7 +9,7 @@ import type { SaidCaller, TlsFolder } from "#workloads/platform/tls/index.ts";
 import { CallerCredentials } from "#workloads/platform/tls/index.ts";
 
 import type { DispatcherOptions } from "./calls/options.ts";
-import type { Caller } from "./routing/find.ts";
+import type { Caller } from "./routing/find-class.ts";
 import type { RouteTable } from "./routing/table.ts";
 
 /** What the dispatcher needs to tell callers apart. */

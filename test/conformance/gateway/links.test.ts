@@ -170,8 +170,8 @@ class World {
       log: silentLogger,
       silentMs: 300,
     });
-    const elsewhere = this.#below(2) === 0;
-    const call = { method: Method.SET, request, timeoutMs, elsewhere };
+    const canFailOver = this.#below(2) === 0;
+    const call = { method: Method.SET, request, timeoutMs, canFailOver };
     return this.#link.call(call, ({ reason, response }) => {
       if (reason !== "") end(reason, reason === "LINK_DOWN" || reason === "LINK_BUSY");
       else end(request.equals(response) ? "OK" : "another answer", false);
@@ -216,14 +216,14 @@ it("opens no stream over a connection whose peer has said that it ends", async (
   const about = { target: { address }, path: PATH, delayMs: 0, connectMs: 10_000 };
   const channel = new Channel(about, {
     ready: () => heard.push("ready"),
-    heard: () => undefined,
+    activity: () => undefined,
     message: () => undefined,
-    leaving: () => heard.push("leaving"),
-    gone: () => heard.push("gone"),
+    draining: () => heard.push("leaving"),
+    closed: () => heard.push("gone"),
   });
   await waitUntil(() => channel.isReady, { what: "the connection", deadlineMs: 10_000 });
   sessions[0]?.goaway();
-  await waitUntil(() => channel.isGone, { what: "its end", deadlineMs: 10_000 });
+  await waitUntil(() => channel.isClosed, { what: "its end", deadlineMs: 10_000 });
   expect([channel.isReady, heard]).toEqual([false, ["ready"]]);
   channel.close();
   server.close();

@@ -131,8 +131,8 @@ afterEach(async () => {
   await server.close(0);
 });
 
-const ask = (timeoutMs: number, elsewhere = false): Promise<readonly Uint8Array[]> =>
-  link.request({ method: Method.GET, request: Buffer.from("ping"), timeoutMs, elsewhere });
+const ask = (timeoutMs: number, canFailOver = false): Promise<readonly Uint8Array[]> =>
+  link.request({ method: Method.GET, request: Buffer.from("ping"), timeoutMs, canFailOver });
 
 /** The limit is the test's own. */
 async function untilAnswered(): Promise<void> {

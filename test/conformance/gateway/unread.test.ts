@@ -8,8 +8,8 @@ import { connect } from "node:net";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 
 import { silentLogger } from "#workloads/platform/index.ts";
-import type { Front } from "#workloads/gateway/serve/front.ts";
-import { startFront } from "#workloads/gateway/serve/front.ts";
+import type { Front } from "#workloads/gateway/serve/shared-port.ts";
+import { startFront } from "#workloads/gateway/serve/shared-port.ts";
 import { Http2Exchange } from "#workloads/gateway/serve/http2-exchange.ts";
 import { waitUntil } from "#test/support/wait.ts";
 

@@ -55,7 +55,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     id: "asleep-for-who-does-not-lead",
     breaks: "a group whose leader learned everything anew while it slept has none for ever",
-    file: `${RAFT}/leading.ts`,
+    file: `${RAFT}/leadership.ts`,
     find: '      if (replica.leader === member) replica.step({ kind: "campaign" });\n',
     replace: "",
     killers: [

@@ -3,7 +3,7 @@ import type { ObjectIds } from "#api/workload/object-ids.ts";
 import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 
-import type { ClassSubject } from "../routing/find.ts";
+import type { ClassSubject } from "../routing/find-class.ts";
 import type { CallSubject } from "../routing/resolve.ts";
 
 /** A call as an edge hands it over. `request` names the subject's partition, or 0 without one. */

@@ -9,8 +9,8 @@ import { GrpcCode, withFunction } from "#workloads/core/net/rest/index.ts";
 import type { StreamCall, WireReply } from "#workloads/platform/stream/index.ts";
 import { failedReply } from "#workloads/platform/stream/index.ts";
 
-import type { ClassSubject } from "../routing/find.ts";
-import { findClass } from "../routing/find.ts";
+import type { ClassSubject } from "../routing/find-class.ts";
+import { findClass } from "../routing/find-class.ts";
 import type { CallSubject, Destination } from "../routing/resolve.ts";
 import { resolveCall, resolveStandalone } from "../routing/resolve.ts";
 import type { Caller, CallSink, GatewayCall } from "./call.ts";

@@ -4,7 +4,7 @@ import type { ObjectIds } from "#api/workload/object-ids.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import type { FunctionPool } from "#workloads/platform/functions/index.ts";
 
-import type { Caller } from "../routing/find.ts";
+import type { Caller } from "../routing/find-class.ts";
 import type { CallSubject } from "../routing/resolve.ts";
 import type { Routes } from "../routing/table.ts";
 import type { MemberPool } from "./member-pool.ts";

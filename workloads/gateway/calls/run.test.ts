@@ -47,7 +47,7 @@ function play(options: {
 }) {
   const { says, method = Method.SET, headers, hasLeader = true, away = [] } = options;
   const sent: Sent[] = [];
-  const elsewhere: (boolean | undefined)[] = [];
+  const canFailOver: (boolean | undefined)[] = [];
   const ends: (CallFault | "ok")[] = [];
   const counted: (CallFault | "ok")[] = [];
   let about: ReplyAbout | undefined;
@@ -92,7 +92,7 @@ function play(options: {
     isAway: (address) => away.includes(address),
     send: (member, call: StreamCall, onReply) => {
       sent.push({ address: member.address, identity: call.identity });
-      elsewhere.push(call.elsewhere);
+      canFailOver.push(call.canFailOver);
       const said = says[Math.min(sent.length, says.length) - 1] ?? "ok";
       onReply(replyOf(said));
       return () => undefined;
@@ -125,7 +125,7 @@ function play(options: {
   );
   run.start();
   jest.advanceTimersByTime(60_000);
-  return { sent, elsewhere, ends, counted, about: () => about, host };
+  return { sent, canFailOver, ends, counted, about: () => about, host };
 }
 
 function replyOf(said: Said): WireReply {
@@ -296,15 +296,15 @@ describe("a member that is silent", () => {
     const key = { idempotencyKey: "k" };
     const keyed = play({ says: ["ok"], headers: key, hasLeader: false });
     const handedOn = play({ says: ["ok"], method: Method.GET, replicas: ["a:1"], any: "any:1" });
-    for (const { elsewhere } of [read, numbered, keyed, handedOn])
-      expect(elsewhere).toEqual([true]);
+    for (const { canFailOver } of [read, numbered, keyed, handedOn])
+      expect(canFailOver).toEqual([true]);
   });
 
   it("is waited for by what nobody would recognise, and where there is nobody else", () => {
     const write = play({ says: ["ok"], hasLeader: false });
     const invocation = play({ says: ["ok"], method: Method.INVOKE_OBJ });
     const lonely = play({ says: ["ok"], method: Method.GET, replicas: ["a:1"], any: "a:1" });
-    for (const { elsewhere } of [write, invocation, lonely]) expect(elsewhere).toEqual([false]);
+    for (const { canFailOver } of [write, invocation, lonely]) expect(canFailOver).toEqual([false]);
   });
 });
 

@@ -27,7 +27,7 @@ import type { CallWatch, DispatcherOptions, MemberAddress } from "./options.ts";
 import type { Leaders } from "./leaders.ts";
 import { Retries } from "./retries.ts";
 import type { ClientSessions, Turn } from "./sessions.ts";
-import { isVerdict, unknownOutcome } from "./verdict.ts";
+import { isVerdict, unknownOutcome } from "./write-outcome.ts";
 
 /** What a call runs on. */
 export interface RunHost extends Caller {
@@ -317,7 +317,7 @@ export class CallRun {
       // An object of the same name in another namespace is another one.
       token: isFromElsewhere(this.#call.caller, namespace) ? undefined : headers?.token,
       respondAsync: headers?.respondAsync,
-      elsewhere: maySendAgain && hasOthers(destination),
+      canFailOver: maySendAgain && hasOthers(destination),
     };
     let isAnswered = false;
     const cancel = this.#host.send(destination, call, (reply) => {

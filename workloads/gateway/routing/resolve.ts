@@ -9,8 +9,8 @@ import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 
 import type { ClassRoute, FunctionTarget, ReplicaLink } from "./class-route.ts";
-import type { Caller, ClassSubject } from "./find.ts";
-import { findClass, noClass } from "./find.ts";
+import type { Caller, ClassSubject } from "./find-class.ts";
+import { findClass, noClass } from "./find-class.ts";
 import type { Routes } from "./table.ts";
 
 /** A call before it is routed. */

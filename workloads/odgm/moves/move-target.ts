@@ -22,68 +22,74 @@ import type { Member } from "../member/member.ts";
 import { replicasOf } from "../meta/replicas.ts";
 import { MstShard } from "../shards/mst/mst-shard.ts";
 
-/** A part that is not answered in this time is sent again. */
-const ANSWER_MS = 5_000;
-/** Delay between two requests to the target. */
+/** A command is sent again if the target has not answered it within this time. */
+const REPLY_TIMEOUT_MS = 5_000;
+/** The exponential backoff between retries of a failed command. */
 const BACKOFF = { baseMs: 25, maxMs: 500 };
 
-/** The member of the source, as far as reaching a target needs it. */
+/** The part of the source's member that {@link MoveTarget} uses. */
 export interface MoveTargetHost extends Pick<Member, "incarnation" | "mayGrow"> {
   readonly owner: Pick<Member["owner"], "ordinal">;
   readonly peers: { linkTo(member: CollectionMember): Pick<StreamClient, "call"> };
 }
 
-/** The collection whose slots move, as this member serves it. */
+/** This member's view of the collection whose slots are moving. */
 export type MoveCollection = Pick<ServedCollection, "name" | "shards" | "spec">;
 
-/** What a target is reached by. */
+/** The target partition of a move, and the means to reach its replicas. */
 export interface MoveTargetOptions {
   readonly member: MoveTargetHost;
   readonly timers: Pick<Timers, "after">;
   readonly collection: MoveCollection;
   readonly partition: number;
-  /** Throws if the source has no business with it any more; asked before every attempt. */
-  readonly check: () => void;
+  /** Called before every try. It throws to stop the retries once the source must abort the move. */
+  readonly assertActive: () => void;
 }
 
 /**
- * The partition that slots go to, as the leader of the source reaches it and as its own leader is
- * asked. A part that may have arrived is sent again: the target knows by its number whether it did.
+ * The client through which the source's leader sends a move's commands to the leader of the target
+ * partition. Retries are safe: the target recognises a repeated part by its number.
  */
 export class MoveTarget {
   readonly #options: MoveTargetOptions;
+  /**
+   * The target's leader according to the last NOT_LEADER hint. Set by `#followLeaderHint`; cleared
+   * by `run` after a failure that names no new leader.
+   */
   #leader: CollectionMember | undefined;
-  #turn = 0;
+  /** Selects the replica to try while no leader is known. `run` advances it before each backoff. */
+  #replicaCursor = 0;
 
   constructor(options: MoveTargetOptions) {
     this.#options = options;
   }
 
-  /** Asks until there is an answer. Rejects with what `check` throws. */
+  /** Retries a command until the target returns an outcome. Rejects if `assertActive` throws. */
   async run(command: MoveCommand): Promise<MoveOutcome> {
     const payload = encodeMoveCommand(command);
     for (let attempt = 0; ; attempt += 1) {
-      this.#options.check();
-      const outcome = await this.#ask(command, payload);
+      this.#options.assertActive();
+      const outcome = await this.#tryOnce(command, payload);
       if (!(outcome instanceof GrpcFailure)) return outcome;
-      if (this.#follow(outcome)) continue;
+      if (this.#followLeaderHint(outcome)) continue;
       this.#leader = undefined;
-      this.#turn += 1;
+      this.#replicaCursor += 1;
       const waitMs = backoffMs(BACKOFF, attempt);
       await new Promise<void>((resolve) => void this.#options.timers.after(waitMs, resolve));
     }
   }
 
-  #follow({ code, leader }: GrpcFailure): boolean {
+  /** Records the leader named by a NOT_LEADER error. Returns true if it is a new one to try now. */
+  #followLeaderHint({ code, leader }: GrpcFailure): boolean {
     if (code !== "NOT_LEADER" || leader === undefined) return false;
     const { members } = this.#options.collection.spec;
     const found = members.find(({ id }) => id === leader.member);
-    const isNews = found !== undefined && found.id !== this.#leader?.id;
+    const isNewLeader = found !== undefined && found.id !== this.#leader?.id;
     this.#leader = found;
-    return isNews;
+    return isNewLeader;
   }
 
-  #ask(command: MoveCommand, payload: Uint8Array): Promise<MoveOutcome | GrpcFailure> {
+  #tryOnce(command: MoveCommand, payload: Uint8Array): Promise<MoveOutcome | GrpcFailure> {
     const { collection, partition, member } = this.#options;
     const local = collection.shards.find((shard) => shard.partition === partition);
     if (local?.slots !== undefined && local.lead.kind === "here") {
@@ -93,11 +99,11 @@ export class MoveTarget {
     }
     const replicas = replicasOf(collection.spec, partition);
     const others = replicas.filter(({ ordinal }) => ordinal !== member.owner.ordinal);
-    const asked = this.#leader ?? others[this.#turn % Math.max(1, others.length)];
-    if (asked === undefined) {
+    const recipient = this.#leader ?? others[this.#replicaCursor % Math.max(1, others.length)];
+    if (recipient === undefined) {
       return Promise.resolve(refuse("NO_LEADER", `partition ${partition} has no leader now`));
     }
-    return this.#send(asked, payload);
+    return this.#send(recipient, payload);
   }
 
   #send(to: CollectionMember, payload: Uint8Array): Promise<MoveOutcome | GrpcFailure> {
@@ -116,7 +122,7 @@ export class MoveTarget {
           method: Method.MOVE_SLOTS,
           lane: "bulk",
           request: toBinary(GroupMessageSchema, message),
-          timeoutMs: ANSWER_MS,
+          timeoutMs: REPLY_TIMEOUT_MS,
           generation: collection.spec.generation,
           forwarded: true,
         },
@@ -133,7 +139,10 @@ export class MoveTarget {
   }
 }
 
-/** What the other end of a move asks of a partition here. Throws the refusal. */
+/**
+ * Handles a MOVE_SLOTS call on the target's side: runs the command if this member leads the
+ * partition, and otherwise passes the call to the leader. Throws a GrpcFailure to refuse the call.
+ */
 export function answerMove(member: Member, call: DataCall, respond: Responder): Cancel {
   if (!call.isFromMember) throw refuse("UNSUPPORTED", "slots move over the link only");
   const { collection: name, partition, from, payload } = decodeMessage(call.request);

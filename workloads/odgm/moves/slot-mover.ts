@@ -24,23 +24,32 @@ import type { ShardSlots } from "../shards/slots.ts";
 import type { MoveCollection, MoveTargetHost } from "./move-target.ts";
 import { MoveTarget } from "./move-target.ts";
 
-/** Moves are looked at this often while there are any, and whenever something has changed. */
-const LOOK_MS = 250;
-/** Changes behind a copy at which it counts as complete, and at which the slots are given up. */
-const CHANGES_FEW = 64;
-/** After so many rounds the slots are given up with whatever is left: writers are too fast. */
+/** The interval at which moves are checked while any exist, in addition to checks on changes. */
+const POLL_MS = 250;
+/** A copy counts as caught up, and may cut over, when fewer changes than this are unsent. */
+const CUT_OVER_BACKLOG = 64;
+/**
+ * Once cut-over is allowed, it is forced after this many catch-up rounds, because writers are then
+ * outpacing the copy.
+ */
 const ROUNDS_MAX = 100;
-/** Between two rounds of a copy that is complete. */
-const ROUND_MS = 50;
-/** Events that are read for one command. */
+/** The pause between catch-up rounds while cut-over is not allowed yet. */
+const ROUND_PAUSE_MS = 50;
+/** The page size for deleting the source's pending events of the moved slots. */
 const EVENTS_MAX = 1_000;
-/** Between two slices that are deleted: others want the log, too. */
-const CLEAN_MS = 2;
+/** The pause between two `clean` commands, which leaves room in the log for client writes. */
+const CLEAN_PAUSE_MS = 2;
 
-/** Moves whose copy is complete, by the shard that they leave. */
-const copied = new WeakMap<Shard, ReadonlySet<number>>();
+/**
+ * The ids of the moves whose copy has caught up, by source shard. `#cutOver` sets an entry, and the
+ * end of the attempt deletes it. Only the leader has this information; it is not replicated.
+ */
+const copiedMoves = new WeakMap<Shard, ReadonlySet<number>>();
 
-/** How far the moves away from this shard are, as its replica knows; of Mst also those to it. */
+/**
+ * Returns the progress of the moves out of a shard, as this replica knows it. For an Mst shard, the
+ * result also includes the moves into it.
+ */
 export function moveProgressOf(
   shard: Shard,
 ): readonly { readonly id: number; readonly progress: SlotMoveProgress }[] {
@@ -48,7 +57,7 @@ export function moveProgressOf(
   return (shard.slots?.ledger.outgoing ?? []).map(({ id, state }) => {
     switch (state) {
       case "copying": {
-        const isCopied = shard.lead.kind === "here" && copied.get(shard)?.has(id) === true;
+        const isCopied = shard.lead.kind === "here" && copiedMoves.get(shard)?.has(id) === true;
         return { id, progress: isCopied ? SlotMoveProgress.COPIED : SlotMoveProgress.COPYING };
       }
       case "cut-over":
@@ -63,81 +72,84 @@ export function moveProgressOf(
   });
 }
 
-/** The member, as far as moves need it. */
+/** The part of the member that {@link SlotMover} uses. */
 export interface MoverHost extends MoveTargetHost {
   readonly collections: readonly MoveCollection[];
-  /** Says that {@link moveProgressOf} answers something new. */
+  /** Tells the member that the result of {@link moveProgressOf} may have changed. */
   noteChange(): void;
-  /** Calls back whenever generations, leaders or moves may be others; returns what ends it. */
+  /** Subscribes to changes of generations, leaders and moves. Returns a function to unsubscribe. */
   watch(callback: () => void): () => void;
 }
 
 /**
- * Carries out the moves that a generation names, for the partitions that this member leads: copies
- * slots to the leader of the target, gives them up, sees them served there, deletes what is left.
- * One move of a partition after the other. All that matters is in the states of the two partitions
- * (workloads/core/grid/moves); the next leader begins a new attempt from what is there.
+ * Runs the slot moves in a collection's spec whose source partition this member leads, one move per
+ * partition at a time. A move copies the slots to the target's leader, stops serving them at the
+ * source (cut-over), activates them at the target, and deletes the source's copy.
+ *
+ * All durable progress is in the replicated state of the two partitions (see
+ * workloads/core/grid/moves), so a new leader continues the move with a new attempt.
  */
 export class SlotMover {
   readonly #member: MoverHost;
   readonly #log: Logger;
   readonly #timers: Timers;
-  readonly #running = new Map<Shard, Moving>();
+  /** The running attempt of each source shard. Added by `#startIfDue`; removed when it ends. */
+  readonly #running = new Map<Shard, MoveAttempt>();
   readonly #unwatch: () => void;
-  #stop: StopTimer | undefined;
+  #stopPolling: StopTimer | undefined;
   #isClosed = false;
 
   constructor(member: MoverHost, log: Logger, timers: Timers) {
     this.#member = member;
     this.#log = log;
     this.#timers = timers;
-    this.#unwatch = member.watch(() => this.#look());
-    this.#look();
+    this.#unwatch = member.watch(() => this.#startDueMoves());
+    this.#startDueMoves();
   }
 
-  /** Ends what is under way; the moves go on with the next leader. */
+  /** Stops all running attempts. The next leader of each partition continues its move. */
   close(): void {
     this.#isClosed = true;
     this.#unwatch();
-    this.#stop?.();
-    for (const moving of this.#running.values()) moving.stop();
+    this.#stopPolling?.();
+    for (const attempt of this.#running.values()) attempt.stop();
   }
 
-  #look(): void {
+  #startDueMoves(): void {
     if (this.#isClosed) return;
     const moves = this.#member.collections.flatMap((collection) =>
       collection.spec.moves.map((move) => ({ collection, move })),
     );
-    for (const { collection, move } of moves) this.#consider(collection, move);
+    for (const { collection, move } of moves) this.#startIfDue(collection, move);
     if (moves.length === 0) return;
-    this.#stop ??= this.#timers.after(LOOK_MS, () => {
-      this.#stop = undefined;
-      this.#look();
+    this.#stopPolling ??= this.#timers.after(POLL_MS, () => {
+      this.#stopPolling = undefined;
+      this.#startDueMoves();
     });
   }
 
-  #consider(collection: MoveCollection, move: SlotMove): void {
+  #startIfDue(collection: MoveCollection, move: SlotMove): void {
     const shard = collection.shards.find(({ partition }) => partition === move.from);
     if (shard?.lead.kind !== "here" || this.#running.has(shard)) return;
     const { slots, events } = shard;
     if (slots === undefined || events === undefined) return;
-    // A replica of the release before could not read what the move would log.
+    // Wait until every replica runs a release that can read the commands of a move.
     if (!slots.mayMove) return;
     const known = slots.ledger.outgoing.find(({ id }) => id === Number(move.id));
     if (known?.state === "cleaned") return;
     const log = this.#log.child({ move: String(move.id), from: move.from, to: move.to });
     const host = { member: this.#member, timers: this.#timers, log };
-    const parts = { ...host, collection, shard, slots, events };
-    const moving = new Moving(parts, move);
-    this.#running.set(shard, moving);
-    void moving.run().finally(() => this.#running.delete(shard));
+    const context = { ...host, collection, shard, slots, events };
+    const attempt = new MoveAttempt(context, move);
+    this.#running.set(shard, attempt);
+    void attempt.run().finally(() => this.#running.delete(shard));
   }
 }
 
-/** A reason to begin anew, sooner or later. */
+/** Aborts an attempt for an expected reason, such as a leader change. A new attempt follows. */
 class Interrupted extends Error {}
 
-interface MovingParts {
+interface AttemptContext {
   readonly member: MoverHost;
   readonly timers: Timers;
   readonly collection: MoveCollection;
@@ -147,25 +159,36 @@ interface MovingParts {
   readonly log: Logger;
 }
 
-/** One attempt of one move. */
-class Moving {
-  readonly #parts: MovingParts;
+/**
+ * One attempt of the source's leader to complete a move, from the phase that the ledger records.
+ */
+class MoveAttempt {
+  readonly #context: AttemptContext;
   readonly #move: SlotMove;
   readonly #id: number;
   readonly #target: MoveTarget;
   readonly #copy: SlotCopy;
   #isStopped = false;
+  /**
+   * This attempt's number, assigned by the `begin` command. It acts as a fencing token: source and
+   * target reject the commands of an attempt once they have seen a higher number.
+   */
   #chain = 0;
-  #sent = 0;
-  #isArrived = false;
+  /** The number of parts that the target has acknowledged in this attempt. Set by `#sendPart`. */
+  #partsSent = 0;
+  /**
+   * Set by `#sendPart` when the target reports that an earlier attempt has already activated the
+   * slots; never reset. Nothing more is sent to the target then.
+   */
+  #isTargetServing = false;
 
-  constructor(parts: MovingParts, move: SlotMove) {
-    this.#parts = parts;
+  constructor(context: AttemptContext, move: SlotMove) {
+    this.#context = context;
     this.#move = move;
     this.#id = Number(move.id);
-    const { member, timers, collection, slots } = parts;
-    const check = (): void => this.#check();
-    this.#target = new MoveTarget({ member, timers, collection, partition: move.to, check });
+    const { member, timers, collection, slots } = context;
+    const assertActive = (): void => this.#assertActive();
+    this.#target = new MoveTarget({ member, timers, collection, partition: move.to, assertActive });
     this.#copy = new SlotCopy(xxh3, slotSet(move.slots), slots.slotOfRecord);
   }
 
@@ -173,11 +196,11 @@ class Moving {
     this.#isStopped = true;
   }
 
-  /** Ends when the move is over, or cannot go on here. Never rejects. */
+  /** Resolves when the move is complete or this attempt is aborted. Never rejects. */
   async run(): Promise<void> {
-    const { slots, log, shard, member } = this.#parts;
+    const { slots, log, shard, member } = this.#context;
     try {
-      await this.#run();
+      await this.#runPhases();
     } catch (cause: unknown) {
       if (!(cause instanceof Interrupted) && !(cause instanceof GrpcFailure)) {
         log.error("a move of slots failed", { error: errorReasons(cause) });
@@ -186,91 +209,103 @@ class Moving {
       }
     } finally {
       slots.watch(undefined);
-      copied.delete(shard);
+      copiedMoves.delete(shard);
       member.noteChange();
     }
   }
 
-  async #run(): Promise<void> {
-    const { slots, log } = this.#parts;
-    // From before the first part on; see SlotCopy.
+  async #runPhases(): Promise<void> {
+    const { slots, log } = this.#context;
+    // Writes must be tracked before the first part is read, or the copy could miss one.
     slots.watch({
       objectWritten: (id) => this.#copy.changed(id),
       recordWritten: (key) => this.#copy.recordChanged(key),
     });
     const { to } = this.#move;
-    const begun = await this.#here({ kind: "begin", id: this.#id, to, spans: this.#move.slots });
+    const begun = await this.#runOnSource({
+      kind: "begin",
+      id: this.#id,
+      to,
+      spans: this.#move.slots,
+    });
     if (begun.kind !== "begun") throw new Interrupted("the move could not be begun");
     this.#chain = begun.chain;
     if (begun.state === "copying" || begun.state === "cut-over") {
       log.info("slots are copied", { chain: begun.chain, state: begun.state });
-      await this.#drain();
-      if (begun.state === "copying") await this.#giveUp();
-      await this.#handOver();
+      await this.#sendPending();
+      if (begun.state === "copying") await this.#cutOver();
+      await this.#activateTarget();
     }
     slots.watch(undefined);
     await this.#clean();
-    log.info("slots have moved", { chain: this.#chain, parts: this.#sent });
+    log.info("slots have moved", { chain: this.#chain, parts: this.#partsSent });
   }
 
-  /** Keeps the copy up to date until the generation allows it, then gives the slots up. */
-  async #giveUp(): Promise<void> {
-    const { shard, member } = this.#parts;
+  /**
+   * Keeps the copy up to date until the collection's spec allows the cut-over and the backlog is
+   * small, then commits `cut-over`, after which the source refuses writes to the slots.
+   */
+  async #cutOver(): Promise<void> {
+    const { shard, member } = this.#context;
     for (let round = 0; ; round += 1) {
       await this.#catchUp();
-      const isFew = this.#copy.changes < CHANGES_FEW;
-      if (isFew && copied.get(shard) === undefined) {
-        copied.set(shard, new Set([this.#id]));
+      const isCaughtUp = this.#copy.changes < CUT_OVER_BACKLOG;
+      if (isCaughtUp && copiedMoves.get(shard) === undefined) {
+        copiedMoves.set(shard, new Set([this.#id]));
         member.noteChange();
       }
-      const mayEnd = this.#stateWanted() !== SlotMoveState.COPYING;
-      if (mayEnd && (isFew || round > ROUNDS_MAX)) break;
-      if (!mayEnd) round = 0;
-      await this.#pause(mayEnd ? 1 : ROUND_MS);
-      this.#check();
+      const mayCutOver = this.#desiredState() !== SlotMoveState.COPYING;
+      if (mayCutOver && (isCaughtUp || round > ROUNDS_MAX)) break;
+      if (!mayCutOver) round = 0;
+      await this.#pause(mayCutOver ? 1 : ROUND_PAUSE_MS);
+      this.#assertActive();
     }
-    const outcome = await this.#here({ kind: "cut-over", id: this.#id, chain: this.#chain });
+    const outcome = await this.#runOnSource({ kind: "cut-over", id: this.#id, chain: this.#chain });
     if (outcome.kind !== "done") throw new Interrupted("another attempt has begun");
   }
 
-  /** What is left, and then the target serves. Nothing of the slots changes here any more. */
-  async #handOver(): Promise<void> {
-    const { slots } = this.#parts;
+  /**
+   * Sends the remaining records, which cannot change after the cut-over, tells the target to serve
+   * the slots, and records the activation at the source.
+   */
+  async #activateTarget(): Promise<void> {
+    const { slots } = this.#context;
     await this.#catchUp();
-    await this.#drain((reader) => this.#copy.last(reader));
+    await this.#sendPending((reader) => this.#copy.last(reader));
     const command = {
       kind: "arrive",
       id: this.#id,
       chain: this.#chain,
-      parts: this.#sent,
+      parts: this.#partsSent,
     } as const;
-    if (!this.#isArrived) {
+    if (!this.#isTargetServing) {
       const outcome = await this.#target.run({ ...command, term: slots.tokenTerm });
       if (outcome.kind !== "arrived") throw new Interrupted("the target has seen a newer attempt");
     }
-    await this.#forgetEvents();
-    await this.#here({ kind: "activated", id: this.#id });
+    await this.#deleteMovedEvents();
+    await this.#runOnSource({ kind: "activated", id: this.#id });
   }
 
-  /** Those of the slots are the target's now. */
-  async #forgetEvents(): Promise<void> {
-    const { events } = this.#parts;
-    const isIn = slotSet(this.#move.slots);
+  /** Deletes the pending events of the moved slots at the source; the target delivers them now. */
+  async #deleteMovedEvents(): Promise<void> {
+    const { events } = this.#context;
+    const isMoving = slotSet(this.#move.slots);
     let page: readonly StoredEvent[] = [];
     do {
-      this.#check();
+      this.#assertActive();
       page = readEvents(events.reader, page.at(-1)?.id, EVENTS_MAX);
-      const gone = page.filter(({ event: { object } }) => {
-        return object !== undefined && isIn(slotOf(xxh3, object));
+      const moved = page.filter(({ event: { object } }) => {
+        return object !== undefined && isMoving(slotOf(xxh3, object));
       });
-      const taken = eventRanges(gone.map(({ id }) => id));
-      if (taken.length > 0) await this.#settle({ kind: "settle", taken, dead: [], forgotten: [] });
+      const taken = eventRanges(moved.map(({ id }) => id));
+      if (taken.length > 0)
+        await this.#runOutboxCommand({ kind: "settle", taken, dead: [], forgotten: [] });
     } while (page.length === EVENTS_MAX);
   }
 
-  #settle(command: OutboxCommand): Promise<void> {
+  #runOutboxCommand(command: OutboxCommand): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#parts.events.run(command, (failure) => {
+      this.#context.events.run(command, (failure) => {
         if (failure === undefined) resolve();
         else reject(failure);
       });
@@ -279,44 +314,45 @@ class Moving {
 
   async #clean(): Promise<void> {
     for (;;) {
-      const { kind } = await this.#here({ kind: "clean", id: this.#id });
+      const { kind } = await this.#runOnSource({ kind: "clean", id: this.#id });
       if (kind !== "more") return;
-      await this.#pause(CLEAN_MS);
+      await this.#pause(CLEAN_PAUSE_MS);
     }
   }
 
+  /** Sends the records that changed since the last round, once those writes are readable. */
   async #catchUp(): Promise<void> {
-    this.#copy.gather();
-    await new Promise<void>((resolve) => this.#parts.slots.whenSettled(resolve));
-    await this.#drain();
+    this.#copy.queueChanges();
+    await new Promise<void>((resolve) => this.#context.slots.whenSettled(resolve));
+    await this.#sendPending();
   }
 
-  /** Sends what is known to be left, or all that these steps hold. */
-  async #drain(next = (reader: RecordReader) => this.#copy.next(reader)): Promise<void> {
+  /** Sends the parts that `next` produces until it has no more; by default, the copy's backlog. */
+  async #sendPending(next = (reader: RecordReader) => this.#copy.next(reader)): Promise<void> {
     for (;;) {
-      this.#check();
-      const { parts, more } = next(this.#parts.slots.reader);
-      for (const part of parts) await this.#send(part);
+      this.#assertActive();
+      const { parts, more } = next(this.#context.slots.reader);
+      for (const part of parts) await this.#sendPart(part);
       if (!more) return;
-      if (parts.length === 0) await this.#turn();
+      if (parts.length === 0) await this.#yieldTurn();
     }
   }
 
-  async #send(changes: readonly PartChange[]): Promise<void> {
-    if (this.#isArrived) return;
+  async #sendPart(changes: readonly PartChange[]): Promise<void> {
+    if (this.#isTargetServing) return;
     const { from, slots: spans } = this.#move;
-    const part = this.#sent + 1;
+    const part = this.#partsSent + 1;
     const head = { id: this.#id, from, spans, chain: this.#chain, part };
     const { kind } = await this.#target.run({ kind: "take", ...head, changes });
-    if (kind === "arrived") this.#isArrived = true;
+    if (kind === "arrived") this.#isTargetServing = true;
     else if (kind !== "done") throw new Interrupted("the target has seen a newer attempt");
-    this.#sent = part;
+    this.#partsSent = part;
   }
 
-  #here(command: MoveCommand): Promise<MoveOutcome> {
-    this.#check();
+  #runOnSource(command: MoveCommand): Promise<MoveOutcome> {
+    this.#assertActive();
     return new Promise((resolve, reject) => {
-      this.#parts.slots.run(command, (outcome) => {
+      this.#context.slots.run(command, (outcome) => {
         if (outcome instanceof GrpcFailure) reject(outcome);
         else resolve(outcome);
       });
@@ -324,20 +360,21 @@ class Moving {
   }
 
   #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.#parts.timers.after(ms, resolve));
+    return new Promise((resolve) => void this.#context.timers.after(ms, resolve));
   }
 
-  #turn(): Promise<void> {
-    return new Promise((resolve) => this.#parts.timers.endOfTurn(resolve));
+  #yieldTurn(): Promise<void> {
+    return new Promise((resolve) => this.#context.timers.endOfTurn(resolve));
   }
 
-  #stateWanted(): SlotMoveState {
-    const { spec } = this.#parts.collection;
+  #desiredState(): SlotMoveState {
+    const { spec } = this.#context.collection;
     return spec.moves.find(({ id }) => id === this.#move.id)?.state ?? SlotMoveState.COPYING;
   }
 
-  #check(): void {
-    const { shard, collection } = this.#parts;
+  /** Throws if this attempt was stopped or this member no longer leads the source partition. */
+  #assertActive(): void {
+    const { shard, collection } = this.#context;
     if (this.#isStopped) throw refuse("SHUTTING_DOWN", "this member is shutting down");
     if (shard.lead.kind !== "here" || !collection.shards.includes(shard)) {
       throw new Interrupted("another member leads the partition");

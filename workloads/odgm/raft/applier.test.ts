@@ -46,7 +46,7 @@ function testApplier() {
     },
     settings: DEFAULT_GROUP_SETTINGS,
     hasher: () => 0n,
-    held: { index: 0, cut: () => undefined },
+    matchedIndex: { index: 0, announce: () => undefined },
     leader: undefined as MemberId | undefined,
     step: (input) => void steps.push(input),
   };

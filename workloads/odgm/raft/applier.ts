@@ -19,7 +19,7 @@ export interface ApplierReplica {
   readonly settings: GroupSettings;
   readonly hasher: Hasher;
   readonly leader: MemberId | undefined;
-  readonly held: Pick<MatchedIndex, "index" | "cut">;
+  readonly matchedIndex: Pick<MatchedIndex, "index" | "announce">;
   step(input: Parameters<RaftNode["step"]>[1]): void;
 }
 
@@ -120,10 +120,10 @@ export class Applier {
     const perEntry = log.bytes / Math.max(1, count);
     const cutAt = Math.max(first, this.compactedTo);
     if ((state.durableIndex - cutAt) * perEntry > heldBytesMax) {
-      const held = Math.min(state.durableIndex, this.replica.held.index);
+      const held = Math.min(state.durableIndex, this.replica.matchedIndex.index);
       if ((held - cutAt) * perEntry > heldBytesMax) {
         this.compact(held);
-        this.replica.held.cut(held);
+        this.replica.matchedIndex.announce(held);
         return;
       }
     }

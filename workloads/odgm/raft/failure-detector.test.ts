@@ -18,63 +18,66 @@ it("every member is asked at least every 250 ms, and one that is down every 500 
   const seen = detector();
   const asked: number[] = [];
   for (let atMs = 0; atMs <= 3_000; atMs += 50) {
-    if (seen.look(atMs, 0).toPing.includes(PEER)) asked.push(atMs);
+    if (seen.check(atMs, 0).toPing.includes(PEER)) asked.push(atMs);
   }
   expect(asked).toEqual([0, 250, 500, 750, 1_250, 1_750, 2_250, 2_750]);
 });
 
 it("one of whom nothing is heard for a second is down, until something is", () => {
   const seen = detector();
-  expect(seen.look(999, 0).down).toEqual([]);
-  expect(seen.look(1_000, 0).down).toEqual([PEER]);
-  expect(seen.look(1_050, 0).down).toEqual([]);
-  expect(seen.isDown(PEER) && !seen.mayTake(PEER)).toBe(true);
-  expect(seen.heard(PEER, NOTE, 1_060)).toEqual({ wasDown: true, isNews: false });
+  expect(seen.check(999, 0).down).toEqual([]);
+  expect(seen.check(1_000, 0).down).toEqual([PEER]);
+  expect(seen.check(1_050, 0).down).toEqual([]);
+  expect(seen.isDown(PEER) && !seen.canSendTo(PEER)).toBe(true);
+  expect(seen.recordReceived(PEER, NOTE, 1_060)).toEqual({
+    wasDown: true,
+    hasStatusChanged: false,
+  });
   expect(seen.isDown(PEER)).toBe(false);
 });
 
 it("a loop that stood still has heard nobody, which says nothing", () => {
   const seen = detector();
-  expect(seen.look(5_000, 4_950).down).toEqual([]);
-  expect(seen.look(6_000, 0).down).toEqual([PEER]);
+  expect(seen.check(5_000, 4_950).down).toEqual([]);
+  expect(seen.check(6_000, 0).down).toEqual([PEER]);
 });
 
 it("one who does not answer twice in a row is down at once; once is a reason to ask", () => {
   const seen = detector();
-  seen.heard(PEER, NOTE, 100);
-  expect(seen.lost(PEER, 120, 130)).toBe(true);
-  expect(seen.look(140, 0).down).toEqual([]);
+  seen.recordReceived(PEER, NOTE, 100);
+  expect(seen.recordLost(PEER, 120, 130)).toBe(true);
+  expect(seen.check(140, 0).down).toEqual([]);
   // Said before it was known that something is wrong: that says no more.
-  expect(seen.lost(PEER, 125, 141)).toBe(false);
-  expect(seen.look(150, 0).down).toEqual([]);
-  expect(seen.lost(PEER, 131, 151)).toBe(false);
-  expect(seen.look(160, 0).down).toEqual([PEER]);
+  expect(seen.recordLost(PEER, 125, 141)).toBe(false);
+  expect(seen.check(150, 0).down).toEqual([]);
+  expect(seen.recordLost(PEER, 131, 151)).toBe(false);
+  expect(seen.check(160, 0).down).toEqual([PEER]);
 });
 
 it("what was said before a member was heard last says nothing", () => {
   const seen = detector();
-  seen.heard(PEER, NOTE, 1_000);
-  expect(seen.lost(PEER, 999, 1_100)).toBe(false);
-  seen.heard(PEER, NOTE, 1_200);
-  expect(seen.lost(PEER, 1_201, 1_300)).toBe(true);
-  seen.heard(PEER, NOTE, 1_310);
-  expect(seen.lost(PEER, 1_302, 1_320)).toBe(false);
-  expect(seen.look(1_330, 0).down).toEqual([]);
+  seen.recordReceived(PEER, NOTE, 1_000);
+  expect(seen.recordLost(PEER, 999, 1_100)).toBe(false);
+  seen.recordReceived(PEER, NOTE, 1_200);
+  expect(seen.recordLost(PEER, 1_201, 1_300)).toBe(true);
+  seen.recordReceived(PEER, NOTE, 1_310);
+  expect(seen.recordLost(PEER, 1_302, 1_320)).toBe(false);
+  expect(seen.check(1_330, 0).down).toEqual([]);
 });
 
 it("a member that takes nothing is sent nothing more", () => {
   const seen = detector();
-  seen.spoke(PEER, 9 << 20, 0);
-  expect(seen.mayTake(PEER)).toBe(false);
+  seen.recordSent(PEER, 9 << 20, 0);
+  expect(seen.canSendTo(PEER)).toBe(false);
   expect(seen.unansweredBytes).toBe(9 << 20);
-  seen.spoke(PEER, -(9 << 20), 1);
-  expect(seen.mayTake(PEER)).toBe(true);
+  seen.recordSent(PEER, -(9 << 20), 1);
+  expect(seen.canSendTo(PEER)).toBe(true);
 });
 
 it("that it has resigned is news once, and an unknown member may be written to", () => {
   const seen = detector();
-  expect(seen.heard(PEER, { ...NOTE, isResigned: true }, 1).isNews).toBe(true);
-  expect(seen.heard(PEER, { ...NOTE, isResigned: true }, 2).isNews).toBe(false);
+  expect(seen.recordReceived(PEER, { ...NOTE, isResigned: true }, 1).hasStatusChanged).toBe(true);
+  expect(seen.recordReceived(PEER, { ...NOTE, isResigned: true }, 2).hasStatusChanged).toBe(false);
   expect(seen.isResigned(PEER)).toBe(true);
-  expect(seen.mayTake("stranger" as MemberId)).toBe(true);
+  expect(seen.canSendTo("stranger" as MemberId)).toBe(true);
 });

@@ -3,45 +3,57 @@ import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { DiskRoom } from "../storage/disk-guard.ts";
 import type { PeerNote } from "./frames.ts";
 
-/** A member is spoken to at least this often ... */
+/** A peer is pinged when nothing has been sent to it for this long. */
 const PING_MS = 250;
-/** ... one that is down less often ... */
+/** The ping interval for a peer that is down. */
 const PING_DOWN_MS = 500;
-/** ... and is down when nothing was heard for so long ... */
-const SILENCE_MS = 1_000;
-/** An event loop that stalled for longer has received no messages. */
-const GAP_MS = 100;
-/** Bytes without an answer beyond which nothing more is sent. */
+/** A peer is declared down when nothing has been received from it for this long. */
+const DOWN_AFTER_MS = 1_000;
+/** A tick later than this means that this process stalled; the delay is not counted as silence. */
+const STALL_MS = 100;
+/** Backpressure limit: no Raft messages go to a peer with this many unanswered bytes. */
 const UNANSWERED_BYTES_MAX = 8 << 20;
 
 interface Peer {
+  /**
+   * When the peer's last message arrived. `check` moves it forward by any stall of this process.
+   */
   heardAtMs: number;
-  spokenAtMs: number;
-  /** Something that was said since it was heard last got no answer. */
+  /** When a message was last sent to the peer, or a ping was last requested by `check`. */
+  sentAtMs: number;
+  /**
+   * When a message was first found lost since the peer was last heard. Set by `recordLost` and
+   * reset by `recordReceived`.
+   */
   lostAtMs: number | undefined;
-  /** So did something that was said after that. */
-  isGone: boolean;
+  /**
+   * Set by `recordLost` when a message sent after `lostAtMs` is lost too, and reset by
+   * `recordReceived`. It makes the next `check` declare the peer down.
+   */
+  hasLostTwice: boolean;
+  /** Set by `check`, which reports each such change once; reset by `recordReceived`. */
   isDown: boolean;
+  /** The status (resignation and disk space) that the peer reported in its last message. */
   note: PeerNote;
   unansweredBytes: number;
 }
 
-/** What {@link FailureDetector.look} found. */
+/** The result of {@link FailureDetector.check}: peers that just went down, and peers to ping. */
 export interface PeerChanges {
   readonly down: readonly MemberId[];
   readonly toPing: readonly MemberId[];
 }
 
 /**
- * Which of the other members are reachable, for all groups at once. A message goes to every member
- * at least every 250 ms; a member that sends nothing for a second is down. After a message without
- * an answer the member is asked at once, and is down if it does not answer that either, so that
- * the death of a leader's process costs no election timeout.
+ * Tracks which other members are reachable, for all groups at once. Each live peer is sent a
+ * message about every 250 ms, and a peer that is silent for a second is down. After a lost message
+ * the peer is pinged at once, and is down if the ping is lost too. A crashed leader is therefore
+ * detected without waiting for an election timeout.
  */
 export class FailureDetector {
   private readonly peers = new Map<MemberId, Peer>();
 
-  /** These and no others are of interest; new ones count as heard. */
+  /** Replaces the set of monitored peers. A new peer starts as reachable. */
   setPeers(members: ReadonlySet<MemberId>, nowMs: number): void {
     for (const member of this.peers.keys()) {
       if (!members.has(member)) this.peers.delete(member);
@@ -50,9 +62,9 @@ export class FailureDetector {
       if (this.peers.has(member)) continue;
       this.peers.set(member, {
         heardAtMs: nowMs,
-        spokenAtMs: nowMs - PING_MS,
+        sentAtMs: nowMs - PING_MS,
         lostAtMs: undefined,
-        isGone: false,
+        hasLostTwice: false,
         isDown: false,
         note: { isResigned: false, disk: "room" },
         unansweredBytes: 0,
@@ -60,48 +72,53 @@ export class FailureDetector {
     }
   }
 
-  /** Something of it has arrived: whether it was down, and whether it says something new. */
-  heard(
+  /**
+   * Records a message from a peer. Returns whether the peer was down until now, and whether its
+   * reported status has changed.
+   */
+  recordReceived(
     member: MemberId,
     note: PeerNote,
     nowMs: number,
-  ): { readonly wasDown: boolean; readonly isNews: boolean } {
+  ): { readonly wasDown: boolean; readonly hasStatusChanged: boolean } {
     const peer = this.peers.get(member);
-    if (peer === undefined) return { wasDown: false, isNews: false };
+    if (peer === undefined) return { wasDown: false, hasStatusChanged: false };
     const wasDown = peer.isDown;
-    const isNews = peer.note.isResigned !== note.isResigned || peer.note.disk !== note.disk;
+    const hasStatusChanged =
+      peer.note.isResigned !== note.isResigned || peer.note.disk !== note.disk;
     peer.heardAtMs = nowMs;
     peer.lostAtMs = undefined;
-    peer.isGone = false;
+    peer.hasLostTwice = false;
     peer.isDown = false;
     peer.note = note;
-    return { wasDown, isNews };
+    return { wasDown, hasStatusChanged };
   }
 
   /**
-   * What was said then was not answered; true if it should be asked at once whether it is there.
+   * Records that the message sent at `sentAtMs` got no reply. Returns true if the peer should be
+   * pinged at once. The loss is ignored if the peer has been heard since the message was sent.
    */
-  lost(member: MemberId, saidAtMs: number, nowMs: number): boolean {
+  recordLost(member: MemberId, sentAtMs: number, nowMs: number): boolean {
     const peer = this.peers.get(member);
-    if (peer === undefined || peer.isDown || saidAtMs < peer.heardAtMs) return false;
+    if (peer === undefined || peer.isDown || sentAtMs < peer.heardAtMs) return false;
     if (peer.lostAtMs === undefined) {
       peer.lostAtMs = nowMs;
       return true;
     }
-    if (saidAtMs >= peer.lostAtMs) peer.isGone = true;
+    if (sentAtMs >= peer.lostAtMs) peer.hasLostTwice = true;
     return false;
   }
 
-  /** So many bytes go to it, or have been answered (negative). */
-  spoke(member: MemberId, bytes: number, nowMs: number): void {
+  /** Adds to a peer's unanswered bytes: positive on sending, negative on a reply or a loss. */
+  recordSent(member: MemberId, bytes: number, nowMs: number): void {
     const peer = this.peers.get(member);
     if (peer === undefined) return;
-    if (bytes > 0) peer.spokenAtMs = nowMs;
+    if (bytes > 0) peer.sentAtMs = nowMs;
     peer.unansweredBytes += bytes;
   }
 
-  /** True if more may be sent to it, also if it is unknown. */
-  mayTake(member: MemberId): boolean {
+  /** False if the peer is down or has too many unanswered bytes. True for an unmonitored member. */
+  canSendTo(member: MemberId): boolean {
     const peer = this.peers.get(member);
     return peer === undefined || (!peer.isDown && peer.unansweredBytes < UNANSWERED_BYTES_MAX);
   }
@@ -124,26 +141,29 @@ export class FailureDetector {
     return false;
   }
 
-  /** Bytes that were sent and not answered. */
+  /** Total size of the messages to all peers that still await a reply. */
   get unansweredBytes(): number {
     let bytes = 0;
     for (const peer of this.peers.values()) bytes += peer.unansweredBytes;
     return bytes;
   }
 
-  /** To be called on every tick. Time in which the event loop stalled is not held against peers. */
-  look(nowMs: number, gapMs: number): PeerChanges {
+  /**
+   * Finds the peers that have gone down and those that are due a ping; called on every tick.
+   * `stalledMs` is how late the tick is, since no message is received while this process stalls.
+   */
+  check(nowMs: number, stalledMs: number): PeerChanges {
     const down: MemberId[] = [];
     const toPing: MemberId[] = [];
     for (const [member, peer] of this.peers) {
-      if (gapMs > GAP_MS) peer.heardAtMs += gapMs;
-      if (!peer.isDown && (peer.isGone || nowMs - peer.heardAtMs >= SILENCE_MS)) {
+      if (stalledMs > STALL_MS) peer.heardAtMs += stalledMs;
+      if (!peer.isDown && (peer.hasLostTwice || nowMs - peer.heardAtMs >= DOWN_AFTER_MS)) {
         peer.isDown = true;
         down.push(member);
       }
       const dueMs = peer.isDown ? PING_DOWN_MS : PING_MS;
-      if (nowMs - peer.spokenAtMs >= dueMs) {
-        peer.spokenAtMs = nowMs;
+      if (nowMs - peer.sentAtMs >= dueMs) {
+        peer.sentAtMs = nowMs;
         toPing.push(member);
       }
     }

@@ -1,5 +1,6 @@
-// What a user of Raft groups sees: a state machine over keys of the store, and the group that feeds
-// it. Partitions are one user, the meta group of a collection the other.
+// The interface between a Raft group and its user. The user supplies a deterministic state machine
+// over keys of the store, and the group feeds it the committed commands. The users are the
+// partitions and the meta group of a collection.
 import type { Rope } from "#api/base/index.ts";
 import type {
   Configuration,
@@ -15,81 +16,82 @@ import { DIGEST_INTERVAL_ENTRIES } from "#workloads/core/grid/raft/index.ts";
 import type { StoreItem, StoreRange, StoreValue } from "#workloads/core/grid/store/index.ts";
 
 /**
- * The number of the meta group of a member's collection. Numbers of partitions are below; every
- * group uses its number and its number + 2^31 as prefixes of keys.
+ * The group id of a collection's meta group; the ids of partitions are lower. Every group uses two
+ * key prefixes in the store: its id, and its id plus 2^31.
  */
 export const META_GROUP = 0x7fff_fffe as GroupId;
 
 /**
- * The applied state of a group: everything committed that was applied here, durable or not. Keys
- * are those of workloads/core/grid/store with `number` as the shard. It changes when a snapshot of
- * another member replaces the state, so keys are made anew for every use.
+ * Read access to a group's applied state, including changes that are not durable yet. Keys have the
+ * format of workloads/core/grid/store, with `number` as the shard. `number` changes when a snapshot
+ * replaces the state, so callers must not cache keys.
  */
 export interface GroupReader {
   readonly number: number;
-  /** Throws STORE_DAMAGED. */
+  /** Returns the value of a key. Throws STORE_DAMAGED if the value is corrupt. */
   get(key: Uint8Array): StoreValue | undefined;
-  /** In byte order; must be consumed in the turn in which it was asked for. */
+  /** Iterates in byte order of keys. The result must be consumed in the same event-loop turn. */
   scan(range: StoreRange): Iterable<StoreItem>;
 }
 
-/** The state while a command is applied. */
+/** Read and write access to the state, given to the state machine while it applies a command. */
 export interface GroupWriter extends GroupReader {
-  /** undefined removes the key. The bytes must not change afterwards. */
+  /** Sets a key, or deletes it if `value` is undefined. The bytes must not change afterwards. */
   set(key: Uint8Array, value: Uint8Array | undefined): void;
 }
 
-/** One command of the log, the same on every replica. */
+/** One committed command. All its fields are the same on every replica. */
 export interface GroupCommand {
   readonly index: LogIndex;
   readonly term: Term;
-  /** Position among the commands of its entry, from 0. */
+  /** The command's position within its log entry, counted from 0. */
   readonly position: number;
-  /** Wall clock of the leader when it proposed; may go back from one leader to the next. */
+  /** The proposer's wall-clock time. It can go backwards after a leader change. */
   readonly timeMs: number;
   readonly data: Uint8Array;
 }
 
 /**
- * A deterministic state machine. It may keep in memory what it can make again from the state and
- * from what it sealed.
+ * A deterministic state machine. It may keep data in memory only if `load` can rebuild that data
+ * from the stored state and the bytes that `seal` returned.
  */
 export interface GroupMachine {
   /**
-   * Applies a command: reads and changes the state, answers what came of it. The answer goes to the
-   * proposer of the command, if that was here; it is not kept. Must not throw and must not look at
-   * anything but its arguments and what it made of earlier commands.
+   * Applies a command to the state and returns its result. The result goes to the proposer if the
+   * command was proposed on this member, and is not stored. The method must not throw, and may
+   * depend only on its arguments and on earlier commands.
    */
   apply(command: GroupCommand, state: GroupWriter): Uint8Array;
-  /** A few bytes that are kept with the state, such as counters; asked for before each commit. */
+  /** Returns a few bytes, such as counters, to store with the state. Called before each commit. */
   seal(): Uint8Array;
   /**
-   * The state was read from the store, or a snapshot of another member has replaced it. `sealed` is
-   * what {@link seal} gave last, empty for an empty state.
+   * Rebuilds the machine's memory after the state was opened or replaced by a snapshot. `sealed` is
+   * the result of {@link seal} stored with that state, and is empty for an empty state.
    */
   load(state: GroupReader, sealed: Uint8Array): void;
 }
 
-/** What became of a command. */
+/** The outcome of a proposed command. */
 export type CommandOutcome =
-  /** It was applied here just now: the state is that after the command, and not yet another one. */
+  /** The command was just applied on this replica, and no later command has been applied yet. */
   | { readonly kind: "applied"; readonly index: LogIndex; readonly result: Uint8Array }
-  /** It is surely not done and never will be; `leader` is the member that might do it. */
+  /** The command was not applied and never will be. `leader` is the member to retry at. */
   | {
       readonly kind: "refused";
       readonly reason: RefusalReason | "no-leader" | "closed" | "failed";
       readonly leader: MemberId | undefined;
     }
-  /** Leadership was lost: it may be done or not, now or later. */
+  /** Leadership was lost. The command may have been committed, or may still be, or neither. */
   | { readonly kind: "unknown" };
 
-/** What became of a read. */
+/** The outcome of a request for a linearizable read. */
 export type ReadReady =
-  /** The state shows everything that was acknowledged before the read was asked for. Look now. */
+  /** The state contains every write acknowledged before the request, and must be read now. */
   | {
       readonly kind: "ready";
       /**
-       * If given, to be asked after the state was read: false if the answer may be old after all.
+       * Present for a lease read. Call it after reading the state: false means that the lease has
+       * expired and the data may be stale.
        */
       readonly stillHolds: (() => boolean) | undefined;
     }
@@ -99,83 +101,93 @@ export type ReadReady =
       readonly leader: MemberId | undefined;
     };
 
-/** What a group shall look like. */
+/** The desired membership of a group. */
 export interface WantedGroup {
-  /** Grows; told back as {@link GroupView.reachedGeneration}. */
+  /**
+   * Increases with each change, and is reported as {@link GroupView.reachedGeneration} once met.
+   */
   readonly generation: bigint;
-  /** Voters; the first one shall lead. */
+  /** The desired voters. The first one is the preferred leader. */
   readonly members: readonly MemberId[];
 }
 
-/** A member as the leader sees it. */
+/** The leader's view of another member's replication progress. */
 export interface GroupMemberView {
   readonly member: MemberId;
   readonly isLearner: boolean;
-  /** Committed entries that it is not known to have. */
+  /** The number of committed entries that the member has not acknowledged. */
   readonly lagEntries: number;
-  /** Heard of within an election timeout. */
+  /** True unless the failure detector considers the member down. */
   readonly isActive: boolean;
-  /** Active, and has everything that was committed about a second ago. */
+  /** True if the member is active and has all entries committed until about a second ago. */
   readonly isCaughtUp: boolean;
-  /** Waits for a snapshot to arrive. */
+  /** True while the leader waits for a snapshot to reach the member. */
   readonly isInSnapshot: boolean;
 }
 
 /**
- * Whether this replica takes part. `joining`: it knows nothing yet. `rebuilding`: its log or state
- * was damaged or differed, and it learns everything anew. `failed`: it cannot go on.
+ * The lifecycle state of a replica.
+ *
+ * - `ready`: the replica knows the group's configuration and works normally.
+ * - `joining`: the replica is new and waits for its first snapshot from the leader.
+ * - `rebuilding`: the replica's log or state was damaged or had diverged, and it is recovering from
+ *   the leader.
+ * - `failed`: the replica has stopped because it cannot recover, and refuses all requests.
  */
 export type GroupStanding = "ready" | "joining" | "rebuilding" | "failed";
 
-/** One replica at one moment. */
+/** The status of one replica at one moment. */
 export interface GroupView {
   readonly self: MemberId;
   readonly role: Role;
   readonly term: Term;
   readonly leader: MemberId | undefined;
-  /** The committed configuration. */
+  /** The committed configuration: the group's voters and learners. */
   readonly config: Configuration;
   readonly commitIndex: LogIndex;
   readonly appliedIndex: LogIndex;
-  /** Everything up to here is in the state on disk. */
+  /** The last log index whose effects are in the state on disk. */
   readonly durableIndex: LogIndex;
   readonly firstIndex: LogIndex;
   readonly level: number;
   readonly standing: GroupStanding;
-  /** Why, unless it is ready. */
+  /** The reason for `standing`; empty when the replica is ready. */
   readonly message: string;
-  /** Keys and values of the state, in bytes. */
+  /** Total size of the state's keys and values. */
   readonly stateBytes: number;
-  /** At the leader all members but itself; elsewhere empty. */
+  /** On the leader, the progress of all other members. Empty on any other replica. */
   readonly members: readonly GroupMemberView[];
   /**
-   * At the leader: the newest generation whose wanted members are exactly the voters, which a
-   * majority of them knows; else 0.
+   * On the leader, the desired generation once its members are exactly the voters and a majority
+   * knows that configuration. In all other cases 0.
    */
   readonly reachedGeneration: bigint;
 }
 
-/** How a group behaves; the same on all members but for what says otherwise. */
+/** The tuning of a group. All members should use the same values. */
 export interface GroupSettings {
-  /** Numbers of the core that differ from its defaults. */
+  /** Overrides of the Raft core's default settings. */
   readonly raft: Partial<RaftSettings>;
-  /** Entries of the log beyond which it is cut; a part of them is kept for members that lag. */
+  /** The log is compacted when it has more entries than this. A tail is kept for slow followers. */
   readonly logEntriesMax: number;
-  /** Bytes of the log beyond which it is cut. */
+  /** The log is compacted when it is larger than this. A tail is kept for slow followers. */
   readonly logBytesMax: number;
-  /** Bytes beyond which it is cut although it is short, as far as every member has it. */
+  /** The log is compacted early when the entries that every member has exceed this size. */
   readonly heldBytesMax: number;
-  /** Every replica compares its state with the leader's after so many entries. */
+  /** The interval, in entries, at which replicas compare a state digest with the leader's. */
   readonly digestEntries: number;
 }
 
-/** What release c029429 reads: data pods can go back to it until a command needs a higher level. */
-const LEVEL_UNASKED = 5;
+/**
+ * The highest feature level that a leader enables by itself. The oldest supported release can read
+ * this level, so data pods can be rolled back until a command needs a higher one.
+ */
+const AUTOMATIC_LEVEL_MAX = 5;
 
-/** What {@link GroupSettings} are if nothing is said: 5 s without anything to do and it sleeps. */
+/** The default {@link GroupSettings}. With them, a group quiesces after 5 s of inactivity. */
 export const DEFAULT_GROUP_SETTINGS: GroupSettings = {
   raft: {
-    levelUnasked: LEVEL_UNASKED,
+    levelUnasked: AUTOMATIC_LEVEL_MAX,
     quiesceTicks: 100,
     forwardProposals: false,
     applyBytesMax: 256 << 10,
@@ -188,70 +200,77 @@ export const DEFAULT_GROUP_SETTINGS: GroupSettings = {
   digestEntries: DIGEST_INTERVAL_ENTRIES,
 };
 
-/** How a group is opened. */
+/** The arguments for opening a group's replica. */
 export interface GroupOptions {
   readonly group: GroupId;
-  /** For log lines. */
+  /** The group's name in log messages. */
   readonly name: string;
   readonly machine: GroupMachine;
   readonly wanted: WantedGroup;
   /**
-   * The voters with which the group was founded. If this member is one of them and its store never
-   * held the group, it begins with these and an empty state; if it is not, it waits for a snapshot.
+   * The group's initial voters, used only if the store has never held the group. A founder starts
+   * with this configuration and an empty state; any other member waits for a snapshot.
    */
   readonly founders: readonly MemberId[];
   readonly settings?: Partial<GroupSettings>;
-  /** Role, leader, term, configuration or standing changed. */
+  /** Called when the replica's role, leader, term, configuration or standing has changed. */
   readonly onChange?: () => void;
-  /** The state is that after this entry; a snapshot that was taken over counts. */
+  /** Called when the state has advanced to `index`, by applied entries or by a snapshot. */
   readonly onApplied?: (index: LogIndex) => void;
 }
 
-/** One replica, as its user holds it. */
+/** The handle through which a user works with this member's replica of a group. */
 export interface Group {
   readonly id: GroupId;
-  /** To be read when a read is ready, or after a command of ours was applied. */
+  /** The applied state. It is up to date in the callback of a ready read or an applied command. */
   readonly state: GroupReader;
-  /** The leader as far as known here. */
+  /** The current leader as this replica knows it. */
   readonly leader: MemberId | undefined;
-  /** The state is that after this entry. */
+  /** The index of the last log entry applied to the state. */
   readonly appliedIndex: LogIndex;
-  /** Feature level that every member has, as far as known here; only rises. 0: not known yet. */
+  /** The feature level that all members are known to support. It only rises; 0 means unknown. */
   readonly level: number;
   /**
-   * Whether commands of this feature level may be proposed. If not, a leader raises the level as
-   * soon as every member knows it.
+   * Returns true if commands of this feature level may be proposed. Otherwise it asks the core to
+   * raise the level, which a leader does as soon as every member supports it.
    */
   reaches(level: number): boolean;
-  /** What keeps it from taking part, unless it is ready. */
+  /** The replica's lifecycle state. Unless it is `ready`, `standingMessage` gives the reason. */
   readonly standing: GroupStanding;
   readonly standingMessage: string;
-  /** False if the group, as far as known here, has no part for this member. */
+  /** False if this replica knows that its member does not belong to the group. */
   readonly takesPart: boolean;
-  /** True once it leads and has committed something in its term. */
+  /** True if this replica is the leader and has committed an entry in its term. */
   readonly isLeading: boolean;
-  /** False at a leader where what makes the data larger would need a disk that is full. */
+  /**
+   * False on a leader that must refuse writes that grow the data: no reachable majority of voters
+   * has free disk space, or a reachable voter's disk is overfull.
+   */
   readonly hasRoom: boolean;
   /**
-   * Asks for a command to be logged. `done` is called once, in a later turn than this one or in
-   * this. Commands of one turn go into one entry; they are applied in the order in which they were
-   * proposed. At most 1 MiB; the bytes must not change any more.
+   * Proposes a command of at most 1 MiB, whose bytes must not change afterwards. `done` is called
+   * once, possibly synchronously. Commands proposed in one turn are batched into log entries, and
+   * are applied in the order of their proposal.
    */
   propose(data: Uint8Array | Rope, done: (outcome: CommandOutcome) => void): void;
-  /** A linearizable read; `lease` needs {@link RaftSettings.leaseReads}, else it is a quorum's. */
+  /**
+   * Requests a linearizable read. The mode `lease` falls back to `quorum` unless
+   * {@link RaftSettings.leaseReads} is enabled.
+   */
   read(mode: "quorum" | "lease", done: (outcome: ReadReady) => void): void;
   /**
-   * A read met damage in the state: it is learned anew from the others, or the group fails here.
+   * Reports that a read found the state damaged. The replica rebuilds itself from the other
+   * replicas, or fails if there are none.
    */
   stateDamaged(why: string): void;
-  /** The leader brings the configuration there by itself, one change at a time. */
+  /** Sets the desired membership, which the leader then approaches one change at a time. */
   setWanted(wanted: WantedGroup): void;
   view(): GroupView;
   /**
-   * Ends the replica here and deletes what it holds, for a member that takes no part. What it has
-   * promised stays known, so that it can join again.
+   * Closes the replica and deletes its log and state, after this member has left the group. Term
+   * and vote are kept, so that the member can safely rejoin.
    */
   remove(): void;
-  /** Ends the replica here; the group goes on elsewhere, and here when it is opened again. */
+  /** Closes the replica and keeps its data, so that it can be opened again. */
   close(): void;
 }

@@ -36,61 +36,84 @@ import { statsOf } from "./stats.ts";
 import { Sweeper } from "./sweeper.ts";
 
 const { tickMs } = DEFAULT_SETTINGS;
-/** A message of the core is lost if it was not answered by then. */
-const ANSWER_MS = 2_000;
-/** A turn hands over to the event loop after this, whatever is left to do. */
-const TURN_MS = 8;
-/** Entries are applied for so long, one per group at least, before others have their turn. */
-const APPLY_MS = 1;
-/** Ticks between two looks at what groups shall become. */
-const STEER_TICKS = 4;
-/** Ticks between two samples of how far groups have got. */
+/** A message to a peer counts as lost if no reply arrives within this time. */
+const REPLY_TIMEOUT_MS = 2_000;
+/** A turn yields to the event loop after this time and leaves the remaining effects to the next. */
+const TURN_BUDGET_MS = 8;
+/** Time budget of an apply turn. Each group with pending entries applies at least one. */
+const APPLY_BUDGET_MS = 1;
+/** Ticks between two steps that move groups towards their desired members and leader. */
+const RECONFIGURE_TICKS = 4;
+/** Ticks between two samples of a leader's commit index, which show whether followers keep up. */
 const SAMPLE_TICKS = 20;
-/** Ticks between two checks by a replica that may have been removed. */
-const REMOVED_TICKS = 40;
+/** Ticks between two rounds in which leaderless replicas ask whether they have been removed. */
+const REMOVAL_CHECK_TICKS = 40;
 
 const PING: HostMessage = { kind: "ping" };
 
-/** In the commit: logs have no records of their own to seal, and waiters register themselves. */
+/**
+ * The group-commit participant for log writes. Its hooks are empty: a log adds no records when a
+ * batch is sealed, and the host waits for durability with `whenDurable`.
+ */
 const LOG_MEMBER: GroupCommitMember = { sealBatch: () => [], batchDurable: () => undefined };
 
 /**
- * All Raft groups of one member: one clock, one write per turn of the event loop for all of them,
- * one frame per peer. A turn begins when something has happened to a group and ends when all that
- * follows is on its way: to the store, to the peers, into the states, to the callers.
+ * Runs all Raft groups of one member (multi-Raft). The groups share one clock and one failure
+ * detector, and their disk writes and their messages to each peer are batched. There is one host
+ * per store.
  *
- * One per store.
+ * The host works in turns. Any input to a group schedules a turn, which proposes the queued
+ * commands and carries out the effects of the Raft core: it sends messages, starts writes, and
+ * hands committed entries to the replicas. Separate apply turns apply those entries.
  */
 export class GroupHost implements ReplicaHost<Replica> {
-  /** The incarnation of this member's store. */
+  /** This member's Raft id, which is the incarnation id of its store. */
   readonly self: MemberId;
   readonly world: GroupWorld;
   readonly node: RaftNode;
   readonly detector = new FailureDetector();
-  readonly gone: RemovedLogs;
+  readonly removedLogs: RemovedLogs;
   /**
-   * The store has lost acknowledged writes, in words: a replica that is opened gives up what is
-   * left, learns everything anew from the others, and does not vote before. Undefined: it has not.
+   * Why the store is known to have lost acknowledged writes; undefined if it has lost none. The
+   * host's owner sets it before opening groups. A replica opened while it is set discards its data
+   * and does not vote until it has recovered from the other replicas.
    */
   damage: string | undefined;
-  /** What its disk can take, as {@link setDisk} was told. */
+  /**
+   * How full this member's disk is. Set by {@link setDisk}, and reported to peers in every message.
+   */
   disk: DiskRoom = "room";
   private readonly replicas = new Map<GroupId, Replica>();
-  private readonly toSteer = new Set<Replica>();
+  /**
+   * Replicas whose members or leader may need to change. A replica is added when its role, its
+   * configuration or a member's status changes; `reconfigure` removes it when nothing is left to
+   * do.
+   */
+  private readonly toReconfigure = new Set<Replica>();
+  /** Replicas with commands to propose. Filled by `scheduleProposals` and emptied by each turn. */
   private readonly withCommands = new Set<Replica>();
-  private readonly applying = new Set<Replica>();
+  /**
+   * Replicas with committed entries to apply. Filled by `scheduleApply`; drained by `applyTurn`.
+   */
+  private readonly toApply = new Set<Replica>();
   private readonly sweeper: Sweeper;
   private readonly sender: SnapshotSender;
   private readonly receiver: SnapshotReceiver;
   private readonly stopTicking: StopTimer;
   private lastRequest: RequestId = 0;
-  private isScheduled = false;
-  private isApplyingSoon = false;
-  private isRunning = false;
+  private isTurnScheduled = false;
+  private isApplyScheduled = false;
+  /**
+   * True during `turn` and `applyTurn`. `schedule` does nothing meanwhile, because both methods
+   * schedule the next turn themselves if work remains.
+   */
+  private isInTurn = false;
   private isClosed = false;
+  /** Set by `configChanged`; reset when `refreshPeers` has updated the failure detector's peers. */
   private arePeersStale = false;
   private tickedAtMs: number;
   private ticks = 0;
+  /** The monotonic time until which this member avoids leadership. Set by {@link resign}. */
   private resignedUntilMs = 0;
 
   constructor(self: MemberId, world: GroupWorld) {
@@ -98,13 +121,13 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.world = world;
     const { rng, timers, clock } = world;
     this.node = new RaftNode({ self, settings: DEFAULT_SETTINGS, rng, lagMsMax: LAG_MS_MAX });
-    this.gone = new RemovedLogs(world);
+    this.removedLogs = new RemovedLogs(world);
     this.sweeper = new Sweeper(world, LOG_MEMBER);
     this.receiver = new SnapshotReceiver(world, this.sweeper);
     this.sender = new SnapshotSender({
       self,
       world,
-      ask: (to, message) => this.ask(to, "bulk", message),
+      sendAndWait: (to, message) => this.sendAndWait(to, "bulk", message),
       replica: (group) => this.replicas.get(group),
       sent: (group, report) => {
         this.node.step(group, { kind: "snapshot-sent", ...report });
@@ -115,7 +138,7 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.stopTicking = timers.every(tickMs, () => this.tick());
   }
 
-  /** Starts a replica. Throws STORE_DAMAGED or STORE_SUSPECT if the store cannot be read. */
+  /** Opens a group's replica. Throws STORE_DAMAGED or STORE_SUSPECT if the store cannot be read. */
   open(options: GroupOptions): Group {
     assert(!this.replicas.has(options.group), `group ${options.group} is open already`);
     const replica = new Replica(this, options);
@@ -127,59 +150,61 @@ export class GroupHost implements ReplicaHost<Replica> {
 
   /** True if the store holds a replica of this group, open or not. Throws STORE_DAMAGED. */
   holds(id: GroupId): boolean {
-    return this.replicas.has(id) || this.gone.isThere(id);
+    return this.replicas.has(id) || this.removedLogs.isThere(id);
   }
 
-  /** The replica of this group, if it is open. */
+  /** Returns the replica of this group if it is open. */
   group(id: GroupId): Group | undefined {
     return this.replicas.get(id);
   }
 
-  closed(replica: Replica): void {
+  onReplicaClosed(replica: Replica): void {
     this.replicas.delete(replica.id);
-    this.toSteer.delete(replica);
+    this.toReconfigure.delete(replica);
     this.withCommands.delete(replica);
-    this.applying.delete(replica);
+    this.toApply.delete(replica);
     this.receiver.drop(replica.id);
     this.configChanged();
   }
 
-  /** Gives leadership away and takes none for so long; 0 ends that. */
+  /** Transfers leadership to other members and avoids it for `forMs`; 0 ends the resignation. */
   resign(forMs: number): void {
     this.resignedUntilMs = this.world.clock.monotonicMs() + forMs;
-    this.reconsider();
+    this.reviewLeadership();
   }
 
-  /** Sets the disk's level: a full member leads only groups that no other member can lead. */
+  /**
+   * Records how full the disk is. A full member leads only groups that no other member can lead.
+   */
   setDisk(disk: DiskRoom): void {
     if (disk === this.disk) return;
     this.disk = disk;
-    this.reconsider();
+    this.reviewLeadership();
   }
 
-  /** Something has changed about which groups this member shall lead. */
-  private reconsider(): void {
+  /** Updates election delays and starts leader transfers after this member's status has changed. */
+  private reviewLeadership(): void {
     for (const replica of this.replicas.values()) {
-      replica.leading.prefer();
-      this.toSteer.add(replica);
+      replica.leadership.updateElectionDelay();
+      this.toReconfigure.add(replica);
     }
-    this.steer();
+    this.reconfigure();
     this.schedule();
   }
 
-  /** True while it takes no leadership. */
+  /** True while this member avoids leadership because of {@link resign}. */
   get isResigned(): boolean {
     return this.world.clock.monotonicMs() < this.resignedUntilMs;
   }
 
-  /** Ends all groups and timers; what is on its way to the disk still gets there. */
+  /** Closes all replicas and stops the clock. Writes already queued for the disk still complete. */
   close(): void {
     this.isClosed = true;
     this.stopTicking();
     for (const replica of [...this.replicas.values()]) replica.close();
   }
 
-  /** For metrics. */
+  /** Returns totals over all groups, for metrics. */
   stats(): HostStats {
     return statsOf(this.replicas.values(), this);
   }
@@ -196,28 +221,29 @@ export class GroupHost implements ReplicaHost<Replica> {
   }
 
   schedule(): void {
-    if (this.isScheduled || this.isRunning || this.isClosed) return;
-    this.isScheduled = true;
+    if (this.isTurnScheduled || this.isInTurn || this.isClosed) return;
+    this.isTurnScheduled = true;
     this.world.timers.endOfTurn(() => {
-      this.isScheduled = false;
+      this.isTurnScheduled = false;
       this.turn();
     });
   }
 
-  hasCommands(replica: Replica): void {
+  scheduleProposals(replica: Replica): void {
     this.withCommands.add(replica);
     this.schedule();
   }
 
   /**
-   * Entries are applied in a turn of their own: what was written and sent meanwhile is on its way.
+   * Schedules an apply turn for the replica. Applying in a separate turn lets the writes and
+   * messages of the current turn start first.
    */
-  hasEntries(replica: Replica): void {
-    this.applying.add(replica);
-    if (this.isApplyingSoon || this.isClosed) return;
-    this.isApplyingSoon = true;
+  scheduleApply(replica: Replica): void {
+    this.toApply.add(replica);
+    if (this.isApplyScheduled || this.isClosed) return;
+    this.isApplyScheduled = true;
     this.world.timers.endOfTurn(() => {
-      this.isApplyingSoon = false;
+      this.isApplyScheduled = false;
       this.applyTurn();
     });
   }
@@ -226,8 +252,8 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.arePeersStale = true;
   }
 
-  needsSteering(replica: Replica): void {
-    this.toSteer.add(replica);
+  scheduleReconfigure(replica: Replica): void {
+    this.toReconfigure.add(replica);
   }
 
   commit(writes: readonly StoreWrite[]): void {
@@ -242,59 +268,64 @@ export class GroupHost implements ReplicaHost<Replica> {
 
   private turn(): void {
     if (this.isClosed) return;
-    this.isRunning = true;
+    this.isInTurn = true;
     const { clock } = this.world;
     const startedAtMs = clock.monotonicMs();
-    for (const replica of this.withCommands) replica.flushQueue();
+    for (const replica of this.withCommands) replica.proposeQueued();
     this.withCommands.clear();
-    while (this.node.hasEffects && clock.monotonicMs() - startedAtMs < TURN_MS) {
-      this.follow(this.node.take());
+    while (this.node.hasEffects && clock.monotonicMs() - startedAtMs < TURN_BUDGET_MS) {
+      this.runEffects(this.node.take());
     }
     if (this.arePeersStale) this.refreshPeers();
-    this.isRunning = false;
-    // Commands that were proposed by callbacks of this turn belong to the next one.
+    this.isInTurn = false;
+    // Commands that callbacks proposed during this turn are left to the next turn.
     if (this.node.hasEffects || this.withCommands.size > 0) this.schedule();
   }
 
   private applyTurn(): void {
     if (this.isClosed) return;
-    this.isRunning = true;
+    this.isInTurn = true;
     const { clock } = this.world;
     const startedAtMs = clock.monotonicMs();
-    const isOver = (): boolean => clock.monotonicMs() - startedAtMs >= APPLY_MS;
-    const replicas = [...this.applying];
-    this.applying.clear();
-    for (const replica of replicas) if (replica.applySome(isOver)) this.hasEntries(replica);
-    this.isRunning = false;
+    const isOver = (): boolean => clock.monotonicMs() - startedAtMs >= APPLY_BUDGET_MS;
+    const replicas = [...this.toApply];
+    this.toApply.clear();
+    for (const replica of replicas) if (replica.applySome(isOver)) this.scheduleApply(replica);
+    this.isInTurn = false;
     if (this.node.hasEffects || this.withCommands.size > 0) this.schedule();
   }
 
-  private follow(effects: NodeEffects): void {
+  private runEffects(effects: NodeEffects): void {
     this.send(effects.send);
     if (effects.persist !== undefined) this.persist(effects.persist);
-    for (const { group, effects: own } of effects.groups) {
+    for (const { group, effects: groupEffects } of effects.groups) {
       const replica = this.replicas.get(group);
       if (replica === undefined) continue;
-      replica.take(own);
-      for (const request of own.snapshots) this.sender.start(group, request);
-      for (const handle of own.discard) this.receiver.discard(group, handle);
+      replica.runEffects(groupEffects);
+      for (const request of groupEffects.snapshots) this.sender.start(group, request);
+      for (const handle of groupEffects.discard) this.receiver.discard(group, handle);
     }
   }
 
+  /**
+   * Adds the core's writes to the group commit. Once they are durable, it notifies the replicas and
+   * the core, and sends the messages that had to wait for the disk.
+   */
   private persist(persist: NodePersist): void {
-    const written: { readonly replica: Replica; readonly run: number; readonly at: number }[] = [];
+    const written: { readonly replica: Replica; readonly epoch: number; readonly at: number }[] =
+      [];
     for (const [at, record] of persist.records.entries()) {
       const replica = this.replicas.get(record.group);
       if (replica === undefined) continue;
-      const writes = replica.writesOf(record.persist, this.placeOf(replica, record));
+      const writes = replica.writesOf(record.persist, this.takeSnapshotPlace(replica, record));
       if (writes.length > 0) this.commit(writes);
-      written.push({ replica, run: replica.runOfWrites, at });
+      written.push({ replica, epoch: replica.epoch, at });
     }
     this.world.committer.whenDurable(() => {
       if (this.isClosed) return;
-      for (const { replica, run, at } of written) {
+      for (const { replica, epoch, at } of written) {
         const record = persist.records[at];
-        if (record !== undefined) replica.wrote(record.persist, run);
+        if (record !== undefined) replica.onPersisted(record.persist, epoch);
       }
       this.send(persist.then);
       this.node.persisted(persist.id);
@@ -302,8 +333,8 @@ export class GroupHost implements ReplicaHost<Replica> {
     });
   }
 
-  /** Where the state will be, if the write takes over a snapshot. */
-  private placeOf(
+  /** If the write installs a snapshot, claims the received snapshot and returns its location. */
+  private takeSnapshotPlace(
     replica: Replica,
     { persist }: NodePersist["records"][number],
   ): StatePlace | undefined {
@@ -315,21 +346,24 @@ export class GroupHost implements ReplicaHost<Replica> {
 
   private send(outbox: Outbox): void {
     for (const [to, messages] of outbox) {
-      if (!this.detector.mayTake(to)) {
-        this.unreachable(to, messages);
+      if (!this.detector.canSendTo(to)) {
+        this.reportUnreachable(to, messages);
         continue;
       }
       for (const part of partsOf(messages)) {
         const frame = encodeFrame({ from: this.self, to, messages: part });
-        this.speak(to, "control", { kind: "frame", frame }, (answer) => {
-          if (answer === undefined) this.unreachable(to, part);
+        this.sendMessage(to, "control", { kind: "frame", frame }, (answer) => {
+          if (answer === undefined) this.reportUnreachable(to, part);
         });
       }
     }
   }
 
-  /** Appends among these are probably lost; what else is, the core asks for again by itself. */
-  private unreachable(to: MemberId, messages: readonly GroupMessage[]): void {
+  /**
+   * Tells the core that the appends among these messages were probably lost. Other kinds of message
+   * need no report, because the core repeats them by itself.
+   */
+  private reportUnreachable(to: MemberId, messages: readonly GroupMessage[]): void {
     for (const { group, message } of messages) {
       if (message.kind !== "append") continue;
       this.node.step(group, { kind: "unreachable", member: to });
@@ -337,41 +371,51 @@ export class GroupHost implements ReplicaHost<Replica> {
     }
   }
 
-  private speak(
+  /**
+   * Sends a message to a peer's host and reports the result to the failure detector. `onReply`
+   * receives whether the peer accepted the message, or undefined if no valid reply came.
+   */
+  private sendMessage(
     to: MemberId,
     lane: Lane,
     message: HostMessage,
-    answered: (isTaken: boolean | undefined) => void,
+    onReply: (isTaken: boolean | undefined) => void,
   ): void {
     const { links, clock } = this.world;
-    const payload = encodeMessage(message, this.note);
+    const payload = encodeMessage(message, this.ownStatus);
     const bytes = ropeBytes(payload);
-    const saidAtMs = clock.monotonicMs();
-    this.detector.spoke(to, bytes, saidAtMs);
-    links.send(to, { lane, payload, timeoutMs: ANSWER_MS }, (reply) => {
+    const sentAtMs = clock.monotonicMs();
+    this.detector.recordSent(to, bytes, sentAtMs);
+    links.send(to, { lane, payload, timeoutMs: REPLY_TIMEOUT_MS }, (reply) => {
       if (this.isClosed) return;
       const nowMs = clock.monotonicMs();
-      this.detector.spoke(to, -bytes, nowMs);
+      this.detector.recordSent(to, -bytes, nowMs);
       const answer = reply === undefined ? undefined : decodeAnswer(reply);
-      if (answer !== undefined) this.heard(to, answer.note);
-      else if (this.detector.lost(to, saidAtMs, nowMs)) this.tell(to, PING);
-      answered(answer?.isTaken);
+      if (answer !== undefined) this.onPeerActivity(to, answer.note);
+      else if (this.detector.recordLost(to, sentAtMs, nowMs)) this.notify(to, PING);
+      onReply(answer?.isTaken);
     });
   }
 
-  private ask(to: MemberId, lane: Lane, message: HostMessage): Promise<boolean> {
+  /** Sends a message and resolves with true if the peer accepted it, false if refused or lost. */
+  private sendAndWait(to: MemberId, lane: Lane, message: HostMessage): Promise<boolean> {
     return new Promise((resolve) => {
-      this.speak(to, lane, message, (isTaken) => resolve(isTaken === true));
+      this.sendMessage(to, lane, message, (isTaken) => resolve(isTaken === true));
     });
   }
 
-  private get note(): PeerNote {
+  private get ownStatus(): PeerNote {
     return { isResigned: this.isResigned, disk: this.disk };
   }
 
-  private heard(member: MemberId, note: PeerNote): void {
-    const { wasDown, isNews } = this.detector.heard(member, note, this.world.clock.monotonicMs());
-    if (isNews) for (const replica of this.replicas.values()) this.toSteer.add(replica);
+  private onPeerActivity(member: MemberId, note: PeerNote): void {
+    const { wasDown, hasStatusChanged } = this.detector.recordReceived(
+      member,
+      note,
+      this.world.clock.monotonicMs(),
+    );
+    if (hasStatusChanged)
+      for (const replica of this.replicas.values()) this.toReconfigure.add(replica);
     if (!wasDown) return;
     this.world.log.info("member is there", { member });
     this.node.peerUp(member);
@@ -379,17 +423,18 @@ export class GroupHost implements ReplicaHost<Replica> {
   }
 
   /**
-   * A message of another member's host. The transport has authenticated that `from` is a member of
-   * the collection. The bytes must not change any more: entries of the log are views of them.
+   * Handles a message from another member's host. The transport must have authenticated `from` as a
+   * member of the collection. `payload` must not change afterwards, because log entries keep views
+   * into it.
    */
   receive(from: MemberId, payload: Uint8Array, answer: (payload: Uint8Array) => void): void {
     const decoded = decodeMessage(payload);
     if (decoded === undefined || this.isClosed) {
-      answer(encodeAnswer(this.note, false));
+      answer(encodeAnswer(this.ownStatus, false));
       return;
     }
-    this.heard(from, decoded.note);
-    const done = (isTaken: boolean): void => answer(encodeAnswer(this.note, isTaken));
+    this.onPeerActivity(from, decoded.note);
+    const done = (isTaken: boolean): void => answer(encodeAnswer(this.ownStatus, isTaken));
     const { message } = decoded;
     switch (message.kind) {
       case "ping":
@@ -401,11 +446,11 @@ export class GroupHost implements ReplicaHost<Replica> {
       case "removed": {
         const replica = this.replicas.get(message.group);
         if (replica === undefined) done(false);
-        else replica.leading.hasRemoved(from, done);
+        else replica.leadership.answerRemovalCheck(from, done);
         return;
       }
       case "held":
-        this.replicas.get(message.group)?.held.hear(from, message.index);
+        this.replicas.get(message.group)?.matchedIndex.onAnnounced(from, message.index);
         done(true);
         return;
       case "begin":
@@ -456,46 +501,53 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.ticks += 1;
     this.world.observer.loopLag(Math.max(0, gapMs - tickMs));
     if (this.arePeersStale) this.refreshPeers();
-    this.lookAround(nowMs, Math.max(0, gapMs - tickMs));
+    this.checkPeers(nowMs, Math.max(0, gapMs - tickMs));
     this.node.tick(nowMs);
     for (const replica of this.replicas.values()) if (replica.awaitsOutcomes) replica.tick();
     if (this.ticks % SAMPLE_TICKS === 0) {
-      for (const replica of this.replicas.values()) if (replica.isLeading) replica.sample();
+      for (const replica of this.replicas.values())
+        if (replica.isLeading) replica.sampleCommitIndex();
     }
-    if (this.ticks % STEER_TICKS === 0) this.steer();
-    if (this.ticks % REMOVED_TICKS === 0) this.askWhetherRemoved();
+    if (this.ticks % RECONFIGURE_TICKS === 0) this.reconfigure();
+    if (this.ticks % REMOVAL_CHECK_TICKS === 0) this.checkRemovals();
     this.schedule();
   }
 
-  private steer(): void {
-    for (const replica of this.toSteer) if (!replica.steer()) this.toSteer.delete(replica);
+  private reconfigure(): void {
+    for (const replica of this.toReconfigure)
+      if (!replica.reconfigure()) this.toReconfigure.delete(replica);
   }
 
-  /** A leaderless replica asks its peers: their answer, or the question itself, unblocks it. */
-  private askWhetherRemoved(): void {
+  /**
+   * Lets each leaderless replica that is unwanted or still recovering ask its peers whether it was
+   * removed from the group. The question also wakes a quiesced group: a follower that receives it
+   * from its supposed leader starts an election.
+   */
+  private checkRemovals(): void {
     for (const replica of this.replicas.values()) {
-      const { mayBeRemoved, isStuckWithoutLeader, wanted } = replica.leading;
+      const { mayBeRemoved, isStuckWithoutLeader, wanted } = replica.leadership;
       if (!mayBeRemoved && !isStuckWithoutLeader) continue;
       for (const member of wanted.members) {
         if (member === this.self) continue;
-        this.speak(member, "control", { kind: "removed", group: replica.id }, (isSo) => {
-          // A desired member may simply not have joined yet.
-          if (isSo === true && mayBeRemoved) replica.markRemoved();
+        this.sendMessage(member, "control", { kind: "removed", group: replica.id }, (isRemoved) => {
+          // A desired member that is not in the configuration has not been removed; it has yet to
+          // join.
+          if (isRemoved === true && mayBeRemoved) replica.markRemoved();
         });
       }
     }
   }
 
-  private lookAround(nowMs: number, lateMs: number): void {
-    const { down, toPing } = this.detector.look(nowMs, lateMs);
+  private checkPeers(nowMs: number, lateMs: number): void {
+    const { down, toPing } = this.detector.check(nowMs, lateMs);
     for (const member of down) {
       this.world.log.warn("member is unreachable", { member });
       this.node.peerDown(member);
     }
-    for (const member of toPing) this.tell(member, PING);
+    for (const member of toPing) this.notify(member, PING);
   }
 
-  tell(member: MemberId, message: HostMessage): void {
-    this.speak(member, "control", message, () => undefined);
+  notify(member: MemberId, message: HostMessage): void {
+    this.sendMessage(member, "control", message, () => undefined);
   }
 }

@@ -55,7 +55,7 @@ describe("the log of a group", () => {
     const places = Array.from({ length: 5 }, (_, at) => ({ index: first + at, term: 4 }));
     const persist = persistOf(places, 100_000);
     disk.apply(log.writesOf(persist));
-    log.wrote(persist);
+    log.onPersisted(persist);
     disk.damage(logKey(GROUP, first));
     expect(log.entries(first, first + 4, 1_000_000)).toHaveLength(5);
     log.appliedTo(first + 4);

@@ -1,6 +1,3 @@
-// The log of one group as keys of the store: entries, hard state, base. What the core asks to be
-// written becomes writes of the group commit; what it reads comes from the store, the newest
-// entries from memory.
 import type { Rope } from "#api/base/index.ts";
 import type {
   Entry,
@@ -27,50 +24,76 @@ import { isDamage, StoreError } from "#workloads/core/grid/store/index.ts";
 
 import { baseKey, copyOf, hardKey, indexOf, logKey, logRange } from "./keys.ts";
 
-/** Bytes of the newest entries that are kept in memory beside those that are not applied yet. */
+/** Size limit of the entry cache. Entries that are not applied yet stay cached even above it. */
 const CACHE_BYTES = 256 << 10;
 const KINDS: readonly EntryKind[] = ["command", "empty", "config", "level", "digest"];
-const NOTHING = { entries: [], snapshot: undefined, hard: undefined, base: undefined, sync: true };
+const EMPTY_RECORD = {
+  entries: [],
+  snapshot: undefined,
+  hard: undefined,
+  base: undefined,
+  sync: true,
+};
 
-/** Where the state of a group is. */
+/** Where a group's state is stored and whether it is valid. Persisted with the log's base. */
 export interface StatePlace {
-  /** Which of the two prefixes. */
+  /** Which of the group's two key prefixes holds the state. Snapshots arrive under the other. */
   readonly side: 0 | 1;
-  /** What is there must not be used; a snapshot will take its place. */
+  /** True if the stored state is invalid and must be treated as empty until a snapshot arrives. */
   readonly isVoid: boolean;
-  /** The replica was removed; only what it had promised is kept. */
-  readonly isGone: boolean;
+  /** True if the replica was removed from its group and only its hard state is kept. */
+  readonly isRemoved: boolean;
 }
 
-const FIRST_PLACE: StatePlace = { side: 0, isVoid: false, isGone: false };
-const VOID = 2;
-const GONE = 4;
+const FIRST_PLACE: StatePlace = { side: 0, isVoid: false, isRemoved: false };
+const VOID_FLAG = 2;
+const REMOVED_FLAG = 4;
 
-/** The reading side of the store. */
+/** The read-only part of the store that a log uses. */
 export type LogStore = Pick<Store, "get" | "scan">;
 
-/** What was found of a group. */
+/** A group's log and hard state (term, vote, commit index) as loaded from the store. */
 export interface FoundLog {
   readonly log: GroupLog;
   readonly hard: HardState;
-  /** The first entry that cannot be read or follows a hole; what is behind it is worthless. */
+  /** The index of the first corrupt or missing entry, if any. Later entries are unusable. */
   readonly damagedAt: LogIndex | undefined;
 }
 
-/** The durable log of one replica. */
+/**
+ * The durable Raft log of one replica, stored as one key per entry plus keys for the hard state and
+ * the base (the point up to which the log is compacted).
+ *
+ * A write has two steps: `writesOf` produces store writes for the group commit, and `onPersisted`
+ * makes them visible once they are durable. The newest entries are read from a cache, older ones
+ * from the store.
+ */
 export class GroupLog implements LogView {
   private readonly store: LogStore;
   private readonly group: GroupId;
-  private start: LogBase;
+  /** The position just before the first entry. Moved by compaction, a snapshot or `discard`. */
+  private logBase: LogBase;
+  /** Index of the last durable entry, or the base's index if the log is empty. */
   private last: LogIndex;
-  private recent: Entry[] = [];
-  private recentBytes = 0;
+  /**
+   * The newest durable entries: consecutive and, unless empty, ending at `last`. `onPersisted`
+   * appends to it and `trimCache` evicts from its front.
+   */
+  private cache: Entry[] = [];
+  private cacheBytes = 0;
+  /** The last applied index, set by `appliedTo`. `trimCache` evicts no entry after it. */
   private applied: LogIndex = 0;
-  /** As it will be when everything handed to the commit is durable. */
+  /**
+   * The index range that the log will have once all queued writes are durable. `writesOf` updates
+   * it at once, so that a later write also deletes entries that are not durable yet.
+   */
   private queued: { first: LogIndex; last: LogIndex };
-  /** Where the state is, as of the last write. */
+  /**
+   * The location of the state. `ReplicaStorage` and `discard` change it, and each write of the base
+   * persists it.
+   */
   place: StatePlace;
-  /** Bytes of entries, as far as known. */
+  /** Estimated total size of the entries, used to decide when to compact. */
   bytes = 0;
 
   private constructor(
@@ -80,13 +103,13 @@ export class GroupLog implements LogView {
   ) {
     this.store = store;
     this.group = group;
-    this.start = at.base;
+    this.logBase = at.base;
     this.last = at.last;
     this.place = at.place;
     this.queued = { first: at.base.index + 1, last: at.last };
   }
 
-  /** A log that is not in the store yet, and what writes its beginning. */
+  /** Creates an empty log, and returns it with the writes that store its base and hard state. */
   static begin(
     store: LogStore,
     group: GroupId,
@@ -100,23 +123,23 @@ export class GroupLog implements LogView {
     };
   }
 
-  /** What the store holds of the group; undefined if it never held it. Throws STORE_DAMAGED. */
+  /** Loads a group's log; undefined if the store has never held the group. Throws STORE_DAMAGED. */
   static find(store: LogStore, group: GroupId): FoundLog | undefined {
     const base = store.get(baseKey(group));
     const hard = store.get(hardKey(group));
     if (base === undefined || hard === undefined) return undefined;
-    const start = decoded(base.value.subarray(1)).base;
-    const state = decoded(hard.value).hard;
-    if (start === undefined || state === undefined) throw unreadable(group);
+    const start = decodeStoredRecord(base.value.subarray(1)).base;
+    const state = decodeStoredRecord(hard.value).hard;
+    if (start === undefined || state === undefined) throw unreadableError(group);
     const place = decodePlace(base.value[0] ?? 0);
     const log = new GroupLog(store, group, { base: start, last: start.index, place });
     const damagedAt = log.readToEnd();
     return { log, hard: state, damagedAt };
   }
 
-  /** Finds the last entry. */
+  /** Scans the log to find its last intact entry. Returns the first damaged index, if any. */
   private readToEnd(): LogIndex | undefined {
-    let next = this.start.index + 1;
+    let next = this.logBase.index + 1;
     let damagedAt: LogIndex | undefined;
     try {
       for (const { key, value } of this.store.scan(logRange(this.group, next))) {
@@ -127,9 +150,9 @@ export class GroupLog implements LogView {
           break;
         }
         this.bytes += entryBytes(entry);
-        // The term of the last entry is known from now on, whatever becomes of its record.
-        this.recent = [entry];
-        this.recentBytes = entryBytes(entry);
+        // Caching the last entry keeps its term known even if its record is damaged later.
+        this.cache = [entry];
+        this.cacheBytes = entryBytes(entry);
         next += 1;
       }
     } catch (cause: unknown) {
@@ -142,7 +165,7 @@ export class GroupLog implements LogView {
   }
 
   base(): LogBase {
-    return this.start;
+    return this.logBase;
   }
 
   lastIndex(): LogIndex {
@@ -150,7 +173,7 @@ export class GroupLog implements LogView {
   }
 
   term(index: LogIndex): Term | undefined {
-    if (index === this.start.index) return this.start.term;
+    if (index === this.logBase.index) return this.logBase.term;
     return this.entry(index)?.term;
   }
 
@@ -168,9 +191,9 @@ export class GroupLog implements LogView {
   }
 
   private entry(index: LogIndex): Entry | undefined {
-    if (index <= this.start.index || index > this.last) return undefined;
-    const first = this.recent[0]?.index ?? this.last + 1;
-    if (index >= first) return this.recent[index - first];
+    if (index <= this.logBase.index || index > this.last) return undefined;
+    const first = this.cache[0]?.index ?? this.last + 1;
+    if (index >= first) return this.cache[index - first];
     try {
       const stored = this.store.get(logKey(this.group, index));
       return stored === undefined ? undefined : decodeEntry(index, stored.value);
@@ -181,8 +204,8 @@ export class GroupLog implements LogView {
   }
 
   /**
-   * The writes that do what {@link Persist} orders, in a commit with or after those of earlier
-   * calls. Set `place` before, if a snapshot is among it.
+   * Converts a {@link Persist} request into store writes, which must not be committed before those
+   * of earlier calls. If the request installs a snapshot, `place` must be set first.
    */
   writesOf(persist: Persist): readonly StoreWrite[] {
     const writes: StoreWrite[] = [];
@@ -212,67 +235,72 @@ export class GroupLog implements LogView {
     return writes;
   }
 
-  /** Those writes are durable. */
-  wrote(persist: Persist): void {
+  /** Makes the changes of `persist` visible to readers, once its writes are durable. */
+  onPersisted(persist: Persist): void {
     if (persist.snapshot !== undefined) {
-      this.start = persist.snapshot.base;
-      this.forgetRecent();
-      this.last = this.start.index;
+      this.logBase = persist.snapshot.base;
+      this.clearCache();
+      this.last = this.logBase.index;
       this.bytes = 0;
     }
     const [first] = persist.entries;
     if (first !== undefined) {
-      this.cutRecent(first.index);
+      this.truncateCache(first.index);
       this.last = first.index + persist.entries.length - 1;
       for (const entry of persist.entries) {
-        this.recent.push(entry);
-        this.recentBytes += entryBytes(entry);
+        this.cache.push(entry);
+        this.cacheBytes += entryBytes(entry);
         this.bytes += entryBytes(entry);
       }
-      this.trimRecent();
+      this.trimCache();
     }
-    if (persist.base !== undefined) this.moveStart(persist.base);
+    if (persist.base !== undefined) this.compactTo(persist.base);
   }
 
-  /** Entries up to there are applied: they are read again only for members that are behind. */
+  /** Records the applied index, which allows entries up to it to be evicted from the cache. */
   appliedTo(index: LogIndex): void {
     this.applied = index;
-    this.trimRecent();
+    this.trimCache();
   }
 
-  /** True if the store holds a replica of the group. Throws STORE_DAMAGED. */
-  static isThere(store: LogStore, group: GroupId): boolean {
+  /** True if the store holds a replica of the group that was not removed. Throws STORE_DAMAGED. */
+  static exists(store: LogStore, group: GroupId): boolean {
     const base = store.get(baseKey(group));
-    return base !== undefined && !decodePlace(base.value[0] ?? 0).isGone;
+    return base !== undefined && !decodePlace(base.value[0] ?? 0).isRemoved;
   }
 
   /**
-   * Nothing of it is of use: begins anew as one that waits for a snapshot, now or, if it `isGone`,
-   * when the group takes it in again.
+   * Empties the log, marks the state invalid, and returns the writes that persist this with `hard`.
+   * The replica then needs a snapshot: now or, if `isRemoved`, when it rejoins the group.
    */
-  forget(hard: HardState, isGone: boolean): readonly StoreWrite[] {
+  discard(hard: HardState, isRemoved: boolean): readonly StoreWrite[] {
     const writes: StoreWrite[] = [];
     this.removeEntries(writes, this.queued.first, this.queued.last);
     const base = joiningBase();
     this.queued = { first: 1, last: 0 };
-    this.start = base;
+    this.logBase = base;
     this.last = 0;
     this.bytes = 0;
-    this.forgetRecent();
-    this.place = { side: this.place.side, isVoid: true, isGone };
+    this.clearCache();
+    this.place = { side: this.place.side, isVoid: true, isRemoved };
     writes.push(this.baseWrite(base), this.hardWrite(hard));
     return writes;
   }
 
-  /** What lies behind the end is worthless, and that it was lost must not be forgotten. */
-  cutWrites(hard: HardState): readonly StoreWrite[] {
+  /**
+   * Returns the writes that delete all records after the last intact entry. They include `hard`, so
+   * that its suspect flag becomes durable together with the truncation.
+   */
+  truncateWrites(hard: HardState): readonly StoreWrite[] {
     const writes: StoreWrite[] = [];
     for (const key of this.keysAfter(this.last)) writes.push({ key, value: undefined, index: 0 });
     writes.push(this.hardWrite(hard));
     return writes;
   }
 
-  /** A scan stops at what is damaged, and goes on behind it. */
+  /**
+   * Lists the entry keys after `last`. A corrupt record aborts a scan, so it resumes after each.
+   */
   private keysAfter(last: LogIndex): readonly Uint8Array[] {
     const keys: Uint8Array[] = [];
     let from = last + 1;
@@ -292,43 +320,44 @@ export class GroupLog implements LogView {
     }
   }
 
-  private moveStart(base: LogBase): void {
-    const share = (base.index - this.start.index) / Math.max(1, this.last - this.start.index);
+  private compactTo(base: LogBase): void {
+    const share = (base.index - this.logBase.index) / Math.max(1, this.last - this.logBase.index);
     this.bytes = Math.max(0, Math.round(this.bytes * (1 - share)));
-    this.start = base;
-    const first = this.recent[0]?.index ?? 0;
+    this.logBase = base;
+    const first = this.cache[0]?.index ?? 0;
     if (first <= base.index) {
-      for (const entry of this.recent.splice(0, base.index - first + 1)) {
-        this.recentBytes -= entryBytes(entry);
+      for (const entry of this.cache.splice(0, base.index - first + 1)) {
+        this.cacheBytes -= entryBytes(entry);
       }
     }
   }
 
-  private cutRecent(from: LogIndex): void {
-    const first = this.recent[0]?.index;
+  /** Drops the cached entries from index `from` on, which a new append is about to replace. */
+  private truncateCache(from: LogIndex): void {
+    const first = this.cache[0]?.index;
     if (first === undefined) return;
-    const isFollowed = from <= this.last + 1 && from > first;
-    for (const entry of this.recent.splice(isFollowed ? from - first : 0)) {
-      this.recentBytes -= entryBytes(entry);
+    const keepsPrefix = from <= this.last + 1 && from > first;
+    for (const entry of this.cache.splice(keepsPrefix ? from - first : 0)) {
+      this.cacheBytes -= entryBytes(entry);
     }
   }
 
-  private trimRecent(): void {
-    if (this.recentBytes <= CACHE_BYTES) return;
+  private trimCache(): void {
+    if (this.cacheBytes <= CACHE_BYTES) return;
     let drop = 0;
-    // Half of it at once, so that most calls move nothing.
-    for (const entry of this.recent) {
-      if (entry.index > this.applied || this.recentBytes <= CACHE_BYTES / 2) break;
-      if (drop === this.recent.length - 1) break;
-      this.recentBytes -= entryBytes(entry);
+    // Evict down to half the limit, so that most calls have nothing to evict.
+    for (const entry of this.cache) {
+      if (entry.index > this.applied || this.cacheBytes <= CACHE_BYTES / 2) break;
+      if (drop === this.cache.length - 1) break;
+      this.cacheBytes -= entryBytes(entry);
       drop += 1;
     }
-    this.recent.splice(0, drop);
+    this.cache.splice(0, drop);
   }
 
-  private forgetRecent(): void {
-    this.recent = [];
-    this.recentBytes = 0;
+  private clearCache(): void {
+    this.cache = [];
+    this.cacheBytes = 0;
   }
 
   private removeEntries(writes: StoreWrite[], from: LogIndex, to: LogIndex): void {
@@ -338,21 +367,21 @@ export class GroupLog implements LogView {
   }
 
   private baseWrite(base: LogBase): StoreWrite {
-    const record = encodeRecord(this.group, { ...NOTHING, base });
+    const record = encodeRecord(this.group, { ...EMPTY_RECORD, base });
     const value = new Uint8Array(record.byteLength + 1);
-    const { side, isVoid, isGone } = this.place;
-    value[0] = side | (isVoid ? VOID : 0) | (isGone ? GONE : 0);
+    const { side, isVoid, isRemoved } = this.place;
+    value[0] = side | (isVoid ? VOID_FLAG : 0) | (isRemoved ? REMOVED_FLAG : 0);
     value.set(record, 1);
     return { key: baseKey(this.group), value, index: base.index };
   }
 
   private hardWrite(hard: HardState): StoreWrite {
-    const value = encodeRecord(this.group, { ...NOTHING, hard });
+    const value = encodeRecord(this.group, { ...EMPTY_RECORD, hard });
     return { key: hardKey(this.group), value, index: hard.commit };
   }
 }
 
-/** term varint | kind u8 | data. */
+/** Encodes a log entry as `term varint | kind u8 | data`. The index is part of the key. */
 function encodeEntry(entry: Entry): Rope {
   const head = new ByteWriter();
   head.varint(entry.term);
@@ -371,21 +400,21 @@ function decodeEntry(index: LogIndex, value: Uint8Array): Entry | undefined {
 function decodePlace(byte: number): StatePlace {
   return {
     side: (byte & 1) === 1 ? 1 : 0,
-    isVoid: (byte & VOID) > 0,
-    isGone: (byte & GONE) > 0,
+    isVoid: (byte & VOID_FLAG) > 0,
+    isRemoved: (byte & REMOVED_FLAG) > 0,
   };
 }
 
-function decoded(bytes: Uint8Array) {
+function decodeStoredRecord(bytes: Uint8Array) {
   const record = decodeRecord(bytes);
   return record.kind === "decoded" ? record.value : { base: undefined, hard: undefined };
 }
 
-/** The key whose value does not match its checksum, if this says so. */
+/** Returns the key whose value failed its checksum, if `cause` is such a store error. */
 export function damagedKeyOf(cause: unknown): Uint8Array | undefined {
   return cause instanceof StoreError ? cause.damagedKey : undefined;
 }
 
-function unreadable(group: GroupId): StoreError {
+function unreadableError(group: GroupId): StoreError {
   return new StoreError("STORE_DAMAGED", `the records of group ${group} cannot be read`);
 }

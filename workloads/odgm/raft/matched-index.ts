@@ -3,7 +3,7 @@ import type { GroupId, LogIndex, MemberId } from "#workloads/core/grid/raft/inde
 import type { HostMessage } from "./frames.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 
-/** The replica, as far as it matters here. */
+/** The part of a replica that {@link MatchedIndex} uses. */
 export interface MatchedReplica {
   readonly id: GroupId;
   readonly isLeading: boolean;
@@ -11,23 +11,24 @@ export interface MatchedReplica {
 }
 
 /**
- * The last entry of a group's log that every member has on its disk. Entries up to there can be
- * cut: a log is short while all members are up, and kept for those that fall behind. The leader
- * knows the index from its members; they hear it when the leader cuts its own log.
+ * Tracks the last log index that every member of a group has on disk. No member needs the entries
+ * up to it, so they can be compacted early: the log stays short while all members keep up. The
+ * leader computes the index, and announces it to the followers when it compacts its own log.
  */
 export class MatchedIndex {
   private readonly replica: MatchedReplica;
-  private readonly host: Pick<ReplicaHost<never>, "self" | "node" | "tell">;
-  private heard: LogIndex = 0;
+  private readonly host: Pick<ReplicaHost<never>, "self" | "node" | "notify">;
+  /** The highest index that a leader has announced. Raised by `onAnnounced`; never lowered. */
+  private announcedIndex: LogIndex = 0;
 
   constructor(replica: MatchedReplica, host: MatchedIndex["host"]) {
     this.replica = replica;
     this.host = host;
   }
 
-  /** Every member is known to have the log up to here, on its disk. */
+  /** The last log index that every member is known to have on disk. */
   get index(): LogIndex {
-    if (!this.replica.isLeading) return this.heard;
+    if (!this.replica.isLeading) return this.announcedIndex;
     return Math.min(...this.members.map(({ match }) => match));
   }
 
@@ -35,16 +36,18 @@ export class MatchedIndex {
     return this.host.node.group(this.replica.id)?.status().members ?? [];
   }
 
-  /** The log is cut there. If the others do not hear it, the next time says more. */
-  cut(index: LogIndex): void {
+  /**
+   * On the leader, sends `index` to the followers. The next announcement makes up for a lost one.
+   */
+  announce(index: LogIndex): void {
     const message: HostMessage = { kind: "held", group: this.replica.id, index };
     for (const { member } of this.replica.isLeading ? this.members : []) {
-      if (member !== this.host.self) this.host.tell(member, message);
+      if (member !== this.host.self) this.host.notify(member, message);
     }
   }
 
-  /** A member has said so. */
-  hear(from: MemberId, index: LogIndex): void {
-    if (from === this.replica.leader) this.heard = Math.max(this.heard, index);
+  /** Records an announced index if it comes from the current leader. */
+  onAnnounced(from: MemberId, index: LogIndex): void {
+    if (from === this.replica.leader) this.announcedIndex = Math.max(this.announcedIndex, index);
   }
 }

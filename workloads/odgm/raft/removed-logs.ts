@@ -31,7 +31,7 @@ export class RemovedLogs {
 
   /** True if the store holds a replica of the group and will go on to. Throws STORE_DAMAGED. */
   isThere(group: GroupId): boolean {
-    return !this.gone.has(group) && GroupLog.isThere(this.world.store, group);
+    return !this.gone.has(group) && GroupLog.exists(this.world.store, group);
   }
 
   /** What a replica that is opened now begins with; undefined: nothing was ever held. */

@@ -1,4 +1,5 @@
-// The host as its replicas see it.
+// The interface between a Raft host and its replicas. It has its own file so that the two classes
+// do not import each other.
 import type { MemberId, RaftNode, RequestId } from "#workloads/core/grid/raft/index.ts";
 import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
 
@@ -8,35 +9,35 @@ import type { HostMessage } from "./frames.ts";
 import type { GroupWorld } from "./ports.ts";
 import type { RemovedLogs } from "./removed-logs.ts";
 
-/** What a replica `R` needs of its host. */
+/** The services that a `GroupHost` offers to its replicas, whose type is `R`. */
 export interface ReplicaHost<R> {
   readonly self: MemberId;
-  /** The store has lost acknowledged writes, in words; undefined: it has not. */
+  /** Why the store is known to have lost acknowledged writes; undefined if it has lost none. */
   readonly damage: string | undefined;
   readonly world: GroupWorld;
   readonly node: RaftNode;
   readonly detector: FailureDetector;
-  readonly gone: RemovedLogs;
+  readonly removedLogs: RemovedLogs;
   readonly isResigned: boolean;
   readonly disk: DiskRoom;
   nowMs(): number;
   nextRequest(): RequestId;
-  /** Something was stepped outside of a turn. */
+  /** Schedules a turn of the host. Must be called after stepping the Raft core outside a turn. */
   schedule(): void;
-  /** It has commands that are not proposed yet. */
-  hasCommands(replica: R): void;
-  /** It has committed entries to apply. */
-  hasEntries(replica: R): void;
-  /** It was closed by its user. */
-  closed(replica: R): void;
-  /** Its peers may be others. */
+  /** Schedules a turn that proposes the replica's queued commands. */
+  scheduleProposals(replica: R): void;
+  /** Schedules a turn that applies the replica's committed entries. */
+  scheduleApply(replica: R): void;
+  /** Unregisters a replica that was closed or removed. */
+  onReplicaClosed(replica: R): void;
+  /** Reports that a group's members or leader changed, so the set of peers must be recomputed. */
   configChanged(): void;
-  /** It may have something to do for the configuration or the leadership. */
-  needsSteering(replica: R): void;
-  /** Writes that no batch of a state holds; they are part of the open batch. */
+  /** Asks the host to check whether the replica's group needs a membership or leader change. */
+  scheduleReconfigure(replica: R): void;
+  /** Adds writes from outside the state machine, such as log writes, to the open commit batch. */
   commit(writes: readonly StoreWrite[]): void;
-  /** Says something that may be lost. */
-  tell(member: MemberId, message: HostMessage): void;
-  /** Removes everything with this prefix, in the background. */
+  /** Sends a best-effort message to another member and ignores the reply. */
+  notify(member: MemberId, message: HostMessage): void;
+  /** Deletes all state records with this key prefix, in the background. */
   sweep(number: number): void;
 }

@@ -24,37 +24,39 @@ import type { GroupWorld } from "./ports.ts";
 import type { RemovedLogs } from "./removed-logs.ts";
 import { GroupState } from "./state.ts";
 
-/** Why a replica stays out that another release has written to. */
+/** The failure message of a replica whose data needs a feature level that this release lacks. */
 export const NEWER_DATA =
   "a newer release has written this data, and this one cannot read it: install the newer one again";
 
-/** What holdings need of the host. */
+/** The services of the host that {@link ReplicaStorage} uses. */
 export interface ReplicaStorageHost {
   readonly self: MemberId;
   readonly world: Pick<GroupWorld, "store" | "committer" | "hasher">;
   readonly log: Logger;
-  readonly gone: RemovedLogs;
-  /** Writes that no batch of a state holds; they are part of the open batch. */
+  readonly removedLogs: RemovedLogs;
+  /** Adds writes from outside the state machine, such as log writes, to the open commit batch. */
   commit(writes: readonly StoreWrite[]): void;
 }
 
 /**
- * What one replica holds in the store: its log, what it has promised, its applied state; how they
- * are found when it starts, replaced by a snapshot, and given up when they cannot be relied on.
+ * The stored data of one replica: its log, its hard state (term, vote, commit index) and its
+ * applied state. This class loads them, installs snapshots, and discards damaged data.
  */
 export class ReplicaStorage {
   private readonly host: ReplicaStorageHost;
   private readonly group: GroupId;
   private readonly machine: GroupMachine;
   readonly log: GroupLog;
+  /** The newest hard state, which may not be durable yet. Set by `writesOf` and `markSuspect`. */
   hard: HardState;
+  /** The applied state. `installSnapshot` and `discard` replace it with a new object. */
   state: GroupState;
-  /** The first entry that cannot be read, if the log was found damaged. */
+  /** The index of the first unreadable log entry, if the log was damaged when it was loaded. */
   readonly damagedAt: LogIndex | undefined;
-  /** Why the state could not be read, if so; it is empty then. */
+  /** Why the state was unreadable when it was loaded, if it was. `state` then starts empty. */
   readonly stateDamage: string | undefined;
 
-  /** What the store has of the group, or its beginning. Throws STORE_DAMAGED. */
+  /** Loads the replica from the store, or creates it if it is new. Throws STORE_DAMAGED. */
   constructor(
     host: ReplicaStorageHost,
     options: Pick<GroupOptions, "group" | "machine" | "founders">,
@@ -62,16 +64,16 @@ export class ReplicaStorage {
     this.host = host;
     this.group = options.group;
     this.machine = options.machine;
-    const found = host.gone.take(options.group) ?? this.beginning(options.founders);
+    const found = host.removedLogs.take(options.group) ?? this.createLog(options.founders);
     this.log = found.log;
     this.hard = found.hard;
     this.damagedAt = found.damagedAt;
-    const { state, damage } = this.find();
+    const { state, damage } = this.loadStateOrEmpty();
     this.state = state;
     this.stateDamage = damage;
   }
 
-  private beginning(founders: readonly MemberId[]): FoundLog {
+  private createLog(founders: readonly MemberId[]): FoundLog {
     const isFounder = founders.includes(this.host.self);
     const base = isFounder ? foundingBase(makeConfiguration(founders)) : joiningBase();
     const begun = GroupLog.begin(this.host.world.store, this.group, base);
@@ -80,18 +82,18 @@ export class ReplicaStorage {
     return begun.found;
   }
 
-  /** The state as it is in the store; one that cannot be read is not used. */
-  private find(): { readonly state: GroupState; readonly damage: string | undefined } {
+  /** Loads the state. If the state is damaged, returns an empty one and the reason. */
+  private loadStateOrEmpty(): { readonly state: GroupState; readonly damage: string | undefined } {
     try {
-      return { state: this.loaded(), damage: undefined };
+      return { state: this.loadState(), damage: undefined };
     } catch (cause: unknown) {
       if (!isDamage(cause)) throw cause;
       this.log.place = { ...this.log.place, isVoid: true };
-      return { state: this.loaded(), damage: errorMessage(cause) };
+      return { state: this.loadState(), damage: errorMessage(cause) };
     }
   }
 
-  private loaded(): GroupState {
+  private loadState(): GroupState {
     const { store, committer, hasher } = this.host.world;
     const { place } = this.log;
     const state = new GroupState({
@@ -106,47 +108,50 @@ export class ReplicaStorage {
     return state;
   }
 
-  /** The prefix that the state does not have now. */
-  get otherNumber(): number {
+  /** The group's key prefix that the current state does not use; snapshots are received there. */
+  get sparePrefix(): number {
     return stateNumbers(this.group)[this.log.place.side === 0 ? 1 : 0];
   }
 
-  /** True if, by this configuration, another member may have what is lost here. */
+  /** True if `config` has another member to recover from, or is empty because it is unknown. */
   hasOtherMember(config: Configuration): boolean {
     const members = membersOf(config);
     return members.length === 0 || members.some((member) => member !== this.host.self);
   }
 
-  /** What a write of the core comes to; `place` if it takes over a snapshot. */
+  /** Converts a persist request into store writes; `place` is given if it installs a snapshot. */
   writesOf(persist: Persist, place: StatePlace | undefined): readonly StoreWrite[] {
     if (place !== undefined) this.log.place = place;
     if (persist.hard !== undefined) this.hard = persist.hard;
     return this.log.writesOf(persist);
   }
 
-  /** The snapshot that a write took over is the state; answers the prefix of the one before. */
-  takeOver(): number {
+  /** Switches to the snapshot that was just persisted. Returns the old state's key prefix. */
+  installSnapshot(): number {
     const before = this.state.number;
-    this.state = this.loaded();
+    this.state = this.loadState();
     return before;
   }
 
-  /** Something acknowledged is lost: nothing may be promised before it was refetched. */
-  suspect(commit: LogIndex): void {
+  /**
+   * Records in the hard state that acknowledged data was lost, so that the replica does not vote
+   * until it has caught up. The following `truncateLog` or `discard` persists the mark.
+   */
+  markSuspect(commit: LogIndex): void {
     const { logEpoch } = this.hard;
     this.hard = { ...this.hard, commit, logEpoch: logEpoch + 1, suspect: true };
   }
 
-  /** Cuts the log where its end was lost. */
-  cut(): void {
-    this.host.commit(this.log.cutWrites(this.hard));
+  /** Deletes the damaged tail of the log. */
+  truncateLog(): void {
+    this.host.commit(this.log.truncateWrites(this.hard));
   }
 
-  /** Log and state are of no use any more; `isGone`: nor is the replica. */
-  giveUp(isGone: boolean): void {
+  /** Discards log and state. `isRemoved` also marks the replica as removed from its group. */
+  discard(isRemoved: boolean): void {
     const { log, hard, host } = this;
-    host.commit(log.forget(hard, isGone));
-    if (isGone) host.gone.add(this.group, { log, hard, damagedAt: undefined });
-    this.state = this.loaded();
+    host.commit(log.discard(hard, isRemoved));
+    if (isRemoved) host.removedLogs.add(this.group, { log, hard, damagedAt: undefined });
+    this.state = this.loadState();
   }
 }

@@ -33,7 +33,7 @@ import type {
   WantedGroup,
 } from "./group.ts";
 import { DEFAULT_GROUP_SETTINGS } from "./group.ts";
-import { Leading } from "./leading.ts";
+import { Leadership } from "./leadership.ts";
 import type { StatePlace } from "./log.ts";
 import { MatchedIndex } from "./matched-index.ts";
 import type { ReplicaHost } from "./replica-host.ts";
@@ -44,8 +44,9 @@ import { logTrace } from "./traces.ts";
 import { viewOf } from "./view.ts";
 
 /**
- * One replica of one group in its host: what its user asks of it, what a turn of the core means for
- * it, and what happens when log or state cannot be relied on any more.
+ * This member's replica of one Raft group. It passes its user's commands and reads to the Raft
+ * core, carries out the core's effects for the group, and recovers when its log or state is
+ * damaged.
  */
 export class Replica implements Group {
   readonly id: GroupId;
@@ -53,19 +54,31 @@ export class Replica implements Group {
   readonly log: Logger;
   private readonly options: GroupOptions;
   private readonly settings: GroupSettings;
-  /** What it does for the shape of its group. */
-  readonly leading: Leading;
-  readonly held: MatchedIndex;
+  /** Moves the group towards its desired members and leader. */
+  readonly leadership: Leadership;
+  /** Tracks the log index that every member has on disk, for early compaction. */
+  readonly matchedIndex: MatchedIndex;
   private readonly storage: ReplicaStorage;
   private readonly applier: Applier;
-  /** Counts how often the core was opened: writes of an earlier time must not count for a later. */
-  private run = 0;
+  /**
+   * Incremented by `startCore` and `stopCore`. The host tags each write with the current value, and
+   * `onPersisted` ignores a write with an older one, which belongs to a stopped core.
+   */
+  private coreEpoch = 0;
   private readonly requests: Requests;
+  /** The leader that the core last reported. Set by `roleChanged` and cleared by `stopCore`. */
   private knownLeader: MemberId | undefined;
+  /**
+   * The replica's lifecycle state. It starts as `joining`. `recoverAtOpen` and `rebuild` set
+   * `rebuilding`, `updateStanding` sets `ready`, and `fail` sets `failed`, which is final.
+   */
   standing: GroupStanding = "joining";
   standingMessage = "waits for a snapshot of the leader";
   private isClosed = false;
-  /** A snapshot is being taken over. */
+  /**
+   * True while the write that installs a snapshot is not durable yet. Set by `writesOf`; reset by
+   * `onPersisted` and `stopCore`.
+   */
   isRestoring = false;
 
   constructor(host: ReplicaHost<Replica>, options: GroupOptions) {
@@ -73,8 +86,8 @@ export class Replica implements Group {
     this.id = options.group;
     this.options = options;
     this.settings = { ...DEFAULT_GROUP_SETTINGS, ...options.settings };
-    this.leading = new Leading(this, host, options.wanted);
-    this.held = new MatchedIndex(this, host);
+    this.leadership = new Leadership(this, host, options.wanted);
+    this.matchedIndex = new MatchedIndex(this, host);
     this.log = host.world.log.child({ group: options.name });
     const { clock, observer } = host.world;
     const nextRequest = (): RequestId => host.nextRequest();
@@ -83,17 +96,17 @@ export class Replica implements Group {
       {
         self: host.self,
         world: host.world,
-        gone: host.gone,
+        removedLogs: host.removedLogs,
         log: this.log,
         commit: (writes) => host.commit(writes),
       },
       options,
     );
     this.applier = this.makeApplier();
-    const lost = host.damage ?? this.storage.stateDamage;
-    if (lost === undefined && this.storage.damagedAt === undefined) this.startCore();
-    else this.mend(lost);
-    if (this.standing !== "failed") host.sweep(this.otherNumber);
+    const dataLoss = host.damage ?? this.storage.stateDamage;
+    if (dataLoss === undefined && this.storage.damagedAt === undefined) this.startCore();
+    else this.recoverAtOpen(dataLoss);
+    if (this.standing !== "failed") host.sweep(this.sparePrefix);
   }
 
   private makeApplier(): Applier {
@@ -104,7 +117,7 @@ export class Replica implements Group {
       machine: this.options.machine,
       settings: this.settings,
       hasher: this.host.world.hasher,
-      held: this.held,
+      matchedIndex: this.matchedIndex,
       step: (input) => this.step(input),
       get leader() {
         return leader();
@@ -116,8 +129,8 @@ export class Replica implements Group {
     return this.storage.state;
   }
 
-  /** The state, for snapshots. */
-  get applied(): GroupState {
+  /** The applied state with its internals, which the snapshot sender reads. */
+  get appliedState(): GroupState {
     return this.storage.state;
   }
 
@@ -130,20 +143,20 @@ export class Replica implements Group {
   }
 
   get takesPart(): boolean {
-    return this.leading.takesPart;
+    return this.leadership.takesPart;
   }
 
   get hasRoom(): boolean {
-    return this.leading.hasRoom;
+    return this.leadership.hasRoom;
   }
 
-  /** The committed configuration, as far as known here. */
+  /** The committed configuration as this replica knows it; empty while the core is stopped. */
   get config(): Configuration {
     return this.raft?.status().config ?? makeConfiguration([]);
   }
 
-  /** True if there are other voters. */
-  get hasOthers(): boolean {
+  /** True if the group has more than one voter. */
+  get hasOtherVoters(): boolean {
     return this.config.voters.length > 1;
   }
 
@@ -164,9 +177,9 @@ export class Replica implements Group {
     return this.isClosed ? undefined : this.host.node.group(this.id);
   }
 
-  /** The prefix that the state does not have now. */
-  get otherNumber(): number {
-    return this.storage.otherNumber;
+  /** The group's key prefix that the current state does not use; snapshots are received there. */
+  get sparePrefix(): number {
+    return this.storage.sparePrefix;
   }
 
   private get raftSettings(): RaftSettings {
@@ -174,15 +187,18 @@ export class Replica implements Group {
   }
 
   /**
-   * A log whose end was lost is cut there, and the replica is suspect until it has refetched it. If
-   * more was lost than that, all of it is given up and learned anew. Without another replica
-   * nothing is touched: what is left may still be read by other means.
+   * Recovers from damage found when the replica is opened. `dataLoss` describes any damage beyond
+   * the log's.
+   *
+   * If only unapplied entries are damaged, the log is truncated there. Otherwise log and state are
+   * discarded. In both cases the replica is marked suspect until it has caught up from the leader.
+   * If no other replica exists, it fails and leaves its data untouched for manual recovery.
    */
-  private mend(lost: string | undefined): void {
+  private recoverAtOpen(dataLoss: string | undefined): void {
     const { storage } = this;
     const { log, hard, damagedAt } = storage;
     const at = damagedAt ?? log.lastIndex() + 1;
-    const why = lost ?? `the log is damaged at entry ${at}`;
+    const why = dataLoss ?? `the log is damaged at entry ${at}`;
     if (!storage.hasOtherMember(log.base().config)) {
       this.fail(`${why}; there is no other replica to recover from`);
       return;
@@ -190,10 +206,10 @@ export class Replica implements Group {
     this.log.error("replica is damaged", { why, at, applied: this.appliedIndex });
     this.standing = "rebuilding";
     this.standingMessage = why;
-    const isLost = lost !== undefined || at <= this.appliedIndex;
-    storage.suspect(isLost ? 0 : Math.min(hard.commit, log.lastIndex()));
-    if (damagedAt !== undefined) storage.cut();
-    if (isLost) storage.giveUp(false);
+    const mustDiscard = dataLoss !== undefined || at <= this.appliedIndex;
+    storage.markSuspect(mustDiscard ? 0 : Math.min(hard.commit, log.lastIndex()));
+    if (damagedAt !== undefined) storage.truncateLog();
+    if (mustDiscard) storage.discard(false);
     this.startCore();
   }
 
@@ -202,7 +218,7 @@ export class Replica implements Group {
       this.fail(NEWER_DATA);
       return;
     }
-    this.run += 1;
+    this.coreEpoch += 1;
     this.host.node.open(this.id, {
       view: this.storage.log,
       hard: this.storage.hard,
@@ -210,28 +226,28 @@ export class Replica implements Group {
       settings: this.raftSettings,
     });
     this.host.configChanged();
-    this.leading.prefer();
-    this.settle();
+    this.leadership.updateElectionDelay();
+    this.updateStanding();
     this.host.schedule();
   }
 
   propose(data: Uint8Array | Rope, done: (outcome: CommandOutcome) => void): void {
-    const refusal = this.refusalOf(data);
+    const refusal = this.refusalReason(data);
     if (refusal !== undefined) {
       done({ kind: "refused", reason: refusal, leader: this.knownLeader });
       return;
     }
     this.requests.add(data, done);
-    this.host.hasCommands(this);
+    this.host.scheduleProposals(this);
   }
 
-  private refusalOf(data: Uint8Array | Rope) {
+  private refusalReason(data: Uint8Array | Rope) {
     if (this.isClosed) return "closed";
     if (this.standing === "failed") return "failed";
     if (ropeBytes(data) > COMMAND_BYTES_MAX) return "too-large";
-    const isHere = this.raft?.isLeader === true || this.raftSettings.forwardProposals;
+    const canPropose = this.raft?.isLeader === true || this.raftSettings.forwardProposals;
     if (this.knownLeader === undefined) return "no-leader";
-    return isHere ? undefined : "not-leader";
+    return canPropose ? undefined : "not-leader";
   }
 
   read(mode: "quorum" | "lease", done: (outcome: ReadReady) => void): void {
@@ -241,21 +257,24 @@ export class Replica implements Group {
       return;
     }
     const isLease = mode === "lease" && this.raftSettings.leaseReads;
-    const id = this.requests.addRead(isLease ? (ready) => this.readByLease(ready, done) : done);
+    const id = this.requests.addRead(isLease ? (ready) => this.finishLeaseRead(ready, done) : done);
     this.step({ kind: "read", id, mode: isLease ? "lease" : "quorum" });
     this.host.schedule();
   }
 
-  /** The core grants a lease by the time of the last tick: after a stall it is over by now. */
-  private readByLease(ready: ReadReady, done: (outcome: ReadReady) => void): void {
+  /**
+   * Completes a lease read, or repeats it as a quorum read if the lease has expired. The core
+   * checks the lease against the time of its last tick, which is stale after a process stall.
+   */
+  private finishLeaseRead(ready: ReadReady, done: (outcome: ReadReady) => void): void {
     if (ready.kind === "ready" && ready.stillHolds?.() === false) this.read("quorum", done);
     else done(ready);
   }
 
   setWanted(wanted: WantedGroup): void {
-    this.leading.wanted = wanted;
-    this.leading.prefer();
-    this.host.needsSteering(this);
+    this.leadership.wanted = wanted;
+    this.leadership.updateElectionDelay();
+    this.host.scheduleReconfigure(this);
   }
 
   view(): GroupView {
@@ -266,54 +285,54 @@ export class Replica implements Group {
       state: this.storage.state,
       standing: this.standing,
       message: this.standingMessage,
-      wanted: this.leading.wanted,
-      isConfigKnown: this.leading.isConfigKnown,
-      caughtUpAt: this.leading.caughtUpAt,
+      wanted: this.leadership.wanted,
+      isConfigKnown: this.leadership.isConfigKnown,
+      caughtUpAt: this.leadership.caughtUpAt,
       isDown: (member) => detector.isDown(member),
     });
   }
 
   close(): void {
     if (this.isClosed) return;
-    this.endCore("closed");
+    this.stopCore("closed");
     this.isClosed = true;
-    this.host.closed(this);
+    this.host.onReplicaClosed(this);
   }
 
   remove(): void {
     if (this.isClosed) return;
     this.log.info("replica removed", { applied: this.storage.state.applied });
     const { storage } = this;
-    const numbers = [storage.state.number, storage.otherNumber];
-    this.endCore("closed");
+    const numbers = [storage.state.number, storage.sparePrefix];
+    this.stopCore("closed");
     this.isClosed = true;
-    storage.suspect(0);
-    storage.giveUp(true);
+    storage.markSuspect(0);
+    storage.discard(true);
     for (const number of numbers) this.host.sweep(number);
-    this.host.closed(this);
+    this.host.onReplicaClosed(this);
   }
 
-  /** The leader has said so. */
+  /** Records the leader's confirmation that this member was removed from the group. */
   markRemoved(): void {
-    this.leading.markRemoved();
+    this.leadership.markRemoved();
     this.changed();
   }
 
-  /** What a snapshot of the stored state must be labelled with. */
+  /** Returns the metadata (index, term, configuration) for a snapshot of the state at `applied`. */
   baseAt(applied: LogIndex): LogBase {
     const { raft } = this;
     assert(raft !== undefined, "a snapshot is taken of a group that is open");
-    // A state that nothing was applied to is that of the log's beginning.
+    // A state to which no entry has been applied corresponds to the base of the log.
     return raft.baseAt(Math.max(applied, this.storage.log.base().index));
   }
 
-  /** True while it leads in this term. */
+  /** True if this replica is the leader and `term` is its current term. */
   leadsTerm(term: Term): boolean {
     const { raft } = this;
     return raft?.isLeader === true && raft.status().term === term;
   }
 
-  /** Entries that are committed and not applied here yet. */
+  /** The number of committed entries that this replica has not applied yet. */
   get applyLag(): number {
     return Math.max(0, (this.raft?.commitIndex ?? 0) - this.storage.state.applied);
   }
@@ -322,12 +341,15 @@ export class Replica implements Group {
     this.host.node.step(this.id, input);
   }
 
-  /** Commands that came since the last turn become entries. */
-  flushQueue(): void {
+  /** Proposes the commands queued since the last turn, batched into as few entries as possible. */
+  proposeQueued(): void {
     for (const { id, data } of this.requests.take()) this.step({ kind: "propose", id, data });
   }
 
-  /** What a write of the core comes to; to be told with {@link wrote} when it is durable. */
+  /**
+   * Converts a persist request of the core into store writes; `place` is given if it installs a
+   * snapshot. The host calls {@link onPersisted} when the writes are durable.
+   */
   writesOf(persist: Persist, place: StatePlace | undefined): readonly StoreWrite[] {
     if (place !== undefined) {
       this.isRestoring = true;
@@ -336,34 +358,34 @@ export class Replica implements Group {
     return this.storage.writesOf(persist, place);
   }
 
-  /** Tells the writes of this time of the core from those of an earlier. */
-  get runOfWrites(): number {
-    return this.run;
+  /** Identifies the current run of the core. The host passes it back to {@link onPersisted}. */
+  get epoch(): number {
+    return this.coreEpoch;
   }
 
-  /** The write is durable. */
-  wrote(persist: Persist, run: number): void {
-    if (run !== this.run || this.isClosed) return;
-    this.storage.log.wrote(persist);
+  /** Updates the log once a write is durable, and switches to the snapshot if the write had one. */
+  onPersisted(persist: Persist, epoch: number): void {
+    if (epoch !== this.coreEpoch || this.isClosed) return;
+    this.storage.log.onPersisted(persist);
     if (persist.snapshot === undefined) return;
     this.isRestoring = false;
-    this.host.sweep(this.storage.takeOver());
+    this.host.sweep(this.storage.installSnapshot());
     const { index } = persist.snapshot.base;
-    this.log.info("snapshot taken over", { index, bytes: this.applied.bytes });
+    this.log.info("snapshot taken over", { index, bytes: this.appliedState.bytes });
     this.options.onApplied?.(index);
-    this.requests.passedOver(index);
+    this.requests.onSnapshotInstalled(index);
   }
 
-  /** What follows from a turn for this group. */
-  take(effects: Effects): void {
+  /** Carries out the effects that the Raft core produced for this group in one turn. */
+  runEffects(effects: Effects): void {
     if (effects.role !== undefined) this.roleChanged(effects.role);
     for (const outcome of effects.proposals) this.requests.proposed(outcome);
     if (effects.apply.length > 0) {
       this.applier.add(effects.apply);
-      this.host.hasEntries(this);
+      this.host.scheduleApply(this);
     }
     for (const outcome of effects.reads) this.requests.answered(outcome);
-    for (const trace of effects.traces) this.note(trace);
+    for (const trace of effects.traces) this.onTrace(trace);
     if (effects.diverged !== undefined) {
       this.rebuild(`the state differs from the leader's after entry ${effects.diverged}`);
     } else if (effects.halted === "damaged") {
@@ -371,33 +393,33 @@ export class Replica implements Group {
     } else if (effects.halted === "level") {
       this.fail(NEWER_DATA);
     }
-    this.settle();
+    this.updateStanding();
   }
 
   private roleChanged(change: RoleChange): void {
     const { world } = this.host;
     if (change.leader !== this.knownLeader) world.observer.leaderChanged();
     this.knownLeader = change.leader;
-    this.leading.roleChanged();
+    this.leadership.roleChanged();
     if (change.role === "leader") this.log.info("leads", { term: change.term });
     else this.log.debug("role", { ...change });
     this.requests.leaderLost();
     this.host.configChanged();
-    this.host.needsSteering(this);
+    this.host.scheduleReconfigure(this);
     this.options.onChange?.();
   }
 
-  /** Applies some of what is committed; false if nothing is left. */
-  applySome(isOver: () => boolean): boolean {
-    if (this.applier.hasWork) this.apply(isOver);
+  /** Applies committed entries until the time budget is spent. Returns true if entries remain. */
+  applySome(isBudgetSpent: () => boolean): boolean {
+    if (this.applier.hasWork) this.apply(isBudgetSpent);
     return this.applier.hasWork;
   }
 
-  private apply(isOver: () => boolean): void {
+  private apply(isBudgetSpent: () => boolean): void {
     try {
-      this.applier.apply(isOver);
+      this.applier.apply(isBudgetSpent);
     } catch (cause: unknown) {
-      // What was applied of it goes nowhere: the state is replaced, or never used again.
+      // A half-applied entry needs no rollback: the state is either replaced or never used again.
       if (isDamage(cause)) this.rebuild(`the state is damaged: ${errorMessage(cause)}`);
       else this.fail(`cannot apply: ${errorMessage(cause)}`);
       return;
@@ -407,17 +429,17 @@ export class Replica implements Group {
     this.applier.compactIfDue();
   }
 
-  private note(trace: Trace): void {
+  private onTrace(trace: Trace): void {
     logTrace(this.log, trace);
     if (trace.kind !== "config") return;
-    this.leading.configChanged();
+    this.leadership.configChanged();
     this.host.configChanged();
-    this.host.needsSteering(this);
+    this.host.scheduleReconfigure(this);
     this.options.onChange?.();
   }
 
-  /** Whether it takes part follows from what the core knows. */
-  private settle(): void {
+  /** Marks the replica `ready` once the core knows a configuration and is not suspect. */
+  private updateStanding(): void {
     if (this.standing === "failed" || this.standing === "ready") return;
     const status = this.raft?.status();
     if (status === undefined || status.suspect || membersOf(status.config).length === 0) return;
@@ -426,12 +448,15 @@ export class Replica implements Group {
     this.options.onChange?.();
   }
 
-  /** The applied state cannot be read. */
+  /** Rebuilds the replica after a read has found the applied state damaged. */
   stateDamaged(why: string): void {
     this.rebuild(`the state is damaged: ${why}`);
   }
 
-  /** Log and state are given up here and learned anew from the others. */
+  /**
+   * Discards log and state and restarts the core, which then waits for the leader's snapshot. If no
+   * other replica exists, this one fails instead and keeps its data.
+   */
   private rebuild(why: string): void {
     const { storage } = this;
     if (!storage.hasOtherMember(this.raft?.status().config ?? storage.log.base().config)) {
@@ -439,54 +464,54 @@ export class Replica implements Group {
       return;
     }
     this.log.error("replica is rebuilt", { why });
-    this.endCore("not-leader");
+    this.stopCore("not-leader");
     this.standing = "rebuilding";
     this.standingMessage = why;
-    storage.suspect(0);
-    storage.giveUp(false);
+    storage.markSuspect(0);
+    storage.discard(false);
     this.startCore();
     this.options.onChange?.();
   }
 
   private fail(why: string): void {
     this.log.error("replica failed", { why });
-    this.endCore("failed");
+    this.stopCore("failed");
     this.standing = "failed";
     this.standingMessage = why;
     this.options.onChange?.();
   }
 
-  private endCore(reason: "closed" | "failed" | "not-leader"): void {
+  private stopCore(reason: "closed" | "failed" | "not-leader"): void {
     this.host.node.close(this.id);
-    this.run += 1;
+    this.coreEpoch += 1;
     this.isRestoring = false;
     this.applier.reset();
     this.knownLeader = undefined;
     this.requests.end(reason);
   }
 
-  /** A tick of the host. */
+  /** Times out the commands that have had no outcome since a leader change. */
   tick(): void {
     this.requests.tick((term) => this.leadsTerm(term));
   }
 
-  /** True while commands wait whose leadership was lost. */
+  /** True while commands proposed before a leader change may still be waiting for an outcome. */
   get awaitsOutcomes(): boolean {
     return this.requests.awaitsOutcomes;
   }
 
-  /** About once a second. */
-  sample(): void {
-    this.leading.sample(this.raft?.commitIndex ?? 0);
+  /** Samples the commit index, against which followers are judged to be caught up. */
+  sampleCommitIndex(): void {
+    this.leadership.sampleCommitIndex(this.raft?.commitIndex ?? 0);
   }
 
-  /** Takes one step towards what is wanted; false if there is nothing left to do. */
-  steer(): boolean {
-    return this.standing === "ready" && this.leading.steer();
+  /** Takes one step towards the desired members and leader. Returns false if none is needed. */
+  reconfigure(): boolean {
+    return this.standing === "ready" && this.leadership.reconfigure();
   }
 
-  silentProposal(): RequestId {
-    return this.requests.addSilent();
+  untrackedProposalId(): RequestId {
+    return this.requests.addUntracked();
   }
 
   changed(): void {

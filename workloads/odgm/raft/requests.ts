@@ -105,7 +105,7 @@ export class Requests {
   }
 
   /** A proposal without a waiter: its outcome is observed elsewhere. */
-  addSilent(): RequestId {
+  addUntracked(): RequestId {
     const id = this.world.nextRequest();
     this.proposals.set(id, []);
     return id;
@@ -130,11 +130,11 @@ export class Requests {
       case "refused": {
         const { leader } = outcome;
         const reason = named(outcome.reason, leader);
-        for (const waiter of waiters) this.tell(waiter, { kind: "refused", reason, leader });
+        for (const waiter of waiters) this.complete(waiter, { kind: "refused", reason, leader });
         return;
       }
       case "unknown":
-        for (const waiter of waiters) this.tell(waiter, { kind: "unknown" });
+        for (const waiter of waiters) this.complete(waiter, { kind: "unknown" });
         return;
       default:
         assertNever(outcome);
@@ -165,7 +165,7 @@ export class Requests {
     if (waiting?.term !== at.term) return;
     const waiter = waiting.waiters[at.position];
     waiting.waiters[at.position] = undefined;
-    this.tell(waiter, { kind: "applied", index: at.index, result });
+    this.complete(waiter, { kind: "applied", index: at.index, result });
   }
 
   /** All of the entry was applied. Whose entry it is not waits in vain: its own will never be. */
@@ -174,16 +174,16 @@ export class Requests {
     if (waiting === undefined) return;
     this.waiting.delete(index);
     for (const waiter of waiting.waiters) {
-      this.tell(waiter, { kind: "refused", reason: "not-leader", leader });
+      this.complete(waiter, { kind: "refused", reason: "not-leader", leader });
     }
   }
 
   /** A snapshot took the place of everything up to there. */
-  passedOver(index: LogIndex): void {
+  onSnapshotInstalled(index: LogIndex): void {
     for (const [at, { waiters }] of this.waiting) {
       if (at > index) continue;
       this.waiting.delete(at);
-      for (const waiter of waiters) this.tell(waiter, { kind: "unknown" });
+      for (const waiter of waiters) this.complete(waiter, { kind: "unknown" });
     }
   }
 
@@ -205,7 +205,7 @@ export class Requests {
     for (const [index, { term, waiters }] of this.waiting) {
       if (stillLeads(term)) continue;
       this.waiting.delete(index);
-      for (const waiter of waiters) this.tell(waiter, { kind: "unknown" });
+      for (const waiter of waiters) this.complete(waiter, { kind: "unknown" });
     }
   }
 
@@ -219,12 +219,12 @@ export class Requests {
     this.proposals.clear();
     this.waiting.clear();
     this.reads.clear();
-    for (const waiter of commands) this.tell(waiter, refused);
-    for (const waiter of [...proposed, ...waiting]) this.tell(waiter, { kind: "unknown" });
+    for (const waiter of commands) this.complete(waiter, refused);
+    for (const waiter of [...proposed, ...waiting]) this.complete(waiter, { kind: "unknown" });
     for (const done of reads) done(refused);
   }
 
-  private tell(waiter: Waiter | undefined, outcome: CommandOutcome): void {
+  private complete(waiter: Waiter | undefined, outcome: CommandOutcome): void {
     if (waiter === undefined) return;
     const { clock, observer, log } = this.world;
     if (outcome.kind === "applied") {

@@ -63,12 +63,12 @@ export class SnapshotReceiver {
       done(false);
       return;
     }
-    const number = replica.otherNumber;
+    const number = replica.sparePrefix;
     const side = number === replica.id ? 0 : 1;
     const arriving: Arriving = {
       snapshot,
       number,
-      place: { side, isVoid: false, isGone: false },
+      place: { side, isVoid: false, isRemoved: false },
       state: undefined,
       isWhole: false,
       bytes: 0,

@@ -35,7 +35,7 @@ export interface SenderHost {
   readonly self: MemberId;
   readonly world: Pick<GroupWorld, "store" | "rng" | "observer" | "portions">;
   /** True if the other side took it. */
-  ask(to: MemberId, message: HostMessage): Promise<boolean>;
+  sendAndWait(to: MemberId, message: HostMessage): Promise<boolean>;
   replica(group: GroupId): Replica | undefined;
   /** What became of a snapshot; exactly once for each that was started. */
   sent(
@@ -87,17 +87,18 @@ export class SnapshotSender {
     const snapshot = nameOf(world.rng.bytes(12));
     const name = { group, snapshot };
     const changed = new Set<string>();
-    const state = replica.applied;
+    const state = replica.appliedState;
     state.follower = (keys) => {
       for (const key of keys) changed.add(key);
     };
     let bytes = 0;
     try {
-      if (!(await this.host.ask(request.to, { kind: "begin", ...name }))) return undefined;
+      if (!(await this.host.sendAndWait(request.to, { kind: "begin", ...name }))) return undefined;
       const send = async (parts: Iterable<readonly SnapshotItem[]>): Promise<boolean> => {
         for (const items of parts) {
           if (!this.isCurrent(replica, request, state)) return false;
-          if (!(await this.host.ask(request.to, { kind: "chunk", ...name, items }))) return false;
+          if (!(await this.host.sendAndWait(request.to, { kind: "chunk", ...name, items })))
+            return false;
           bytes += items.reduce((sum, item) => sum + itemBytes(item), 0);
         }
         return true;
@@ -116,7 +117,7 @@ export class SnapshotSender {
       const last = this.lastTurn(replica, request, { changed, snapshot });
       if (!(await send(last.parts))) return undefined;
       const { record, frame, index } = last;
-      if (!(await this.host.ask(request.to, { kind: "end", ...name, record, frame }))) {
+      if (!(await this.host.sendAndWait(request.to, { kind: "end", ...name, record, frame }))) {
         return undefined;
       }
       world.observer.snapshot("sent", bytes);
@@ -135,11 +136,11 @@ export class SnapshotSender {
   private isCurrent(
     replica: Replica,
     request: SnapshotRequest,
-    state: Replica["applied"],
+    state: Replica["appliedState"],
   ): boolean {
     return (
       this.host.replica(replica.id) === replica &&
-      replica.applied === state &&
+      replica.appliedState === state &&
       replica.leadsTerm(request.term)
     );
   }
@@ -209,7 +210,7 @@ export class SnapshotSender {
     readonly frame: Rope;
     readonly index: LogIndex;
   } {
-    const state = replica.applied;
+    const state = replica.appliedState;
     // A commit may be visible before its callback has run: what it changed is among these.
     const keys = new Set([...rest.changed, ...state.unsettledKeys()]);
     let record = state.storedRecord();

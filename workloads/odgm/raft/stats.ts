@@ -19,7 +19,7 @@ export interface HostStats {
 
 /** As of now. */
 export function statsOf(
-  replicas: Iterable<Pick<Replica, "applyLag" | "hasOthers" | "isLeading">>,
+  replicas: Iterable<Pick<Replica, "applyLag" | "hasOtherVoters" | "isLeading">>,
   host: {
     readonly node: Pick<RaftNode, "awakeCount">;
     readonly detector: Pick<FailureDetector, "unansweredBytes">;
@@ -32,7 +32,7 @@ export function statsOf(
   for (const replica of replicas) {
     groups += 1;
     if (replica.isLeading) leading += 1;
-    if (replica.isLeading && replica.hasOthers) holding += 1;
+    if (replica.isLeading && replica.hasOtherVoters) holding += 1;
     applyLag += replica.applyLag;
   }
   const { awakeCount: awake } = host.node;

@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
 
 import { Http2Transport } from "./transport.ts";
-import type { Reader } from "./unread.ts";
+import type { Reader } from "./unread-answers.ts";
 
 /** Takes a client's new stream; returns its listener. */
 export type OnStream = (stream: Stream, fields: FieldList) => StreamListener;

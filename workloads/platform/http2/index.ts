@@ -5,5 +5,5 @@ export { dial } from "./dial.ts";
 export type { DialTarget } from "./dial.ts";
 export { Http2Transport, NO_ONE } from "./transport.ts";
 export type { TransportOptions } from "./transport.ts";
-export { UnreadAnswers } from "./unread.ts";
-export type { Reader, UnreadOptions } from "./unread.ts";
+export { UnreadAnswers } from "./unread-answers.ts";
+export type { Reader, UnreadOptions } from "./unread-answers.ts";

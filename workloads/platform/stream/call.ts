@@ -1,49 +1,49 @@
-// A call over a link as its caller sees it.
+// The types with which a caller describes a call to a peer and configures the stream client.
 import type { Logger, Rope } from "#api/base/index.ts";
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
 
 import type { DialTarget } from "../http2/index.ts";
 import type { CallExtras, WireReply } from "./codec.ts";
 
-/** Which stream: `control` for what must not wait behind bytes, `bulk` for everything else. */
+/**
+ * Selects one of the two streams to a peer: `control` for small, urgent messages that must not
+ * queue behind large ones, and `bulk` for everything else.
+ */
 export type Lane = "control" | "bulk";
 
-/** One call. The request bytes must not change until the call has ended. */
+/** One call to a peer. The request bytes must not change until the call has ended. */
 export interface StreamCall extends CallExtras {
   readonly method: Method;
   readonly request: Uint8Array | Rope;
-  /** Milliseconds until DEADLINE_EXCEEDED; at least 1. */
+  /** Milliseconds until the call fails with DEADLINE_EXCEEDED; at least 1. */
   readonly timeoutMs: number;
-  /** Generation by which the caller has routed; absent = not routed. */
+  /** The generation of the routing table that the caller used; absent if it used none. */
   readonly generation?: bigint;
-  /** The receiver must answer it itself. */
+  /** True if the receiver must answer the call itself and must not forward it again. */
   readonly forwarded?: boolean;
   /**
-   * The call can be retried at another peer, even if it was carried out: it is given up as soon as
-   * the peer is silent. Others wait for a peer that may only be held up.
+   * True if the call can safely be retried at another peer, even if this peer has run it. Such a
+   * call fails as soon as the peer is silent; other calls wait, since the peer may only be stalled.
    */
-  readonly elsewhere?: boolean;
+  readonly canFailOver?: boolean;
   readonly headers?: Readonly<Record<string, string>>;
-  /** By default messages between replicas are control and calls are bulk. */
+  /** The stream to use. Default: `control` for messages between replicas, else `bulk`. */
   readonly lane?: Lane;
 }
 
 /**
- * Gets every reply of a call in order. A reply with `more` is followed by others; one without ends
- * the call, and its `response` is empty if it ends a stream. Never called after that.
+ * Receives the replies of a call in order. A reply without `more` is the final one; if it only
+ * marks the end of a streamed response, its `response` is empty.
  */
 export type OnReply = (reply: WireReply) => void;
 
-/** What the client is told. */
+/** The configuration of a `StreamClient`. */
 export interface StreamClientOptions {
   readonly target: DialTarget;
   readonly service: "Link" | "DataStream";
   readonly log: Logger;
-  /**
-   * Bytes that may wait to be sent on each stream; beyond, calls fail with LINK_BUSY. 16 MiB by
-   * default.
-   */
+  /** Limit of each stream's send queue, above which calls fail with LINK_BUSY. Default: 16 MiB. */
   readonly queueBytesMax?: number;
-  /** After so long without a sign of life a peer counts as away; 7 s by default and at most. */
+  /** A peer that sends nothing for this long counts as away. Default and maximum: 7 s. */
   readonly silentMs?: number;
 }

@@ -7,71 +7,80 @@ import type { DialTarget } from "../http2/index.ts";
 import { dial, Http2Transport } from "../http2/index.ts";
 import type { FrameSink } from "./outbox.ts";
 
-/** Where a gRPC message says how long it is. */
-const LENGTH_AT = 1;
+/** Offset of the length field in the 5-byte prefix of a gRPC message. */
+const LENGTH_OFFSET = 1;
 const EMPTY = new Uint8Array(0);
 
-/** What the user of a channel hears. Nothing after {@link Channel.close}. */
+/** Receives the events of a channel. No method is called after {@link Channel.close}. */
 export interface ChannelListener {
+  /** The peer's HTTP/2 SETTINGS have arrived, so the stream can be opened. */
   ready(): void;
-  /** Something came from the peer, whatever it was. */
-  heard(): void;
-  /** One message of the stream. */
+  /** Data of any kind has arrived from the peer, which shows that the peer is alive. */
+  activity(): void;
+  /** Delivers one gRPC message of the stream. */
   message(frame: Buffer): void;
-  /** The peer ends: it answers what it has, and takes no more. */
-  leaving(): void;
-  /** The connection or its stream has ended, and why. Once. */
-  gone(why: string): void;
+  /** The peer is shutting down: it answers the calls it has received and accepts no new ones. */
+  draining(): void;
+  /** The connection or its stream has ended for the given reason. Called at most once. */
+  closed(why: string): void;
 }
 
 /**
- * One connection of a link's lane and the stream on it. It is ready when the peer has spoken: a
- * kernel accepts connections also for a program that does not run.
+ * One HTTP/2 connection of a lane and the single gRPC stream on it. A channel never reconnects; the
+ * lane creates a new one.
  *
- * It never connects again.
+ * A channel is ready only when the peer has sent its SETTINGS. A TCP handshake is not enough,
+ * because the kernel also accepts connections for a process that is stalled.
  */
 export class Channel {
   readonly #target: DialTarget;
   readonly #path: string;
   readonly #listener: ChannelListener;
-  readonly #timer: NodeJS.Timeout;
+  readonly #dialTimer: NodeJS.Timeout;
   #transport: Http2Transport | undefined;
-  #state: "connecting" | "ready" | "gone" = "connecting";
+  /**
+   * The state of the connection, which only moves forward.
+   *
+   * - `connecting`: the channel waits for the dial delay or for the peer's SETTINGS.
+   * - `ready`: the SETTINGS have arrived, and the stream can be opened.
+   * - `closed`: `close` was called, by the lane or after a failure.
+   */
+  #state: "connecting" | "ready" | "closed" = "connecting";
   #call: ClientCall | undefined;
 
-  /** Connects after `delayMs`, and gives up when that takes longer than `connectMs`. */
+  /** Dials after `delayMs`, and closes the channel if it is not ready `connectMs` later. */
   constructor(
-    about: {
+    options: {
       readonly target: DialTarget;
-      /** Of the method whose stream is opened. */
+      /** The HTTP/2 path of the gRPC method that `open` calls. */
       readonly path: string;
       readonly delayMs: number;
       readonly connectMs: number;
     },
     listener: ChannelListener,
   ) {
-    this.#target = about.target;
-    this.#path = about.path;
+    this.#target = options.target;
+    this.#path = options.path;
     this.#listener = listener;
-    this.#timer = setTimeout(() => this.#connect(about.connectMs), about.delayMs);
+    this.#dialTimer = setTimeout(() => this.#connect(options.connectMs), options.delayMs);
   }
 
-  /** Whether a stream can be opened now. */
+  /** True if the stream can be opened now. */
   get isReady(): boolean {
-    return this.#state === "ready" && !this.isGone;
+    return this.#state === "ready" && !this.isClosed;
   }
 
-  /** Whether no stream can be opened any more: a peer that ends says so before it does. */
-  get isGone(): boolean {
-    return this.#state === "gone" || this.#transport?.connection.isOpen === false;
+  /** True if no stream can be opened any more: the connection is closed or is shutting down. */
+  get isClosed(): boolean {
+    return this.#state === "closed" || this.#transport?.connection.isOpen === false;
   }
 
-  /** Asks for a sign of life, which the peer gives also while it reads no messages. */
+  /** Sends an HTTP/2 PING, which the peer answers even while it is not reading messages. */
   ping(): void {
     this.#transport?.connection.ping();
   }
 
-  /** Opens the stream of a channel that is ready; answers where its frames go. */
+  /** Opens the stream and returns its write side. The channel must be ready. */
   open(): FrameSink {
     const { address, tls } = this.#target;
     const transport = this.#transport;
@@ -84,9 +93,10 @@ export class Channel {
     let onDrained = (): void => undefined;
     const call = new ClientCall(host, {
       message: (frame) => this.#listener.message(frame),
-      ended: ({ message }) => this.#end(message === "" ? "the peer ended the stream" : message),
+      ended: ({ message }) =>
+        this.#closeAndNotify(message === "" ? "the peer ended the stream" : message),
       drained: () => onDrained(),
-      closing: () => this.#listener.leaving(),
+      closing: () => this.#listener.draining(),
     });
     const fields = encodeFields([
       ...[":method", "POST", ":scheme", tls === undefined ? "http" : "https"],
@@ -100,7 +110,7 @@ export class Channel {
       write: (frame) => {
         const [first = EMPTY, ...rest] = frame;
         const head = frameMessage(first);
-        head.writeUInt32BE(ropeBytes(frame), LENGTH_AT);
+        head.writeUInt32BE(ropeBytes(frame), LENGTH_OFFSET);
         for (const part of [head, ...rest]) stream?.send(part);
         return stream?.unsentBytes === 0;
       },
@@ -108,11 +118,11 @@ export class Channel {
     };
   }
 
-  /** Cuts the connection. */
+  /** Cancels the stream and closes the connection without notifying the listener. */
   close(): void {
-    if (this.#state === "gone") return;
-    this.#state = "gone";
-    clearTimeout(this.#timer);
+    if (this.#state === "closed") return;
+    this.#state = "closed";
+    clearTimeout(this.#dialTimer);
     this.#call?.cancel();
     this.#transport?.close();
   }
@@ -123,28 +133,28 @@ export class Channel {
       role: "client",
       isBatched: true,
       onSettings: () => {
-        late.stop();
+        connectTimeout.stop();
         if (this.#state !== "connecting") return;
         this.#state = "ready";
         this.#listener.ready();
       },
       onHeard: () => {
-        if (this.#state === "ready") this.#listener.heard();
+        if (this.#state === "ready") this.#listener.activity();
       },
       onClose: (problem) => {
-        late.stop();
-        this.#end(problem ?? "the connection was closed");
+        connectTimeout.stop();
+        this.#closeAndNotify(problem ?? "the connection was closed");
       },
     });
-    const late = afterRunningFor(connectMs, () => {
+    const connectTimeout = afterRunningFor(connectMs, () => {
       if (this.#state === "connecting") transport.destroy("no connection in time");
     });
     this.#transport = transport;
   }
 
-  #end(why: string): void {
-    if (this.#state === "gone") return;
+  #closeAndNotify(why: string): void {
+    if (this.#state === "closed") return;
     this.close();
-    this.#listener.gone(why);
+    this.#listener.closed(why);
   }
 }

@@ -1,7 +1,3 @@
-// The calling side of a link to one peer: a control and a bulk stream, each opened with its first
-// call and over a connection of its own, so that neither waits behind what the other has queued
-// anywhere on the way. Used towards members (oaas.Link, mTLS) and towards a standalone odgm
-// (oaas.DataStream).
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 
 import { GrpcFailure, status, statusName } from "../grpc/index.ts";
@@ -10,10 +6,18 @@ import type { WireReply } from "./codec.ts";
 import { StreamLane } from "./lane.ts";
 
 /**
- * Failures that this side makes up: UNAVAILABLE LINK_DOWN (surely not sent), UNAVAILABLE
- * LINK_LOST (sent, outcome unknown), RESOURCE_EXHAUSTED LINK_BUSY (not sent), DEADLINE_EXCEEDED
- * (sent, outcome unknown) and CANCELLED. A deadline that passes before a call was sent is
- * LINK_DOWN.
+ * The client side of the link to one peer: a member (oaas.Link, over mTLS) or a standalone odgm
+ * (oaas.DataStream). It has a control stream and a bulk stream. Each opens with its first call and
+ * has its own connection, so that neither queues behind the other's data.
+ *
+ * The client itself produces these errors:
+ *
+ * - UNAVAILABLE LINK_DOWN: the call was not sent. This includes a deadline that passed before it
+ *   could be sent.
+ * - UNAVAILABLE LINK_LOST: the call was sent, and its outcome is unknown.
+ * - RESOURCE_EXHAUSTED LINK_BUSY: the send queue is full, and the call was not sent.
+ * - DEADLINE_EXCEEDED: the call was sent, and its outcome is unknown.
+ * - CANCELLED: the caller cancelled the call.
  */
 export class StreamClient {
   readonly #options: StreamClientOptions;
@@ -25,27 +29,27 @@ export class StreamClient {
     this.#options = options;
   }
 
-  /** Calls that have not ended. */
+  /** The number of calls on both streams that have not received their final reply. */
   get inflight(): number {
     return (this.#control?.inflight ?? 0) + (this.#bulk?.inflight ?? 0);
   }
 
   /**
-   * The peer of calls was lost or is not connected, and a call to it would wait: callers should
-   * prefer another peer. Asking for this makes it connect, so its return is noticed.
+   * True if the bulk stream's peer is silent, shutting down or not connected, so callers should
+   * prefer another peer. Reading this property redials a lost peer, so that its return is noticed.
    */
   get isAway(): boolean {
     return this.#bulk?.isAway ?? false;
   }
 
-  /** Starts a call; returns what cancels it (the last reply is then CANCELLED). */
+  /** Starts a call and returns a function that cancels it with a final CANCELLED reply. */
   call(call: StreamCall, onReply: OnReply): () => void {
-    return this.#lane(call).call(call, onReply);
+    return this.#laneFor(call).call(call, onReply);
   }
 
   /**
-   * The responses of a call: one of a unary method, any number of a streaming one. Throws
-   * {@link GrpcFailure}.
+   * Makes a call and resolves with all its responses: one for a unary method, any number for a
+   * streaming method. Rejects with {@link GrpcFailure}.
    */
   request(call: StreamCall, signal?: AbortSignal): Promise<readonly Uint8Array[]> {
     return new Promise((resolve, reject) => {
@@ -67,28 +71,28 @@ export class StreamClient {
     });
   }
 
-  /** Ends the streams; calls in flight end with LINK_LOST or LINK_DOWN. */
+  /** Closes both streams. Pending calls fail with LINK_LOST if sent, else with LINK_DOWN. */
   close(): void {
     this.#closed = true;
     this.#control?.close();
     this.#bulk?.close();
   }
 
-  #lane({ lane, method }: StreamCall): StreamLane {
+  #laneFor({ lane, method }: StreamCall): StreamLane {
     if ((lane ?? (method === Method.GROUP ? "control" : "bulk")) === "control") {
-      return (this.#control ??= this.#open());
+      return (this.#control ??= this.#createLane());
     }
-    return (this.#bulk ??= this.#open());
+    return (this.#bulk ??= this.#createLane());
   }
 
-  #open(): StreamLane {
+  #createLane(): StreamLane {
     const lane = new StreamLane(this.#options);
     if (this.#closed) lane.close();
     return lane;
   }
 }
 
-/** The failure that a reply with a code other than OK stands for. */
+/** Converts a reply whose code is not OK into the error to throw. */
 export function replyFailure(reply: WireReply): GrpcFailure {
   const { code, message } = reply;
   const reason = reply.reason === "" ? statusName(code) : reply.reason;
@@ -99,7 +103,7 @@ export function replyFailure(reply: WireReply): GrpcFailure {
   });
 }
 
-/** Do these replies stand for no item? A listing without items ends with one empty reply. */
+/** True if the responses are those of a listing without items, which is one empty reply. */
 export function isEmptyListing(method: Method, responses: readonly Uint8Array[]): boolean {
   const listing = method === Method.LIST_OBJECTS || method === Method.LIST_VALUES;
   return listing && responses.length === 1 && responses[0]?.byteLength === 0;

@@ -1,7 +1,3 @@
-// One stream of a link, from the calling side: many calls in flight, a deadline for each. The
-// stream opens with the first call and again after a loss; a call is never sent twice. A peer that
-// falls silent may be dead, or may not get to run: until it speaks again or is surely gone, calls
-// that another peer can answer are given up, the others wait and new ones do not leave.
 import type { Logger, Rope } from "#api/base/index.ts";
 import { assertNever, errorMessage, joined, ropeBytes } from "#api/base/index.ts";
 import { DataStream, Link, Method } from "#api/gen/oaas-stream_pb.ts";
@@ -16,78 +12,126 @@ import type { FrameSink } from "./outbox.ts";
 import { Outbox } from "./outbox.ts";
 import { Assemblies, PIECE_BYTES_MAX, piecesOf, WHOLE_BYTES_MAX } from "./pieces.ts";
 
-/** Bytes that may wait to be sent, unless told otherwise. */
+/** Default limit of the send queue. Above it, new calls fail with LINK_BUSY. */
 const QUEUE_BYTES_MAX = 16 * 1024 * 1024;
 
-interface Pending {
+/** A call that has started and has not received its final reply. */
+interface PendingCall {
   readonly onReply: OnReply;
   readonly deadlineAtMs: number;
-  /** Since when it waits, if another peer can answer it. */
-  readonly elsewhereSinceMs: number | undefined;
+  /** Start time of a call that may fail over to another peer; undefined for any other call. */
+  readonly failoverStartedAtMs: number | undefined;
+  /**
+   * Set by `#markSent` when the last piece of the request is written to the stream; never reset.
+   * While it is false, the peer cannot have run the call, so a failure is reported as LINK_DOWN.
+   */
   sent: boolean;
 }
 
-/** The stream in use and the connection it goes over. */
-interface Line {
+/** The lane's current gRPC stream, from the wait for a connection until `#dropStream`. */
+interface ActiveStream {
   readonly channel: Channel;
+  /** Measures how long the peer has been silent, and calls `#checkLiveness` periodically. */
   readonly pulse: Pulse;
-  /** Where frames go, once it is open. */
+  /** The write side of the stream. Set by `#openStream`; undefined while connecting. */
   sink: FrameSink | undefined;
-  state: "connecting" | "open" | "silent" | "leaving";
-  /** It was asked for a sign of life. */
-  isAsked: boolean;
-  /** How long it had been silent when the peer took another connection. */
-  passedAtMs: number | undefined;
+  /**
+   * The state of the stream. `#dropStream` ends the stream from any state.
+   *
+   * - `connecting`: the connection is not ready yet, and calls wait in the send queue.
+   * - `open`: calls are sent and replies are received.
+   * - `silent`: the peer has sent nothing for `silentMs`. Sending is paused and a second connection
+   *   is dialled. Any data on the first connection returns the stream to `open`.
+   * - `draining`: the peer has announced its shutdown. It still answers the calls that were sent;
+   *   all other calls fail with LINK_DOWN.
+   */
+  state: "connecting" | "open" | "silent" | "draining";
+  /**
+   * True if a PING was sent since the peer's last data. Set by `pingOnce` and reset by
+   * `#onPeerActivity`, so each period of silence causes one PING.
+   */
+  isPingPending: boolean;
+  /**
+   * How long this stream had been silent when a second connection to the peer became ready. Set by
+   * `#checkDead` and reset by `#onPeerActivity`; defined only in the state `silent`.
+   */
+  quietMsAtReconnect: number | undefined;
 }
 
-/** A connection that takes longer to make is not waited for; it may come up for the next call. */
-const CONNECT_MS = 1_000;
-/** Making one takes several turns of the loop, however long they are. */
-const CONNECT_TURNS = 10;
 /**
- * After so long another connection is tried, to where the name points by then; twice as long each
- * time, for it may be this machine that is slow.
+ * How long calls wait for a connection before they fail with LINK_DOWN. The connection attempt
+ * itself continues, so a later call can use it.
+ */
+const CONNECT_WAIT_MS = 1_000;
+/**
+ * Calls also wait for a connection for at least this many turns of the event loop, because a
+ * handshake needs several turns however slow this process is.
+ */
+const CONNECT_WAIT_TURNS = 10;
+/**
+ * Timeout of the first connection attempt. The next attempt resolves the peer's name again and gets
+ * twice the time, because the slow side may be this machine.
  */
 const RECONNECT_MS = 1_500;
 const RECONNECT_MS_MAX = 6_000;
-/** From one attempt to the next at least. */
-const RETRY_MS = 200;
-/** A peer that was silent for so long is gone, unless the options say sooner that it is silent. */
-const GONE_MS = 7_000;
-/** It is asked for a sign of life after this part of the time in which it is to give one. */
-const PROBE_SHARE = 0.4;
-/** A peer that runs speaks on all its connections: silent so long beside another, one is gone. */
-const PASSED_MS = 500;
-/** A peer that is not connected after this long is tried last ... */
+/** Minimum time between the starts of two connection attempts. */
+const DIAL_INTERVAL_MS_MIN = 200;
+/** A peer that is silent for this long is considered dead. Also the default of `silentMs`. */
+const DEAD_AFTER_MS = 7_000;
+/** A PING is sent once the peer has been silent for this fraction of `silentMs`. */
+const PING_AFTER_SHARE = 0.4;
+/**
+ * A silent stream is dropped if it stays silent this long after a new connection to the peer became
+ * ready. A running peer would answer on both connections, so the old one is broken.
+ */
+const RECONNECT_GRACE_MS = 500;
+/** A peer counts as away once calls have waited this long for a connection to it. */
 const AWAY_AFTER_MS = 250;
-/** ... and so is a peer that was lost just now, whatever its connection says. */
-const LOST_MS = 500;
-const SWEEP_MS = 25;
+/** A peer counts as away for this long after its stream was lost, even if it has reconnected. */
+const AWAY_AFTER_LOSS_MS = 500;
+const DEADLINE_CHECK_MS = 25;
 const NO_HEADERS: Readonly<Record<string, string>> = {};
-const LEAVING = "the peer is shutting down";
+const SHUTTING_DOWN_MESSAGE = "the peer is shutting down";
 
-/** One stream; its failures are those of `StreamClient`. */
+/**
+ * The client side of one stream to a peer. It multiplexes calls, each with its own deadline, and
+ * never sends a call twice. The stream opens with the first call, and again with the first call
+ * after a loss. `StreamClient` lists the errors.
+ *
+ * A silent peer may be dead or only stalled. Until it sends data again or is declared dead, calls
+ * that can fail over to another peer are failed early, other calls wait, and nothing is sent.
+ */
 export class StreamLane {
   readonly #target: StreamClientOptions["target"];
   readonly #path: string;
   readonly #log: Logger;
   readonly #queueBytesMax: number;
   readonly #silentMs: number;
-  readonly #pending = new Map<number, Pending>();
+  readonly #pending = new Map<number, PendingCall>();
   readonly #outbox: Outbox<SentCall>;
-  /** Where the next stream goes; undefined = to a connection that is still to be made. */
+  /**
+   * The connection for the next stream; `#ensureChannel` creates it and replaces it when it is
+   * closed. It is also the current stream's connection, except while that stream is `silent`.
+   */
   #channel: Channel | undefined;
-  /** Since when there has been no connection though one was wanted. */
+  /**
+   * Since when the lane has had no working connection. Set when a stream is requested, falls silent
+   * or is dropped. Reset when a stream opens, a silent peer sends data, or `#checkReconnected`
+   * succeeds.
+   */
   #unconnectedSinceMs: number | undefined;
-  /** When a stream was lost last, or fell silent before it was. */
+  /** When a stream was last dropped or, if that stream fell silent first, when it fell silent. */
   #lostAtMs = Number.NEGATIVE_INFINITY;
-  #triedAtMs = Number.NEGATIVE_INFINITY;
-  /** Time that the next connection gets. */
+  /** Start time of the latest connection attempt; in the future while that attempt is delayed. */
+  #dialAtMs = Number.NEGATIVE_INFINITY;
+  /** Timeout of the next connection attempt. Grows with each attempt; `#openStream` resets it. */
   #connectMs = RECONNECT_MS;
-  #line: Line | undefined;
+  /** The current stream. Set by `#ensureStream` and cleared by `#dropStream`. */
+  #stream: ActiveStream | undefined;
   #assemblies = new Assemblies();
   #nextId = 1;
-  #sweeper: NodeJS.Timeout | undefined;
+  /** Runs `#expireCalls` periodically. Started by `call`; stopped when no call is pending. */
+  #deadlineTimer: NodeJS.Timeout | undefined;
   #closed = false;
 
   constructor(options: StreamClientOptions) {
@@ -96,45 +140,51 @@ export class StreamLane {
     this.#path = methodPath(service.method.exchange);
     this.#log = options.log;
     this.#queueBytesMax = options.queueBytesMax ?? QUEUE_BYTES_MAX;
-    this.#silentMs = options.silentMs ?? GONE_MS;
+    this.#silentMs = options.silentMs ?? DEAD_AFTER_MS;
     this.#outbox = new Outbox({
-      encode: (calls) => encodeCalls(calls.filter((call) => this.#leaves(call))),
+      encode: (calls) => encodeCalls(calls.filter((call) => this.#markSent(call))),
       sizeOf: callBytes,
     });
   }
 
-  /** Calls that have not ended. */
+  /** The number of calls that have not received their final reply. */
   get inflight(): number {
     return this.#pending.size;
   }
 
-  /** See `StreamClient.isAway`. */
+  /**
+   * True if callers should prefer another peer: this one is silent, shutting down, slow to connect,
+   * or was lost and has not reconnected.
+   */
   get isAway(): boolean {
-    if (this.#line?.state === "silent" || this.#line?.state === "leaving") return true;
+    if (this.#stream?.state === "silent" || this.#stream?.state === "draining") return true;
     const sinceMs = this.#unconnectedSinceMs;
     if (sinceMs === undefined) return false;
-    if (this.#line === undefined) return !this.#isBack();
+    if (this.#stream === undefined) return !this.#checkReconnected();
     return performance.now() - sinceMs > AWAY_AFTER_MS;
   }
 
-  /** Checking starts a connection: no call has to wait to find out that the peer is back. */
-  #isBack(): boolean {
+  /**
+   * Returns true if a lost peer is connected again and the loss is no longer recent. Dials the peer
+   * if necessary, so that its return is noticed without making a call wait.
+   */
+  #checkReconnected(): boolean {
     if (this.#closed) return false;
-    const { isReady } = this.#usable();
-    if (performance.now() - this.#lostAtMs < LOST_MS) return false;
+    const { isReady } = this.#ensureChannel();
+    if (performance.now() - this.#lostAtMs < AWAY_AFTER_LOSS_MS) return false;
     if (isReady) this.#unconnectedSinceMs = undefined;
     return isReady;
   }
 
-  /** Starts a call; returns what cancels it (the last reply is then CANCELLED). */
+  /** Starts a call and returns a function that cancels it with a final CANCELLED reply. */
   call(call: StreamCall, onReply: OnReply): () => void {
     const id = this.#nextId++;
     if (this.#closed) {
       onReply(failedReply(id, status.UNAVAILABLE, "LINK_DOWN", "the link is closed"));
       return () => undefined;
     }
-    if (this.#line?.state === "leaving") {
-      onReply(failedReply(id, status.UNAVAILABLE, "LINK_DOWN", LEAVING));
+    if (this.#stream?.state === "draining") {
+      onReply(failedReply(id, status.UNAVAILABLE, "LINK_DOWN", SHUTTING_DOWN_MESSAGE));
       return () => undefined;
     }
     if (this.#outbox.queuedBytes > this.#queueBytesMax) {
@@ -142,20 +192,23 @@ export class StreamLane {
       return () => undefined;
     }
     const nowMs = performance.now();
-    const elsewhereSinceMs = call.elsewhere === true ? nowMs : undefined;
+    const failoverStartedAtMs = call.canFailOver === true ? nowMs : undefined;
     const deadlineAtMs = nowMs + call.timeoutMs;
-    this.#pending.set(id, { onReply, deadlineAtMs, elsewhereSinceMs, sent: false });
+    this.#pending.set(id, { onReply, deadlineAtMs, failoverStartedAtMs, sent: false });
     this.#enqueue(id, call);
-    this.#open();
-    // An answer that has arrived by now is read before deadlines are checked.
-    this.#sweeper ??= setInterval(() => setImmediate(() => this.#sweep()), SWEEP_MS);
-    return () => this.#abandon(id, failedReply(id, status.CANCELLED, "CANCELLED", "cancelled"));
+    this.#ensureStream();
+    // setImmediate lets the event loop read replies that have arrived before deadlines are checked.
+    this.#deadlineTimer ??= setInterval(
+      () => setImmediate(() => this.#expireCalls()),
+      DEADLINE_CHECK_MS,
+    );
+    return () => this.#failCall(id, failedReply(id, status.CANCELLED, "CANCELLED", "cancelled"));
   }
 
-  /** Ends the stream; calls in flight end with LINK_LOST or LINK_DOWN. */
+  /** Closes the lane for good. Pending calls fail with LINK_LOST if sent, else with LINK_DOWN. */
   close(): void {
     this.#closed = true;
-    this.#lose("the link was closed");
+    this.#dropStream("the link was closed");
     this.#channel?.close();
   }
 
@@ -163,7 +216,7 @@ export class StreamLane {
     this.#outbox.add({
       id,
       method: call.method,
-      request: this.#lastPiece(id, call),
+      request: this.#enqueueLeadingPieces(id, call),
       deadlineMs: Math.max(1, Math.round(call.timeoutMs)),
       generation: call.generation ?? 0n,
       forwarded: call.forwarded ?? false,
@@ -177,8 +230,11 @@ export class StreamLane {
     });
   }
 
-  /** The request, or the end of a large one: pieces before it have nothing but their bytes. */
-  #lastPiece(id: number, { method, request }: StreamCall): Rope {
+  /**
+   * Splits a large request, queues all pieces but the last, and returns the last one, which the
+   * caller queues with the call's metadata. A small request is returned whole.
+   */
+  #enqueueLeadingPieces(id: number, { method, request }: StreamCall): Rope {
     const rope = request instanceof Uint8Array ? [request] : request;
     if (ropeBytes(rope) <= PIECE_BYTES_MAX) return rope;
     const pieces = piecesOf(joined(rope)).map((piece) => [piece]);
@@ -188,149 +244,169 @@ export class StreamLane {
     return pieces.at(-1) ?? [];
   }
 
-  /** Nothing is handed to a stream before there is a connection: what fails was surely not sent. */
-  #open(): void {
-    if (this.#line !== undefined) return;
+  /**
+   * Creates the stream if there is none. Calls stay in the send queue until its connection is
+   * ready, so a call that fails before then has certainly not reached the peer.
+   */
+  #ensureStream(): void {
+    if (this.#stream !== undefined) return;
     this.#unconnectedSinceMs ??= performance.now();
-    const channel = this.#usable();
-    const pulse = new Pulse((quietMs, turns) => this.#judge(line, quietMs, turns));
-    const line: Line = {
+    const channel = this.#ensureChannel();
+    const pulse = new Pulse((quietMs, turns) => this.#checkLiveness(stream, quietMs, turns));
+    const stream: ActiveStream = {
       channel,
       pulse,
       sink: undefined,
       state: "connecting",
-      isAsked: false,
-      passedAtMs: undefined,
+      isPingPending: false,
+      quietMsAtReconnect: undefined,
     };
-    this.#line = line;
-    if (channel.isReady) this.#start(line);
+    this.#stream = stream;
+    if (channel.isReady) this.#openStream(stream);
   }
 
-  /** The connection that the next stream goes over, made now if there is none. */
-  #usable(): Channel {
-    if (this.#channel?.isGone === false) return this.#channel;
+  /** Returns the connection for the next stream, and dials a new one if there is none. */
+  #ensureChannel(): Channel {
+    if (this.#channel?.isClosed === false) return this.#channel;
     this.#channel?.close();
     const nowMs = performance.now();
-    const delayMs = Math.max(0, this.#triedAtMs + RETRY_MS - nowMs);
-    this.#triedAtMs = nowMs + delayMs;
+    const delayMs = Math.max(0, this.#dialAtMs + DIAL_INTERVAL_MS_MIN - nowMs);
+    this.#dialAtMs = nowMs + delayMs;
     const connectMs = this.#connectMs;
     this.#connectMs = Math.min(RECONNECT_MS_MAX, connectMs * 2);
-    const about = { target: this.#target, path: this.#path, delayMs, connectMs };
-    const channel: Channel = new Channel(about, {
+    const options = { target: this.#target, path: this.#path, delayMs, connectMs };
+    const channel: Channel = new Channel(options, {
       ready: () => {
-        if (this.#line?.channel === channel) this.#start(this.#line);
+        if (this.#stream?.channel === channel) this.#openStream(this.#stream);
       },
-      heard: () => {
-        if (this.#line?.channel === channel) this.#hear(this.#line);
+      activity: () => {
+        if (this.#stream?.channel === channel) this.#onPeerActivity(this.#stream);
       },
       message: (frame) => {
-        if (this.#line?.channel === channel) this.#receive(frame);
+        if (this.#stream?.channel === channel) this.#receiveFrame(frame);
       },
-      leaving: () => {
-        if (this.#line?.channel === channel) this.#leave(this.#line);
+      draining: () => {
+        if (this.#stream?.channel === channel) this.#startDraining(this.#stream);
       },
-      gone: (why) => {
-        if (this.#line?.channel === channel) this.#lose(why);
+      closed: (why) => {
+        if (this.#stream?.channel === channel) this.#dropStream(why);
       },
     });
     this.#channel = channel;
     return channel;
   }
 
-  #start(line: Line): void {
-    line.state = "open";
-    line.pulse.heard();
+  #openStream(stream: ActiveStream): void {
+    stream.state = "open";
+    stream.pulse.heard();
     this.#connectMs = RECONNECT_MS;
     this.#unconnectedSinceMs = undefined;
-    line.sink = line.channel.open();
-    this.#outbox.attach(line.sink);
+    stream.sink = stream.channel.open();
+    this.#outbox.attach(stream.sink);
   }
 
-  #judge(line: Line, quietMs: number, turns: number): void {
-    switch (line.state) {
+  /** Applies the timeouts of the stream's state, given for how long the peer has been silent. */
+  #checkLiveness(stream: ActiveStream, quietMs: number, turns: number): void {
+    switch (stream.state) {
       case "connecting":
-        if (quietMs < CONNECT_MS || turns < CONNECT_TURNS) return;
-        this.#lose(`no connection within ${CONNECT_MS} ms`);
+        if (quietMs < CONNECT_WAIT_MS || turns < CONNECT_WAIT_TURNS) return;
+        this.#dropStream(`no connection within ${CONNECT_WAIT_MS} ms`);
         return;
       case "open":
-        if (quietMs >= this.#silentMs * PROBE_SHARE) ask(line);
-        if (quietMs >= this.#silentMs) this.#fallSilent(line);
+        if (quietMs >= this.#silentMs * PING_AFTER_SHARE) pingOnce(stream);
+        if (quietMs >= this.#silentMs) this.#becomeSilent(stream);
         return;
-      case "leaving":
-        if (quietMs >= this.#silentMs * PROBE_SHARE) ask(line);
-        if (quietMs >= this.#silentMs) this.#lose("the peer is silent");
+      case "draining":
+        if (quietMs >= this.#silentMs * PING_AFTER_SHARE) pingOnce(stream);
+        if (quietMs >= this.#silentMs) this.#dropStream("the peer is silent");
         return;
       case "silent":
-        if (this.#isGone(line, quietMs)) this.#lose("the peer is silent");
+        if (this.#checkDead(stream, quietMs)) this.#dropStream("the peer is silent");
         return;
       default:
-        assertNever(line.state);
+        assertNever(stream.state);
     }
   }
 
-  /** The connection stays, and another one is made to where the name points by now. */
-  #fallSilent(line: Line): void {
-    line.state = "silent";
+  /**
+   * Moves the stream to `silent` and fails the sent calls that can fail over. The old connection
+   * stays open in case the peer was only stalled. A second one is dialled in case the peer's name
+   * now resolves to another address.
+   */
+  #becomeSilent(stream: ActiveStream): void {
+    stream.state = "silent";
     this.#outbox.attach(undefined);
     this.#lostAtMs = performance.now();
     this.#unconnectedSinceMs = this.#lostAtMs;
     this.#channel = undefined;
-    this.#usable();
+    this.#ensureChannel();
     this.#log.warn("peer is silent", { calls: this.#pending.size });
-    for (const [id, { elsewhereSinceMs, sent }] of this.#pending) {
-      if (elsewhereSinceMs === undefined || !sent) continue;
-      this.#abandon(id, failedReply(id, status.UNAVAILABLE, "LINK_LOST", "the peer is silent"));
+    for (const [id, { failoverStartedAtMs, sent }] of this.#pending) {
+      if (failoverStartedAtMs === undefined || !sent) continue;
+      this.#failCall(id, failedReply(id, status.UNAVAILABLE, "LINK_LOST", "the peer is silent"));
     }
   }
 
-  /** The peer answers what has left; nothing else does, so that it can be sent elsewhere. */
-  #leave(line: Line): void {
-    line.state = "leaving";
+  /**
+   * Moves the stream to `draining`. Unsent calls fail at once, so that their callers can retry at
+   * another peer; sent calls still get their replies.
+   */
+  #startDraining(stream: ActiveStream): void {
+    stream.state = "draining";
     this.#outbox.attach(undefined);
     this.#outbox.takeAll();
     for (const [id, { sent }] of this.#pending) {
-      if (!sent) this.#abandon(id, failedReply(id, status.UNAVAILABLE, "LINK_DOWN", LEAVING));
+      if (!sent)
+        this.#failCall(id, failedReply(id, status.UNAVAILABLE, "LINK_DOWN", SHUTTING_DOWN_MESSAGE));
     }
   }
 
-  #isGone(line: Line, quietMs: number): boolean {
-    if (this.#usable().isReady) line.passedAtMs ??= quietMs;
-    return quietMs >= GONE_MS || quietMs - (line.passedAtMs ?? quietMs) >= PASSED_MS;
+  /**
+   * Returns true if a silent stream should be dropped: the silence has lasted `DEAD_AFTER_MS`, or
+   * has continued for `RECONNECT_GRACE_MS` although a new connection is ready.
+   */
+  #checkDead(stream: ActiveStream, quietMs: number): boolean {
+    if (this.#ensureChannel().isReady) stream.quietMsAtReconnect ??= quietMs;
+    return (
+      quietMs >= DEAD_AFTER_MS ||
+      quietMs - (stream.quietMsAtReconnect ?? quietMs) >= RECONNECT_GRACE_MS
+    );
   }
 
-  #hear(line: Line): void {
-    line.pulse.heard();
-    line.isAsked = false;
-    if (line.state !== "silent") return;
-    line.state = "open";
-    line.passedAtMs = undefined;
+  /** Restarts the silence timer. A `silent` stream resumes, and its second connection is closed. */
+  #onPeerActivity(stream: ActiveStream): void {
+    stream.pulse.heard();
+    stream.isPingPending = false;
+    if (stream.state !== "silent") return;
+    stream.state = "open";
+    stream.quietMsAtReconnect = undefined;
     this.#channel?.close();
-    this.#channel = line.channel;
+    this.#channel = stream.channel;
     this.#unconnectedSinceMs = undefined;
-    this.#outbox.attach(line.sink);
+    this.#outbox.attach(stream.sink);
   }
 
-  #receive(frame: Buffer): void {
+  #receiveFrame(frame: Buffer): void {
     let replies: readonly WireReply[];
     try {
       replies = decodeReplies(frame);
     } catch (cause: unknown) {
-      this.#lose(`the peer sent no batch: ${errorMessage(cause)}`);
+      this.#dropStream(`the peer sent no batch: ${errorMessage(cause)}`);
       return;
     }
-    for (const reply of replies) this.#take(reply);
+    for (const reply of replies) this.#receiveReply(reply);
   }
 
-  #take(reply: WireReply): void {
+  #receiveReply(reply: WireReply): void {
     const { id, partial, more } = reply;
     const pending = this.#pending.get(id);
     if (pending === undefined) {
-      // It was given up meanwhile.
+      // The call was cancelled or has timed out, so its reply is discarded.
       this.#assemblies.drop(id);
       return;
     }
     if (partial !== true && !this.#assemblies.has(id)) {
-      if (!more) this.#end(id);
+      if (!more) this.#removeCall(id);
       pending.onReply(reply);
       return;
     }
@@ -338,27 +414,28 @@ export class StreamLane {
     if (assembled.kind === "partial") return;
     if (assembled.kind === "too-large") {
       const text = `the response is over ${WHOLE_BYTES_MAX} bytes`;
-      this.#abandon(id, failedReply(id, status.RESOURCE_EXHAUSTED, "RESPONSE_TOO_LARGE", text));
+      this.#failCall(id, failedReply(id, status.RESOURCE_EXHAUSTED, "RESPONSE_TOO_LARGE", text));
       return;
     }
-    if (!more) this.#end(id);
+    if (!more) this.#removeCall(id);
     pending.onReply({ ...reply, response: assembled.bytes });
   }
 
-  #lose(why: string): void {
-    const line = this.#line;
-    this.#line = undefined;
-    line?.pulse.stop();
-    // One that is still being made may come up for the next call.
-    if (line !== undefined && line.state !== "connecting") line.channel.close();
-    if (line?.state !== "silent") this.#lostAtMs = performance.now();
+  /** Ends the stream and fails every pending call: with LINK_LOST if sent, else with LINK_DOWN. */
+  #dropStream(why: string): void {
+    const stream = this.#stream;
+    this.#stream = undefined;
+    stream?.pulse.stop();
+    // A connection attempt in progress is kept, because the next call can use it.
+    if (stream !== undefined && stream.state !== "connecting") stream.channel.close();
+    if (stream?.state !== "silent") this.#lostAtMs = performance.now();
     this.#unconnectedSinceMs ??= this.#lostAtMs;
     this.#outbox.attach(undefined);
     this.#outbox.takeAll();
     const lost = [...this.#pending];
     this.#pending.clear();
     this.#assemblies = new Assemblies();
-    this.#stopSweeping();
+    this.#stopDeadlineTimer();
     if (lost.length > 0) this.#log.warn("link lost", { calls: lost.length, why });
     for (const [id, pending] of lost) {
       const reason = pending.sent ? "LINK_LOST" : "LINK_DOWN";
@@ -366,13 +443,17 @@ export class StreamLane {
     }
   }
 
-  #sweep(): void {
+  /**
+   * Fails the calls whose deadline has passed. While the peer is silent, an unsent call that can
+   * fail over is failed earlier, `CONNECT_WAIT_MS` after its start.
+   */
+  #expireCalls(): void {
     const now = performance.now();
-    const isSilent = this.#line?.state === "silent";
-    for (const [id, { deadlineAtMs, elsewhereSinceMs = now, sent }] of this.#pending) {
-      const isHeld = isSilent && !sent && now - elsewhereSinceMs >= CONNECT_MS;
-      if (deadlineAtMs > now && !isHeld) continue;
-      this.#abandon(
+    const isSilent = this.#stream?.state === "silent";
+    for (const [id, { deadlineAtMs, failoverStartedAtMs = now, sent }] of this.#pending) {
+      const isFailoverDue = isSilent && !sent && now - failoverStartedAtMs >= CONNECT_WAIT_MS;
+      if (deadlineAtMs > now && !isFailoverDue) continue;
+      this.#failCall(
         id,
         sent
           ? failedReply(id, status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", "no answer in time")
@@ -381,38 +462,45 @@ export class StreamLane {
     }
   }
 
-  #abandon(id: number, reply: WireReply): void {
+  /** Ends a pending call with a local error, and queues a CANCEL for the peer. */
+  #failCall(id: number, reply: WireReply): void {
     const pending = this.#pending.get(id);
     if (pending === undefined) return;
-    this.#end(id);
+    this.#removeCall(id);
     this.#outbox.add(bareCall(id, Method.CANCEL));
     pending.onReply(reply);
   }
 
-  #end(id: number): void {
+  #removeCall(id: number): void {
     this.#pending.delete(id);
     this.#assemblies.drop(id);
-    if (this.#pending.size === 0) this.#stopSweeping();
+    if (this.#pending.size === 0) this.#stopDeadlineTimer();
   }
 
-  #stopSweeping(): void {
-    clearInterval(this.#sweeper);
-    this.#sweeper = undefined;
+  #stopDeadlineTimer(): void {
+    clearInterval(this.#deadlineTimer);
+    this.#deadlineTimer = undefined;
   }
 
-  /** Notes that it is sent; false if it was given up before. */
-  #leaves({ id, method, partial }: SentCall): boolean {
+  /**
+   * Marks a call as sent just before it is written. Returns false if the call has already ended and
+   * must be left out of the frame; a CANCEL is always written.
+   */
+  #markSent({ id, method, partial }: SentCall): boolean {
     const pending = this.#pending.get(id);
-    // Before its last piece a call cannot begin.
+    // The peer cannot start a call before it has the last piece of the request.
     if (pending !== undefined && partial !== true) pending.sent = true;
     return pending !== undefined || method === Method.CANCEL;
   }
 }
 
-/** Whatever a peer answers, it lives; this it answers also while it reads no more calls. */
-function ask(line: Line): void {
-  if (!line.isAsked) line.channel.ping();
-  line.isAsked = true;
+/**
+ * Sends an HTTP/2 PING unless one is pending. The peer answers a PING even under backpressure, when
+ * it has stopped reading calls.
+ */
+function pingOnce(stream: ActiveStream): void {
+  if (!stream.isPingPending) stream.channel.ping();
+  stream.isPingPending = true;
 }
 
 function bareCall(id: number, method: Method): SentCall {

@@ -1,23 +1,26 @@
-// What waits to be written to one stream: what is added in one event-loop turn leaves together, in
-// messages of at most 256 KiB, and no faster than the peer reads. In a long turn some leave before
-// its end, so that the peer works meanwhile instead of waiting for all of them.
 import type { Rope } from "#api/base/index.ts";
 
-/** Frames are cut here; a single larger item still travels alone. */
+/** Size limit of a frame. A single item above the limit is sent in a frame of its own. */
 export const FRAME_BYTES_MAX = 256 * 1024;
 const FRAME_ITEMS_MAX = 1024;
-/** So many leave before the end of the turn: few enough to overlap, enough to share one write. */
-const EARLY_ITEMS = 16;
-/** What an item costs beside its payload, roughly. */
+/**
+ * A queue of this many items is flushed before the event-loop turn ends, so that the peer can start
+ * on them while this process produces more.
+ */
+const EARLY_FLUSH_ITEMS = 16;
+/** Estimated encoded size of an item without its payload. */
 const ITEM_OVERHEAD_BYTES = 32;
 
-/** The writing half of a stream; `write` answers false when the peer is slow. */
+/** The write side of a stream. `write` returns false to signal backpressure until "drain". */
 export interface FrameSink {
   write(frame: Rope): boolean;
   once(event: "drain", listener: () => void): unknown;
 }
 
-/** Collects items and writes them as frames. */
+/**
+ * The send queue of one stream. It batches the items added in one event-loop turn into frames of at
+ * most 256 KiB, and stops writing while the sink signals backpressure.
+ */
 export class Outbox<Item> {
   readonly #encode: (items: readonly Item[]) => Rope;
   readonly #sizeOf: (item: Item) => number;
@@ -25,14 +28,19 @@ export class Outbox<Item> {
   #sink: FrameSink | undefined;
   #items: Item[] = [];
   #bytes = 0;
-  #scheduled = false;
-  #blocked = false;
+  /** True from `#scheduleFlush` until its callback runs, so that only one such flush is pending. */
+  #isFlushScheduled = false;
+  /**
+   * Set by `#flush` when the sink's `write` returns false; reset by the sink's "drain" event or by
+   * `attach`. Nothing is written while it is true.
+   */
+  #isBackpressured = false;
 
   constructor(options: {
     readonly encode: (items: readonly Item[]) => Rope;
-    /** Payload bytes of an item. */
+    /** Returns the payload size of an item in bytes. */
     readonly sizeOf: (item: Item) => number;
-    /** Called whenever everything has been handed to the sink. */
+    /** Called whenever the queue has been written completely and the sink can accept more. */
     readonly onDrain?: () => void;
   }) {
     this.#encode = options.encode;
@@ -40,27 +48,27 @@ export class Outbox<Item> {
     this.#onDrain = options.onDrain ?? (() => undefined);
   }
 
-  /** Payload bytes that have not been handed to the sink. */
+  /** Estimated size of the items that have not been written to the sink. */
   get queuedBytes(): number {
     return this.#bytes;
   }
 
-  /** From now on frames go here; undefined = nowhere, items wait. */
+  /** Sets the sink that frames are written to. With undefined, items stay queued. */
   attach(sink: FrameSink | undefined): void {
     this.#sink = sink;
-    this.#blocked = false;
-    if (sink !== undefined && this.#items.length > 0) this.#schedule();
+    this.#isBackpressured = false;
+    if (sink !== undefined && this.#items.length > 0) this.#scheduleFlush();
   }
 
-  /** Adds an item; it leaves after the caller's callback at the earliest. */
+  /** Queues an item. The item is written asynchronously, never during this call. */
   add(item: Item): void {
     this.#items.push(item);
     this.#bytes += this.#sizeOf(item) + ITEM_OVERHEAD_BYTES;
-    this.#schedule();
-    if (this.#items.length === EARLY_ITEMS) process.nextTick(() => this.#flush());
+    this.#scheduleFlush();
+    if (this.#items.length === EARLY_FLUSH_ITEMS) process.nextTick(() => this.#flush());
   }
 
-  /** Takes back everything that was not written. */
+  /** Empties the queue and returns the items that were not written. */
   takeAll(): readonly Item[] {
     const items = this.#items;
     this.#items = [];
@@ -68,41 +76,42 @@ export class Outbox<Item> {
     return items;
   }
 
-  #schedule(): void {
-    if (this.#scheduled || this.#blocked || this.#sink === undefined) return;
-    this.#scheduled = true;
+  #scheduleFlush(): void {
+    if (this.#isFlushScheduled || this.#isBackpressured || this.#sink === undefined) return;
+    this.#isFlushScheduled = true;
     setImmediate(() => {
-      this.#scheduled = false;
+      this.#isFlushScheduled = false;
       this.#flush();
     });
   }
 
   #flush(): void {
-    if (this.#blocked || this.#sink === undefined) return;
+    if (this.#isBackpressured || this.#sink === undefined) return;
     let start = 0;
-    while (start < this.#items.length && this.#sink !== undefined && !this.#blocked) {
+    while (start < this.#items.length && this.#sink !== undefined && !this.#isBackpressured) {
       const end = this.#frameEnd(start);
       const sink = this.#sink;
       const items =
         start === 0 && end === this.#items.length ? this.#items : this.#items.slice(start, end);
-      const more = sink.write(this.#encode(items));
+      const canWriteMore = sink.write(this.#encode(items));
       start = end;
-      if (more) continue;
-      this.#blocked = true;
+      if (canWriteMore) continue;
+      this.#isBackpressured = true;
       sink.once("drain", () => {
         if (this.#sink !== sink) return;
-        this.#blocked = false;
-        if (this.#items.length > 0) this.#schedule();
+        this.#isBackpressured = false;
+        if (this.#items.length > 0) this.#scheduleFlush();
         else this.#onDrain();
       });
     }
-    this.#drop(start);
-    if (this.#items.length === 0 && !this.#blocked) this.#onDrain();
+    this.#removeWritten(start);
+    if (this.#items.length === 0 && !this.#isBackpressured) this.#onDrain();
   }
 
+  /** Returns the index after the last item that fits into the frame that begins at `start`. */
   #frameEnd(start: number): number {
     const { length } = this.#items;
-    // As nearly always: all of it is one frame.
+    // Fast path: the whole queue fits into one frame.
     if (start === 0 && length <= FRAME_ITEMS_MAX && this.#bytes <= FRAME_BYTES_MAX) return length;
     let bytes = 0;
     let end = start;
@@ -116,7 +125,7 @@ export class Outbox<Item> {
     return end;
   }
 
-  #drop(count: number): void {
+  #removeWritten(count: number): void {
     if (count === 0) return;
     if (count === this.#items.length) {
       this.takeAll();

@@ -1,5 +1,6 @@
-// The answering side of oaas.Link and oaas.DataStream. Reads as long as few calls are in flight and
-// the peer takes its replies; a stream that ends cancels what it asked for.
+// The server side of oaas.Link and oaas.DataStream: many calls multiplexed on one gRPC stream. The
+// server applies backpressure by pausing its reads while too many calls are running or too many
+// replies are unsent. When a stream breaks, its running calls are cancelled.
 import { assertNever, errorMessage, joined } from "#api/base/index.ts";
 import { DataStream, Link, Method } from "#api/gen/oaas-stream_pb.ts";
 
@@ -17,29 +18,29 @@ import { decodeCalls, encodeReplies, failedReply, newReply, replyBytes } from ".
 import { Outbox } from "./outbox.ts";
 import { Assemblies, piecesOf } from "./pieces.ts";
 
-/** Ends one call: all responses in order, or a failure. Only the first use counts. */
+/** Ends one call, with all its responses in order or with a failure. Later uses are ignored. */
 export interface Responder {
   ok(responses: readonly Uint8Array[], extras?: ReplyExtras): void;
   fail(failure: GrpcFailure): void;
 }
 
 /**
- * Answers one call through `respond`, now or later. May return what to run when the caller cancels
- * or goes away. Must not throw.
+ * Answers one call through `respond`, now or later, and must not throw. It may return a function
+ * that the server runs if the call is cancelled, times out or loses its stream.
  */
 export type StreamHandler = (call: WireCall, respond: Responder) => (() => void) | undefined;
 
-/** Calls in flight on one stream before reading pauses. */
+/** Reading from a stream pauses while this many of its calls are running. */
 const INFLIGHT_MAX = 4096;
-/** Bytes of their requests before reading pauses. */
+/** Reading from a stream pauses while the requests of its running calls exceed this size. */
 const INFLIGHT_BYTES_MAX = 16 * 1024 * 1024;
-/** Reply bytes that the peer has not taken before reading pauses. */
+/** Reading from a stream pauses while its queued replies exceed this size. */
 const UNSENT_BYTES_MAX = 16 * 1024 * 1024;
-/** Bytes of requests whose last piece has not come; a stream with more is ended. */
+/** A stream is aborted when its partly received requests together exceed this size. */
 const PARTIAL_BYTES_MAX = 2 * GRPC_MESSAGE_BYTES_MAX;
-const NOTHING: Uint8Array = new Uint8Array(0);
+const EMPTY_BYTES: Uint8Array = new Uint8Array(0);
 
-/** Adds the service. */
+/** Registers the service's `exchange` method, which passes each call on a stream to `handler`. */
 export function addExchange(
   services: GrpcServices,
   service: "Link" | "DataStream",
@@ -49,8 +50,8 @@ export function addExchange(
   services.add(methodPath(exchange), (call) => new Exchange(call, handler));
 }
 
-/** One call, and the responder that its handler uses. */
-class Running extends Timed implements Responder {
+/** The server's record of one call, which is also the responder given to the call's handler. */
+class RunningCall extends Timed implements Responder {
   readonly id: number;
   readonly bytes: number;
   readonly endsAtMs: number;
@@ -74,7 +75,7 @@ class Running extends Timed implements Responder {
     this.#exchange.refuse(this, failure);
   }
 
-  /** The caller has given up by its own deadline. */
+  /** Fails the call and cancels its handler when the deadline set by the caller has passed. */
   expire(): void {
     const text = "no answer in time";
     this.fail(new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text));
@@ -82,17 +83,25 @@ class Running extends Timed implements Responder {
   }
 }
 
+/** Serves one stream: decodes its calls, runs them, and queues their replies. */
 class Exchange implements CallListener {
   readonly #call: ServerCall;
   readonly #handler: StreamHandler;
-  readonly #inflight = new Map<number, Running>();
+  readonly #inflight = new Map<number, RunningCall>();
   readonly #assemblies = new Assemblies(GRPC_MESSAGE_BYTES_MAX);
   #inflightBytes = 0;
   readonly #outbox: Outbox<WireReply>;
-  #ended = false;
-  #draining = false;
-  #gone = false;
-  #isHeld = false;
+  /**
+   * Set when the client ends its side of the stream (`end`) or the server shuts down (`closing`);
+   * never reset. The stream then finishes as soon as the last reply is written.
+   */
+  #isInputEnded = false;
+  /** Set by `closing` and never reset. While it is true, new calls are refused. */
+  #isDraining = false;
+  /** Set when the stream has finished or broken; never reset. Later replies are discarded. */
+  #isClosed = false;
+  /** Set by `#pauseIfOverloaded`; reset by `#resumeOrFinish` once the load is within the limits. */
+  #isReadingPaused = false;
   #onDrained: () => void = () => undefined;
 
   constructor(call: ServerCall, handler: StreamHandler) {
@@ -101,7 +110,7 @@ class Exchange implements CallListener {
     this.#outbox = new Outbox({
       encode: encodeReplies,
       sizeOf: replyBytes,
-      onDrain: () => this.#afterProgress(),
+      onDrain: () => this.#resumeOrFinish(),
     });
     this.#outbox.attach({
       write: (frame) => {
@@ -113,19 +122,19 @@ class Exchange implements CallListener {
   }
 
   end(): void {
-    this.#ended = true;
-    this.#afterProgress();
+    this.#isInputEnded = true;
+    this.#resumeOrFinish();
   }
 
   drained(): void {
     this.#onDrained();
   }
 
-  /** Answers what is in flight, refuses what comes, and ends the stream after the last answer. */
+  /** Starts a graceful shutdown: refuses new calls, and ends the stream after the last reply. */
   closing(): void {
-    this.#draining = true;
-    this.#ended = true;
-    this.#afterProgress();
+    this.#isDraining = true;
+    this.#isInputEnded = true;
+    this.#resumeOrFinish();
   }
 
   message(frame: Buffer): void {
@@ -134,32 +143,32 @@ class Exchange implements CallListener {
       calls = decodeCalls(frame);
     } catch (cause: unknown) {
       const text = `not a CallBatch: ${errorMessage(cause)}`;
-      this.#end(new GrpcFailure(status.INVALID_ARGUMENT, "MALFORMED_BATCH", text));
+      this.#abort(new GrpcFailure(status.INVALID_ARGUMENT, "MALFORMED_BATCH", text));
       return;
     }
     for (const call of calls) {
       if (call.method === Method.CANCEL) this.#cancel(call.id);
-      else this.#take(call);
+      else this.#receivePiece(call);
     }
     if (this.#assemblies.bytes > PARTIAL_BYTES_MAX) {
       const text = "too many fragmented requests are in progress";
-      this.#end(new GrpcFailure(status.RESOURCE_EXHAUSTED, "LINK_BUSY", text));
+      this.#abort(new GrpcFailure(status.RESOURCE_EXHAUSTED, "LINK_BUSY", text));
     }
-    this.#pauseIfBusy();
+    this.#pauseIfOverloaded();
   }
 
-  #end(refusal: GrpcFailure): void {
+  #abort(refusal: GrpcFailure): void {
     this.#call.fail(refusal);
     this.gone();
   }
 
-  #take(call: WireCall): void {
+  #receivePiece(call: WireCall): void {
     const assembled = this.#assemblies.take(call.id, call.request, call.partial === true);
     switch (assembled.kind) {
       case "partial":
         return;
       case "whole":
-        this.#handle(
+        this.#startCall(
           assembled.bytes === call.request ? call : { ...call, request: assembled.bytes },
         );
         return;
@@ -174,28 +183,28 @@ class Exchange implements CallListener {
     }
   }
 
-  #handle(call: WireCall): void {
+  #startCall(call: WireCall): void {
     if (this.#inflight.has(call.id)) {
       const text = `call ${call.id} is in flight on this stream`;
       this.#reply(failureReply(call.id, new GrpcFailure(status.ALREADY_EXISTS, "CALL_ID", text)));
       return;
     }
-    if (this.#draining) {
+    if (this.#isDraining) {
       this.#reply(failureReply(call.id, shuttingDown()));
       return;
     }
-    const running = new Running(this, call);
+    const running = new RunningCall(this, call);
     running.cancel = this.#handler(call, running);
-    // Nearly all reads.
+    // Most reads are answered synchronously and need no tracking.
     if (running.hasEnded) return;
     this.#inflight.set(call.id, running);
     this.#inflightBytes += running.bytes;
     if (call.deadlineMs > 0) systemDeadlines.add(running);
   }
 
-  /** What goes beside the responses goes with the last one. */
-  answer(running: Running, responses: readonly Uint8Array[], extras?: ReplyExtras): void {
-    if (!this.#finish(running)) return;
+  /** Sends the responses of a successful call. `extras` are attached to the last response. */
+  answer(running: RunningCall, responses: readonly Uint8Array[], extras?: ReplyExtras): void {
+    if (!this.#markEnded(running)) return;
     const { id } = running;
     const last = responses.length - 1;
     for (let at = 0; at < last; at += 1) {
@@ -204,12 +213,12 @@ class Exchange implements CallListener {
     this.#replyInPieces(okReply(id, responses[last], extras));
   }
 
-  refuse(running: Running, failure: GrpcFailure): void {
-    if (this.#finish(running)) this.#reply(failureReply(running.id, failure));
+  refuse(running: RunningCall, failure: GrpcFailure): void {
+    if (this.#markEnded(running)) this.#reply(failureReply(running.id, failure));
   }
 
-  /** False if it has ended before. */
-  #finish(running: Running): boolean {
+  /** Marks a call as ended and stops tracking it. Returns false if it had already ended. */
+  #markEnded(running: RunningCall): boolean {
     if (running.hasEnded) return false;
     running.hasEnded = true;
     systemDeadlines.delete(running);
@@ -223,40 +232,40 @@ class Exchange implements CallListener {
     for (let at = 0; at < last; at += 1) {
       this.#reply({ ...okReply(reply.id, pieces[at]), more: true, partial: true });
     }
-    this.#reply(last === 0 ? reply : { ...reply, response: pieces[last] ?? NOTHING });
+    this.#reply(last === 0 ? reply : { ...reply, response: pieces[last] ?? EMPTY_BYTES });
   }
 
   #reply(reply: WireReply): void {
-    if (!this.#gone) this.#outbox.add(reply);
+    if (!this.#isClosed) this.#outbox.add(reply);
   }
 
   #cancel(id: number): void {
     this.#assemblies.drop(id);
     const running = this.#inflight.get(id);
-    if (running === undefined || !this.#finish(running)) return;
+    if (running === undefined || !this.#markEnded(running)) return;
     running.cancel?.();
-    this.#afterProgress();
+    this.#resumeOrFinish();
   }
 
-  #pauseIfBusy(): void {
-    if (this.#isHeld || !this.#isBusy()) return;
-    this.#isHeld = true;
+  #pauseIfOverloaded(): void {
+    if (this.#isReadingPaused || !this.#isOverloaded()) return;
+    this.#isReadingPaused = true;
     this.#call.hold();
   }
 
-  #afterProgress(): void {
-    if (this.#gone) return;
-    if (this.#isHeld && !this.#isBusy()) {
-      this.#isHeld = false;
+  #resumeOrFinish(): void {
+    if (this.#isClosed) return;
+    if (this.#isReadingPaused && !this.#isOverloaded()) {
+      this.#isReadingPaused = false;
       this.#call.release();
     }
-    if (this.#ended && this.#inflight.size === 0 && this.#outbox.queuedBytes === 0) {
-      this.#gone = true;
+    if (this.#isInputEnded && this.#inflight.size === 0 && this.#outbox.queuedBytes === 0) {
+      this.#isClosed = true;
       this.#call.finish();
     }
   }
 
-  #isBusy(): boolean {
+  #isOverloaded(): boolean {
     return (
       this.#inflight.size >= INFLIGHT_MAX ||
       this.#inflightBytes > INFLIGHT_BYTES_MAX ||
@@ -265,8 +274,8 @@ class Exchange implements CallListener {
   }
 
   gone(): void {
-    if (this.#gone) return;
-    this.#gone = true;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#outbox.attach(undefined);
     this.#outbox.takeAll();
     const open = [...this.#inflight.values()];
@@ -278,7 +287,7 @@ class Exchange implements CallListener {
   }
 }
 
-function okReply(id: number, response = NOTHING, extras?: ReplyExtras): ReplyDraft {
+function okReply(id: number, response = EMPTY_BYTES, extras?: ReplyExtras): ReplyDraft {
   const reply = newReply(id);
   reply.response = response;
   reply.mark = extras?.mark;

@@ -65,7 +65,7 @@ export class ZenohClient {
     clearTimeout(this.#timer);
     this.declare([]);
     const endsAtMs = this.#clock.monotonicMs() + drainMs;
-    while (this.#isOpen && this.#connection?.isBusy && this.#clock.monotonicMs() < endsAtMs) {
+    while (this.#isOpen && this.#connection?.hasInflight && this.#clock.monotonicMs() < endsAtMs) {
       await sleep(LOOK_MS);
     }
     this.#connection?.close();
@@ -92,7 +92,7 @@ export class ZenohClient {
         this.#failedRounds = 0;
         this.#connection?.declare(this.#declarations);
       },
-      onPassedOver: (why) => log.warn("a Zenoh message was ignored", { router, why }),
+      onMessageIgnored: (why) => log.warn("a Zenoh message was ignored", { router, why }),
       onEnd: (why) => {
         const wasOpen = this.#isOpen;
         this.#isOpen = false;

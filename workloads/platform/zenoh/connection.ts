@@ -14,71 +14,87 @@ import type {
 } from "#workloads/core/net/zenoh/index.ts";
 import { startSession, stepSession } from "#workloads/core/net/zenoh/index.ts";
 
-/** What a client serves: it hears of publications under a key, or replies to queries. */
+/**
+ * A key expression that this client serves: a subscriber receives the publications under it, and a
+ * queryable answers the queries for it.
+ */
 export interface ZenohDeclaration {
   readonly what: "subscriber" | "queryable";
-  /** A key expression in canonical form. */
+  /** A Zenoh key expression in canonical form. */
   readonly key: string;
 }
 
-/** An incoming query. To be ended once; replies after that, or after the connection, are lost. */
+/**
+ * An incoming query. The handler must call `end` once. Replies are discarded after `end` and after
+ * the connection has ended.
+ */
 export interface ZenohQuery {
-  /** The key expression that is asked for, with wildcards if it has some. */
+  /** The key expression of the query, which may contain wildcards. */
   readonly key: string;
   readonly payload: Uint8Array | undefined;
-  /** How long the asker waits, if it says so. */
+  /** How long the querying client waits for replies; undefined if the query does not say. */
   readonly timeoutMs: number | undefined;
-  /** One of any number of replies, under a key that the query's covers. */
+  /** Sends one of any number of replies. `key` must match the query's key expression. */
   reply(key: string, payload: Uint8Array): void;
-  /** An error reply; Zenoh's clients see its text. */
+  /** Sends an error reply, whose text the querying client receives. */
   fail(text: string): void;
   end(): void;
 }
 
-/** A value for a key, or without payload its deletion. */
+/** A published value for a key or, if `payload` is undefined, the deletion of the key. */
 export interface ZenohPublication {
   readonly key: string;
   readonly payload: Uint8Array | undefined;
 }
 
-/** Takes what comes. Must not throw. */
+/** Handles incoming queries and publications. Its methods must not throw. */
 export interface ZenohHandler {
   query(query: ZenohQuery): void;
-  /** `done` is to be called once, when nothing of it is held any more. */
+  /** Handles a publication, which counts against the in-flight limit until `done` is called. */
   publication(publication: ZenohPublication, done: () => void): void;
 }
 
-/** What a connection needs. */
+/** The router's address, the session settings and the callbacks of a {@link ZenohConnection}. */
 export interface ConnectionOptions {
   readonly peer: HostPort;
   readonly settings: SessionSettings;
   readonly handler: ZenohHandler;
   readonly clock: Clock;
+  /** Called when the session handshake is complete, after which `declare` may be used. */
   readonly onOpen: () => void;
-  readonly onPassedOver: (why: string) => void;
-  /** Called once. */
+  /** Called for each incoming message that is skipped because it is too large or invalid. */
+  readonly onMessageIgnored: (why: string) => void;
+  /** Called once, with the reason, when the connection ends. */
   readonly onEnd: (why: string) => void;
 }
 
-/** Beyond either the router is not read from: it waits, or drops what may be dropped. */
-const CALLS_MAX = 1024;
+/**
+ * Reading from the router pauses while this many queries and publications are in flight. The router
+ * then waits, or drops the messages that their senders marked as droppable.
+ */
+const INFLIGHT_MAX = 1024;
+/** Reading from the router also pauses while the socket's write buffer exceeds this size. */
 const UNSENT_BYTES_MAX = 16 * 1024 * 1024;
 const TICK_MS = 500;
-const NOTHING = new Uint8Array(0);
+const EMPTY_BYTES = new Uint8Array(0);
 
 /**
- * One TCP connection to a Zenoh router around the session machine. It lives once: after its end the
- * owner opens another.
+ * One TCP connection to a Zenoh router. It feeds received bytes and clock ticks to the session
+ * state machine and carries out its effects. It never reconnects; its owner creates a new one.
  */
 export class ZenohConnection {
   readonly #options: ConnectionOptions;
   readonly #socket: Socket;
   readonly #session: SessionState;
   readonly #ticker: NodeJS.Timeout;
-  /** Numbers under which the router knows what is served, by `what` and key. */
+  /** The declarations sent to the router, with their ids, by `declarationKey`. */
   readonly #declared = new Map<string, { readonly id: number } & ZenohDeclaration>();
-  #ids = 0;
-  #calls = 0;
+  #lastDeclarationId = 0;
+  /**
+   * The number of queries and publications that the handler has not finished. `#dispatch`
+   * increments it; a query's `end` or a publication's `done` decrements it, once each.
+   */
+  #inflight = 0;
   #hasEnded = false;
 
   constructor(options: ConnectionOptions) {
@@ -87,48 +103,51 @@ export class ZenohConnection {
     this.#socket = connect({ ...peer, noDelay: true });
     this.#socket.on("data", (bytes: Buffer) => {
       this.#step({ kind: "received", bytes });
-      this.#listen();
+      this.#applyBackpressure();
     });
-    this.#socket.on("drain", () => this.#listen());
+    this.#socket.on("drain", () => this.#applyBackpressure());
     this.#socket.on("error", (cause) => this.#end(cause.message));
     this.#socket.on("close", () => this.#end("the connection was closed"));
-    // Node keeps what is written until the connection is made.
+    // The handshake can be written at once: Node buffers writes until the socket is connected.
     const { state, effects } = startSession(settings, clock.monotonicMs());
     this.#session = state;
     this.#ticker = setInterval(() => this.#tick(), TICK_MS).unref();
-    this.#perform(effects);
+    this.#runEffects(effects);
   }
 
-  /** Makes this all that the router knows of what is served. The session must be open. */
+  /**
+   * Replaces the set of declarations at the router by sending the differences. The session must be
+   * open.
+   */
   declare(wanted: readonly ZenohDeclaration[]): void {
-    const names = new Set(wanted.map(nameOf));
+    const names = new Set(wanted.map(declarationKey));
     for (const [name, { what, id }] of this.#declared) {
       if (names.has(name)) continue;
       this.#declared.delete(name);
       this.#send({ kind: "undeclare", what, id });
     }
     for (const declaration of wanted) {
-      const name = nameOf(declaration);
+      const name = declarationKey(declaration);
       if (this.#declared.has(name)) continue;
-      this.#ids += 1;
-      this.#declared.set(name, { ...declaration, id: this.#ids });
-      this.#send({ kind: "declare", ...declaration, id: this.#ids });
+      this.#lastDeclarationId += 1;
+      this.#declared.set(name, { ...declaration, id: this.#lastDeclarationId });
+      this.#send({ kind: "declare", ...declaration, id: this.#lastDeclarationId });
     }
   }
 
-  /** Something that came is not ended. */
-  get isBusy(): boolean {
-    return this.#calls > 0;
+  /** True while the handler has not finished a query or a publication. */
+  get hasInflight(): boolean {
+    return this.#inflight > 0;
   }
 
-  /** Takes leave of the router. */
+  /** Closes the session, which notifies the router and ends the connection. */
   close(): void {
     this.#step({ kind: "close" });
   }
 
   #step(input: SessionInput): void {
     const { clock } = this.#options;
-    this.#perform(stepSession(this.#session, input, clock.monotonicMs()));
+    this.#runEffects(stepSession(this.#session, input, clock.monotonicMs()));
   }
 
   #send(message: ClientMessage): void {
@@ -136,26 +155,27 @@ export class ZenohConnection {
   }
 
   #tick(): void {
-    // A router that is not read from is not silent, unless it does not read either.
-    if (this.#socket.isPaused() && !this.#isClogged) {
-      this.#step({ kind: "received", bytes: NOTHING });
+    // While reading is paused, the router's keep-alives cannot arrive, so an empty input keeps its
+    // lease from expiring. If writes are blocked too, the router may be dead and the lease runs on.
+    if (this.#socket.isPaused() && !this.#isWriteBlocked) {
+      this.#step({ kind: "received", bytes: EMPTY_BYTES });
     }
     this.#step({ kind: "tick" });
   }
 
-  get #isClogged(): boolean {
+  get #isWriteBlocked(): boolean {
     return this.#socket.writableLength > UNSENT_BYTES_MAX;
   }
 
-  /** Reads on, or not for the time being. */
-  #listen(): void {
-    const isFull = this.#isClogged || this.#calls >= CALLS_MAX;
-    if (isFull === this.#socket.isPaused()) return;
-    if (isFull) this.#socket.pause();
+  /** Pauses reading while too many requests are in flight or writes are blocked; else resumes. */
+  #applyBackpressure(): void {
+    const shouldPause = this.#isWriteBlocked || this.#inflight >= INFLIGHT_MAX;
+    if (shouldPause === this.#socket.isPaused()) return;
+    if (shouldPause) this.#socket.pause();
     else this.#socket.resume();
   }
 
-  #perform(effects: readonly SessionEffect[]): void {
+  #runEffects(effects: readonly SessionEffect[]): void {
     this.#socket.cork();
     for (const effect of effects) {
       switch (effect.kind) {
@@ -166,10 +186,10 @@ export class ZenohConnection {
           this.#options.onOpen();
           break;
         case "event":
-          this.#take(effect.event);
+          this.#dispatch(effect.event);
           break;
         case "passed-over":
-          this.#options.onPassedOver(effect.why);
+          this.#options.onMessageIgnored(effect.why);
           break;
         case "end":
           this.#end(effect.why);
@@ -181,15 +201,15 @@ export class ZenohConnection {
     this.#socket.uncork();
   }
 
-  #take(event: ClientEvent): void {
+  #dispatch(event: ClientEvent): void {
     const { handler } = this.#options;
-    this.#calls += 1;
-    let isHeld = true;
+    this.#inflight += 1;
+    let isInflight = true;
     const release = (): void => {
-      if (!isHeld) return;
-      isHeld = false;
-      this.#calls -= 1;
-      this.#listen();
+      if (!isInflight) return;
+      isInflight = false;
+      this.#inflight -= 1;
+      this.#applyBackpressure();
     };
     const { key } = event;
     if (event.kind !== "query") {
@@ -201,13 +221,13 @@ export class ZenohConnection {
     }
     const { id, payload, timeoutMs } = event;
     const send = (message: ClientMessage): void => {
-      if (isHeld) this.#send(message);
+      if (isInflight) this.#send(message);
     };
     handler.query({
       key,
       payload,
       timeoutMs,
-      reply: (of, bytes) => send({ kind: "reply", id, key: of, payload: bytes }),
+      reply: (replyKey, bytes) => send({ kind: "reply", id, key: replyKey, payload: bytes }),
       fail: (text) => send({ kind: "reply-error", id, key, payload: utf8Encode(text) }),
       end: () => {
         send({ kind: "reply-final", id });
@@ -220,13 +240,13 @@ export class ZenohConnection {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     clearInterval(this.#ticker);
-    // What was written last still leaves; a router that takes nothing is not waited for.
+    // Flush the last writes, but destroy the socket after one tick if the router is not reading.
     this.#socket.end(() => this.#socket.destroy());
     setTimeout(() => this.#socket.destroy(), TICK_MS).unref();
     this.#options.onEnd(why);
   }
 }
 
-function nameOf({ what, key }: ZenohDeclaration): string {
+function declarationKey({ what, key }: ZenohDeclaration): string {
   return `${what} ${key}`;
 }

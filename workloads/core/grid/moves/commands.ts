@@ -1,35 +1,37 @@
-// What moves ask of a partition, and what comes of it, as bytes: the source's own commands, and the
-// parts that it sends to the target. Written by one release and applied by others: a form once
-// released keeps its number.
+// The commands of a slot move, their outcomes, and the binary encoding of both. Commands are stored
+// in logs and exchanged between releases, so a released kind must keep its number.
 import { assertNever } from "#api/base/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 
 import type { OutgoingMove, OutgoingState, PartHead } from "./ledger.ts";
 import { readSpans, writeSpans } from "./ledger.ts";
 
-/** A change of the target's records. Keys are without the shard's number before them. */
+/** One change to the target's records. Keys omit the shard prefix, which the target adds. */
 export type PartChange =
-  /** Nothing is left of the object. */
+  /** Deletes all records of the object. */
   | { readonly kind: "wipe"; readonly id: string }
   | { readonly kind: "put"; readonly key: Uint8Array; readonly value: Uint8Array }
-  /** More bytes of a value that was too large for one part. */
+  /** Appends to a value that was too large for one part. */
   | { readonly kind: "append"; readonly key: Uint8Array; readonly value: Uint8Array }
-  /** Removes a record of the shard itself. Only restores send it; feature level 7. */
+  /** Deletes a bookkeeping record of the shard. Only restores send it; it needs feature level 7. */
   | { readonly kind: "remove"; readonly key: Uint8Array };
 
-/** What is asked. */
+/** A command that the source or the target partition of a move applies to its state. */
 export type MoveCommand =
-  /** Source: a new attempt. */
+  /** At the source: starts a new attempt and assigns its number (`chain`). */
   | ({ readonly kind: "begin" } & Pick<OutgoingMove, "id" | "to" | "spans">)
-  /** Source: gives the slots up; no write to the slots comes after it. */
+  /** At the source: stops serving the slots, so that no later write changes them. */
   | { readonly kind: "cut-over"; readonly id: number; readonly chain: number }
-  /** Source: the target has said that it serves. */
+  /** At the source: records that the target now serves the slots. */
   | { readonly kind: "activated"; readonly id: number }
-  /** Source: deletes a slice of what was given away. */
+  /** At the source: deletes the next batch of objects that have moved away. */
   | { readonly kind: "clean"; readonly id: number }
-  /** Target. */
+  /** At the target: stores one part of the copied records. */
   | ({ readonly kind: "take"; readonly changes: readonly PartChange[] } & PartHead)
-  /** Target: so many parts are everything. `term`: of the source's newest exclusive token. */
+  /**
+   * At the target: starts serving the slots if all `parts` parts of the attempt were received.
+   * `term` is the term of the newest fencing token that the source issued for exclusive calls.
+   */
   | {
       readonly kind: "arrive";
       readonly id: number;
@@ -38,15 +40,15 @@ export type MoveCommand =
       readonly term: number;
     };
 
-/** What came of it. */
+/** The result of applying a {@link MoveCommand}. */
 export type MoveOutcome =
   | { readonly kind: "begun"; readonly chain: number; readonly state: OutgoingState }
   | { readonly kind: "done" }
-  /** Clean: there is more. */
+  /** A `clean` command has not reached the end of the shard and must be repeated. */
   | { readonly kind: "more" }
-  /** The chain is not the newest, or parts of it are missing: begin anew. */
+  /** A newer attempt exists or parts are missing, so the source must start a new attempt. */
   | { readonly kind: "superseded" }
-  /** The target serves the slots already. */
+  /** The target serves the slots and needs no more parts. */
   | { readonly kind: "arrived" };
 
 const COMMANDS = [
@@ -72,14 +74,14 @@ const CHANGES = [
 ] as const satisfies readonly PartChange["kind"][];
 const STATES: readonly OutgoingState[] = ["copying", "cut-over", "activated", "cleaned"];
 
-/** Whether slots may be served by another partition after the command, or be on their way. */
+/** True if the command can change which slots a partition serves or holds in transit. */
 export function changesPlaces(command: MoveCommand): boolean {
   const { kind } = command;
   if (kind === "take") return command.part === 1;
   return kind === "cut-over" || kind === "arrive" || kind === "activated";
 }
 
-/** Bytes of a command. */
+/** Encodes a command as one byte for its kind, followed by its fields. */
 export function encodeMoveCommand(command: MoveCommand): Uint8Array {
   const writer = new ByteWriter();
   writer.byte(COMMANDS.indexOf(command.kind));
@@ -125,7 +127,7 @@ function writeChange(writer: ByteWriter, change: PartChange): void {
   if (change.kind !== "remove") writer.bytes(change.value);
 }
 
-/** The command, its values views into the bytes; undefined if the bytes are none. */
+/** Decodes a command; undefined if malformed. Its keys and values are views into `bytes`. */
 export function decodeMoveCommand(bytes: Uint8Array): MoveCommand | undefined {
   const reader = new ByteReader(bytes);
   const kind = COMMANDS[reader.byte()];
@@ -173,7 +175,7 @@ function readChange(reader: ByteReader): PartChange {
   return { kind, key, value: reader.bytes(reader.remaining) };
 }
 
-/** Bytes of an outcome. */
+/** Encodes an outcome as one byte for its kind, followed by its fields. */
 export function encodeMoveOutcome(outcome: MoveOutcome): Uint8Array {
   const writer = new ByteWriter();
   writer.byte(OUTCOMES.indexOf(outcome.kind));
@@ -184,7 +186,7 @@ export function encodeMoveOutcome(outcome: MoveOutcome): Uint8Array {
   return writer.finish();
 }
 
-/** The inverse; undefined if the bytes are none. */
+/** Decodes an outcome; undefined if the bytes are malformed. */
 export function decodeMoveOutcome(bytes: Uint8Array): MoveOutcome | undefined {
   const reader = new ByteReader(bytes);
   const kind = OUTCOMES[reader.byte()];

@@ -12,188 +12,208 @@ import type { PartChange } from "./commands.ts";
 import type { RecordReader } from "./machine.ts";
 import { recordKeyOf } from "./machine.ts";
 
-/** Which records of the shard itself, those with the empty id, go with which slot. */
+/** Decides whether and when a shard's bookkeeping record (empty object id) moves with a slot. */
 export interface RecordSlots {
   /**
-   * The slot; "last": it changes with every write and goes with the last parts, whatever the slot,
-   * or with this one; else it stays.
+   * The result is one of:
+   *
+   * - a slot number: the record is copied with that slot.
+   * - `{ last: slot }`: the record is copied with that slot, but only after the cut-over.
+   * - `"last"`: the record is copied after the cut-over of every move, whatever its slots.
+   * - undefined: the record stays at the source.
    */
   (key: Uint8Array, value: Uint8Array): number | "last" | { readonly last: number } | undefined;
 }
 
-/** Bytes of one part, about; an entry of a Raft log has 96 KiB. */
+/** The target size of a part, chosen to fit into a Raft log entry of 96 KiB. */
 const PART_BYTES = 64 * 1024;
-/** A value beyond goes in pieces: a command of a Raft log has at most 1 MiB. */
+/** A larger value is split into pieces of this size, because a Raft command is limited to 1 MiB. */
 const PIECE_BYTES = 512 * 1024;
-/** Keys that are looked at for one step. */
+/** The most keys that one step scans, so that a step does not block the event loop. */
 const KEYS_MAX = 2_000;
-/** The shard's own records lie between these kinds. */
+/** The lowest record kind of a shard's bookkeeping records; scans start there. */
 const FIRST_KIND = 1;
 
-/** What comes next. */
+/** The result of one step of a copy. */
 export interface CopyStep {
-  /** To be sent one after the other; none if nothing of the move was found. */
+  /** The parts to send, in order. Empty if this step found no record of the moving slots. */
   readonly parts: readonly (readonly PartChange[])[];
-  /** False: nothing is left to send but what changes from now on. */
+  /** True if another step is needed. After false, only later writes can leave more to send. */
   readonly more: boolean;
 }
 
 /**
- * The source's side of one attempt of a move: which records are still to be sent. First everything
- * in the order of the keys, while writes go on; what was written meanwhile goes again. Sans-io: its
- * driver tells of every change from before the first part on, and asks for parts.
+ * Tracks which records the source still has to send in one attempt of a move. It first scans all
+ * records in key order while writes continue, then resends the records written meanwhile.
+ *
+ * The class does no I/O. Its driver asks it for parts, and must report every write from before the
+ * first part is read.
  */
 export class SlotCopy {
   private readonly hasher: Hasher;
-  private readonly isIn: (slot: number) => boolean;
+  private readonly isMoving: (slot: number) => boolean;
   private readonly slotOfRecord: RecordSlots;
-  private at: Uint8Array | undefined;
+  /** The key at which the initial scan resumes. Set by `scan`; undefined before the first step. */
+  private scanCursor: Uint8Array | undefined;
   private isScanned = false;
+  /** Objects written since the last `queueChanges`. Their new values may not be readable yet. */
   private readonly changedIds = new Set<string>();
   private readonly changedKeys = new Map<string, Uint8Array>();
-  /** What is sent now: it was changed before the last {@link gather}. */
-  private ids: string[] = [];
-  private keys: Uint8Array[] = [];
-  private inside: Uint8Array | undefined;
-  private lastAt: Uint8Array | undefined;
+  /** Objects to resend. `queueChanges` adds them; `resendChanged` removes each when it is done. */
+  private resendIds: string[] = [];
+  private resendKeys: Uint8Array[] = [];
+  /**
+   * The key at which to resume the last object of `resendIds` if it did not fit into one step. Set
+   * and reset by `resendObject`; undefined between objects.
+   */
+  private objectCursor: Uint8Array | undefined;
+  /** The key at which `last` resumes its scan of the bookkeeping records. */
+  private finalCursor: Uint8Array | undefined;
 
-  constructor(hasher: Hasher, isIn: (slot: number) => boolean, slotOfRecord: RecordSlots) {
+  constructor(hasher: Hasher, isMoving: (slot: number) => boolean, slotOfRecord: RecordSlots) {
     this.hasher = hasher;
-    this.isIn = isIn;
+    this.isMoving = isMoving;
     this.slotOfRecord = slotOfRecord;
   }
 
-  /** Changes that have not been gathered yet. */
+  /** The number of objects and bookkeeping records written since the last `queueChanges`. */
   get changes(): number {
     return this.changedIds.size + this.changedKeys.size;
   }
 
-  /** Everything was sent once. */
+  /** True once the initial scan has covered all records. */
   get hasScanned(): boolean {
     return this.isScanned;
   }
 
-  /** An object was written. */
+  /** Reports a write to an object. Objects outside the moving slots are ignored. */
   changed(id: string): void {
-    if (this.isIn(slotOf(this.hasher, id))) this.changedIds.add(id);
+    if (this.isMoving(slotOf(this.hasher, id))) this.changedIds.add(id);
   }
 
-  /** A record of the shard itself was written. */
+  /** Reports a write to one of the shard's bookkeeping records. */
   recordChanged(key: Uint8Array): void {
     this.changedKeys.set(key.join(), key);
   }
 
-  /** What was changed so far is sent next, once it can be read. */
-  gather(): void {
-    this.ids.push(...this.changedIds);
-    this.keys.push(...this.changedKeys.values());
+  /**
+   * Queues the reported writes for resending. The driver must wait until those writes are readable
+   * before it calls `next`.
+   */
+  queueChanges(): void {
+    this.resendIds.push(...this.changedIds);
+    this.resendKeys.push(...this.changedKeys.values());
     this.changedIds.clear();
     this.changedKeys.clear();
   }
 
-  /** The next parts, of what the records hold now. */
+  /** Reads the next parts: from the initial scan until it is complete, then from queued changes. */
   next(reader: RecordReader): CopyStep {
-    const step = new Step();
-    if (!this.isScanned) this.scan(reader, step);
-    else this.again(reader, step);
-    return { parts: step.parts, more: !this.isScanned || this.hasGathered };
+    const builder = new PartBuilder();
+    if (!this.isScanned) this.scan(reader, builder);
+    else this.resendChanged(reader, builder);
+    return { parts: builder.parts, more: !this.isScanned || this.hasResends };
   }
 
-  private get hasGathered(): boolean {
-    return this.ids.length + this.keys.length > 0;
+  private get hasResends(): boolean {
+    return this.resendIds.length + this.resendKeys.length > 0;
   }
 
-  /** The next of the records that go last, once no write to the slots comes any more. */
+  /** Reads the next parts of the bookkeeping records that are sent only after the cut-over. */
   last(reader: RecordReader): CopyStep {
-    const step = new Step();
-    const { start, end } = ownRecords(reader.number);
-    let looked = 0;
-    for (const { key, value } of reader.scan({ start: this.lastAt ?? start, end })) {
-      if (this.travelsLast(key, value)) step.put(key, value);
-      looked += 1;
-      if (!step.isFull && looked < KEYS_MAX) continue;
-      this.lastAt = successor(key);
-      return { parts: step.parts, more: true };
+    const builder = new PartBuilder();
+    const { start, end } = bookkeepingRange(reader.number);
+    let scannedKeys = 0;
+    for (const { key, value } of reader.scan({ start: this.finalCursor ?? start, end })) {
+      if (this.movesAfterCutOver(key, value)) builder.put(key, value);
+      scannedKeys += 1;
+      if (!builder.isFull && scannedKeys < KEYS_MAX) continue;
+      this.finalCursor = successor(key);
+      return { parts: builder.parts, more: true };
     }
-    return { parts: step.parts, more: false };
+    return { parts: builder.parts, more: false };
   }
 
-  private scan(reader: RecordReader, step: Step): void {
+  private scan(reader: RecordReader, builder: PartBuilder): void {
     const { number } = reader;
-    const start = this.at ?? recordKeyOf(number, FIRST_KIND, "");
-    let looked = 0;
-    let known: { readonly id: string; readonly isIn: boolean } | undefined;
+    const start = this.scanCursor ?? recordKeyOf(number, FIRST_KIND, "");
+    let scannedKeys = 0;
+    let known: { readonly id: string; readonly isMoving: boolean } | undefined;
     for (const { key, value } of reader.scan({ start, end: afterShard(number) })) {
       const id = idOf(key);
       if (id === "") {
-        if (this.travels(key, value)) step.put(key, value);
+        if (this.movesWithSlots(key, value)) builder.put(key, value);
       } else {
-        if (known?.id !== id) known = { id, isIn: this.isIn(slotOf(this.hasher, id)) };
-        if (known.isIn) step.record(id, key, value);
+        if (known?.id !== id) known = { id, isMoving: this.isMoving(slotOf(this.hasher, id)) };
+        if (known.isMoving) builder.record(id, key, value);
       }
-      looked += 1;
-      if (!step.isFull && looked < KEYS_MAX) continue;
-      this.at = successor(key);
+      scannedKeys += 1;
+      if (!builder.isFull && scannedKeys < KEYS_MAX) continue;
+      this.scanCursor = successor(key);
       return;
     }
     this.isScanned = true;
   }
 
-  private travels(key: Uint8Array, value: Uint8Array): boolean {
+  private movesWithSlots(key: Uint8Array, value: Uint8Array): boolean {
     const slot = this.slotOfRecord(key, value);
-    return typeof slot === "number" && this.isIn(slot);
+    return typeof slot === "number" && this.isMoving(slot);
   }
 
-  private travelsLast(key: Uint8Array, value: Uint8Array): boolean {
+  private movesAfterCutOver(key: Uint8Array, value: Uint8Array): boolean {
     const slot = this.slotOfRecord(key, value);
-    return slot === "last" || (typeof slot === "object" && this.isIn(slot.last));
+    return slot === "last" || (typeof slot === "object" && this.isMoving(slot.last));
   }
 
-  private again(reader: RecordReader, step: Step): void {
-    while (!step.isFull) {
-      const key = this.keys.pop();
+  private resendChanged(reader: RecordReader, builder: PartBuilder): void {
+    while (!builder.isFull) {
+      const key = this.resendKeys.pop();
       if (key === undefined) break;
       const stored = reader.get(key);
-      if (stored !== undefined && this.travels(key, stored.value)) step.put(key, stored.value);
+      if (stored !== undefined && this.movesWithSlots(key, stored.value))
+        builder.put(key, stored.value);
     }
-    while (!step.isFull) {
-      const id = this.ids.at(-1);
+    while (!builder.isFull) {
+      const id = this.resendIds.at(-1);
       if (id === undefined) return;
-      if (this.object(reader, id, step)) this.ids.pop();
+      if (this.resendObject(reader, id, builder)) this.resendIds.pop();
     }
   }
 
-  /** The records of an object from where it was left; true if it is whole. */
-  private object(reader: RecordReader, id: string, step: Step): boolean {
+  /** Adds an object's records to the step. Returns false if the step filled up before the end. */
+  private resendObject(reader: RecordReader, id: string, builder: PartBuilder): boolean {
     const { number } = reader;
-    const start = this.inside ?? objectKey(number, id);
-    if (this.inside === undefined) step.wipe(id);
-    this.inside = undefined;
+    const start = this.objectCursor ?? objectKey(number, id);
+    if (this.objectCursor === undefined) builder.wipe(id);
+    this.objectCursor = undefined;
     for (const { key, value } of reader.scan({ start, end: afterObject(number, id) })) {
-      step.put(key, value);
-      if (!step.isFull) continue;
-      this.inside = successor(key);
+      builder.put(key, value);
+      if (!builder.isFull) continue;
+      this.objectCursor = successor(key);
       return false;
     }
     return true;
   }
 }
 
-/** Parts as they fill up. */
-class Step {
+/** Collects the changes of one step and groups them into parts. */
+class PartBuilder {
   readonly parts: PartChange[][] = [];
-  private total = 0;
+  private totalBytes = 0;
   private bytes = 0;
 
   get isFull(): boolean {
-    return this.total >= PART_BYTES;
+    return this.totalBytes >= PART_BYTES;
   }
 
   wipe(id: string): void {
     this.add({ kind: "wipe", id }, id.length);
   }
 
-  /** A record of an object; what the target has of it goes with the first one. */
+  /**
+   * Adds a record of an object. The object's first record is preceded by a wipe, which removes
+   * anything that an earlier attempt left at the target.
+   */
   record(id: string, key: Uint8Array, value: Uint8Array): void {
     if (parseKey(key).kind === RECORD_KIND.object) this.wipe(id);
     this.put(key, value);
@@ -217,7 +237,7 @@ class Step {
       list.push(change);
       this.bytes += bytes;
     }
-    this.total += bytes;
+    this.totalBytes += bytes;
   }
 }
 
@@ -225,17 +245,17 @@ function idOf(key: Uint8Array): string {
   return key[4] === 0 ? "" : parseKey(key).id;
 }
 
-function ownRecords(shard: number) {
-  return { start: recordKeyOf(shard, FIRST_KIND, ""), end: afterOwn(shard) };
+function bookkeepingRange(shard: number) {
+  return { start: recordKeyOf(shard, FIRST_KIND, ""), end: afterBookkeeping(shard) };
 }
 
-function afterOwn(shard: number): Uint8Array {
+function afterBookkeeping(shard: number): Uint8Array {
   const key = recordKeyOf(shard, 0, "").subarray(0, 5);
   key[4] = 1;
   return key;
 }
 
-/** The next key in byte order. */
+/** Returns the smallest key that sorts after `key`. */
 function successor(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.byteLength + 1);
   next.set(key);

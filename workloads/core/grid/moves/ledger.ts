@@ -1,16 +1,19 @@
-// Which slots a partition serves, as its own replicated state knows it. A slot without a mark is
-// served as the generation says. Marks come from moves: what is on its way here is not served yet,
-// what has arrived is, what was given up is not and its new owner is named. Copies come in chains:
-// every new attempt of a source has a greater number, its parts are counted, and only the newest
-// chain counts on either side. So a source that lost its leadership, or a part that was late, can
-// change nothing.
+// The slot ledger: the part of a partition's replicated state that says which slots it serves. A
+// slot without a mark is served as the collection's generation assigns it. Moves mark slots as
+// incoming, owned or gone, and a mark overrides the generation.
 //
-//   | version 1 | n (first varint | last varint | mark u8 | right varint) |
+// Each attempt of a move has a number, its `chain`, which is higher than that of any earlier
+// attempt. An attempt sends its data in numbered parts. Source and target accept only the newest
+// attempt they have seen, which fences off a deposed leader and delayed parts.
+//
+// The stored format:
+//
+//   | version 1 | n (first varint | last varint | mark u8 | new owner varint) |
 //   | n outgoing (id | to | spans | chain | state u8 | cleaned after text) |
 //   | n incoming (id | from | spans | chain | parts | objects) | n arrived (id) |
 //
-// Moves that are over stay on record, in a few bytes: a member that serves by an old generation may
-// still begin them anew, and must find that they are over.
+// Completed moves keep a few bytes in the ledger, because a member with an outdated generation may
+// try to start them again and must find them completed.
 import { assert } from "#api/base/index.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
@@ -18,61 +21,75 @@ import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 const { count: SLOTS } = ODGM_SLOTS;
 const VERSION = 1;
 
-/** Slots `first`..`last`, both included. */
+/** The range of slots from `first` to `last`, inclusive. */
 export interface SlotSpan {
   readonly first: number;
   readonly last: number;
 }
 
-/** What a partition's state says about a slot. */
+/** A partition's record of who owns a slot. */
 export type SlotMark =
-  /** As the generation says. */
+  /** No move has touched the slot here, so the collection's generation decides its owner. */
   | { readonly kind: "plain" }
-  /** A move has brought it. */
+  /** A completed move has brought the slot here, and this partition serves it. */
   | { readonly kind: "owned" }
-  /** A move is bringing it. */
+  /** The slot is being copied here, and this partition does not serve it yet. */
   | { readonly kind: "incoming" }
-  /** It was given to this partition. */
+  /** This partition has handed the slot over to `partition` and does not serve it. */
   | { readonly kind: "gone"; readonly partition: number };
 
-/** How far the source of a move is. */
+/**
+ * The phase of a move at its source. A move passes through the phases in this order.
+ *
+ * - `copying`: the source still serves the slots while it copies their records to the target.
+ * - `cut-over`: the source has stopped serving the slots and sends the last changes.
+ * - `activated`: the target serves the slots, and the source is deleting its copy.
+ * - `cleaned`: the source has deleted its copy, and the move is complete.
+ */
 export type OutgoingState = "copying" | "cut-over" | "activated" | "cleaned";
 
-/** A move away from here. */
+/** The source partition's record of a move. */
 export interface OutgoingMove {
   readonly id: number;
   readonly to: number;
   readonly spans: readonly SlotSpan[];
-  /** Of the newest attempt. */
+  /** The number of the newest attempt. Each `begin` increments it. */
   readonly chain: number;
   readonly state: OutgoingState;
-  /** Everything up to this object id is gone. */
+  /** The object id after which the source's cleanup resumes; empty before and after the cleanup. */
   readonly cleanedAfter: string;
 }
 
-/** A move to here. */
+/** The target partition's record of a move that has not been activated yet. */
 export interface IncomingMove {
   readonly id: number;
   readonly from: number;
   readonly spans: readonly SlotSpan[];
   readonly chain: number;
-  /** Parts of the chain that were taken. */
+  /** The number of parts accepted from the attempt numbered `chain`. */
   readonly parts: number;
-  /** Objects that exist among what has come. */
+  /** The number of live objects received so far; they count as served once the move arrives. */
   readonly objects: number;
 }
 
-/** Where a part stands in its move. */
+/** The header of a part (one batch of copied records): its move, attempt and sequence number. */
 export interface PartHead {
   readonly id: number;
   readonly from: number;
   readonly spans: readonly SlotSpan[];
   readonly chain: number;
-  /** From 1. */
+  /** The part's sequence number within its attempt, starting at 1. */
   readonly part: number;
 }
 
-/** What to do with a part; `superseded`: its chain is not the newest, or parts before it miss. */
+/**
+ * The target's decision about a received part.
+ *
+ * - `next`: the part is the expected one and must be applied.
+ * - `known`: the part is a duplicate and was already applied.
+ * - `superseded`: the part belongs to an older attempt, or an earlier part is missing.
+ * - `arrived`: the target already serves the slots and needs no more parts.
+ */
 export type PartVerdict = "next" | "known" | "superseded" | "arrived";
 
 const PLAIN = 0;
@@ -84,23 +101,26 @@ const STATES: readonly OutgoingState[] = ["copying", "cut-over", "activated", "c
 /** The slot marks and moves of one partition. Only applied commands change it, in log order. */
 export class SlotLedger {
   private readonly marks = new Uint8Array(SLOTS);
-  private readonly right = new Uint32Array(SLOTS);
-  private marked = 0;
-  private readonly leaving = new Map<number, OutgoingMove>();
-  private readonly coming = new Map<number, IncomingMove>();
-  private readonly here = new Set<number>();
+  /** For each slot marked as gone, the partition it moved to; 0 for all other slots. */
+  private readonly newOwners = new Uint32Array(SLOTS);
+  /** The number of slots that are not plain. Only `mark` raises it; no slot becomes plain again. */
+  private markedCount = 0;
+  private readonly outgoingById = new Map<number, OutgoingMove>();
+  private readonly incomingById = new Map<number, IncomingMove>();
+  /** The ids of completed incoming moves. `arrive` moves an id here from `incomingById`. */
+  private readonly arrivedIds = new Set<number>();
 
-  /** True while every slot is served as the generation says. */
+  /** True if no slot has a mark, so the collection's generation alone decides what is served. */
   get isPlain(): boolean {
-    return this.marked === 0;
+    return this.markedCount === 0;
   }
 
   get outgoing(): readonly OutgoingMove[] {
-    return [...this.leaving.values()];
+    return [...this.outgoingById.values()];
   }
 
   get incoming(): readonly IncomingMove[] {
-    return [...this.coming.values()];
+    return [...this.incomingById.values()];
   }
 
   markOf(slot: number): SlotMark {
@@ -110,128 +130,134 @@ export class SlotLedger {
       case INCOMING:
         return { kind: "incoming" };
       case GONE:
-        return { kind: "gone", partition: this.right[slot] ?? 0 };
+        return { kind: "gone", partition: this.newOwners[slot] ?? 0 };
       default:
         return { kind: "plain" };
     }
   }
 
   /**
-   * A move has the slot between its two ends: its next owner decides what becomes of what has
-   * happened so far.
+   * True if the slot is in transit: it is incoming here, or it was cut over here and its target is
+   * not activated yet. Pending work for such a slot is left to its next owner.
    */
   isOnItsWay(slot: number): boolean {
     const mark = this.marks[slot];
     if (mark !== GONE) return mark === INCOMING;
-    return [...this.leaving.values()].some(({ state, spans }) => {
+    return [...this.outgoingById.values()].some(({ state, spans }) => {
       return state === "cut-over" && spans.some(({ first, last }) => first <= slot && slot <= last);
     });
   }
 
-  /** A move has brought everything. */
+  /** True if the incoming move with this id is complete. */
   hasArrived(id: number): boolean {
-    return this.here.has(id);
+    return this.arrivedIds.has(id);
   }
 
-  /** A new attempt of a move away; answers it. One that was cut over before stays so. */
+  /** Starts a new attempt of an outgoing move and returns its record. The phase is preserved. */
   begin(move: Pick<OutgoingMove, "id" | "to" | "spans">): OutgoingMove {
-    const known = this.leaving.get(move.id);
+    const known = this.outgoingById.get(move.id);
     const next: OutgoingMove =
       known === undefined
         ? { ...move, chain: 1, state: "copying", cleanedAfter: "" }
         : { ...known, chain: known.chain + 1 };
-    this.leaving.set(move.id, next);
+    this.outgoingById.set(move.id, next);
     return next;
   }
 
-  /** The slots are given up from now on. False if the chain is not the newest. */
+  /**
+   * Marks the move's slots as gone. Returns false, with no change, unless `chain` is the newest.
+   */
   cutOver(id: number, chain: number): boolean {
-    const move = this.leaving.get(id);
+    const move = this.outgoingById.get(id);
     if (move?.chain !== chain) return false;
     if (move.state !== "copying") return true;
-    this.leaving.set(id, { ...move, state: "cut-over" });
+    this.outgoingById.set(id, { ...move, state: "cut-over" });
     this.mark(move.spans, GONE, move.to);
     return true;
   }
 
-  /** The target serves the slots: what is left of them may go. */
+  /** Records that the target serves the slots, which allows the source to delete its copy. */
   activated(id: number): void {
-    const move = this.leaving.get(id);
-    if (move?.state === "cut-over") this.leaving.set(id, { ...move, state: "activated" });
+    const move = this.outgoingById.get(id);
+    if (move?.state === "cut-over") this.outgoingById.set(id, { ...move, state: "activated" });
   }
 
-  /** Everything up to this object id is gone, or everything at all. */
+  /** Records that the cleanup has passed the object id `after`; undefined completes the move. */
   cleaned(id: number, after: string | undefined): void {
-    const move = this.leaving.get(id);
+    const move = this.outgoingById.get(id);
     if (move?.state !== "activated") return;
-    const isOver = after === undefined;
-    this.leaving.set(id, {
+    const isComplete = after === undefined;
+    this.outgoingById.set(id, {
       ...move,
-      spans: isOver ? [] : move.spans,
-      state: isOver ? "cleaned" : "activated",
+      spans: isComplete ? [] : move.spans,
+      state: isComplete ? "cleaned" : "activated",
       cleanedAfter: after ?? "",
     });
   }
 
-  /** Says what a part is; one that is next is counted and its chain is the newest from now on. */
+  /**
+   * Classifies a received part. If it is the expected one, records its attempt and number; the
+   * first part of a move also marks the slots as incoming.
+   */
   accept(head: PartHead): PartVerdict {
     const { id, from, spans, chain, part } = head;
-    if (this.here.has(id)) return "arrived";
-    const known = this.coming.get(id);
+    if (this.arrivedIds.has(id)) return "arrived";
+    const known = this.incomingById.get(id);
     if (known !== undefined && chain < known.chain) return "superseded";
     if (known?.chain === chain && part <= known.parts) return "known";
     const expected = known?.chain === chain ? known.parts + 1 : 1;
     if (part !== expected) return "superseded";
     const objects = known?.objects ?? 0;
-    this.coming.set(id, { id, from, spans, chain, parts: part, objects });
+    this.incomingById.set(id, { id, from, spans, chain, parts: part, objects });
     if (known === undefined) this.mark(spans, INCOMING, 0);
     return "next";
   }
 
-  /** So many objects more, or less, exist among what has come. */
-  counted(id: number, objects: number): void {
-    const move = this.coming.get(id);
-    if (move !== undefined) this.coming.set(id, { ...move, objects: move.objects + objects });
+  /** Adds `objects`, which may be negative, to an incoming move's count of live objects. */
+  addObjects(id: number, objects: number): void {
+    const move = this.incomingById.get(id);
+    if (move !== undefined) this.incomingById.set(id, { ...move, objects: move.objects + objects });
   }
 
   /**
-   * Everything up to the source's last entry is here: the slots are served from now on. Answers how
-   * many objects came, or undefined if parts of the chain are missing.
+   * Completes an incoming move and marks its slots as owned. Returns the number of objects
+   * received, or 0 for a repeated call. Returns undefined, with no change, unless exactly `parts`
+   * parts of the attempt `chain` were accepted.
    */
   arrive(id: number, chain: number, parts: number): number | undefined {
-    if (this.here.has(id)) return 0;
-    const move = this.coming.get(id);
+    if (this.arrivedIds.has(id)) return 0;
+    const move = this.incomingById.get(id);
     if (move?.chain !== chain || move.parts !== parts) return undefined;
-    this.coming.delete(id);
-    this.here.add(id);
+    this.incomingById.delete(id);
+    this.arrivedIds.add(id);
     this.mark(move.spans, OWNED, 0);
     return move.objects;
   }
 
-  private mark(spans: readonly SlotSpan[], mark: number, right: number): void {
+  private mark(spans: readonly SlotSpan[], mark: number, newOwner: number): void {
     for (const { first, last } of spans) {
       for (let slot = first; slot <= last; slot += 1) {
-        if (this.marks[slot] === PLAIN) this.marked += 1;
+        if (this.marks[slot] === PLAIN) this.markedCount += 1;
         this.marks[slot] = mark;
-        this.right[slot] = right;
+        this.newOwners[slot] = newOwner;
       }
     }
   }
 
-  /** The stored form: runs of marks, then outgoing, incoming and finished moves. */
+  /** Encodes the ledger: runs of equal marks, then the outgoing, incoming and arrived moves. */
   encode(): Uint8Array {
     const writer = new ByteWriter();
     writer.byte(VERSION);
     const runs = this.runs();
     writer.varint(runs.length);
-    for (const { first, last, mark, right } of runs) {
+    for (const { first, last, mark, newOwner } of runs) {
       writer.varint(first);
       writer.varint(last);
       writer.byte(mark);
-      writer.varint(right);
+      writer.varint(newOwner);
     }
-    writer.varint(this.leaving.size);
-    for (const move of this.leaving.values()) {
+    writer.varint(this.outgoingById.size);
+    for (const move of this.outgoingById.values()) {
       writer.varint(move.id);
       writer.varint(move.to);
       writeSpans(writer, move.spans);
@@ -239,31 +265,31 @@ export class SlotLedger {
       writer.byte(STATES.indexOf(move.state));
       writer.text(move.cleanedAfter);
     }
-    writer.varint(this.coming.size);
-    for (const move of this.coming.values()) {
+    writer.varint(this.incomingById.size);
+    for (const move of this.incomingById.values()) {
       writer.varint(move.id);
       writer.varint(move.from);
       writeSpans(writer, move.spans);
       for (const number of [move.chain, move.parts, move.objects]) writer.varint(number);
     }
-    writer.varint(this.here.size);
-    for (const id of this.here) writer.varint(id);
+    writer.varint(this.arrivedIds.size);
+    for (const id of this.arrivedIds) writer.varint(id);
     return writer.finish();
   }
 
   private runs() {
-    const runs: { first: number; last: number; mark: number; right: number }[] = [];
+    const runs: { first: number; last: number; mark: number; newOwner: number }[] = [];
     for (let slot = 0; slot < SLOTS; slot += 1) {
-      const [mark, right] = [this.marks[slot] ?? PLAIN, this.right[slot] ?? 0];
+      const [mark, newOwner] = [this.marks[slot] ?? PLAIN, this.newOwners[slot] ?? 0];
       const run = runs.at(-1);
       if (mark === PLAIN) continue;
-      if (run?.last === slot - 1 && run.mark === mark && run.right === right) run.last = slot;
-      else runs.push({ first: slot, last: slot, mark, right });
+      if (run?.last === slot - 1 && run.mark === mark && run.newOwner === newOwner) run.last = slot;
+      else runs.push({ first: slot, last: slot, mark, newOwner });
     }
     return runs;
   }
 
-  /** The inverse of {@link encode}; without bytes every slot is plain. Asserts on any others. */
+  /** Decodes a stored ledger, or returns an empty one for undefined. Asserts that it is valid. */
   static decode(bytes: Uint8Array | undefined): SlotLedger {
     const ledger = new SlotLedger();
     if (bytes === undefined) return ledger;
@@ -281,21 +307,21 @@ export class SlotLedger {
       const state = STATES[reader.byte()];
       assert(state !== undefined, "a state of a move that this release knows");
       const cleanedAfter = reader.text(reader.remaining);
-      ledger.leaving.set(id, { id, to, spans, chain, state, cleanedAfter });
+      ledger.outgoingById.set(id, { id, to, spans, chain, state, cleanedAfter });
     }
     for (let count = reader.varint(); count > 0; count -= 1) {
       const [id, from] = [reader.varint(), reader.varint()];
       const spans = readSpans(reader);
       const [chain, parts, objects] = [reader.varint(), reader.varint(), reader.varint()];
-      ledger.coming.set(id, { id, from, spans, chain, parts, objects });
+      ledger.incomingById.set(id, { id, from, spans, chain, parts, objects });
     }
-    for (let count = reader.varint(); count > 0; count -= 1) ledger.here.add(reader.varint());
+    for (let count = reader.varint(); count > 0; count -= 1) ledger.arrivedIds.add(reader.varint());
     assert(!reader.failed && reader.remaining === 0, "a ledger that is whole");
     return ledger;
   }
 }
 
-/** The bytes of spans within a larger form. */
+/** Writes slot ranges as a count followed by the first and last slot of each range. */
 export function writeSpans(writer: ByteWriter, spans: readonly SlotSpan[]): void {
   writer.varint(spans.length);
   for (const { first, last } of spans) {
@@ -304,7 +330,7 @@ export function writeSpans(writer: ByteWriter, spans: readonly SlotSpan[]): void
   }
 }
 
-/** The inverse. */
+/** Reads slot ranges written by {@link writeSpans}. An invalid range fails the reader. */
 export function readSpans(reader: ByteReader): readonly SlotSpan[] {
   const spans: SlotSpan[] = [];
   for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
@@ -316,7 +342,7 @@ export function readSpans(reader: ByteReader): readonly SlotSpan[] {
   return spans;
 }
 
-/** Whether each slot is in these spans. */
+/** Returns a constant-time test of whether a slot lies in one of the ranges. */
 export function slotSet(spans: readonly SlotSpan[]): (slot: number) => boolean {
   const table = new Uint8Array(SLOTS);
   for (const { first, last } of spans) table.fill(1, first, last + 1);

@@ -18,41 +18,46 @@ import type { MoveCommand, MoveOutcome, PartChange } from "./commands.ts";
 import type { SlotMark } from "./ledger.ts";
 import { SlotLedger, slotSet } from "./ledger.ts";
 
-/** The records of a partition; `number` is the shard in their keys. */
+/** Read access to a partition's records. `number` is the shard prefix of their keys. */
 export interface RecordReader {
   readonly number: number;
   get(key: Uint8Array): StoreValue | undefined;
-  /** In byte order; must be consumed in the turn in which it was asked for. */
+  /** Iterates in byte order of keys. The result must be consumed in the same event-loop turn. */
   scan(range: StoreRange): Iterable<StoreItem>;
 }
 
-/** The records while a command is applied. */
+/** Read and write access to a partition's records while a command is applied. */
 export interface RecordWriter extends RecordReader {
-  /** undefined removes the key. */
+  /** Sets a key, or deletes it if `value` is undefined. */
   set(key: Uint8Array, value: Uint8Array | undefined): void;
 }
 
-/** What a kind of shard knows better. */
+/** The hooks through which a shard type handles its own bookkeeping records during a move. */
 export interface MoveHost {
-  /** Takes a record that the shard also keeps in memory; false: it is stored as it is. */
+  /**
+   * Offers an incoming bookkeeping record to the shard. Returns true if the shard has handled the
+   * record itself, and false if the record should be stored unchanged.
+   */
   adopt(key: Uint8Array, value: Uint8Array): boolean;
-  /** Keys of records that belong to the object and do not lie beside it. */
+  /** Returns the keys outside an object's key range that must be deleted with the object. */
   beside(shard: number, id: string): readonly Uint8Array[];
 }
 
-/** Kind of the record of the ledger, which has the empty id. Other kinds are of the shards. */
+/** The record kind under which the slot ledger is stored. The shard types define the others. */
 export const LEDGER_KIND = 8;
-/** Keys that are looked at, and at most deleted, by one clean command. */
+/** One `clean` command stops at the first object boundary after scanning this many keys. */
 const CLEAN_KEYS = 1_000;
 
 /**
- * Moves as a part of a partition's state machine: the ledger and the records that come and go. The
- * same on every replica: it looks at nothing but its arguments and the state.
+ * The part of a partition's state machine that applies move commands: it updates the slot ledger,
+ * stores incoming records and deletes those that have moved away. It is deterministic, so every
+ * replica gets the same result.
  */
 export class SlotMoves {
   private readonly hasher: Hasher;
   private readonly host: MoveHost;
-  private kept = new SlotLedger();
+  /** The ledger in memory. `load` replaces it, and `saveLedger` stores it after each change. */
+  private currentLedger = new SlotLedger();
 
   constructor(hasher: Hasher, host: MoveHost) {
     this.hasher = hasher;
@@ -60,64 +65,64 @@ export class SlotMoves {
   }
 
   get ledger(): SlotLedger {
-    return this.kept;
+    return this.currentLedger;
   }
 
-  /** Takes what these records say. */
+  /** Reloads the ledger from the partition's records. */
   load(reader: RecordReader): void {
-    this.kept = SlotLedger.decode(reader.get(ledgerKey(reader.number))?.value);
+    this.currentLedger = SlotLedger.decode(reader.get(ledgerKey(reader.number))?.value);
   }
 
-  /** Where the object is, as far as known here. */
+  /** Returns the ownership mark of the slot that the object id hashes to. */
   markOf(id: string): SlotMark {
-    if (this.kept.isPlain) return PLAIN;
-    return this.kept.markOf(slotOf(this.hasher, id));
+    if (this.currentLedger.isPlain) return PLAIN;
+    return this.currentLedger.markOf(slotOf(this.hasher, id));
   }
 
-  /** See {@link SlotLedger.isOnItsWay}. */
+  /** True if the object's slot is in transit; see {@link SlotLedger.isOnItsWay}. */
   isOnItsWay(id: string): boolean {
-    return !this.kept.isPlain && this.kept.isOnItsWay(slotOf(this.hasher, id));
+    return !this.currentLedger.isPlain && this.currentLedger.isOnItsWay(slotOf(this.hasher, id));
   }
 
-  /** Runs a command; `objects` is the change of the number of objects that are served. */
+  /** Applies a command. `objects` is the change in the number of objects this partition serves. */
   run(
     command: MoveCommand,
     writer: RecordWriter,
   ): { readonly outcome: MoveOutcome; readonly objects: number } {
     switch (command.kind) {
       case "begin": {
-        const { chain, state } = this.kept.begin(command);
-        return this.done(writer, { kind: "begun", chain, state });
+        const { chain, state } = this.currentLedger.begin(command);
+        return this.saveLedger(writer, { kind: "begun", chain, state });
       }
       case "cut-over": {
-        const isCut = this.kept.cutOver(command.id, command.chain);
-        return this.done(writer, { kind: isCut ? "done" : "superseded" });
+        const isCut = this.currentLedger.cutOver(command.id, command.chain);
+        return this.saveLedger(writer, { kind: isCut ? "done" : "superseded" });
       }
       case "activated":
-        this.kept.activated(command.id);
-        return this.done(writer, { kind: "done" });
+        this.currentLedger.activated(command.id);
+        return this.saveLedger(writer, { kind: "done" });
       case "clean":
         return this.clean(command.id, writer);
       case "take":
         return this.take(command, writer);
       case "arrive": {
         const { id, chain, parts } = command;
-        const objects = this.kept.arrive(id, chain, parts);
+        const objects = this.currentLedger.arrive(id, chain, parts);
         if (objects === undefined) return { outcome: { kind: "superseded" }, objects: 0 };
-        return this.done(writer, { kind: "arrived" }, objects);
+        return this.saveLedger(writer, { kind: "arrived" }, objects);
       }
       default:
         return assertNever(command);
     }
   }
 
-  private done(writer: RecordWriter, outcome: MoveOutcome, objects = 0) {
-    writer.set(ledgerKey(writer.number), this.kept.encode());
+  private saveLedger(writer: RecordWriter, outcome: MoveOutcome, objects = 0) {
+    writer.set(ledgerKey(writer.number), this.currentLedger.encode());
     return { outcome, objects };
   }
 
   private take(command: Extract<MoveCommand, { kind: "take" }>, writer: RecordWriter) {
-    const verdict = this.kept.accept(command);
+    const verdict = this.currentLedger.accept(command);
     switch (verdict) {
       case "known":
         return { outcome: { kind: "done" as const }, objects: 0 };
@@ -126,71 +131,80 @@ export class SlotMoves {
         return { outcome: { kind: verdict }, objects: 0 };
       case "next": {
         let objects = 0;
-        for (const change of command.changes) objects += this.change(change, writer);
-        // A restore also wipes objects that it did not bring. Those were counted as served.
-        const brought = this.kept.incoming.find(({ id }) => id === command.id)?.objects ?? 0;
-        const served = Math.min(0, brought + objects);
-        this.kept.counted(command.id, objects - served);
-        return this.done(writer, { kind: "done" }, served);
+        for (const change of command.changes) objects += this.applyChange(change, writer);
+        // A restore can also delete objects that it did not copy here. Those were counted as
+        // served, so any deficit is subtracted from the served objects instead of the move's count.
+        const copiedObjects =
+          this.currentLedger.incoming.find(({ id }) => id === command.id)?.objects ?? 0;
+        const servedDelta = Math.min(0, copiedObjects + objects);
+        this.currentLedger.addObjects(command.id, objects - servedDelta);
+        return this.saveLedger(writer, { kind: "done" }, servedDelta);
       }
       default:
         return assertNever(verdict);
     }
   }
 
-  /** Answers how many objects more exist. */
-  private change(change: PartChange, writer: RecordWriter): number {
+  /** Applies one change of a part, and returns the change in the number of live objects. */
+  private applyChange(applyChange: PartChange, writer: RecordWriter): number {
     const { number } = writer;
-    if (change.kind === "wipe") {
-      const existed = exists(writer, objectKey(number, change.id));
-      wipe(writer, change.id);
+    if (applyChange.kind === "wipe") {
+      const existed = exists(writer, objectKey(number, applyChange.id));
+      wipe(writer, applyChange.id);
       return -existed;
     }
-    const key = joined(number, change.key);
-    if (change.kind === "remove") {
+    const key = withShardPrefix(number, applyChange.key);
+    if (applyChange.kind === "remove") {
       writer.set(key, undefined);
       return 0;
     }
-    if (change.kind === "append") {
+    if (applyChange.kind === "append") {
       const before = writer.get(key)?.value ?? new Uint8Array(0);
-      writer.set(key, concat(before, change.value));
+      writer.set(key, concat(before, applyChange.value));
       return 0;
     }
-    const value = new Uint8Array(change.value);
-    const isOwn = change.key[0] === 0;
-    if (isOwn && this.host.adopt(key, value)) return 0;
+    const value = new Uint8Array(applyChange.value);
+    const isShardRecord = applyChange.key[0] === 0;
+    if (isShardRecord && this.host.adopt(key, value)) return 0;
     writer.set(key, value);
-    if (isOwn) return 0;
+    if (isShardRecord) return 0;
     const { kind, id } = parseKey(key);
     if (kind !== RECORD_KIND.object) return 0;
     const record = decodeRecord(value);
-    // The source's own record of when it ends stays there.
+    // The source's expiry index is not copied, so the target writes its own index entry.
     const endMs = firstEndMs(record.expiry);
     if (endMs !== undefined) writer.set(dueKey(number, endMs, id), new Uint8Array(0));
     return record.tombstone ? 0 : 1;
   }
 
   private clean(id: number, writer: RecordWriter) {
-    const move = this.kept.outgoing.find((one) => one.id === id);
-    if (move?.state !== "activated") return this.done(writer, { kind: "done" });
+    const move = this.currentLedger.outgoing.find((one) => one.id === id);
+    if (move?.state !== "activated") return this.saveLedger(writer, { kind: "done" });
     const { number } = writer;
-    const isIn = slotSet(move.spans);
+    const isMoving = slotSet(move.spans);
     const after = move.cleanedAfter;
     const start = after === "" ? firstObject(number, "") : afterObject(number, after);
-    const found = this.slice(writer, start, isIn);
+    const found = this.nextCleanBatch(writer, start, isMoving);
     let objects = 0;
-    for (const gone of found.ids) {
-      objects -= exists(writer, objectKey(number, gone));
-      wipe(writer, gone);
-      for (const key of this.host.beside(number, gone)) writer.set(key, undefined);
+    for (const objectId of found.ids) {
+      objects -= exists(writer, objectKey(number, objectId));
+      wipe(writer, objectId);
+      for (const key of this.host.beside(number, objectId)) writer.set(key, undefined);
     }
-    this.kept.cleaned(id, found.last);
+    this.currentLedger.cleaned(id, found.last);
     const outcome = { kind: found.last === undefined ? "done" : "more" } as const;
-    return this.done(writer, outcome, objects);
+    return this.saveLedger(writer, outcome, objects);
   }
 
-  /** Objects of these slots among the next keys, whole objects only; `last` is where it ended. */
-  private slice(writer: RecordWriter, start: Uint8Array, isIn: (slot: number) => boolean) {
+  /**
+   * Scans one batch of keys from `start` and returns the ids of the objects in the moved slots.
+   * `last` is the last object id scanned, or undefined if the scan reached the end of the shard.
+   */
+  private nextCleanBatch(
+    writer: RecordWriter,
+    start: Uint8Array,
+    isMoving: (slot: number) => boolean,
+  ) {
     const ids: string[] = [];
     let keys = 0;
     let last: string | undefined;
@@ -198,7 +212,7 @@ export class SlotMoves {
       const { id } = parseKey(key);
       if (id !== last) {
         if (keys >= CLEAN_KEYS) return { ids, last };
-        if (isIn(slotOf(this.hasher, id))) ids.push(id);
+        if (isMoving(slotOf(this.hasher, id))) ids.push(id);
         last = id;
       }
       keys += 1;
@@ -209,12 +223,12 @@ export class SlotMoves {
 
 const PLAIN: SlotMark = { kind: "plain" };
 
-/** Key of the ledger's record. */
+/** Returns the key under which a shard stores its slot ledger. */
 export function ledgerKey(shard: number): Uint8Array {
   return recordKeyOf(shard, LEDGER_KIND, "");
 }
 
-/** Key of a shard's own record of this kind and name. */
+/** Returns the key of a shard's bookkeeping record, which is stored under the empty object id. */
 export function recordKeyOf(shard: number, kind: number, name: string): Uint8Array {
   const bytes = utf8Encode(name);
   const key = new Uint8Array(6 + bytes.byteLength);
@@ -235,7 +249,7 @@ function wipe(writer: RecordWriter, id: string): void {
   for (const key of [...writer.scan(range)].map((item) => item.key)) writer.set(key, undefined);
 }
 
-function joined(shard: number, rest: Uint8Array): Uint8Array {
+function withShardPrefix(shard: number, rest: Uint8Array): Uint8Array {
   const key = new Uint8Array(4 + rest.byteLength);
   new DataView(key.buffer).setUint32(0, shard);
   key.set(rest, 4);

@@ -220,13 +220,13 @@ class World {
     };
     if (state === "copying" || state === "cut-over") {
       yield* drain(this.source);
-      copy.gather();
+      copy.queueChanges();
       yield* drain(this.source);
       if (state === "copying") {
         expect(this.source.run({ kind: "cut-over", id: MOVE.id, chain })).toEqual({ kind: "done" });
         yield undefined;
       }
-      copy.gather();
+      copy.queueChanges();
       yield* drain(this.source);
       yield* drain(this.source, () => copy.last(this.source));
       const arrived = send({ kind: "arrive", id: MOVE.id, chain, parts: part, term: 0 });

@@ -104,12 +104,12 @@ export class Sender {
     const item = stream.unsent.first;
     if (item === undefined) return false;
     if (this.#fits(stream, item)) {
-      stream.unsent.take(item.bytes.length);
+      stream.unsent.consume(item.bytes.length);
       this.#write(stream, item);
     } else {
       const room = Math.min(stream.sendWindow, this.#window, this.peer.frameBytesMax);
       if (room <= 0) return false;
-      stream.unsent.take(room);
+      stream.unsent.consume(room);
       this.#write(stream, { kind: "data", bytes: item.bytes.subarray(0, room), isEnd: false });
     }
     if (stream.unsent.isEmpty) {

@@ -22,7 +22,7 @@ it("gives back what was added, in order, however it is taken", () => {
           const [first] = left;
           if (first === undefined) continue;
           const bytes = Math.min(step.take, first.length);
-          queue.take(bytes);
+          queue.consume(bytes);
           if (bytes < first.length) left[0] = first.slice(bytes);
           else left.shift();
         }

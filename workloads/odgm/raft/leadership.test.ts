@@ -5,8 +5,8 @@ import { makeConfiguration } from "#workloads/core/grid/raft/index.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 
 import type { GroupStanding, GroupView, ReadReady } from "./group.ts";
-import type { LeadingReplica } from "./leading.ts";
-import { Leading } from "./leading.ts";
+import type { LeadershipReplica } from "./leadership.ts";
+import { Leadership } from "./leadership.ts";
 
 const SELF = "a" as MemberId;
 const OTHERS = ["b", "c"] as MemberId[];
@@ -15,7 +15,7 @@ const ALL = [SELF, ...OTHERS];
 type Input = Parameters<RaftNode["step"]>[1];
 
 /** A replica of which the test says what it knows. */
-class TestReplica implements LeadingReplica {
+class TestReplica implements LeadershipReplica {
   readonly log = silentLogger;
   isLeading = false;
   leader: MemberId | undefined = undefined;
@@ -52,7 +52,7 @@ class TestReplica implements LeadingReplica {
     this.steps.push(input);
   }
 
-  silentProposal(): number {
+  untrackedProposalId(): number {
     return 1;
   }
 
@@ -75,24 +75,24 @@ function leading(wanted: readonly MemberId[] = ALL) {
       isResigned: () => false,
     },
   };
-  return { replica, leading: new Leading(replica, host, { generation: 1n, members: wanted }) };
+  return { replica, leading: new Leadership(replica, host, { generation: 1n, members: wanted }) };
 }
 
 describe("steering", () => {
   it("goes on for who was elected and has committed nothing of its term yet", () => {
     const { replica, leading: steered } = leading([SELF, ...OTHERS, "d" as MemberId]);
     replica.leader = SELF;
-    expect(steered.steer()).toBe(true);
+    expect(steered.reconfigure()).toBe(true);
     expect(replica.steps).toEqual([]);
     replica.isLeading = true;
-    expect(steered.steer()).toBe(true);
+    expect(steered.reconfigure()).toBe(true);
     expect(replica.steps).toMatchObject([{ kind: "change" }]);
   });
 
   it("ends for who follows", () => {
     const { replica, leading: steered } = leading();
     replica.leader = "b" as MemberId;
-    expect(steered.steer()).toBe(false);
+    expect(steered.reconfigure()).toBe(false);
   });
 });
 
@@ -127,12 +127,12 @@ describe("belonging", () => {
     const { replica, leading: leader } = leading();
     const told: boolean[] = [];
     const tell = (isSo: boolean): void => void told.push(isSo);
-    leader.hasRemoved("d" as MemberId, tell);
+    leader.answerRemovalCheck("d" as MemberId, tell);
     expect(told).toEqual([false]);
     replica.isLeading = true;
-    leader.hasRemoved("d" as MemberId, tell);
-    leader.hasRemoved("b" as MemberId, tell);
-    leader.hasRemoved("d" as MemberId, tell);
+    leader.answerRemovalCheck("d" as MemberId, tell);
+    leader.answerRemovalCheck("b" as MemberId, tell);
+    leader.answerRemovalCheck("d" as MemberId, tell);
     const [gone, there, deposed] = replica.reads;
     gone?.({ kind: "ready", stillHolds: undefined });
     there?.({ kind: "ready", stillHolds: undefined });
@@ -155,9 +155,9 @@ describe("a replica that hears of no leader", () => {
     const { replica, leading: member } = leading();
     const [leader, other] = OTHERS as [MemberId, MemberId];
     replica.leader = leader;
-    member.hasRemoved(other, () => undefined);
+    member.answerRemovalCheck(other, () => undefined);
     expect(replica.steps).toEqual([]);
-    member.hasRemoved(leader, () => undefined);
+    member.answerRemovalCheck(leader, () => undefined);
     expect(replica.steps).toEqual([{ kind: "campaign" }]);
   });
 });

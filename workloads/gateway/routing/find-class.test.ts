@@ -6,8 +6,8 @@ import { ClsRoutingSchema } from "#api/gen/oprc-route_pb.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { callerIn } from "../callers.ts";
-import type { Caller, ClassSubject } from "./find.ts";
-import { findClass, noClass } from "./find.ts";
+import type { Caller, ClassSubject } from "./find-class.ts";
+import { findClass, noClass } from "./find-class.ts";
 import { RouteTable } from "./table.ts";
 
 const GATEWAY = "spiffe://c/ns/oaas-system/gateway";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { protocolOf } from "./front.ts";
+import { protocolOf } from "./shared-port.ts";
 
 describe("protocolOf", () => {
   it.each([
