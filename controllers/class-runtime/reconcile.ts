@@ -31,8 +31,8 @@ import {
   scaledKeys,
 } from "./observe.ts";
 import { plan } from "./plan.ts";
-import { isDecided } from "./plan/goals/class-goals.ts";
-import { isGoingBack } from "./plan/rollback.ts";
+import { hasPendingScaling } from "./plan/goals/class-goals.ts";
+import { hasPendingRollback } from "./plan/rollback.ts";
 import { wakingRecheckMs } from "./plan/sleep.ts";
 import type { GoalsPort } from "./port.ts";
 import { NOTHING_MEASURED } from "./port.ts";
@@ -42,7 +42,7 @@ import type { ClassRuntimeFields } from "./status.ts";
 import { computeStatus } from "./status.ts";
 import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
 
-/** Until a decision that status has recorded is carried out. */
+/** Delay before the pass that carries out a scaling or rollback that status has recorded. */
 const CARRY_OUT_MS = 100;
 
 const CHILDREN: readonly ChildKind[] = [
@@ -120,7 +120,7 @@ export function classRuntimeController(
         : refusal,
     computeStatus,
     requeueAfterMs: (_observed, decided) =>
-      isDecided(decided) || isGoingBack(decided)
+      hasPendingScaling(decided) || hasPendingRollback(decided)
         ? CARRY_OUT_MS
         : wakingRecheckMs(decided.functions),
   });

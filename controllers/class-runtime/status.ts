@@ -123,8 +123,8 @@ function judgeFunction(observed: ObservedRuntime, fn: FunctionPlan): JudgedFunct
       url: fn.url,
       sleep: fn.sleep?.state,
       message: health.trouble?.message ?? sleepMessage(fn.sleep),
-      canary: fn.canary?.told,
-      rollback: fn.rollback?.told,
+      canary: fn.canary?.record,
+      rollback: fn.rollback?.record,
     }),
   };
 }
@@ -141,7 +141,7 @@ function withCanary(health: WorkloadHealth, { canary }: FunctionPlan): WorkloadH
 /** Pods of the last good version are no success of the present one. */
 function withRollback(health: WorkloadHealth, { rollback }: FunctionPlan): WorkloadHealth {
   if (rollback === undefined) return health;
-  const { message: why } = rollback.told;
+  const { message: why } = rollback.record;
   const message = `the last good version runs until the next edit; the present one failed: ${why}`;
   const trouble = { reason: REASONS.RolledBack, message, failing: true, stalled: true } as const;
   return { ...health, settled: false, trouble };

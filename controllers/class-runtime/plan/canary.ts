@@ -1,7 +1,15 @@
-// The first pod of a new version is a canary: it serves beside all old pods while the rollout waits
-// and calls are compared with those before the edit. The comparison goes on for a while after the
-// rollout, because callers keep their connections and may never have reached the first pod.
-// A function without figures, or whose calls fail, is rolled out at once: the edit may fix it.
+// Canary rollout of a function. After an edit, the rollout is held at its first new pod, which
+// serves beside all old pods while the function's calls are compared with a baseline from the
+// minute before the edit. A regression leads to a rollback (rollback.ts).
+//
+// The states of a canary, which is stored in `status.functions[].canary`:
+// - Held: `minReadySeconds` on the Deployment keeps the new pod from replacing an old one.
+// - Rolling out: the hold is lifted, and the comparison continues while old pods are replaced.
+// - Rolled out: `rolledOutTime` is set. The comparison continues for FOLLOW_UP_MS, because callers
+//   keep their connections and may never have reached the first new pod.
+// - Rolled back: the record stays for FOLLOW_UP_MS, so that a further edit can reuse its baseline.
+//
+// A function without metrics, or whose calls already fail, gets no canary: the edit may be the fix.
 
 import type { FunctionCanary } from "#api/oaas/v1alpha1/index.ts";
 
@@ -13,50 +21,65 @@ import { baselineOf, regressionOf } from "./goals/regression.ts";
 import { byRevision, endpointOf, podsOfVersion, revisionOf, templateOf } from "./replica-sets.ts";
 import type { Versions } from "./rollback.ts";
 
-/** A version that is being compared with the one before. */
+/** The decision of one reconcile pass about a function's canary. */
 export interface CanaryPlan {
-  /** For status. */
-  readonly told: FunctionCanary;
-  /** The rollout waits at its first pod. */
+  /** The value that this pass writes to `status.functions[].canary`. */
+  readonly record: FunctionCanary;
+  /** True if the rollout must stay at its first new pod; `withVersion` renders the hold. */
   readonly isHeld: boolean;
-  /** Why the version must go. */
-  readonly fault?: string | undefined;
+  /** Describes how calls got worse with the new version. If set, the version is rolled back. */
+  readonly regression?: string | undefined;
 }
 
-/** The versions of a function, and its calls. */
+/** A function's versions, goals and call metrics, from which {@link planCanary} decides. */
 export interface CanaryInput extends Versions {
-  /** The comparison that status has recorded. */
-  readonly canary: FunctionCanary | undefined;
+  /** The canary that an earlier pass wrote to status; it may belong to an earlier edit. */
+  readonly recordedCanary: FunctionCanary | undefined;
   readonly goals: Goals;
-  /** Undefined: unknown. */
+  /**
+   * The call metrics of all the function's pods, old and new, and the time of their query.
+   * Undefined if there are no fresh metrics, or if the class's data was recently unavailable.
+   */
   readonly calls: { readonly atMs: number; readonly seen: CallFigures } | undefined;
-  /** How much later than usual the figures show a change; see `lagOf`. */
+  /** Time added to each wait because Prometheus scrapes rarely; see `lagOf`. */
   readonly lagMs: number;
 }
 
-/** Time until an event and the seconds after it have left the figures, which span a minute. */
-export const CLEAR_MS = 75_000;
-/** From then on the rollout waits for two measurements. */
-const JUDGE_MS = 30_000;
-/** How long the comparison outlasts a rollout or a rollback. */
-const AFTER_MS = 120_000;
+/**
+ * Time until an event, such as the start of a pod, has left the one-minute metrics window. The 15
+ * seconds beyond the minute cover the slow or failed calls that directly follow the event.
+ */
+export const WINDOW_CLEAR_MS = 75_000;
+/**
+ * How long the rollout stays held after the new pod's start has left the metrics window. The
+ * operator queries Prometheus every 15 seconds, so this allows two measurements.
+ */
+const OBSERVATION_MS = 30_000;
+/** How long the canary's record is kept after the end of the rollout or after a rollback. */
+const FOLLOW_UP_MS = 120_000;
 
-/** Decides; undefined: nothing is compared. */
+/**
+ * Starts, advances or ends the canary of a function. Returns undefined if the function has no
+ * canary, which also removes the record from status.
+ */
 export function planCanary(input: CanaryInput, nowMs: number): CanaryPlan | undefined {
-  const { canary, told: rollback, wanted, lagMs } = input;
-  if (rollback?.refused === wanted) {
-    // Kept for an edit that comes while the figures still show the refused version.
-    const isRecent = nowMs - Date.parse(rollback.time) < AFTER_MS + lagMs;
-    return canary !== undefined && isRecent ? { told: canary, isHeld: false } : undefined;
+  const { recordedCanary: canary, recordedRollback: rollback, wantedVersion, lagMs } = input;
+  if (rollback?.refused === wantedVersion) {
+    // The metrics still include calls of the rolled-back version, so an edit made now could not
+    // measure a baseline. Keep the record, whose baseline that edit reuses.
+    const isRecent = nowMs - Date.parse(rollback.time) < FOLLOW_UP_MS + lagMs;
+    return canary !== undefined && isRecent ? { record: canary, isHeld: false } : undefined;
   }
-  if (canary?.version === wanted) return follow(canary, input, nowMs);
-  const told = input.isEdited || isHoldUnrecorded(input) ? begin(input, nowMs) : undefined;
-  return told === undefined ? undefined : { told, isHeld: true };
+  if (canary?.version === wantedVersion) return advanceCanary(canary, input, nowMs);
+  const record = input.isEdited || isHoldUnrecorded(input) ? startCanary(input, nowMs) : undefined;
+  return record === undefined ? undefined : { record, isHeld: true };
 }
 
 /**
- * A source in a ConfigMap changes no generation, so its edit is no longer visible once the
- * Deployment has it, which is before status records the canary. The held rollout shows it instead.
+ * True if the Deployment has a held rollout in progress; the caller has found no canary for it in
+ * status. This happens after an edit of a source in a ConfigMap: such an edit changes no
+ * generation, so `isEdited` turns false as soon as the Deployment is updated, which can be before
+ * the canary is written to status.
  */
 function isHoldUnrecorded({ deployment }: Versions): boolean {
   const { metadata, spec, status = {} } = deployment ?? {};
@@ -66,15 +89,21 @@ function isHoldUnrecorded({ deployment }: Versions): boolean {
   return (spec?.minReadySeconds ?? 0) > 0 && isRolling;
 }
 
-function begin(input: CanaryInput, nowMs: number): FunctionCanary | undefined {
-  const { canary, wanted: version, lagMs } = input;
-  if (canary !== undefined && (canary.rolledOutTime === undefined || input.told !== undefined)) {
-    // The last edit has not passed, so neither its pods nor its figures are the measure.
+/**
+ * Creates the canary record for a new version. Returns undefined if no old pod is ready or the
+ * metrics give no baseline; the version is then rolled out without a hold.
+ */
+function startCanary(input: CanaryInput, nowMs: number): FunctionCanary | undefined {
+  const { recordedCanary: canary, recordedRollback: rollback, wantedVersion: version } = input;
+  if (canary !== undefined && (canary.rolledOutTime === undefined || rollback !== undefined)) {
+    // The previous edit was rolled back or is still rolling out, so its pods and metrics are no
+    // valid baseline. Reuse its baseline, and compare once its calls have left the metrics window.
     const { replicaSet, baseline } = canary;
-    return { version, replicaSet, baseline, startTime: formatTime(nowMs + CLEAR_MS + lagMs) };
+    const startTime = formatTime(nowMs + WINDOW_CLEAR_MS + input.lagMs);
+    return { version, replicaSet, baseline, startTime };
   }
   const ready = byRevision(input.replicaSets).filter(({ status }) => status?.readyReplicas);
-  // In a rollout that has begun, the newest ready pod may be the canary itself.
+  // Once the rollout has begun, the newest ready ReplicaSet may be the canary; take the oldest.
   const serving = input.isEdited ? ready[0] : ready.at(-1);
   const replicaSet = serving?.metadata?.name;
   const baseline = baselineOf(input.calls?.seen);
@@ -82,51 +111,77 @@ function begin(input: CanaryInput, nowMs: number): FunctionCanary | undefined {
   return { version, replicaSet, baseline, startTime: formatTime(nowMs) };
 }
 
-function follow(canary: FunctionCanary, input: CanaryInput, nowMs: number): CanaryPlan | undefined {
+/**
+ * Advances the recorded canary of the wanted version. Returns undefined when the canary ends: the
+ * follow-up time is over, the old ReplicaSet is gone, or the old ReplicaSet is the current one.
+ */
+function advanceCanary(
+  canary: FunctionCanary,
+  input: CanaryInput,
+  nowMs: number,
+): CanaryPlan | undefined {
   const { deployment, replicaSets, lagMs } = input;
-  const good = templateOf(replicaSets, canary.replicaSet);
-  if (deployment?.spec === undefined || good === undefined) return undefined;
+  const goodTemplate = templateOf(replicaSets, canary.replicaSet);
+  if (deployment?.spec === undefined || goodTemplate === undefined) return undefined;
   const rolledOutMs = Date.parse(canary.rolledOutTime ?? formatTime(nowMs));
-  if (nowMs - rolledOutMs >= AFTER_MS + lagMs) return undefined;
+  if (nowMs - rolledOutMs >= FOLLOW_UP_MS + lagMs) return undefined;
   const { metadata, spec, status = {} } = deployment;
   const isHeld = (spec.minReadySeconds ?? 0) > 0;
   const [newest = {}] = byRevision(replicaSets);
-  const isSeen =
+  const isStatusCurrent =
     (status.observedGeneration ?? 0) >= (metadata?.generation ?? 0) &&
     revisionOf(newest) === revisionOf(deployment);
-  if (input.isEdited || !isSeen) return { told: canary, isHeld: isHeld || input.isEdited };
-  // The edit has left the pods as they were, or has brought them back.
+  // Do not judge until the Deployment and its ReplicaSets reflect the edit.
+  if (input.isEdited || !isStatusCurrent)
+    return { record: canary, isHeld: isHeld || input.isEdited };
+  // The edit did not change the pod template, or restored the old one: nothing to compare.
   if (newest.metadata?.name === canary.replicaSet) return undefined;
   const isRolledOut = (status.updatedReplicas ?? 0) >= (status.replicas ?? 0);
-  const [was, is] = [endpointOf(good), endpointOf(spec.template)];
-  // Old pods fail calls that are made the new way; that is no fault of the new version.
-  const canMix = was.port === is.port && was.protocol === is.protocol;
+  const [oldEndpoint, newEndpoint] = [endpointOf(goodTemplate), endpointOf(spec.template)];
+  // After a change of port or protocol, calls that reach old pods fail. Those failures must not
+  // count against the new version, so the comparison starts only after the rollout.
+  const hasSameEndpoint =
+    oldEndpoint.port === newEndpoint.port && oldEndpoint.protocol === newEndpoint.protocol;
   if (canary.rolledOutTime === undefined && isRolledOut) {
-    const startTime = canMix ? canary.startTime : formatTime(nowMs + CLEAR_MS + lagMs);
-    return { told: { ...canary, startTime, rolledOutTime: formatTime(nowMs) }, isHeld: false };
+    const startTime = hasSameEndpoint
+      ? canary.startTime
+      : formatTime(nowMs + WINDOW_CLEAR_MS + lagMs);
+    return { record: { ...canary, startTime, rolledOutTime: formatTime(nowMs) }, isHeld: false };
   }
-  if (!canMix && !isRolledOut) return { told: canary, isHeld: false };
-  const { fault, isDue } = compare(canary, input, nowMs);
-  return { told: canary, isHeld: isHeld && (!isDue || fault !== undefined), fault };
+  if (!hasSameEndpoint && !isRolledOut) return { record: canary, isHeld: false };
+  const { regression, isObservationOver } = compareWithBaseline(canary, input, nowMs);
+  // A regression keeps the hold, so that the bad version does not spread before the rollback.
+  return {
+    record: canary,
+    isHeld: isHeld && (!isObservationOver || regression !== undefined),
+    regression,
+  };
 }
 
-function compare(
+/**
+ * Compares the current call metrics with the canary's baseline. `isObservationOver` depends on time
+ * alone, so that a held rollout continues even if Prometheus is unreachable.
+ */
+function compareWithBaseline(
   { baseline, startTime }: FunctionCanary,
   { calls, goals, pods, replicaSets, lagMs }: CanaryInput,
   nowMs: number,
-): { readonly fault: string | undefined; readonly isDue: boolean } {
+): { readonly regression: string | undefined; readonly isObservationOver: boolean } {
   const startMs = Date.parse(startTime);
-  const own = podsOfVersion(byRevision(replicaSets)[0], pods);
-  const times = own.flatMap((pod) => readySinceMs(pod) ?? []);
-  if (times.length === 0) return { fault: undefined, isDue: false };
-  const isDue = nowMs >= Math.max(Math.min(...times) + CLEAR_MS + lagMs, startMs) + JUDGE_MS;
-  if (calls === undefined || calls.atMs < startMs) return { fault: undefined, isDue };
-  const fault = regressionOf(baseline, {
+  const newPods = podsOfVersion(byRevision(replicaSets)[0], pods);
+  const readyTimesMs = newPods.flatMap((pod) => readySinceMs(pod) ?? []);
+  if (readyTimesMs.length === 0) return { regression: undefined, isObservationOver: false };
+  const isObservationOver =
+    nowMs >=
+    Math.max(Math.min(...readyTimesMs) + WINDOW_CLEAR_MS + lagMs, startMs) + OBSERVATION_MS;
+  if (calls === undefined || calls.atMs < startMs)
+    return { regression: undefined, isObservationOver };
+  const regression = regressionOf(baseline, {
     goals,
     seen: calls.seen,
     pods: pods.filter((pod) => readySinceMs(pod) !== undefined).length,
-    newPods: times.length,
-    isWarm: calls.atMs >= Math.max(...times) + CLEAR_MS + lagMs,
+    newPods: readyTimesMs.length,
+    isWarm: calls.atMs >= Math.max(...readyTimesMs) + WINDOW_CLEAR_MS + lagMs,
   });
-  return { fault, isDue };
+  return { regression, isObservationOver };
 }

@@ -57,10 +57,10 @@ export interface Endpoint {
 export function endpointOf({ spec }: PodTemplateSpec): Endpoint {
   const { ports, env } = spec?.containers[0] ?? {};
   const timeout = env?.find(({ name }) => name === FUNCTION_ENV.callTimeoutMs)?.value;
-  const told = parseFunctionEnv({ [FUNCTION_ENV.callTimeoutMs]: timeout });
+  const parsed = parseFunctionEnv({ [FUNCTION_ENV.callTimeoutMs]: timeout });
   return {
     port: ports?.[0]?.containerPort,
     protocol: ports?.[0]?.name === "http" ? "Http" : "Grpc",
-    timeoutMs: told.kind === "ok" ? told.config.callTimeoutMs : undefined,
+    timeoutMs: parsed.kind === "ok" ? parsed.config.callTimeoutMs : undefined,
   };
 }

@@ -43,9 +43,9 @@ const deployment: Deployment = {
 
 function decide(change: Partial<Versions> = {}) {
   const versions: Versions = {
-    wanted: "v2",
+    wantedVersion: "v2",
     isEdited: false,
-    told: undefined,
+    recordedRollback: undefined,
     deployment,
     pods: [crashing(2, 3)],
     replicaSets: [replicaSet(2, 0), replicaSet(1, 1)],
@@ -57,7 +57,7 @@ function decide(change: Partial<Versions> = {}) {
 describe("a version whose first pod fails", () => {
   it("is refused, and status records which one runs instead", () => {
     expect(decide()).toEqual({
-      told: {
+      record: {
         refused: "v2",
         replicaSet: "f-h1",
         protocol: "Grpc",
@@ -69,15 +69,15 @@ describe("a version whose first pod fails", () => {
   });
 
   it("is replaced by the recorded one as long as it is wanted, and not after an edit", () => {
-    const told = { refused: "v2", replicaSet: "f-h1", message: "", time: "" };
+    const recordedRollback = { refused: "v2", replicaSet: "f-h1", message: "", time: "" };
     // Going back has made the good one the newest.
     const replicaSets = [replicaSet(2, 0), { ...replicaSet(1, 1) }];
-    const back = decide({ told, replicaSets, pods: [] });
+    const back = decide({ recordedRollback, replicaSets, pods: [] });
     expect(back?.template).toEqual({
       metadata: { labels: { app: "f" } },
       spec: { containers: [{ name: "function", image: "i:1" }] },
     });
-    expect(decide({ told, wanted: "v3", pods: [] })).toBeUndefined();
+    expect(decide({ recordedRollback, wantedVersion: "v3", pods: [] })).toBeUndefined();
   });
 
   it.each<{ readonly name: string; readonly change: Partial<Versions> }>([

@@ -1,6 +1,10 @@
-// A version whose pods or calls fail does not replace one that works: the function goes back to
-// its last good version and stays there until it is edited. The old ReplicaSet still has the
-// template of that version; status remembers which one it is, and which version was refused.
+// Automatic rollback of a function. If the pods of a new version do not start, or its canary shows
+// a regression (canary.ts), the Deployment gets the pod template of the last good version and keeps
+// it until the next edit. That template is read from the old ReplicaSet.
+//
+// A rollback takes two reconcile passes, so that a restart of the operator cannot lose it:
+// - Pending: the first pass writes the refused version and the good ReplicaSet to status.
+// - In force: later passes find that record and render the good template.
 
 import type { Deployment, ReplicaSet } from "kubernetes-types/apps/v1.js";
 import type { Pod, PodTemplateSpec } from "kubernetes-types/core/v1.js";
@@ -14,16 +18,16 @@ import { judgeWorkload } from "../status/workload.ts";
 import { formatTime } from "./goals/memory.ts";
 import { byRevision, endpointOf, podsOfVersion, templateOf } from "./replica-sets.ts";
 
-/** A function that goes back, or has gone back, to its last good version. */
+/** A pending or completed rollback of a function to its last good version. */
 export interface RollbackPlan {
-  /** For status. */
-  readonly told: FunctionRollback;
-  /** Pods of the good version; undefined until status has recorded the decision. */
+  /** The value that this pass writes to `status.functions[].rollback`. */
+  readonly record: FunctionRollback;
+  /** Pod template of the last good version; undefined until the rollback is recorded in status. */
   readonly template: PodTemplateSpec | undefined;
 }
 
-/** True if a function is to go back and does not yet. */
-export function isGoingBack({
+/** True if this pass has decided on a rollback that the next pass must carry out. */
+export function hasPendingRollback({
   functions,
 }: {
   readonly functions: readonly { readonly rollback?: RollbackPlan | undefined }[];
@@ -31,83 +35,100 @@ export function isGoingBack({
   return functions.some(({ rollback }) => rollback !== undefined && !rollback.template);
 }
 
-/** What is known of a function's versions. */
+/** The wanted version of a function, and the Kubernetes objects that run its versions. */
 export interface Versions {
-  /** Digest of what is wanted now; see {@link versionOf}. */
-  readonly wanted: string;
-  /** The Deployment does not have that version yet. */
+  /** Digest of the version that the spec asks for; see {@link versionOf}. */
+  readonly wantedVersion: string;
+  /** True if the spec or the source has an edit that is not yet applied to the Deployment. */
   readonly isEdited: boolean;
-  /** What status has recorded. */
-  readonly told: FunctionRollback | undefined;
+  /** The rollback that an earlier pass wrote to status; it may belong to an earlier edit. */
+  readonly recordedRollback: FunctionRollback | undefined;
   readonly deployment: Deployment | undefined;
   readonly pods: readonly Pod[];
   readonly replicaSets: readonly ReplicaSet[];
 }
 
-/** A container may fail once because something that it needs is not there yet. */
-const YOUNG_MS = 30_000;
-const TRIES = 3;
-const TOLD_MAX = 512;
+/**
+ * A pod's failures are ignored until the pod has this age or RESTARTS_MAX restarts, because a
+ * container may fail at first while a dependency is still starting.
+ */
+const STARTUP_GRACE_MS = 30_000;
+const RESTARTS_MAX = 3;
+const MESSAGE_LENGTH_MAX = 512;
 
-/** Faults of the version itself; a full cluster is none. */
-const FAULTS: ReadonlySet<string> = new Set([
+/** Pod failures that the version itself causes. A pod that cannot be scheduled is not one. */
+const VERSION_FAULTS: ReadonlySet<string> = new Set([
   REASONS.ConfigError,
   REASONS.CrashLooping,
   REASONS.ImagePullFailed,
   REASONS.ProgressDeadlineExceeded,
 ]);
 
-/** Changes with every edit of the runtime and of a source beside it. */
+/**
+ * Digest that identifies a version: it changes with every edit of the ClassRuntime's spec and of
+ * the function's source, also if the source is in a ConfigMap.
+ */
 export function versionOf(generation: number, source: string | undefined): string {
   return sha256Hex(utf8Encode(`${generation} ${source ?? ""}`)).slice(0, 16);
 }
 
-/** Decides whether the function goes back; undefined: what is wanted is rolled out. */
+/**
+ * Decides whether the function is rolled back; `regression` is the canary's finding, if any.
+ * Returns undefined if the wanted version stays: it works, or there is no good version to return
+ * to.
+ */
 export function planRollback(
   versions: Versions,
   now: Date,
   regression?: Pick<FunctionRollback, "message" | "replicaSet">,
 ): RollbackPlan | undefined {
-  const { wanted, told, replicaSets } = versions;
-  if (told?.refused === wanted) {
-    const template = templateOf(replicaSets, told.replicaSet);
-    if (template !== undefined) return { told, template };
+  const { wantedVersion, recordedRollback: record, replicaSets } = versions;
+  if (record?.refused === wantedVersion) {
+    const template = templateOf(replicaSets, record.replicaSet);
+    if (template !== undefined) return { record, template };
   }
-  // Pods that fail now are those of the edit before.
+  // The edit is not deployed yet, so any failing pods belong to the previous version.
   if (versions.isEdited) return undefined;
-  const message = faultOf(versions, now) ?? regression?.message;
-  const replicaSet = regression?.replicaSet ?? lastGood(replicaSets)?.metadata?.name;
+  const message = findPodFault(versions, now) ?? regression?.message;
+  const replicaSet = regression?.replicaSet ?? findLastGood(replicaSets)?.metadata?.name;
   const good = templateOf(replicaSets, replicaSet);
   if (message === undefined || replicaSet === undefined || good === undefined) return undefined;
   const { protocol, timeoutMs } = endpointOf(good);
   const time = formatTime(now.getTime());
   return {
-    told: present({ refused: wanted, replicaSet, protocol, timeoutMs, message, time }),
+    record: present({ refused: wantedVersion, replicaSet, protocol, timeoutMs, message, time }),
     template: undefined,
   };
 }
 
-function faultOf({ deployment, pods, replicaSets }: Versions, now: Date): string | undefined {
+/**
+ * Describes why the pods of the newest ReplicaSet fail; undefined if the version is not at fault.
+ */
+function findPodFault({ deployment, pods, replicaSets }: Versions, now: Date): string | undefined {
   const { metadata, status } = deployment ?? {};
   if ((status?.observedGeneration ?? -1) < (metadata?.generation ?? 0)) return undefined;
-  const own = podsOfVersion(byRevision(replicaSets)[0], pods);
-  const troubles = own.filter((pod) => isTried(pod, now)).flatMap((pod) => podTrouble(pod) ?? []);
-  const fault = troubles.find(({ reason }) => FAULTS.has(reason));
-  if (fault !== undefined) return `${fault.reason}: ${fault.message}`.slice(0, TOLD_MAX);
-  // Running, but never ready; or waiting for a place, which is not the version's fault.
-  const { trouble } = judgeWorkload(deployment, own);
-  const isLate = trouble?.stalled === true && FAULTS.has(trouble.reason);
-  return isLate ? `${trouble.reason}: ${trouble.message}`.slice(0, TOLD_MAX) : undefined;
+  const newPods = podsOfVersion(byRevision(replicaSets)[0], pods);
+  const troubles = newPods
+    .filter((pod) => isPastStartupGrace(pod, now))
+    .flatMap((pod) => podTrouble(pod) ?? []);
+  const fault = troubles.find(({ reason }) => VERSION_FAULTS.has(reason));
+  if (fault !== undefined) return `${fault.reason}: ${fault.message}`.slice(0, MESSAGE_LENGTH_MAX);
+  // Pods that run but never become ready are detected by the Deployment's progress deadline.
+  const { trouble } = judgeWorkload(deployment, newPods);
+  const isStalled = trouble?.stalled === true && VERSION_FAULTS.has(trouble.reason);
+  return isStalled
+    ? `${trouble.reason}: ${trouble.message}`.slice(0, MESSAGE_LENGTH_MAX)
+    : undefined;
 }
 
-function isTried({ metadata, status }: Pod, now: Date): boolean {
+function isPastStartupGrace({ metadata, status }: Pod, now: Date): boolean {
   const ageMs = now.getTime() - Date.parse(String(metadata?.creationTimestamp));
   const restarts = status?.containerStatuses?.map(({ restartCount }) => restartCount) ?? [];
-  return ageMs >= YOUNG_MS || Math.max(0, ...restarts) >= TRIES;
+  return ageMs >= STARTUP_GRACE_MS || Math.max(0, ...restarts) >= RESTARTS_MAX;
 }
 
-/** The newest version before the present one that still has pods that answer. */
-function lastGood(replicaSets: readonly ReplicaSet[]): ReplicaSet | undefined {
+/** The newest ReplicaSet before the current one that still has a ready pod. */
+function findLastGood(replicaSets: readonly ReplicaSet[]): ReplicaSet | undefined {
   const [, ...others] = byRevision(replicaSets);
   return others.find(({ status }) => (status?.readyReplicas ?? 0) > 0);
 }

@@ -22,7 +22,7 @@ interface SleepFacts {
   /** The present spec is not applied. */
   readonly isHalted: boolean;
   /** The state in status. */
-  readonly told: SleepState | undefined;
+  readonly recordedState: SleepState | undefined;
   readonly deployment: Deployment | undefined;
   readonly service: Service | undefined;
 }
@@ -46,7 +46,7 @@ export function withSleep(
       idleSeconds: idleSecondsOf(fn.spec),
       edit: versionOf(runtime.metadata.generation ?? 0, sourceOf(provision?.code, sources)),
       isHalted,
-      told: runtime.status?.functions?.find((told) => told.name === name)?.sleep,
+      recordedState: runtime.status?.functions?.find((one) => one.name === name)?.sleep,
       deployment: deployments.get(functionChildName(runtime, "Deployment", name)),
       service: services?.get(functionChildName(runtime, "Service", name)),
     },
@@ -78,9 +78,10 @@ function planSleep(facts: SleepFacts, now: Date): SleepPlan | undefined {
   };
 }
 
-function closedState({ deployment, told }: SleepFacts, now: Date): SleepState {
+function closedState({ deployment, recordedState }: SleepFacts, now: Date): SleepState {
   if (deployment?.spec?.replicas === 0) return "Asleep";
-  if (deployment === undefined || (told !== "Asleep" && told !== "Waking")) return "Awake";
+  if (deployment === undefined || (recordedState !== "Asleep" && recordedState !== "Waking"))
+    return "Awake";
   const available = deployment.status?.conditions?.find(({ type }) => type === "Available");
   const waitedMs = now.getTime() - Date.parse(String(available?.lastTransitionTime));
   return available?.status === "False" && waitedMs > WAKING_MS_MAX ? "Awake" : "Waking";

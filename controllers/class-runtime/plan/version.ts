@@ -1,4 +1,5 @@
-// Which version of a function runs: that of the spec, possibly as a canary, or the last good one.
+// Chooses the version of a function that runs: the one in the spec, possibly as a canary
+// (canary.ts), or the last good one after a rollback (rollback.ts).
 
 import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 
@@ -7,7 +8,7 @@ import { effectiveEnforcement } from "#api/oaas/v1alpha1/index.ts";
 
 import { functionChildName } from "../render/names.ts";
 import type { CanaryInput } from "./canary.ts";
-import { CLEAR_MS, planCanary } from "./canary.ts";
+import { WINDOW_CLEAR_MS, planCanary } from "./canary.ts";
 import { goalsOf } from "./goals/class-goals.ts";
 import { freshFigures, lagOf, sumCalls } from "./goals/figures.ts";
 import type { FunctionPlan, ObservedRuntime } from "./observed.ts";
@@ -15,7 +16,11 @@ import type { Versions } from "./rollback.ts";
 import { planRollback, versionOf } from "./rollback.ts";
 import { sourceOf } from "./source.ts";
 
-/** The function with its canary or rollback; it is called under the names of `bindings`. */
+/**
+ * Adds the canary and the rollback, if any, to a function's plan. While a rollback is in force, the
+ * plan has the protocol and timeout of the good version. `bindings` are the names under which the
+ * function is called; their metrics are added up.
+ */
 export function planVersion(
   observed: ObservedRuntime,
   fn: FunctionPlan,
@@ -25,28 +30,31 @@ export function planVersion(
   if (fn.scale === undefined) return fn;
   const { spec, status } = observed.runtime;
   const before = status?.functions?.find(({ name }) => name === fn.spec.name);
-  const versions = { ...versionsOf(observed, fn), told: before?.rollback };
+  const versions = { ...collectVersions(observed, fn), recordedRollback: before?.rollback };
   const goals = goalsOf(fn.spec, spec.requirements);
-  const calls = callsOf(observed, bindings, now.getTime());
+  const calls = usableCallMetrics(observed, bindings, now.getTime());
   const lagMs = lagOf(observed.measured?.figures);
   const canary = planCanary(
-    { ...versions, canary: before?.canary, goals, calls, lagMs },
+    { ...versions, recordedCanary: before?.canary, goals, calls, lagMs },
     now.getTime(),
   );
   const regression =
-    canary?.fault === undefined
+    canary?.regression === undefined
       ? undefined
-      : { message: canary.fault, replicaSet: canary.told.replicaSet };
+      : { message: canary.regression, replicaSet: canary.record.replicaSet };
   const rollback = planRollback(versions, now, regression);
   const planned = canary === undefined ? fn : { ...fn, canary };
   if (rollback === undefined) return planned;
   const { protocol = fn.protocol, timeoutMs = fn.timeoutMs } = rollback.template
-    ? rollback.told
+    ? rollback.record
     : {};
   return { ...planned, rollback, protocol, timeoutMs };
 }
 
-function versionsOf(observed: ObservedRuntime, fn: FunctionPlan): Omit<Versions, "told"> {
+function collectVersions(
+  observed: ObservedRuntime,
+  fn: FunctionPlan,
+): Omit<Versions, "recordedRollback"> {
   const { runtime, deployments, pods, replicaSets = [] } = observed;
   const { name, provision } = fn.spec;
   const { generation = 0 } = runtime.metadata;
@@ -56,7 +64,7 @@ function versionsOf(observed: ObservedRuntime, fn: FunctionPlan): Omit<Versions,
   const source = sourceOf(provision?.code, observed.sources);
   const deployed = deployment?.spec?.template.metadata?.annotations?.[ANNOTATIONS.classSource];
   return {
-    wanted: versionOf(generation, source),
+    wantedVersion: versionOf(generation, source),
     isEdited: runtime.status?.acceptedGeneration !== generation || deployed !== source,
     deployment,
     pods: pods.filter(isOurs),
@@ -64,7 +72,8 @@ function versionsOf(observed: ObservedRuntime, fn: FunctionPlan): Omit<Versions,
   };
 }
 
-function callsOf(
+/** The function's call metrics, if they are fresh and can be used to judge a version. */
+function usableCallMetrics(
   { runtime, measured, collection }: ObservedRuntime,
   bindings: readonly string[],
   nowMs: number,
@@ -72,12 +81,13 @@ function callsOf(
   const figures = freshFigures(measured, nowMs);
   const { mode } = effectiveEnforcement(runtime.spec.enforcement);
   if (figures === undefined || mode === "Disabled") return undefined;
-  // Calls that fail for lack of their objects say nothing about a version.
+  // Calls also fail while the class's data is unavailable, which is not the version's fault. Ignore
+  // the metrics until such an outage has left their window.
   const data = collection?.status?.conditions?.find(({ type }) => type === types.DATA_READY);
   const isDataSteady =
     data === undefined ||
     (data.status === "True" &&
-      figures.atMs - Date.parse(data.lastTransitionTime) >= CLEAR_MS + lagOf(figures));
+      figures.atMs - Date.parse(data.lastTransitionTime) >= WINDOW_CLEAR_MS + lagOf(figures));
   if (!isDataSteady) return undefined;
   const seen = sumCalls(bindings.flatMap((name) => figures.calls.get(name) ?? []));
   return { atMs: figures.atMs, seen };

@@ -7,7 +7,7 @@ import type { ClassRuntime, ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts
 
 import type { ObservedRuntime } from "../plan.ts";
 import { plan } from "../plan.ts";
-import { isDecided } from "../plan/goals/class-goals.ts";
+import { hasPendingScaling } from "../plan/goals/class-goals.ts";
 import type { CallFigures, Measured } from "../plan/goals/figures.ts";
 import { render } from "../render.ts";
 import { functionChildName } from "../render/names.ts";
@@ -73,7 +73,7 @@ class World {
       nfr: fields.nfr,
       observed: conditionOf("NfrObserved"),
       met: conditionOf("NfrMet"),
-      isDecided: isDecided(decided),
+      hasPendingScaling: hasPendingScaling(decided),
       autoscaler: objects.find(({ kind }) => kind === "HorizontalPodAutoscaler"),
     };
   }
@@ -198,11 +198,11 @@ describe("enforcement", () => {
     const world = new World({ enforcement });
     const decided = world.over(30, slow);
     expect(decided).toMatchObject({
-      isDecided: true,
+      hasPendingScaling: true,
       nfr: { applied: [{ name: "resize", dimension: "FunctionReplicas", target: 2 }] },
     });
     expect(world.replicas).toBe(1);
-    expect(world.pass(measure(slow, world.nowMs)).isDecided).toBe(false);
+    expect(world.pass(measure(slow, world.nowMs)).hasPendingScaling).toBe(false);
     expect(world.replicas).toBe(2);
   });
 

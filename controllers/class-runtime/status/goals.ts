@@ -38,17 +38,17 @@ type Before = ObservedRuntime["runtime"]["status"];
 
 function lastTold(next: GoalsStatus, before: Before): GoalsStatus {
   const conditions = next.conditions.map((draft) => {
-    const told = conditionBefore(before, draft.type);
-    return told === undefined ? draft : { ...draft, message: told.message };
+    const recorded = conditionBefore(before, draft.type);
+    return recorded === undefined ? draft : { ...draft, message: recorded.message };
   });
   return { nfr: before?.nfr, conditions };
 }
 
 function isStillTold(next: GoalsStatus, before: Before, { figures, functions }: ClassGoals) {
-  const [told] = before?.nfr?.observed ?? [];
-  if (figures === undefined || told?.time === undefined) return false;
+  const [recorded] = before?.nfr?.observed ?? [];
+  if (figures === undefined || recorded?.time === undefined) return false;
   const isWatched = functions.some((fn) => hasGoals(fn.goals));
-  const ageMs = figures.atMs - Date.parse(told.time);
+  const ageMs = figures.atMs - Date.parse(recorded.time);
   if (ageMs < 0 || ageMs >= (isWatched ? REFRESH_MS : REFRESH_IDLE_MS)) return false;
   return (
     textOf(next.nfr?.applied) === textOf(before?.nfr?.applied) &&
@@ -138,11 +138,11 @@ function recommendationsOf(
           },
         ];
   return [...replicas, ...recommendations].map((one) => {
-    const told = before?.recommended?.find(
+    const recorded = before?.recommended?.find(
       (other) => other.name === name && other.dimension === one.dimension,
     );
-    const isSame = told?.target === one.target && told.time !== undefined;
-    const time = isSame ? told.time : formatTime(figures?.atMs ?? 0);
+    const isSame = recorded?.target === one.target && recorded.time !== undefined;
+    const time = isSame ? recorded.time : formatTime(figures?.atMs ?? 0);
     return {
       name,
       ...one,
@@ -160,8 +160,8 @@ function appliedOf(
   if (decision === undefined) return [];
   const why = decision.memory.changedMs === undefined ? "not changed by goals" : decision.why;
   const next = writeApplied(name, decision.memory, why.slice(0, 512));
-  const told = before?.applied?.find((one) => one.name === name);
-  return [told?.target === next.target && told.time === next.time ? told : next];
+  const recorded = before?.applied?.find((one) => one.name === name);
+  return [recorded?.target === next.target && recorded.time === next.time ? recorded : next];
 }
 
 /** The verdict that matters most, with the function that it is about. */
@@ -181,7 +181,7 @@ function summaryOf(goals: ClassGoals): string | undefined {
     return undefined;
   }
   const worst = worstOf(goals);
-  return worst === undefined ? "unknown" : `${worst.name}: ${worst.words}`.slice(0, SUMMARY_MAX);
+  return worst === undefined ? "unknown" : `${worst.name}: ${worst.summary}`.slice(0, SUMMARY_MAX);
 }
 
 function conditionsOf(observed: ObservedRuntime, goals: ClassGoals): readonly ConditionDraft[] {
@@ -209,17 +209,17 @@ function conditionsOf(observed: ObservedRuntime, goals: ClassGoals): readonly Co
   const worst = worstOf(goals);
   if (worst === undefined || worst.kind === "Unknown") {
     const message =
-      worst === undefined ? "no calls were measured" : `${worst.name}: ${worst.words}`;
+      worst === undefined ? "no calls were measured" : `${worst.name}: ${worst.summary}`;
     return met("Unknown", REASONS.NoData, message);
   }
-  return met("True", REASONS.Met, `${worst.name}: ${worst.words}`);
+  return met("True", REASONS.Met, `${worst.name}: ${worst.summary}`);
 }
 
 /** What is missed, and what is done about it. */
 function wordsOf({ name, verdicts, decision, isEnforced }: Measurement): string {
   const [worst] = verdicts;
-  const told = isEnforced ? decision?.why : undefined;
-  return `${name}: ${told ?? worst?.words ?? ""}`;
+  const reason = isEnforced ? decision?.why : undefined;
+  return `${name}: ${reason ?? worst?.summary ?? ""}`;
 }
 
 function observedCondition(

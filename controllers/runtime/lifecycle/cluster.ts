@@ -12,7 +12,7 @@ import { RestClient } from "../client/rest-client.ts";
 import type { Transport } from "../client/transport.ts";
 import { UndiciTransport } from "../client/undici-transport.ts";
 import type { Metrics } from "../base/metrics.ts";
-import { TellingClient } from "./telling-client.ts";
+import { WriteThroughClient } from "./write-through-client.ts";
 import type { World } from "../base/timers.ts";
 
 /** What all clusters of a manager share. */
@@ -82,7 +82,7 @@ export class Cluster {
       ...(namespaces === undefined ? {} : { namespaces }),
       ...(silenceMs === undefined ? {} : { silenceMs }),
     });
-    this.directClient = new TellingClient(rest, this.informers);
+    this.directClient = new WriteThroughClient(rest, this.informers);
   }
 
   /** False while a cluster beside the manager's own does not answer. */

@@ -1,5 +1,5 @@
 // Dry-run of whole controllers: what would become of a cluster if these objects were applied to it.
-// The controllers' own functions decide, on caches that are read once and then imagined further:
+// The controllers' own functions decide, on caches that are read once and then updated in memory:
 // rendered children are put into them, controllers of their kinds go on from there, and controllers
 // that would be woken are. Nothing is written anywhere.
 //
@@ -23,7 +23,7 @@ import type { AnyController, Change, Child, Outcome, Refusal } from "../controll
 import { KINDS } from "../kinds/builtin.ts";
 import type { Kind, KubeObject, Live, ObjectKey } from "../kinds/kind.ts";
 import { describeObject, isOfKind, keyOf, keyText, kindId, parseKey } from "../kinds/kind.ts";
-import { fieldsOf, merged, replaced } from "./imagine.ts";
+import { changedFields, predictApply, predictSpecReplacement } from "./predict-write.ts";
 import type { LiveState } from "./live-state.ts";
 import { remembered } from "./live-state.ts";
 import type {
@@ -65,7 +65,7 @@ export async function planChanges(options: PlanOptions): Promise<PlanResult> {
     ),
     refusals: marked(result.refusals, baseline.refusals),
     waits: marked(result.waits, baseline.waits),
-    // What is called with may be new each time, such as the uid of an object that is only imagined.
+    // A call's arguments may differ in each pass, such as the uid of an object that is only planned.
     calls: marked(result.calls, baseline.calls, ({ calls, ...about }) =>
       JSON.stringify([about, calls.map((call) => (call as { readonly kind?: unknown }).kind)]),
     ),
@@ -157,10 +157,10 @@ class PlanRun {
     }
     const before = await this.#world.before(kind, keyOf(object));
     const after = this.#isServed(kind)
-      ? replaced(before, object, this.#options.now)
+      ? predictSpecReplacement(before, object, this.#options.now)
       : before === undefined
         ? object
-        : merged(before, object);
+        : predictApply(before, object);
     await this.#apply({ kind, object: after, by: "" });
   }
 
@@ -214,7 +214,7 @@ class PlanRun {
     }
     const calls = outcome.kind === "applied" ? (spec.calls?.(plan) ?? []) : [];
     if (calls.length > 0) this.#calls.set(id, { ...about, calls });
-    await this.#imagineStatus(controller, keyOf(live), outcome);
+    await this.#predictStatus(controller, keyOf(live), outcome);
   }
 
   async #children(
@@ -289,10 +289,10 @@ class PlanRun {
       step.kind === "unchanged" && found !== undefined
         ? found
         : this.#isServed(kind)
-          ? replaced(found, object, this.#options.now)
+          ? predictSpecReplacement(found, object, this.#options.now)
           : found === undefined
             ? object
-            : merged(found, object);
+            : predictApply(found, object);
     const by = controller.name;
     await this.#apply({ kind, object: after, by, parent: nameOf(parent.object) });
     return undefined;
@@ -351,7 +351,7 @@ class PlanRun {
     }
     const known = await this.#world.get(kind, key);
     const owned = this.#isServed(kind);
-    if (known === undefined || fieldsOf(known, object, owned).length > 0) {
+    if (known === undefined || changedFields(known, object, owned).length > 0) {
       this.#wake(kind, await this.#world.put(kind, object));
       return;
     }
@@ -377,7 +377,7 @@ class PlanRun {
   }
 
   /** What others read in the status of this object. */
-  async #imagineStatus(controller: AnyController, key: ObjectKey, outcome: Outcome): Promise<void> {
+  async #predictStatus(controller: AnyController, key: ObjectKey, outcome: Outcome): Promise<void> {
     const { spec, kind } = controller;
     const { now } = this.#options;
     const live = await this.#world.get(kind, key);
@@ -438,7 +438,7 @@ class PlanRun {
     if (before === undefined || after === undefined) {
       return { ...base, action: "Create", fields: [] };
     }
-    const fields = fieldsOf(before, after, this.#isServed(kind));
+    const fields = changedFields(before, after, this.#isServed(kind));
     return { ...base, action: fields.length === 0 ? "Unchanged" : "Configure", fields };
   }
 

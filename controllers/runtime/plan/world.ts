@@ -23,23 +23,24 @@ interface Declared {
   readonly wakes?: NonNullable<WatchedKind["wakes"]>;
 }
 
-interface Imagined extends Informer {
+interface PlanInformer extends Informer {
   readonly matches: (labels: Readonly<Record<string, string>> | undefined) => boolean;
 }
 
 /**
- * The cluster as a dry-run imagines it: what is there, read once, and what controllers would make
- * of it. The caches are those that the controllers declare, so that they see what they would see.
+ * The cluster as a dry run sees it: the live objects, read once, overlaid with the predicted writes
+ * of the controllers. Each controller gets the caches that it declares, so that it sees the same
+ * objects as in a real run.
  */
 export class PlanWorld {
   readonly #state: LiveState;
   readonly #logger: Logger;
-  readonly #informers = new Map<string, Imagined>();
+  readonly #informers = new Map<string, PlanInformer>();
   readonly #views = new Map<AnyController, View>();
   /** Objects as they were before, also those that no cache has; undefined if there was none. */
   readonly #before = new Map<string, Live | undefined>();
-  /** Objects as imagined now, whether a cache has them or not; undefined if gone. */
-  readonly #imagined = new Map<string, Live | undefined>();
+  /** The result of each predicted write, set by `put` and `remove`; undefined if deleted. */
+  readonly #predicted = new Map<string, Live | undefined>();
   #version = 1;
 
   constructor(state: LiveState, logger: Logger) {
@@ -50,7 +51,7 @@ export class PlanWorld {
   /** Reads everything that this controller declares. */
   async load(controller: AnyController): Promise<void> {
     const { group } = controller.kind;
-    const used: Imagined[] = [];
+    const used: PlanInformer[] = [];
     for (const declared of declaredBy(controller)) used.push(await this.#informer(declared));
     for (const informer of used) {
       informer.store.addIndex(ownerIndex(group), ownerIndexValues(group));
@@ -84,20 +85,20 @@ export class PlanWorld {
     return { get: (name) => (name === "" ? home : undefined), all: () => [home] };
   }
 
-  /** The object as imagined now, or as it is. */
+  /** Returns the predicted object, or the live one if the dry run has not written it. */
   async get(kind: Kind, key: ObjectKey): Promise<Live | undefined> {
     const place = placeOf(kind, key);
-    return this.#imagined.has(place) ? this.#imagined.get(place) : this.before(kind, key);
+    return this.#predicted.has(place) ? this.#predicted.get(place) : this.before(kind, key);
   }
 
-  /** The object as it was before the dry-run imagined anything. */
+  /** Returns the live object, ignoring all predicted writes. */
   async before(kind: Kind, key: ObjectKey): Promise<Live | undefined> {
     const place = placeOf(kind, key);
     if (!this.#before.has(place)) this.#before.set(place, await this.#state.get(kind, key));
     return this.#before.get(place);
   }
 
-  /** Imagines that the object is so; returns it as the server would have it. */
+  /** Records a predicted write, and returns the object with a uid and a new resourceVersion. */
   async put(kind: Kind, object: KubeObject): Promise<Live> {
     const key = keyOf(object);
     const known = await this.get(kind, key);
@@ -107,7 +108,7 @@ export class PlanWorld {
       ...object,
       metadata: { ...object.metadata, name, uid, resourceVersion },
     };
-    this.#imagined.set(placeOf(kind, key), live);
+    this.#predicted.set(placeOf(kind, key), live);
     for (const informer of this.#of(kind)) {
       const seen = informer.metadataOnly ? metadataOf(live) : live;
       if (informer.matches(live.metadata.labels)) informer.store.put(seen);
@@ -116,28 +117,28 @@ export class PlanWorld {
     return live;
   }
 
-  /** Imagines that it is gone. */
+  /** Records a predicted deletion. */
   remove(kind: Kind, live: Live): void {
     const resourceVersion = String(++this.#version);
-    this.#imagined.set(placeOf(kind, keyOf(live)), undefined);
+    this.#predicted.set(placeOf(kind, keyOf(live)), undefined);
     const gone = { ...live, metadata: { ...live.metadata, resourceVersion } };
     for (const informer of this.#of(kind)) {
       if (informer.store.get(keyOf(live)) !== undefined) informer.store.remove(gone);
     }
   }
 
-  *#of(kind: Kind): Generator<Imagined> {
+  *#of(kind: Kind): Generator<PlanInformer> {
     for (const informer of this.#informers.values()) {
       if (kindId(informer.kind) === kindId(kind)) yield informer;
     }
   }
 
-  async #informer(declared: Declared): Promise<Imagined> {
+  async #informer(declared: Declared): Promise<PlanInformer> {
     const { kind, labelSelector, metadataOnly } = declared;
     const id = `${kindId(kind)}|${labelSelector}|${metadataOnly}`;
     const known = this.#informers.get(id);
     if (known !== undefined) return known;
-    const informer: Imagined = {
+    const informer: PlanInformer = {
       kind,
       labelSelector,
       metadataOnly,

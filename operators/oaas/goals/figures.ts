@@ -1,5 +1,6 @@
-// The figures of all classes of a Prometheus, in a few queries whatever the number of classes. Each
-// rate is over the last minute; where that holds fewer than two samples, between the last two.
+// Queries the metrics of all classes from one Prometheus, with eight queries regardless of the
+// number of classes. A rate spans the last minute, or the last two samples if that minute has fewer
+// than two.
 
 import type { PrometheusLabel } from "#api/oaas/v1alpha1/index.ts";
 import type {
@@ -10,48 +11,58 @@ import type {
 
 import type { Query, Sample } from "./prometheus.ts";
 
-/** Figures of everything that a Prometheus knows, by namespace and wire id, and by namespace. */
+/**
+ * The result of one round of queries. `calls` is keyed by namespace and class, then by binding;
+ * `pods` by namespace, then by pod name.
+ */
 export interface Snapshot {
   readonly atMs: number;
-  /** Time between two scrapes of the gateways; undefined while there are no calls. */
+  /** Prometheus's scrape interval for the gateways; undefined while there are no calls. */
   readonly scrapeMs: number | undefined;
   readonly calls: ReadonlyMap<string, ReadonlyMap<string, CallFigures>>;
   readonly pods: ReadonlyMap<string, ReadonlyMap<string, PodFigures>>;
 }
 
-/** `and` leaves out series that have ended, whose last rate would stay for five minutes. */
+/**
+ * PromQL for the per-second rate of a counter. The `and` drops series that have ended, whose last
+ * `irate` would otherwise be reported for five more minutes.
+ */
 const rate = (series: string): string =>
   `(rate(${series}[1m]) or (irate(${series}[5m]) and ${series}))`;
-// Prometheus renames our label where it gives its targets one of the same name.
-const CALL = "namespace, exported_namespace, class, function";
-const POD = "namespace, exported_namespace, pod";
-const OURS = 'container=~"function|odgm"';
+// Prometheus renames our label `namespace` to `exported_namespace` if the target has one too.
+const CALL_LABELS = "namespace, exported_namespace, class, function";
+const POD_LABELS = "namespace, exported_namespace, pod";
+const OUR_CONTAINERS = 'container=~"function|odgm"';
 
-type Figure = "calls" | "slow" | "latency" | "inFlight" | "lately" | "scrape" | "cpu" | "memory";
+type Figure =
+  "calls" | "slow" | "latency" | "inFlight" | "recentCalls" | "scrape" | "cpu" | "memory";
 type Answers = Readonly<Record<Figure, readonly Sample[]>>;
 
 function queriesOf(cluster: PrometheusLabel | undefined): Readonly<Record<Figure, string>> {
-  // PromQL reads the escapes of a JSON string.
+  // JSON.stringify quotes the label value, because PromQL accepts JSON's string escapes.
   const own = cluster === undefined ? [] : [`${cluster.name}=${JSON.stringify(cluster.value)}`];
   const series = (name: string, ...matchers: readonly string[]): string =>
     `${name}{${[...matchers, ...own].join()}}`;
   const calls = series("oaas_function_calls_total");
   return {
-    calls: `sum by (${CALL}, outcome) ${rate(calls)}`,
-    slow: `sum by (${CALL}) ${rate(series("oaas_function_over_goal_total"))}`,
+    calls: `sum by (${CALL_LABELS}, outcome) ${rate(calls)}`,
+    slow: `sum by (${CALL_LABELS}) ${rate(series("oaas_function_over_goal_total"))}`,
     latency:
       "1000 * histogram_quantile(0.95, " +
-      `sum by (${CALL}, le) ${rate(series("oaas_function_duration_seconds_bucket"))})`,
-    inFlight: `sum by (${CALL}) (${series("oaas_function_in_flight")})`,
-    lately: `sum by (${CALL}, outcome) (increase(${calls}[5m]))`,
-    // The growth between the last two samples, divided by its rate, is the time between them.
+      `sum by (${CALL_LABELS}, le) ${rate(series("oaas_function_duration_seconds_bucket"))})`,
+    inFlight: `sum by (${CALL_LABELS}) (${series("oaas_function_in_flight")})`,
+    recentCalls: `sum by (${CALL_LABELS}, outcome) (increase(${calls}[5m]))`,
+    // The increase between the last two samples, divided by their rate, is the scrape interval.
     scrape: `max(idelta(${calls}[5m]) / (irate(${calls}[5m]) > 0))`,
-    cpu: `1000 * sum by (${POD}) ${rate(series("container_cpu_usage_seconds_total", OURS))}`,
-    memory: `sum by (${POD}) (${series("container_memory_working_set_bytes", OURS)})`,
+    cpu: `1000 * sum by (${POD_LABELS}) ${rate(series("container_cpu_usage_seconds_total", OUR_CONTAINERS))}`,
+    memory: `sum by (${POD_LABELS}) (${series("container_memory_working_set_bytes", OUR_CONTAINERS)})`,
   };
 }
 
-/** Asks for everything, of one cluster if given. Throws what the first failing query throws. */
+/**
+ * Runs all queries in parallel, limited to series with the label `cluster` if that is given.
+ * Rejects with the error of the first query that fails.
+ */
 export async function takeSnapshot(
   query: Query,
   atMs: number,
@@ -66,28 +77,29 @@ export async function takeSnapshot(
   return snapshotOf(Object.fromEntries(samples) as Answers, atMs); // one entry per query
 }
 
-/** Puts the answers together. */
+/** Groups the samples of all queries by class and binding, and by pod. */
 export function snapshotOf(answers: Answers, atMs: number): Snapshot {
   const calls = new Map<string, Map<string, CallFigures>>();
   const addCall = (sample: Sample, figures: CallFigures): void => {
     const { class: cls = "", function: name = "" } = sample.labels;
     merge(calls, classKey(namespaceOf(sample), cls), name, figures);
   };
-  for (const sample of answers.calls) addCall(sample, { [keyOfOutcome(sample)]: positive(sample) });
-  for (const sample of answers.slow) addCall(sample, { slowRps: positive(sample) });
-  for (const sample of answers.latency) addCall(sample, { latencyMs: positive(sample) });
-  for (const sample of answers.inFlight) addCall(sample, { inFlight: positive(sample) });
-  for (const [sample, figures] of availabilities(answers.lately)) addCall(sample, figures);
+  for (const sample of answers.calls)
+    addCall(sample, { [keyOfOutcome(sample)]: nonNegative(sample) });
+  for (const sample of answers.slow) addCall(sample, { slowRps: nonNegative(sample) });
+  for (const sample of answers.latency) addCall(sample, { latencyMs: nonNegative(sample) });
+  for (const sample of answers.inFlight) addCall(sample, { inFlight: nonNegative(sample) });
+  for (const [sample, figures] of availabilities(answers.recentCalls)) addCall(sample, figures);
   const pods = new Map<string, Map<string, PodFigures>>();
   const addPod = (sample: Sample, figures: PodFigures): void =>
     merge(pods, namespaceOf(sample), sample.labels["pod"] ?? "", figures);
-  for (const sample of answers.cpu) addPod(sample, { cpuMillicores: positive(sample) });
-  for (const sample of answers.memory) addPod(sample, { memoryBytes: positive(sample) });
-  const [scrapeMs] = answers.scrape.map((sample) => Math.round(positive(sample) * 1000));
+  for (const sample of answers.cpu) addPod(sample, { cpuMillicores: nonNegative(sample) });
+  for (const sample of answers.memory) addPod(sample, { memoryBytes: nonNegative(sample) });
+  const [scrapeMs] = answers.scrape.map((sample) => Math.round(nonNegative(sample) * 1000));
   return { atMs, scrapeMs, calls, pods };
 }
 
-/** The figures of one class; undefined if Prometheus knows nothing of it. */
+/** Extracts the metrics of one class. Its `calls` are empty if Prometheus has no series for it. */
 export function figuresOf(
   { atMs, scrapeMs, calls, pods }: Snapshot,
   of: { readonly namespace: string; readonly class: string },
@@ -113,8 +125,8 @@ function keyOfOutcome({ labels }: Sample): "okRps" | "refusedRps" | "failedRps" 
   return labels["outcome"] === "function_error" ? "refusedRps" : "failedRps";
 }
 
-/** No figure of ours can be negative; extrapolation may round below zero. */
-function positive({ value }: Sample): number {
+/** Clamps a sample at zero: Prometheus's extrapolation can give slightly negative values. */
+function nonNegative({ value }: Sample): number {
   return Math.max(0, value);
 }
 
@@ -129,15 +141,17 @@ function merge<T extends object>(
   found.set(name, { ...found.get(name), ...figures });
 }
 
-/** Failures and their share for each function that was called at all. */
-function availabilities(lately: readonly Sample[]): readonly (readonly [Sample, CallFigures])[] {
+/** Computes the failure count and availability of each binding called in the last five minutes. */
+function availabilities(
+  recentCalls: readonly Sample[],
+): readonly (readonly [Sample, CallFigures])[] {
   const totals = new Map<string, { sample: Sample; calls: number; failures: number }>();
-  for (const sample of lately) {
+  for (const sample of recentCalls) {
     const { class: cls = "", function: name = "" } = sample.labels;
     const key = `${namespaceOf(sample)}/${cls}/${name}`;
     const total = totals.get(key) ?? { sample, calls: 0, failures: 0 };
-    total.calls += positive(sample);
-    if (keyOfOutcome(sample) === "failedRps") total.failures += positive(sample);
+    total.calls += nonNegative(sample);
+    if (keyOfOutcome(sample) === "failedRps") total.failures += nonNegative(sample);
     totals.set(key, total);
   }
   return [...totals.values()].flatMap(({ sample, calls, failures }) =>

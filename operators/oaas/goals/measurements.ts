@@ -1,5 +1,5 @@
-// Measures all classes again and again: asks each Prometheus that an environment names, keeps its
-// last answer, and wakes the runtimes that it is about. What fails is told in their status.
+// Polls every Prometheus that a ClassRuntime's environment uses, caches the latest metrics, and
+// queues the affected ClassRuntimes for reconciliation. A failed query appears in their status.
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
@@ -17,46 +17,54 @@ import type { SecretData } from "./login.ts";
 import { loginOf } from "./login.ts";
 import { queryOf } from "./prometheus.ts";
 
-/** What {@link Measurements} needs. */
+/** Dependencies and settings of {@link Measurements}. */
 export interface MeasurementsOptions {
-  /** Shows Environments and ClassRuntimes. */
+  /** Reads Environments and ClassRuntimes from the operator's caches. */
   readonly reader: Pick<Reader, "get" | "list">;
-  /** The Prometheus of environments that name none. */
+  /** The default Prometheus, for environments without `spec.prometheusUrl`. */
   readonly prometheusUrl: string | undefined;
-  /** Whether the cluster has a metrics API; asked at the start and while goals are enforced. */
+  /**
+   * Checks whether the cluster has a metrics API. It is called in every round until the first
+   * answer, and after that in every round in which some function's goals are enforced.
+   */
   readonly findMetricsApi: (signal: AbortSignal) => Promise<boolean>;
-  /** A Secret of the operator's namespace; undefined if there is none of this name. */
+  /** Reads a login Secret from the operator's namespace; undefined if there is none. */
   readonly readSecret: (name: string, signal: AbortSignal) => Promise<SecretData | undefined>;
   readonly nowMs: () => number;
   readonly log: Logger;
   readonly everyMs?: number;
 }
 
+/** Default pause between the end of one round of queries and the start of the next. */
 const EVERY_MS = 15_000;
 
-/** A Prometheus as an environment queries it. */
+/** A Prometheus URL together with the login, tenant and cluster label used to query it. */
 interface Source {
-  /** Equal for sources that give the same answers. */
+  /** Identifies the source. Environments with the same key share one set of queries. */
   readonly key: string;
   readonly url: string;
   readonly access: PrometheusAccess;
 }
 
-interface Group {
+interface SourceGroup {
   readonly source: Source;
   readonly runtimes: Live<ClassRuntime>[];
 }
 
-interface Answer {
+interface QueryResult {
   readonly snapshot: Snapshot | undefined;
   readonly problem: string | undefined;
 }
 
-/** The latest figures of every Prometheus that is in use. */
+/** Polls Prometheus in the background and serves the latest metrics to reconcile passes. */
 export class Measurements implements GoalsPort {
   readonly #options: MeasurementsOptions;
-  readonly #answers = new Map<string, Answer>();
-  /** Undefined until the API server has answered. */
+  /**
+   * The latest result per source key. `#query` sets an entry; after a failure the entry keeps the
+   * previous snapshot beside the error. `#measure` removes the sources that no runtime uses.
+   */
+  readonly #results = new Map<string, QueryResult>();
+  /** Set by `#findMetricsApi` and never reset; undefined until the API server first answers. */
   #hasMetricsApi: boolean | undefined;
 
   constructor(options: MeasurementsOptions) {
@@ -65,7 +73,7 @@ export class Measurements implements GoalsPort {
 
   measured(of: MeasuredClass): Measured {
     const source = this.#sourceOf(of.environment);
-    const answer = source === undefined ? undefined : this.#answers.get(source.key);
+    const answer = source === undefined ? undefined : this.#results.get(source.key);
     const snapshot = answer?.snapshot;
     return {
       source: source?.url,
@@ -97,11 +105,14 @@ export class Measurements implements GoalsPort {
     };
   }
 
-  /** One round; the runtimes that have news. */
+  /**
+   * Runs one round of queries and returns the ClassRuntimes to reconcile: all that use a
+   * Prometheus, and those with enforced goals if the metrics API has appeared or disappeared.
+   */
   async #measure(signal: AbortSignal): Promise<readonly ObjectKey[]> {
     const bySource = this.#runtimesBySource();
-    for (const source of this.#answers.keys()) {
-      if (!bySource.has(source)) this.#answers.delete(source);
+    for (const source of this.#results.keys()) {
+      if (!bySource.has(source)) this.#results.delete(source);
     }
     const enforced = this.#options.reader
       .list(RUNTIMES)
@@ -110,7 +121,7 @@ export class Measurements implements GoalsPort {
     const before = this.#hasMetricsApi;
     await Promise.all([
       before === undefined || enforced.length > 0 ? this.#findMetricsApi(signal) : undefined,
-      ...groups.map(({ source }) => this.#ask(source, signal)),
+      ...groups.map(({ source }) => this.#query(source, signal)),
     ]);
     if (signal.aborted) return [];
     const rescaled = before === this.#hasMetricsApi ? [] : enforced;
@@ -128,9 +139,9 @@ export class Measurements implements GoalsPort {
     return url === undefined ? undefined : { key: JSON.stringify([url, access]), url, access };
   }
 
-  #runtimesBySource(): ReadonlyMap<string, Group> {
+  #runtimesBySource(): ReadonlyMap<string, SourceGroup> {
     const { reader } = this.#options;
-    const bySource = new Map<string, Group>();
+    const bySource = new Map<string, SourceGroup>();
     for (const runtime of reader.list(RUNTIMES)) {
       if (effectiveEnforcement(runtime.spec.enforcement).mode === "Disabled") continue;
       const name = runtime.spec.environment ?? DEFAULT_ENVIRONMENT;
@@ -143,27 +154,27 @@ export class Measurements implements GoalsPort {
     return bySource;
   }
 
-  async #ask({ key, url: source, access }: Source, signal: AbortSignal): Promise<void> {
+  async #query({ key, url: source, access }: Source, signal: AbortSignal): Promise<void> {
     const { readSecret, nowMs, log } = this.#options;
     const { secretName, clusterLabel } = access;
-    const before = this.#answers.get(key);
+    const before = this.#results.get(key);
     try {
-      // Read for every round, so that rotated credentials are used at once.
+      // The Secret is read in every round, so that rotated credentials are used at once.
       const secret = secretName === undefined ? undefined : await readSecret(secretName, signal);
       const query = queryOf(source, loginOf(access, secret));
       const taken = await takeSnapshot(query, nowMs(), signal, clusterLabel);
       const snapshot = { ...taken, scrapeMs: taken.scrapeMs ?? before?.snapshot?.scrapeMs };
-      this.#answers.set(key, { snapshot, problem: undefined });
+      this.#results.set(key, { snapshot, problem: undefined });
       if (before?.problem !== undefined) log.info("Prometheus answers again", { source });
     } catch (cause) {
       if (signal.aborted) return;
       const problem = errorMessage(cause);
       if (before?.problem !== problem) log.warn("no measurements", { source, cause: problem });
-      this.#answers.set(key, { snapshot: before?.snapshot, problem });
+      this.#results.set(key, { snapshot: before?.snapshot, problem });
     }
   }
 
-  /** Keeps what is known while the API server does not answer. */
+  /** Refreshes `#hasMetricsApi`; keeps the previous value if the API server does not answer. */
   async #findMetricsApi(signal: AbortSignal): Promise<void> {
     try {
       this.#hasMetricsApi = await this.#options.findMetricsApi(signal);

@@ -1,5 +1,5 @@
-// Asks a Prometheus for the value of an expression now (HTTP API, /api/v1/query). Everything that
-// can go wrong becomes one sentence that names the address.
+// A client for Prometheus's instant queries (/api/v1/query). Every failure becomes a
+// PrometheusError whose message names the server's URL and the cause.
 
 import type { IncomingMessage } from "node:http";
 import { get as httpGet } from "node:http";
@@ -7,38 +7,38 @@ import { get as httpsGet } from "node:https";
 
 import { errorMessage, PlatformError } from "#api/base/index.ts";
 
-/** One series with its present value. */
+/** The labels of one time series and its current value. */
 export interface Sample {
   readonly labels: Readonly<Record<string, string>>;
   readonly value: number;
 }
 
-/** Answers expressions. Throws a {@link PrometheusError}. */
+/** Evaluates a PromQL expression at the current time. Rejects with a {@link PrometheusError}. */
 export type Query = (expression: string, signal: AbortSignal) => Promise<readonly Sample[]>;
 
-/** No usable answer; the message says from where and why. */
+/** A query or its login failed; the message names the server or Secret, and the cause. */
 export class PrometheusError extends PlatformError {
   override readonly name = "PrometheusError";
   readonly code = "PROMETHEUS";
 }
 
-/** Bounds of one query. */
+/** The timeout and the maximum response size of one query. */
 export interface QueryLimits {
   readonly timeoutMs: number;
   readonly bytesMax: number;
 }
 
-/** What a server needs besides its address. */
+/** The authentication headers and the CA certificate for a Prometheus. */
 export interface Login {
   readonly headers: Readonly<Record<string, string>>;
-  /** PEM; the system's roots if undefined. */
+  /** CA certificate in PEM; Node's default root certificates are used if it is undefined. */
   readonly ca?: string | undefined;
 }
 
 const LIMITS: QueryLimits = { timeoutMs: 10_000, bytesMax: 16 * 1024 * 1024 };
-const TOLD_MAX = 300;
+const MESSAGE_LENGTH_MAX = 300;
 
-/** Queries against the Prometheus at this URL, which may have a path. */
+/** Returns a {@link Query} for the Prometheus at `url`, which may include a path prefix. */
 export function queryOf(
   url: string,
   login: Login = { headers: {} },
@@ -60,7 +60,7 @@ export function queryOf(
   };
 }
 
-/** Follows no redirect, so that credentials reach only the address that was named. */
+/** Sends a GET and follows no redirect, so that credentials reach only the configured URL. */
 function get(
   address: string,
   { headers, ca }: Login,
@@ -73,7 +73,7 @@ function get(
   );
 }
 
-/** Reads the body up to the limit. Throws beyond it. */
+/** Reads a response body as UTF-8 text. Throws if the body is larger than `bytesMax`. */
 export async function readText(
   answer: { readonly body: AsyncIterable<unknown> | null },
   bytesMax: number,
@@ -82,7 +82,7 @@ export async function readText(
   let text = "";
   let bytes = 0;
   for await (const chunk of answer.body ?? []) {
-    const part = chunk as Uint8Array; // bodies are bytes
+    const part = chunk as Uint8Array; // a response without an encoding yields bytes
     bytes += part.byteLength;
     if (bytes > bytesMax) throw new Error(`the answer is larger than ${bytesMax} bytes`);
     text += decoder.decode(part, { stream: true });
@@ -90,15 +90,18 @@ export async function readText(
   return text + decoder.decode();
 }
 
-/** A name with several addresses fails with one error for each. */
+/**
+ * The message of a failed request. If a host name has several addresses, Node reports one error per
+ * address; the first one is used.
+ */
 function reasonOf(cause: unknown): string {
   const inner: unknown =
     isRecord(cause) && Array.isArray(cause["errors"]) ? cause["errors"][0] : cause;
   const message = isRecord(inner) ? inner["message"] : undefined;
-  return (typeof message === "string" ? message : errorMessage(inner)).slice(0, TOLD_MAX);
+  return (typeof message === "string" ? message : errorMessage(inner)).slice(0, MESSAGE_LENGTH_MAX);
 }
 
-/** The samples of an answer. Throws what Prometheus, or what else was at that address, said. */
+/** Parses a query response into samples. Throws for any other response, quoting its error text. */
 export function parseAnswer(
   status: number,
   text: string,
@@ -108,14 +111,15 @@ export function parseAnswer(
     throw new Error(`it redirects to ${location ?? "another address"}; name that one`);
   }
   if (status === 401 || status === 403) {
-    const said = text.trim().slice(0, TOLD_MAX);
+    const said = text.trim().slice(0, MESSAGE_LENGTH_MAX);
     throw new Error(`status ${status}: ${said}; check spec.prometheusAccess of the Environment`);
   }
   const answer = parseJson(text);
   if (answer?.["status"] === "error") {
-    throw new Error(String(answer["error"] ?? answer["errorType"]).slice(0, TOLD_MAX));
+    throw new Error(String(answer["error"] ?? answer["errorType"]).slice(0, MESSAGE_LENGTH_MAX));
   }
-  if (status !== 200) throw new Error(`status ${status}: ${text.trim().slice(0, TOLD_MAX)}`);
+  if (status !== 200)
+    throw new Error(`status ${status}: ${text.trim().slice(0, MESSAGE_LENGTH_MAX)}`);
   const data = answer?.["data"];
   if (answer?.["status"] !== "success" || !isRecord(data)) {
     throw new Error("the answer is not that of Prometheus's HTTP API");
@@ -132,11 +136,11 @@ function parseJson(text: string): Record<string, unknown> | undefined {
     const value: unknown = JSON.parse(text);
     return isRecord(value) ? value : undefined;
   } catch {
-    return undefined; // the caller says what was expected
+    return undefined; // parseAnswer reports a body that is not JSON
   }
 }
 
-/** NaN and infinities mean that there is nothing to compute with: unknown, so no sample. */
+/** Parses one series. A value of NaN or infinity means unknown and yields no sample. */
 function parseSeries(series: unknown): readonly Sample[] {
   if (!isRecord(series) || !isRecord(series["metric"]) || !Array.isArray(series["value"])) {
     throw new Error("a series without metric and value");

@@ -1,6 +1,6 @@
-// The goals of one class: for each function what was seen, what is wanted, how many pods follow;
-// for the data what would suit it. A decision is recorded in status first and carried out by the
-// next pass, so that a pass that is broken off repeats it instead of losing it.
+// Evaluates the goals of one class: a verdict and a pod count for each function, and
+// recommendations for the class's data. A new pod count is first written to status and applied by
+// the next reconcile pass, so that an interrupted pass cannot scale without a record of it.
 
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
@@ -36,23 +36,23 @@ import { recommendData, recommendRequests } from "./recommend.ts";
 import type { Pace, PodState, ReplicaDecision } from "./replicas.ts";
 import { decideReplicas } from "./replicas.ts";
 
-/** One function, or the data. */
+/** The metrics, verdicts and recommendations of one function or of the class's data. */
 export interface Measurement {
   readonly name: string;
   readonly goals: Goals;
-  /** Undefined: unknown. */
+  /** The call metrics; undefined if there are no fresh ones. */
   readonly seen: CallFigures | undefined;
   readonly usage: PodFigures;
-  /** On each goal, the worst first. */
+  /** One verdict per goal, the worst first; empty without call metrics. */
   readonly verdicts: readonly Verdict[];
   readonly recommendations: readonly Recommendation[];
-  /** Undefined where no pods of ours run it. */
+  /** The scaling decision; absent for the data and for functions without a Deployment. */
   readonly decision?: ReplicaDecision;
-  /** The decision is carried out. */
+  /** True if the operator applies `decision`; otherwise it is only a recommendation. */
   readonly isEnforced: boolean;
 }
 
-/** What a pass knows and decides about goals. */
+/** The evaluation of all goals of a class in one reconcile pass. */
 export interface ClassGoals {
   readonly mode: EnforcementMode;
   readonly figures: ClassFigures | undefined;
@@ -60,10 +60,10 @@ export interface ClassGoals {
   readonly data: Measurement | undefined;
 }
 
-/** Name of the data among functions. */
+/** The name under which status lists the class's data beside its functions. */
 export const DATA_NAME = "collection";
 
-/** What a function shall reach: the stricter goal of its own and that of its class. */
+/** Combines the requirements of a function and of its class; the stricter value of each counts. */
 export function goalsOf(
   fn: FunctionSpec | undefined,
   requirements: FunctionRequirements | undefined,
@@ -80,14 +80,17 @@ export function goalsOf(
   };
 }
 
-/** True if the pods of this function follow its goals. */
+/** True if the function has a goal and the spec lets the operator scale it to meet that goal. */
 export function isEnforced(spec: ClassRuntimeSpec, fn: FunctionSpec): boolean {
   const { mode, dimensions } = effectiveEnforcement(spec.enforcement);
   if (mode !== "Enforce" || !dimensions.includes("FunctionReplicas")) return false;
   return hasGoals(goalsOf(fn, spec.requirements));
 }
 
-/** Decides; `functions` have the scale that is in force. */
+/**
+ * Evaluates the goals of every served function and of the data. `functions` carry the pod counts
+ * that are currently applied; `bindings` maps each function to the names under which it is called.
+ */
 export function planGoals(
   observed: ObservedRuntime,
   functions: readonly FunctionPlan[],
@@ -110,8 +113,8 @@ export function planGoals(
   };
 }
 
-/** True if a decision was made that the pods do not follow yet. */
-export function isDecided({
+/** True if this pass has decided on a pod count that the next pass must apply. */
+export function hasPendingScaling({
   goals,
   functions,
 }: {
@@ -128,21 +131,25 @@ export function isDecided({
 
 const ASLEEP: PodState = { kind: "Frozen", why: "it is scaled to zero" };
 
-interface Given {
+interface FunctionMetrics {
   readonly figures: ClassFigures | undefined;
-  /** Under which names the function is called. */
+  /** The names of the bindings under which the function is called. */
   readonly names: readonly string[];
   readonly nowMs: number;
 }
 
-function measureFunction(observed: ObservedRuntime, fn: FunctionPlan, given: Given): Measurement {
+function measureFunction(
+  observed: ObservedRuntime,
+  fn: FunctionPlan,
+  given: FunctionMetrics,
+): Measurement {
   const { figures, names, nowMs } = given;
   const { runtime } = observed;
   const { name } = fn.spec;
   const goals = goalsOf(fn.spec, runtime.spec.requirements);
   const calls = names.flatMap((binding) => figures?.calls.get(binding) ?? []);
   const seen = calls.length === 0 ? undefined : sumCalls(calls);
-  const isOurs = isEnforced(runtime.spec, fn.spec);
+  const followsGoals = isEnforced(runtime.spec, fn.spec);
   if (fn.scale === undefined) {
     const verdicts = seen === undefined ? [] : judgeGoals(goals, seen, 1);
     return { name, goals, seen, usage: {}, verdicts, recommendations: [], isEnforced: false };
@@ -154,10 +161,10 @@ function measureFunction(observed: ObservedRuntime, fn: FunctionPlan, given: Giv
   );
   const count = deployment?.spec?.replicas ?? 0;
   const usage = figures === undefined ? {} : sumPods(readyNames(pods), figures.pods);
-  const memory = isOurs ? readMemory(runtime.status?.nfr, name) : { target: undefined };
+  const memory = followsGoals ? readMemory(runtime.status?.nfr, name) : { target: undefined };
   const bounds = fn.bounds ?? boundsOfScale(fn.scale, fn.spec, runtime.spec.constraints);
   const decision = decideReplicas(
-    { ...memory, target: memory.target ?? (isOurs ? minOf(fn.scale) : count) },
+    { ...memory, target: memory.target ?? (followsGoals ? minOf(fn.scale) : count) },
     {
       nowMs,
       goals,
@@ -177,7 +184,7 @@ function measureFunction(observed: ObservedRuntime, fn: FunctionPlan, given: Giv
     verdicts: seen === undefined ? [] : judgeGoals(goals, seen, count),
     recommendations: recommendRequests(usage, readyNames(pods).length),
     decision,
-    isEnforced: isOurs && !observed.foreignAutoscaled?.has(deploymentName),
+    isEnforced: followsGoals && !observed.foreignAutoscaled?.has(deploymentName),
   };
 }
 
@@ -185,7 +192,10 @@ function minOf(scale: ScalePlan): number {
   return scale.kind === "fixed" ? scale.replicas : scale.min;
 }
 
-/** The defaults are about scaling down; what the user says is about both directions. */
+/**
+ * The rate limits for scaling up and down. A setting in `enforcement` applies to both directions.
+ * The API's defaults apply to scaling down only; scaling up has faster ones.
+ */
 export function pacesOf(given: Enforcement | undefined): {
   readonly up: Pace;
   readonly down: Pace;
@@ -193,13 +203,13 @@ export function pacesOf(given: Enforcement | undefined): {
   const down = effectiveEnforcement(given);
   return {
     up: {
-      standMs: (given?.stabilitySeconds ?? 30) * 1_000,
-      restMs: (given?.cooldownSeconds ?? 0) * 1_000,
+      stabilizationMs: (given?.stabilitySeconds ?? 30) * 1_000,
+      cooldownMs: (given?.cooldownSeconds ?? 0) * 1_000,
       deltaPercent: given?.maxDeltaPercent ?? 100,
     },
     down: {
-      standMs: down.stabilitySeconds * 1_000,
-      restMs: down.cooldownSeconds * 1_000,
+      stabilizationMs: down.stabilitySeconds * 1_000,
+      cooldownMs: down.cooldownSeconds * 1_000,
       deltaPercent: down.maxDeltaPercent,
     },
   };
@@ -213,20 +223,21 @@ function podState(
 ): PodState {
   if (deployment === undefined) return { kind: "Frozen", why: "its pods are not created yet" };
   const { status = {}, metadata } = deployment;
-  const isSeen = (status.observedGeneration ?? 0) >= (metadata?.generation ?? 0);
-  if (isSeen && (status.updatedReplicas ?? 0) < (status.replicas ?? 0)) {
+  const isStatusCurrent = (status.observedGeneration ?? 0) >= (metadata?.generation ?? 0);
+  if (isStatusCurrent && (status.updatedReplicas ?? 0) < (status.replicas ?? 0)) {
     return { kind: "Frozen", why: "another version is being rolled out" };
   }
   if (!judgeWorkload(deployment, pods).settled) return { kind: "Starting" };
   const busy = collection?.status?.conditions?.find(({ type }) => type === types.RECONCILING);
   if (busy?.status === "True") return { kind: "Frozen", why: "data pods are changing" };
   const times = pods.flatMap((pod) => readySinceMs(pod) ?? []);
-  // Figures show a refused version, or data that moved, for a while longer.
+  // Calls that failed before a rollback, or while the data was not ready, stay in the metrics
+  // window for a while. Both events therefore restart the steady time, as a new pod does.
   const data = collection?.status?.conditions?.find(({ type }) => type === types.READY);
-  const ends = [rollback?.told.time, data?.lastTransitionTime].flatMap((time) =>
+  const disturbancesMs = [rollback?.record.time, data?.lastTransitionTime].flatMap((time) =>
     time === undefined ? [] : Date.parse(time),
   );
-  return { kind: "Steady", sinceMs: Math.max(0, ...times, ...ends) };
+  return { kind: "Steady", sinceMs: Math.max(0, ...times, ...disturbancesMs) };
 }
 
 function readyNames(pods: readonly Pod[]): readonly string[] {
@@ -241,7 +252,7 @@ function measureData(
   if (collection === undefined) return undefined;
   const goals = goalsOf(undefined, runtime.spec.requirements);
   const calls = figures?.calls.get("");
-  // Only functions have their late calls counted.
+  // Gateways count late calls for functions only, so the data is judged by its p95 latency.
   const { slowRps: _slowRps, ...seen } = calls ?? {};
   const { nodes, replicas, partitions, shardType } = effectiveOdgmCollection(collection.spec);
   const usage = figures === undefined ? {} : sumPods(dataPods(collection, nodes), figures.pods);

@@ -1,71 +1,75 @@
-// What was measured of a class, and the figures of one function in it. An absent figure is unknown:
-// nothing here ever becomes zero because it is missing.
+// The metrics ("figures") of a class's calls and pods. An absent field means unknown: a missing
+// metric is never treated as zero.
 
-/** Calls of one binding, or data calls, per second over the last minute. */
+/** Metrics of the calls of one binding, or of a class's data calls. Rates span the last minute. */
 export interface CallFigures {
-  /** Calls that succeeded. */
+  /** Successful calls per second. */
   readonly okRps?: number;
-  /** Calls that their function refused: the caller's own fault. */
+  /** Calls per second that the function answered with an error; they count as served. */
   readonly refusedRps?: number;
-  /** Calls that failed in the system: no answer, no room, no time. */
+  /** Calls per second that ended in a system error, such as a timeout or an unreachable pod. */
   readonly failedRps?: number;
-  /** Calls that took longer than the latency goal, failed ones included. */
+  /** Calls per second that took longer than the latency goal, including failed ones. */
   readonly slowRps?: number;
-  /** 95th percentile of the successful calls. */
+  /** 95th percentile of the latency of successful calls. */
   readonly latencyMs?: number;
-  /** Calls under way. */
+  /** Number of calls that have started and not yet ended. */
   readonly inFlight?: number;
-  /** Share of calls of the last five minutes that did not fail in the system. */
+  /** Share of the calls of the last five minutes that did not end in a system error. */
   readonly availability?: number;
-  /** Calls of the last five minutes that failed in the system. */
+  /** Number of calls of the last five minutes that ended in a system error. */
   readonly failures?: number;
 }
 
-/** One pod. */
+/** CPU and memory usage of one pod, or the sum over several pods. */
 export interface PodFigures {
   readonly cpuMillicores?: number;
   readonly memoryBytes?: number;
 }
 
-/** Everything that was measured of one class at one moment. */
+/** The metrics of one class, as queried from Prometheus at `atMs`. */
 export interface ClassFigures {
   readonly atMs: number;
-  /** Time between two scrapes; absent if unknown. */
+  /** Prometheus's scrape interval for the gateways; absent if unknown. */
   readonly scrapeMs?: number | undefined;
-  /** By binding; "" for calls of its objects. */
+  /** Call metrics by binding name. The key "" holds the reads and writes of the class's objects. */
   readonly calls: ReadonlyMap<string, CallFigures>;
-  /** By name of the pod. */
+  /** Resource usage by pod name. */
   readonly pods: ReadonlyMap<string, PodFigures>;
 }
 
-/** What a pass gets to know of measurements. */
+/** The latest metrics of a class and the state of their source, as a reconcile pass reads them. */
 export interface Measured {
-  /** Address of the Prometheus; undefined: none is named. */
+  /** URL of the Prometheus; undefined if none is configured. */
   readonly source: string | undefined;
-  /** Why the last attempt failed. */
+  /** Error message of the last round of queries; undefined if it succeeded. */
   readonly problem: string | undefined;
-  /** The last figures that were had, however old. */
+  /** The result of the last successful queries, however old; see {@link freshFigures}. */
   readonly figures: ClassFigures | undefined;
 }
 
-/** Figures count as unknown once they are older: three missed measurements. */
+/** Metrics older than this count as unknown. That allows three failed rounds of queries. */
 export const FIGURES_MS_MAX = 60_000;
 
 /**
- * How much longer than a minute an event stays in the figures. With rare scrapes a rate covers the
- * last two samples, and the older of them is up to two intervals old.
+ * How much longer than one minute an event stays in the metrics; zero for scrape intervals up to 30
+ * seconds. With longer intervals a rate is computed from the last two samples, and the older one is
+ * up to two intervals old.
  */
 export function lagOf(figures: Pick<ClassFigures, "scrapeMs"> | undefined): number {
   return Math.max(0, 2 * (figures?.scrapeMs ?? 0) - 60_000);
 }
 
-/** The figures, if they are fresh. */
+/** Returns the metrics unless they are older than {@link FIGURES_MS_MAX}. */
 export function freshFigures(measured: Measured | undefined, nowMs: number) {
   const figures = measured?.figures;
   return figures !== undefined && nowMs - figures.atMs <= FIGURES_MS_MAX ? figures : undefined;
 }
 
-/** The calls of a function: those of all its bindings. */
+/**
+ * Combines the metrics of a function's bindings: adds up rates and counts, and takes the worst
+ * latency and availability.
+ */
 export function sumCalls(parts: readonly CallFigures[]): CallFigures {
   const [first, ...others] = parts;
   if (first === undefined || others.length === 0) return first ?? {};
@@ -95,7 +99,7 @@ function worst(
   return known.length === 0 ? {} : { [key]: pick(...known) };
 }
 
-/** The sum over these pods; a figure that one of them lacks is unknown. */
+/** Adds up the usage of the named pods. A sum is unknown if one of the pods lacks the metric. */
 export function sumPods(
   names: readonly string[],
   pods: ReadonlyMap<string, PodFigures>,

@@ -1,10 +1,9 @@
-// Whether a function reaches its goals, in one sentence that puts what was seen beside what is
-// wanted. Calls that failed in the system count as late: fast errors must not look like a goal that
-// is met.
+// Compares a function's call metrics with its goals. Calls that end in a system error count as
+// late, so that fast errors cannot satisfy a latency goal.
 
 import type { CallFigures } from "./figures.ts";
 
-/** What a function shall reach; undefined: it has no such goal. */
+/** A function's goals for p95 latency, throughput and availability; undefined where it has none. */
 export interface Goals {
   readonly latencyMs: number | undefined;
   readonly throughputRps: number | undefined;
@@ -12,26 +11,35 @@ export interface Goals {
 }
 
 /**
- * Missed: more pods may help, up to `factor` times as many. Easy: fewer pods may do. Met: as it is.
- * Unknown: a figure is missing.
+ * The result of comparing the metrics with one goal.
+ * - Missed: the goal is not met, and more pods may help.
+ * - Met: the goal is met without headroom, so the pod count should stay.
+ * - Easy: the goal is met with headroom, or there is too little load to miss it; fewer pods may do.
+ * - Unknown: a metric that the goal needs is missing.
  */
 export interface Verdict {
   readonly kind: "Missed" | "Met" | "Easy" | "Unknown";
-  /** How far it is from the goal: at most 1 if it is met. */
+  /**
+   * For Missed, the estimated factor by which the pods must grow, above 1. For other kinds it is at
+   * most 1 and only orders the verdicts.
+   */
   readonly factor: number;
-  /** Seen beside wanted. */
-  readonly words: string;
+  /** The measured value and the goal, for status, such as "p95 180 ms, goal 100 ms". */
+  readonly summary: string;
 }
 
-/** Share of calls that may take longer: the goal is about the 95th percentile. */
+/** Share of calls that may exceed the latency goal, which applies to the 95th percentile. */
 const LATE_SHARE = 0.05;
-/** Below this share there is room to spare. */
+/** Up to this share of late calls, the latency goal counts as met with headroom. */
 const EASY_SHARE = LATE_SHARE / 2;
-/** Fewer calls in a minute say nothing about a percentile. */
+/** Minimum number of calls per minute for a meaningful percentile or baseline. */
 export const CALLS_MIN = 20;
-/** A single failure is no trend. */
+/** The availability goal counts as missed only from this many failures in five minutes. */
 const FAILURES_MIN = 3;
-/** Calls under way for each pod from which on calls wait. */
+/**
+ * With more calls in flight per pod than this, calls are assumed to be queueing. Low throughput
+ * misses its goal only then; otherwise there is just little demand.
+ */
 const WAITING_PER_POD = 2;
 
 /** True if the function has any goal. */
@@ -39,7 +47,7 @@ export function hasGoals(goals: Goals): boolean {
   return Object.values(goals).some((goal) => goal !== undefined);
 }
 
-/** The verdict on each goal, the worst first; empty without goals. */
+/** Returns one verdict per goal, the worst first; an empty list if there are no goals. */
 export function judgeGoals(goals: Goals, seen: CallFigures, pods: number): readonly Verdict[] {
   const { latencyMs, throughputRps, availability } = goals;
   const verdicts = [
@@ -54,74 +62,78 @@ export function judgeGoals(goals: Goals, seen: CallFigures, pods: number): reado
 function judgeLatency(goalMs: number, seen: CallFigures): Verdict {
   const goal = `goal ${goalMs} ms`;
   const { okRps, failedRps = 0, latencyMs } = seen;
-  if (okRps === undefined) return { kind: "Unknown", factor: 1, words: `latency unknown, ${goal}` };
+  if (okRps === undefined)
+    return { kind: "Unknown", factor: 1, summary: `latency unknown, ${goal}` };
   const calls = okRps + failedRps;
   if (calls * 60 < CALLS_MIN) {
-    return { kind: "Easy", factor: 0, words: `too few calls to measure latency, ${goal}` };
+    return { kind: "Easy", factor: 0, summary: `too few calls to measure latency, ${goal}` };
   }
-  const p95 = latencyMs === undefined ? "latency unknown" : `p95 ${tidy(latencyMs)} ms`;
+  const p95 = latencyMs === undefined ? "latency unknown" : `p95 ${formatFigure(latencyMs)} ms`;
   const late = lateShare(goalMs, seen);
-  if (late === undefined) return { kind: "Unknown", factor: 1, words: `${p95}, ${goal}` };
+  if (late === undefined) return { kind: "Unknown", factor: 1, summary: `${p95}, ${goal}` };
   const isLate = late > LATE_SHARE;
-  const share = isLate ? `, ${percent(late)} of calls late${failedWords(failedRps, calls)}` : "";
-  const words = `${p95}, ${goal}${share}`;
-  if (!isLate) return { kind: late <= EASY_SHARE ? "Easy" : "Met", factor: late, words };
-  // Without a slow percentile it is the failures that make the calls late.
-  return { kind: "Missed", factor: Math.max(1 + late, (latencyMs ?? 0) / goalMs), words };
+  const share = isLate
+    ? `, ${percent(late)} of calls late${describeFailures(failedRps, calls)}`
+    : "";
+  const summary = `${p95}, ${goal}${share}`;
+  if (!isLate) return { kind: late <= EASY_SHARE ? "Easy" : "Met", factor: late, summary };
+  // If failures made the calls late, the p95 may be within its goal; `1 + late` covers that case.
+  return { kind: "Missed", factor: Math.max(1 + late, (latencyMs ?? 0) / goalMs), summary };
 }
 
-function failedWords(failedRps: number, calls: number): string {
+function describeFailures(failedRps: number, calls: number): string {
   return failedRps / calls > LATE_SHARE ? `, ${percent(failedRps / calls)} failed` : "";
 }
 
+/** The share of calls that were late or failed; undefined if the metrics do not tell. */
 function lateShare(
   goalMs: number,
   { okRps = 0, failedRps = 0, slowRps, latencyMs }: CallFigures,
 ): number | undefined {
   const calls = okRps + failedRps;
-  // Failures that took long are among the slow calls.
+  // Slow failures are counted in both rates, so take the larger rate instead of the sum.
   if (slowRps !== undefined) return Math.min(1, Math.max(slowRps, failedRps) / calls);
   if (latencyMs === undefined) return okRps === 0 ? 1 : undefined;
-  // Only the percentile is known: by how much it is off stands for the share.
+  // Only the p95 is known. Map it to a share that gives the verdict Missed, Met or Easy.
   return latencyMs > goalMs ? LATE_SHARE * 2 : latencyMs > goalMs * 0.8 ? LATE_SHARE : 0;
 }
 
 function judgeThroughput(goalRps: number, seen: CallFigures, pods: number): Verdict {
   const { okRps, refusedRps = 0, inFlight } = seen;
   const goal = `goal ${goalRps}/s`;
-  if (okRps === undefined) return { kind: "Unknown", factor: 1, words: `calls unknown, ${goal}` };
+  if (okRps === undefined) return { kind: "Unknown", factor: 1, summary: `calls unknown, ${goal}` };
   const served = okRps + refusedRps;
-  const words = `${tidy(served)} calls/s, ${goal}`;
-  if (served >= goalRps) return { kind: "Met", factor: goalRps / served, words };
-  if (inFlight === undefined) return { kind: "Unknown", factor: 1, words };
-  const waits = inFlight > pods * WAITING_PER_POD;
-  if (!waits) return { kind: "Easy", factor: 0, words: `${words}, no more came` };
+  const summary = `${formatFigure(served)} calls/s, ${goal}`;
+  if (served >= goalRps) return { kind: "Met", factor: goalRps / served, summary };
+  if (inFlight === undefined) return { kind: "Unknown", factor: 1, summary };
+  const isQueueing = inFlight > pods * WAITING_PER_POD;
+  if (!isQueueing) return { kind: "Easy", factor: 0, summary: `${summary}, no more came` };
   const factor = served === 0 ? 2 : goalRps / served;
-  return { kind: "Missed", factor, words: `${words}, ${tidy(inFlight)} calls wait` };
+  return { kind: "Missed", factor, summary: `${summary}, ${formatFigure(inFlight)} calls wait` };
 }
 
 function judgeAvailability(goal: number, seen: CallFigures): Verdict {
   const { availability, failures = 0 } = seen;
   const wanted = `goal ${goal}`;
   if (availability === undefined) {
-    // Without calls in five minutes no call has failed.
+    // Availability is undefined without calls in the last five minutes, but then none has failed.
     const quiet = seen.okRps === 0;
     return quiet
-      ? { kind: "Easy", factor: 0, words: `no calls to measure availability, ${wanted}` }
-      : { kind: "Unknown", factor: 1, words: `availability unknown, ${wanted}` };
+      ? { kind: "Easy", factor: 0, summary: `no calls to measure availability, ${wanted}` }
+      : { kind: "Unknown", factor: 1, summary: `availability unknown, ${wanted}` };
   }
-  const words = `availability ${availability.toFixed(5).replace(/\.?0+$/, "")}, ${wanted}`;
-  if (availability >= goal) return { kind: "Easy", factor: 0, words };
-  if (failures < FAILURES_MIN) return { kind: "Met", factor: 1, words };
-  return { kind: "Missed", factor: 1 + (goal - availability), words };
+  const summary = `availability ${availability.toFixed(5).replace(/\.?0+$/, "")}, ${wanted}`;
+  if (availability >= goal) return { kind: "Easy", factor: 0, summary };
+  if (failures < FAILURES_MIN) return { kind: "Met", factor: 1, summary };
+  return { kind: "Missed", factor: 1 + (goal - availability), summary };
 }
 
-/** Two significant digits: what follows them is noise. */
-export function tidy(value: number): string {
+/** Formats a metric for a message: two significant digits, or a whole number from 100 up. */
+export function formatFigure(value: number): string {
   return value >= 100 ? String(Math.round(value)) : String(Number(value.toPrecision(2)));
 }
 
-/** A share in words. */
+/** Formats a share between 0 and 1 as a percentage, such as "12 %". */
 export function percent(share: number): string {
-  return `${tidy(share * 100)} %`;
+  return `${formatFigure(share * 100)} %`;
 }

@@ -1,10 +1,11 @@
-// What enforcement remembers, in the words of status and back. Times there have whole seconds.
+// Converts the scaling state of a function (`ReplicaMemory`) to and from `status.nfr`, where it
+// survives restarts of the operator. Times in status are truncated to whole seconds.
 
 import type { NfrDecision, NfrMark, NfrMemory, NfrStatus } from "#api/oaas/v1alpha1/index.ts";
 
 import type { Mark, ReplicaMemory } from "./replicas.ts";
 
-/** What status says of a function's replicas. */
+/** Reads the scaling state of the named function from `status.nfr`. */
 export function readMemory(status: NfrStatus | undefined, name: string): ReplicaMemory {
   const applied = status?.applied?.find(
     (one) => one.name === name && one.dimension === "FunctionReplicas",
@@ -21,7 +22,7 @@ export function readMemory(status: NfrStatus | undefined, name: string): Replica
   };
 }
 
-/** The replicas in force, for status. */
+/** Builds the entry of `status.nfr.applied`: the target, when it changed, and why (`basis`). */
 export function writeApplied(
   name: string,
   { target, changedMs }: ReplicaMemory & { readonly target: number },
@@ -31,7 +32,7 @@ export function writeApplied(
   return { name, dimension: "FunctionReplicas", target, basis, ...time };
 }
 
-/** The rest of the memory, for status; undefined if there is nothing to remember. */
+/** Builds the entry of `status.nfr.memory`; undefined if none of the four marks is set. */
 export function writeMemory(
   name: string,
   { wish, trial, limit, futile }: ReplicaMemory,
@@ -54,7 +55,8 @@ function readMark<K extends string>(key: K, mark: NfrMark | undefined): { [key i
     ...(mark.throughputRps === undefined ? {} : { okRps: Number(mark.throughputRps) }),
     ...(mark.latencyMs === undefined ? {} : { latencyMs: Number(mark.latencyMs) }),
   };
-  return { [key]: read } as { [key in K]?: Mark }; // one key, of this name
+  // The cast is needed because TypeScript widens a computed key to `string`.
+  return { [key]: read } as { [key in K]?: Mark };
 }
 
 function writeMark({ pods, sinceMs, okRps, latencyMs }: Mark): NfrMark {
@@ -66,14 +68,14 @@ function writeMark({ pods, sinceMs, okRps, latencyMs }: Mark): NfrMark {
   };
 }
 
-/** A figure as status has it: three significant digits, never an exponent. */
+/** Formats a metric for status without an exponent: three significant digits, more from 1000 up. */
 export function decimal(value: number): string {
   if (value >= 100) return String(Math.round(value));
   const rounded = Number(value.toPrecision(3));
   return rounded.toFixed(6).replace(/\.?0+$/, "");
 }
 
-/** RFC 3339 with whole seconds. */
+/** Formats a time as RFC 3339 in UTC, truncated to whole seconds. */
 export function formatTime(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 19)}Z`;
 }

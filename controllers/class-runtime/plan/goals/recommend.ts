@@ -1,28 +1,28 @@
-// What would suit a class besides the pods of its functions: cpu and memory of a pod, replicas and
-// partitions of its data. These are told and never carried out.
+// Recommends CPU and memory requests for a function's pods, and replicas and partitions for a
+// class's data. Recommendations appear in status; the operator never applies them.
 
 import type { EnforcementDimension } from "#api/oaas/v1alpha1/index.ts";
 
 import type { PodFigures } from "./figures.ts";
-import { tidy } from "./judge.ts";
+import { formatFigure } from "./judge.ts";
 
-/** A number with its reason. */
+/** A recommended value for one setting; `basis` gives the reason. */
 export interface Recommendation {
   readonly dimension: EnforcementDimension;
   readonly target: number;
   readonly basis: string;
 }
 
-const CPU_ROOM = 1.3;
+const CPU_HEADROOM = 1.3;
 const CPU_STEP = 10;
-const MEMORY_ROOM = 1.2;
+const MEMORY_HEADROOM = 1.2;
 const MEMORY_STEP = 16 * 1024 * 1024;
 const MEBIBYTE = 1024 * 1024;
-/** A data pod uses one core: from here on calls wait for it. */
+/** A data pod can use only one core. From this CPU usage on, more partitions are recommended. */
 const DATA_CORE_MILLICORES = 700;
 const DATA_REPLICAS_MAX = 5;
 
-/** Requests for one pod, by what all of them use. */
+/** Recommends the requests of one pod: the average usage of the function's pods plus headroom. */
 export function recommendRequests(
   { cpuMillicores, memoryBytes }: PodFigures,
   pods: number,
@@ -33,36 +33,36 @@ export function recommendRequests(
     const each = cpuMillicores / pods;
     found.push({
       dimension: "FunctionCpu",
-      target: Math.max(1, Math.ceil((each * CPU_ROOM) / CPU_STEP)) * CPU_STEP,
-      basis: `a pod uses ${tidy(each)}m, and 30 % of room`,
+      target: Math.max(1, Math.ceil((each * CPU_HEADROOM) / CPU_STEP)) * CPU_STEP,
+      basis: `a pod uses ${formatFigure(each)}m, and 30 % of room`,
     });
   }
   if (memoryBytes !== undefined) {
     const each = memoryBytes / pods;
     found.push({
       dimension: "FunctionMemory",
-      target: Math.max(1, Math.ceil((each * MEMORY_ROOM) / MEMORY_STEP)) * MEMORY_STEP,
+      target: Math.max(1, Math.ceil((each * MEMORY_HEADROOM) / MEMORY_STEP)) * MEMORY_STEP,
       basis: `a pod uses ${Math.ceil(each / MEBIBYTE)}Mi, and 20 % of room`,
     });
   }
   return found;
 }
 
-/** What is known of the data. */
+/** The settings and resource usage of a class's data pods. */
 export interface DataInput {
   readonly replicas: number;
   readonly partitions: number;
   readonly nodes: number;
-  /** Raft and Mst may have more than one replica. */
+  /** True if the shard type allows more than one replica, as Raft and Mst do. */
   readonly isReplicated: boolean;
-  /** What the class shall reach. */
+  /** The class's availability goal; undefined if it has none. */
   readonly availability: number | undefined;
-  /** Share of time in which one node of the environment is there. */
+  /** Share of the time that a single node of the environment is up. */
   readonly nodeAvailability: number;
   readonly pods: PodFigures;
 }
 
-/** Replicas by the goal of availability, partitions by the load of the data pods. */
+/** Recommends replicas from the availability goal, and partitions from the data pods' CPU usage. */
 export function recommendData(data: DataInput): readonly Recommendation[] {
   const { availability, nodeAvailability, nodes, partitions, pods } = data;
   const found: Recommendation[] = [];
@@ -75,19 +75,19 @@ export function recommendData(data: DataInput): readonly Recommendation[] {
   if (nodes === 0) return found;
   const each = pods.cpuMillicores === undefined ? undefined : pods.cpuMillicores / nodes;
   if (each !== undefined && each >= DATA_CORE_MILLICORES) {
-    const basis = `a data pod uses ${tidy(each)}m of one core; spread them over more data pods`;
+    const basis = `a data pod uses ${formatFigure(each)}m of one core; spread them over more data pods`;
     found.push({ dimension: "Partitions", target: partitions * 2, basis });
   } else if (partitions < nodes) {
     const basis = `${nodes} data pods: one partition for each`;
     found.push({ dimension: "Partitions", target: nodes, basis });
   } else if (each !== undefined) {
-    const basis = `a data pod uses ${tidy(each)}m of one core`;
+    const basis = `a data pod uses ${formatFigure(each)}m of one core`;
     found.push({ dimension: "Partitions", target: partitions, basis });
   }
   return found;
 }
 
-/** Fewest replicas of which enough are there; a Raft group needs its majority. */
+/** The smallest odd number of replicas whose majority meets the availability goal; at most 5. */
 function replicasFor(goal: number, node: number): number {
   for (let replicas = 1; replicas < DATA_REPLICAS_MAX; replicas += 2) {
     if (majorityShare(replicas, node) >= goal) return replicas;
@@ -95,13 +95,13 @@ function replicasFor(goal: number, node: number): number {
   return DATA_REPLICAS_MAX;
 }
 
-/** Share of time in which a majority of so many replicas is there. */
+/** Probability that a majority of the replicas is up, if nodes fail independently. */
 function majorityShare(replicas: number, node: number): number {
   let share = 0;
   let ways = 1;
-  for (let away = 0; away * 2 < replicas; away += 1) {
-    share += ways * node ** (replicas - away) * (1 - node) ** away;
-    ways = (ways * (replicas - away)) / (away + 1);
+  for (let down = 0; down * 2 < replicas; down += 1) {
+    share += ways * node ** (replicas - down) * (1 - node) ** down;
+    ways = (ways * (replicas - down)) / (down + 1);
   }
   return share;
 }

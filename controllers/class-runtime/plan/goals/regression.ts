@@ -1,5 +1,6 @@
-// Whether calls have become worse since an edit. Gateways count calls per function, not per pod, so
-// a new version is judged by how far the figures of all pods have moved from those before the edit.
+// Detects whether a function's calls got worse after an edit. Gateways count calls per function,
+// not per pod, so the metrics of all pods together are compared with a baseline from before the
+// edit.
 
 import type { CallBaseline } from "#api/oaas/v1alpha1/index.ts";
 
@@ -8,16 +9,19 @@ import type { Goals } from "./judge.ts";
 import { CALLS_MIN, judgeGoals, percent } from "./judge.ts";
 import { decimal } from "./memory.ts";
 
-/** Rise in the share of failed or late calls that counts as a regression. */
+/** A regression is a rise of more than 5 percentage points in the share of failed or late calls. */
 const MARGIN = 0.05;
-/** The same for failures where calls were late already: overload alone makes some fail. */
+/**
+ * The wider margin for failed calls of a function that missed its latency goal before the edit,
+ * because overload alone makes some calls fail.
+ */
 const OVERLOAD_MARGIN = 0.25;
-/** Fewer bad calls in a minute are no trend. */
+/** Minimum number of failed or late calls per minute for a regression. */
 const BAD_CALLS_MIN = 5;
-/** So much more load explains slow calls by itself. */
-const SURGE = 1.5;
+/** If the load has grown by more than this factor, slow calls are not blamed on the edit. */
+const LOAD_SURGE_FACTOR = 1.5;
 
-/** The figures to compare with; undefined if calls are too few, or failing already. */
+/** Turns call metrics into a baseline; undefined if calls are too few or over 5 % of them fail. */
 export function baselineOf(seen: CallFigures | undefined): CallBaseline | undefined {
   if (seen === undefined) return undefined;
   const rps = rpsOf(seen);
@@ -30,23 +34,29 @@ export function baselineOf(seen: CallFigures | undefined): CallBaseline | undefi
   };
 }
 
-/** Figures with a new version among the pods. */
+/** The metrics and pod counts of a function while pods of a new version are serving. */
 export interface Comparison {
   readonly goals: Goals;
   readonly seen: CallFigures;
-  /** Ready pods of all versions, and of the new one. */
+  /** Number of ready pods of all versions. */
   readonly pods: number;
+  /** Number of ready pods of the new version. */
   readonly newPods: number;
-  /** The figures no longer hold the first, slow calls of a new pod. */
+  /** True once the slow first calls of every new pod have left the metrics window. */
   readonly isWarm: boolean;
 }
 
-/** The regression in words; undefined if there is none. */
+/**
+ * Returns a message that describes the regression, or undefined if there is none. Failed calls
+ * always count. Throughput and latency count only if the new pods are warm, the load has not
+ * surged, and the latency goal was met before the edit.
+ */
 export function regressionOf(before: CallBaseline, now: Comparison): string | undefined {
   const { goals, seen, pods, newPods } = now;
   const rps = rpsOf(seen);
-  const rise = (badRps: number, shareBefore: string, margin: number, verb: string) => {
-    // One pod among many moves the total little: half of its own calls are enough.
+  const describeRise = (badRps: number, shareBefore: string, margin: number, verb: string) => {
+    // One new pod among many barely moves the total, so the margin is capped at half of the share
+    // of calls that the new pods are expected to get.
     const limit = Number(shareBefore) + Math.min(margin, newPods / pods / 2);
     if (badRps * 60 < BAD_CALLS_MIN || badRps / rps <= limit) return undefined;
     const shares = `${percent(badRps / rps)} of calls ${verb}`;
@@ -54,18 +64,24 @@ export function regressionOf(before: CallBaseline, now: Comparison): string | un
   };
   const wasLate = Number(before.lateShare ?? 0) > MARGIN;
   const budget = wasLate ? OVERLOAD_MARGIN : Math.min(MARGIN, 1 - (goals.availability ?? 0));
-  const failing = rise(seen.failedRps ?? 0, before.failedShare, budget, "failed");
+  const failing = describeRise(seen.failedRps ?? 0, before.failedShare, budget, "failed");
   if (failing !== undefined) return failing;
-  if (wasLate || !now.isWarm || rps > Number(before.throughputRps) * SURGE) return undefined;
+  if (wasLate || !now.isWarm || rps > Number(before.throughputRps) * LOAD_SURGE_FACTOR)
+    return undefined;
   const [rate] = judgeGoals(
     { ...goals, latencyMs: undefined, availability: undefined },
     seen,
     pods,
   );
   const hadRate = Number(before.throughputRps) >= (goals.throughputRps ?? 0);
-  if (hadRate && rate?.kind === "Missed") return rate.words;
+  if (hadRate && rate?.kind === "Missed") return rate.summary;
   if (goals.latencyMs === undefined || before.lateShare === undefined) return undefined;
-  return rise(seen.slowRps ?? 0, before.lateShare, MARGIN, `took over ${goals.latencyMs} ms`);
+  return describeRise(
+    seen.slowRps ?? 0,
+    before.lateShare,
+    MARGIN,
+    `took over ${goals.latencyMs} ms`,
+  );
 }
 
 function rpsOf({ okRps = 0, failedRps = 0 }: CallFigures): number {

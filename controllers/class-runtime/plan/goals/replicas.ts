@@ -1,22 +1,23 @@
-// How many pods a function gets to reach its goals: a pure function of figures and of what it
-// remembers, which lies in status. Up fast, down slowly. A step up is a trial: one that brought
-// nothing is taken back, because more pods do not help a hot object or a slow database.
+// Decides how many pods a function needs to meet its goals. The decision is a pure function of the
+// metrics and of the earlier decisions, which are stored in the ClassRuntime's status. It scales up
+// quickly and down slowly. Every scale-up is a trial and is reverted if it does not help, because
+// more pods cannot fix a contended object or a slow database.
 
 import type { CallFigures } from "./figures.ts";
 import type { Goals } from "./judge.ts";
 import { hasGoals, judgeGoals } from "./judge.ts";
 
-/** How fast changes of one direction are. */
+/** Rate limits for scaling in one direction, up or down. */
 export interface Pace {
-  /** How long a change must be wanted. */
-  readonly standMs: number;
-  /** How long after a change nothing changes. */
-  readonly restMs: number;
-  /** Most that one step changes, but at least one pod. */
+  /** How long the metrics must call for scaling in this direction before a step is made. */
+  readonly stabilizationMs: number;
+  /** Minimum time between the last change of the target and a step in this direction. */
+  readonly cooldownMs: number;
+  /** Largest step, in percent of the current pods. A step of one pod is always allowed. */
   readonly deltaPercent: number;
 }
 
-/** Pods at a load, since a moment. */
+/** A pod count and a time, optionally with the throughput and p95 latency measured then. */
 export interface Mark {
   readonly pods: number;
   readonly sinceMs: number;
@@ -24,75 +25,120 @@ export interface Mark {
   readonly latencyMs?: number;
 }
 
-/** What is remembered between two decisions. */
+/**
+ * The state that {@link decideReplicas} carries from one decision to the next; no other code
+ * changes it. memory.ts stores it in `status.nfr`.
+ */
 export interface ReplicaMemory {
-  /** Least number of pods in force; undefined before the first decision. */
+  /**
+   * The number of pods to run, or the autoscaler's minimum if the function has an autoscaler.
+   * Undefined before the first decision; every decision leaves it within the user's bounds.
+   */
   readonly target: number | undefined;
-  /** When it was last changed; undefined: never. */
+  /** Time of the last scale-up, scale-down or revert; undefined if there has been none. */
   readonly changedMs?: number;
+  /**
+   * A pending step: the pod count that the metrics call for, and since when they have called for
+   * this direction. `renewWish` sets it. Every decision that makes the step, or does not renew the
+   * wish, clears it, which restarts the stabilization time.
+   */
   readonly wish?: Mark;
+  /**
+   * The target and the metrics before the last scale-up, kept until that step has been judged.
+   * `planScaleUp` sets it. It is cleared when the step has helped, when the goals are met with
+   * settled metrics, or by `revertTrial`. No further scale-up is made while it is set.
+   */
   readonly trial?: Mark;
+  /**
+   * The pod count and throughput at which a goal was last missed, used as an estimate of the
+   * capacity of a pod when scaling down. Each scale-up sets it, `revertTrial` clears it, and it is
+   * ignored after LIMIT_TTL_MS.
+   */
   readonly limit?: Mark;
+  /**
+   * The pod count above which more pods did not help. `revertTrial` sets it and the next scale-up
+   * clears it. It blocks scale-ups for FUTILE_TTL_MS, or until the throughput has grown by
+   * RETRY_LOAD_FACTOR.
+   */
   readonly futile?: Mark;
 }
 
-/** How the pods are. Steady: all there since then. Starting: some are not ready. */
+/**
+ * Whether a function's pods are in a state in which its metrics can be trusted.
+ * - Steady: all pods are ready. `sinceMs` is the last event that distorts the metrics: a pod became
+ *   ready, a rollback, or a change in the readiness of the class's data.
+ * - Starting: some pods are not ready. The target stays, unless the pods of a trial time out.
+ * - Frozen: scaling is suspended for the reason in `why`, such as a rollout.
+ */
 export type PodState =
   | { readonly kind: "Steady"; readonly sinceMs: number }
   | { readonly kind: "Starting" }
   | { readonly kind: "Frozen"; readonly why: string };
 
-/** What a decision rests on. */
+/** The observations and settings from which {@link decideReplicas} decides. */
 export interface ReplicaInput {
   readonly nowMs: number;
   readonly goals: Goals;
-  /** Undefined: unknown. */
+  /** The function's call metrics; undefined if there are no fresh ones. */
   readonly seen: CallFigures | undefined;
-  /** How much later than usual the figures show a change; see `lagOf`. */
+  /** Time added to each wait because Prometheus scrapes rarely; see `lagOf`. */
   readonly lagMs?: number;
-  /** Pods there are; more than the target where an autoscaler wants more. */
+  /** The Deployment's replica count, which an autoscaler may have raised above the target. */
   readonly pods: number;
   readonly state: PodState;
-  /** The user's bounds. */
+  /** The lowest and highest pod count that the user allows. */
   readonly min: number;
   readonly max: number;
   readonly up: Pace;
   readonly down: Pace;
 }
 
-/** The decision, and why in words. */
+/** The result of {@link decideReplicas}. `memory.target` is the pod count to run. */
 export interface ReplicaDecision {
   readonly memory: ReplicaMemory & { readonly target: number };
-  /** What would meet the goals. */
+  /** The recommended pod count. It differs from the target while a step is pending. */
   readonly wanted: number;
+  /** The reason for the decision, as shown in status. */
   readonly why: string;
 }
 
 /**
- * Until figures show a change: they are over a minute, and callers keep their connections to the
- * pods that were there for up to another one.
+ * Time until the metrics show the effect of a changed pod count. It exceeds the one-minute metrics
+ * window because callers keep using their connections to the old pods for a while.
  */
-export const WINDOW_MS = 90_000;
-/** A step up that shows nothing after this time is taken back. */
-const TRIAL_MS = 150_000;
-/** Pods of a step up that are not ready after this time do not fit into the cluster. */
+export const SETTLE_MS = 90_000;
+/** A scale-up is reverted if it has not helped after its pods were ready for this long. */
+const TRIAL_TIMEOUT_MS = 150_000;
+/** A scale-up is reverted if its pods are not ready after this time, as in a full cluster. */
 const STARTING_MS_MAX = 180_000;
-/** How long more pods are not tried again. */
-const FUTILE_MS = 60 * 60_000;
-/** How long the load that missed a goal is remembered. */
-const LIMIT_MS = 6 * 60 * 60_000;
-/** Share of that load up to which pods are taken away. */
-const FILL = 0.7;
-/** So long after a miss, less load may be a lull: the count that missed needs twice the room. */
+/** How long a reverted scale-up blocks further scale-ups. */
+const FUTILE_TTL_MS = 60 * 60_000;
+/** How long the capacity estimate in `ReplicaMemory.limit` is used. */
+const LIMIT_TTL_MS = 6 * 60 * 60_000;
+/**
+ * Headroom when scaling down: each remaining pod gets at most this share of its estimated capacity.
+ * Without an estimate, the p95 latency must be within this share of its goal.
+ */
+const UTILIZATION_MAX = 0.7;
+/**
+ * For this long after a missed goal, a drop in load may be only temporary. The function then
+ * returns to the pod count that missed the goal only below half of the usual load threshold.
+ */
 const LULL_MS = 30 * 60_000;
-/** What a step must change to count as useful. */
-const GAIN = 1.1;
-/** And at least this share of what it has added in pods: less than that is noise. */
-const YIELD = 0.3;
-/** So much more load is a new situation. */
-const NEW_LOAD = 1.5;
+/** A scale-up has helped only if throughput or latency improved by at least this factor. */
+const GAIN_MIN = 1.1;
+/**
+ * A large scale-up must improve throughput or latency by this share of the growth in pods: doubling
+ * the pods must gain 30 %. A smaller gain is treated as noise.
+ */
+const GAIN_PER_GROWTH_MIN = 0.3;
+/** After a revert, scaling up is tried again early if the throughput grows by this factor. */
+const RETRY_LOAD_FACTOR = 1.5;
 
-/** The number of pods, and what to remember for the next decision. */
+/**
+ * Returns the function's pod count and the state for the next decision. The worst verdict on the
+ * goals chooses the direction: Missed scales up, Easy scales down, Met and Unknown keep the count.
+ */
 export function decideReplicas(before: ReplicaMemory, input: ReplicaInput): ReplicaDecision {
   const { min, max, nowMs, pods, state, lagMs = 0 } = input;
   const target = clamp(before.target ?? min, min, max);
@@ -100,69 +146,83 @@ export function decideReplicas(before: ReplicaMemory, input: ReplicaInput): Repl
   const { wish: _wish, ...rest } = before;
   const memory = { ...rest, target };
   const hold = (why: string): ReplicaDecision => ({ memory, wanted: target, why });
-  if (min === max) return hold(`its bounds leave it ${podsWord(min)}`);
+  if (min === max) return hold(`its bounds leave it ${formatPods(min)}`);
   if (state.kind === "Frozen") return hold(state.why);
   if (state.kind === "Starting") {
-    const isOver = nowMs - (before.changedMs ?? nowMs) > STARTING_MS_MAX;
-    if (before.trial === undefined || !isOver) return hold("pods are starting");
-    return takeBack(before.trial, input, `the pods above ${before.trial.pods} did not start`);
+    const isTimedOut = nowMs - (before.changedMs ?? nowMs) > STARTING_MS_MAX;
+    if (before.trial === undefined || !isTimedOut) return hold("pods are starting");
+    return revertTrial(before.trial, input, `the pods above ${before.trial.pods} did not start`);
   }
   const { seen } = input;
   const [worst] = seen === undefined ? [] : judgeGoals(input.goals, seen, pods);
   if (seen === undefined || worst === undefined || worst.kind === "Unknown") {
-    return hold(worst?.words ?? "no figures");
+    return hold(worst?.summary ?? "no figures");
   }
   const known = { ...before, target };
   const changedMs = before.changedMs ?? -Infinity;
   if (worst.kind === "Missed") {
-    // Only the effect of more pods has to be awaited; a step down shows at once what it has done.
+    // After a scale-up, wait for its effect. After a scale-down, a missed goal counts at once.
     const sinceMs = Math.max(state.sinceMs, before.trial === undefined ? -Infinity : changedMs);
-    return climb(known, input, { ...worst, seen, steadyMs: nowMs - sinceMs });
+    return planScaleUp(known, input, { ...worst, seen, steadyMs: nowMs - sinceMs });
   }
   const steadyMs = nowMs - Math.max(state.sinceMs, changedMs);
-  const proven = steadyMs >= WINDOW_MS + lagMs ? forget(known, "trial") : known;
+  const proven = steadyMs >= SETTLE_MS + lagMs ? forget(known, "trial") : known;
   if (worst.kind === "Met")
-    return { memory: forget(proven, "wish"), wanted: target, why: worst.words };
-  return descend(proven, input, { ...worst, seen, steadyMs });
+    return { memory: forget(proven, "wish"), wanted: target, why: worst.summary };
+  return planScaleDown(proven, input, { ...worst, seen, steadyMs });
 }
 
-type Known = ReplicaDecision["memory"];
+type MemoryWithTarget = ReplicaDecision["memory"];
 
-interface Judged {
+/** The worst verdict on a function's goals, with the metrics that it is based on. */
+interface Assessment {
   readonly factor: number;
-  readonly words: string;
+  readonly summary: string;
   readonly seen: CallFigures;
-  /** How long the pods have been as they are. */
+  /** Time since the pods last changed; the metrics are settled once it reaches SETTLE_MS. */
   readonly steadyMs: number;
 }
 
-function climb(known: Known, input: ReplicaInput, judged: Judged): ReplicaDecision {
+/**
+ * Handles a missed goal: judges the running trial, if any, and otherwise moves towards more pods.
+ */
+function planScaleUp(
+  known: MemoryWithTarget,
+  input: ReplicaInput,
+  assessment: Assessment,
+): ReplicaDecision {
   const { max, nowMs, pods, up, lagMs = 0 } = input;
-  const { seen, steadyMs, words } = judged;
+  const { seen, steadyMs, summary } = assessment;
   const isProven =
-    known.trial !== undefined && steadyMs >= WINDOW_MS + lagMs && isUseful(known.trial, seen, pods);
+    known.trial !== undefined &&
+    steadyMs >= SETTLE_MS + lagMs &&
+    hasTrialHelped(known.trial, seen, pods);
   const memory = isProven ? forget(known, "trial") : known;
   const { trial, futile } = memory;
   const stay = (why: string): ReplicaDecision => ({
     memory: forget(memory, "wish"),
     wanted: memory.target,
-    why: `${words}; ${why}`,
+    why: `${summary}; ${why}`,
   });
   if (trial !== undefined) {
-    if (steadyMs < TRIAL_MS + lagMs) return stay(`waiting for the effect of ${pods} pods`);
-    const why = `${words}; ${pods} pods instead of ${trial.pods} did not help`;
-    return takeBack(trial, input, why);
+    if (steadyMs < TRIAL_TIMEOUT_MS + lagMs) return stay(`waiting for the effect of ${pods} pods`);
+    const why = `${summary}; ${pods} pods instead of ${trial.pods} did not help`;
+    return revertTrial(trial, input, why);
   }
   if (futile !== undefined && isFutile(futile, seen, nowMs)) {
-    return stay(`more than ${podsWord(futile.pods)} did not help`);
+    return stay(`more than ${formatPods(futile.pods)} did not help`);
   }
   if (pods >= max) return stay(`${max} pods are the most that it may have`);
-  const room = Math.max(1, Math.floor((pods * up.deltaPercent) / 100));
-  const wanted = Math.min(max, pods + room, Math.max(pods + 1, Math.ceil(pods * judged.factor)));
-  const wish = standing(memory.wish, wanted, "Up", { nowMs, target: memory.target });
-  const isRested = nowMs - (memory.changedMs ?? -Infinity) >= up.restMs;
-  if (nowMs - wish.sinceMs < up.standMs || steadyMs < WINDOW_MS + lagMs || !isRested) {
-    return { memory: { ...memory, wish }, wanted, why: words };
+  const stepMax = Math.max(1, Math.floor((pods * up.deltaPercent) / 100));
+  const wanted = Math.min(
+    max,
+    pods + stepMax,
+    Math.max(pods + 1, Math.ceil(pods * assessment.factor)),
+  );
+  const wish = renewWish(memory.wish, wanted, "Up", { nowMs, target: memory.target });
+  const isCooledDown = nowMs - (memory.changedMs ?? -Infinity) >= up.cooldownMs;
+  if (nowMs - wish.sinceMs < up.stabilizationMs || steadyMs < SETTLE_MS + lagMs || !isCooledDown) {
+    return { memory: { ...memory, wish }, wanted, why: summary };
   }
   const now = markOf(pods, seen, nowMs);
   return {
@@ -173,52 +233,64 @@ function climb(known: Known, input: ReplicaInput, judged: Judged): ReplicaDecisi
       limit: now,
     },
     wanted,
-    why: `${words} with ${podsWord(pods)}`,
+    why: `${summary} with ${formatPods(pods)}`,
   };
 }
 
-function descend(memory: Known, input: ReplicaInput, judged: Judged): ReplicaDecision {
+/** Handles goals that are met with headroom: moves towards fewer pods. */
+function planScaleDown(
+  memory: MemoryWithTarget,
+  input: ReplicaInput,
+  assessment: Assessment,
+): ReplicaDecision {
   const { min, nowMs, down, lagMs = 0 } = input;
   const { target } = memory;
-  const known = podsFor(memory.limit, input, judged.seen);
-  // Without experience it is one pod at a time, and only while calls are much faster than wanted.
-  const step = known === undefined ? 1 : Math.floor((target * down.deltaPercent) / 100);
-  const isTight = known === undefined && isNear(input.goals, judged.seen);
-  const wanted = isTight ? target : Math.max(min, target - Math.max(1, step), known ?? 1);
+  const needed = podsForLoad(memory.limit, input, assessment.seen);
+  // Without a capacity estimate, remove one pod at a time, and only if latency is well below its
+  // goal.
+  const step = needed === undefined ? 1 : Math.floor((target * down.deltaPercent) / 100);
+  const isTight = needed === undefined && isNearLatencyGoal(input.goals, assessment.seen);
+  const wanted = isTight ? target : Math.max(min, target - Math.max(1, step), needed ?? 1);
   if (wanted >= target) {
-    return { memory: forget(memory, "wish"), wanted: target, why: judged.words };
+    return { memory: forget(memory, "wish"), wanted: target, why: assessment.summary };
   }
-  const wish = standing(memory.wish, wanted, "Down", { nowMs, target });
-  const isRested = nowMs - (memory.changedMs ?? -Infinity) >= down.restMs;
-  const isStanding = nowMs - wish.sinceMs >= down.standMs;
-  if (!isStanding || !isRested || judged.steadyMs < WINDOW_MS + lagMs) {
-    return { memory: { ...memory, wish }, wanted: wish.pods, why: judged.words };
+  const wish = renewWish(memory.wish, wanted, "Down", { nowMs, target });
+  const isCooledDown = nowMs - (memory.changedMs ?? -Infinity) >= down.cooldownMs;
+  const isStabilized = nowMs - wish.sinceMs >= down.stabilizationMs;
+  if (!isStabilized || !isCooledDown || assessment.steadyMs < SETTLE_MS + lagMs) {
+    return { memory: { ...memory, wish }, wanted: wish.pods, why: assessment.summary };
   }
   const { wish: _wish, trial: _trial, ...rest } = memory;
-  const why = `${judged.words} with ${podsWord(target)}; fewer will do`;
+  const why = `${assessment.summary} with ${formatPods(target)}; fewer will do`;
   return { memory: { ...rest, target: wish.pods, changedMs: nowMs }, wanted: wish.pods, why };
 }
 
-/** Pods that carry the load, by what is known of the load that was too much. */
-function podsFor(
+/**
+ * The pods needed for the current throughput, or for the throughput goal if that is higher.
+ * Undefined if `limit` gives no usable estimate of a pod's capacity.
+ */
+function podsForLoad(
   limit: Mark | undefined,
   input: ReplicaInput,
   seen: CallFigures,
 ): number | undefined {
   if (limit?.okRps === undefined || limit.okRps === 0) return undefined;
-  if (input.nowMs - limit.sinceMs > LIMIT_MS) return undefined;
+  if (input.nowMs - limit.sinceMs > LIMIT_TTL_MS) return undefined;
   const rps = Math.max(seen.okRps ?? 0, input.goals.throughputRps ?? 0);
-  const pods = Math.ceil(rps / ((limit.okRps / limit.pods) * FILL));
-  const isLull = input.nowMs - limit.sinceMs < LULL_MS && rps > (limit.okRps * FILL) / 2;
+  const pods = Math.ceil(rps / ((limit.okRps / limit.pods) * UTILIZATION_MAX));
+  const isLull = input.nowMs - limit.sinceMs < LULL_MS && rps > (limit.okRps * UTILIZATION_MAX) / 2;
   return isLull ? Math.max(pods, limit.pods + 1) : pods;
 }
 
-function isNear({ latencyMs: goalMs }: Goals, { latencyMs }: CallFigures): boolean {
-  return goalMs !== undefined && latencyMs !== undefined && latencyMs > goalMs * FILL;
+function isNearLatencyGoal({ latencyMs: goalMs }: Goals, { latencyMs }: CallFigures): boolean {
+  return goalMs !== undefined && latencyMs !== undefined && latencyMs > goalMs * UTILIZATION_MAX;
 }
 
-/** The wish as it stands: the same direction keeps its time, and the highest number wins. */
-function standing(
+/**
+ * Updates the pending step. A wish in the same direction keeps its start time. When scaling down,
+ * the highest count wanted during the stabilization time is kept, as the safest one.
+ */
+function renewWish(
   wish: Mark | undefined,
   wanted: number,
   direction: "Up" | "Down",
@@ -230,7 +302,8 @@ function standing(
   return { pods: direction === "Up" ? wanted : Math.max(wish.pods, wanted), sinceMs: wish.sinceMs };
 }
 
-function takeBack(
+/** Returns to the pod count before the trial, and records that more pods did not help. */
+function revertTrial(
   trial: Mark,
   { nowMs, min, max, seen }: ReplicaInput,
   why: string,
@@ -240,8 +313,8 @@ function takeBack(
   return { memory: { target, changedMs: nowMs, futile }, wanted: target, why };
 }
 
-function isUseful(trial: Mark, seen: CallFigures, pods: number): boolean {
-  const gain = Math.max(GAIN, 1 + YIELD * Math.min(1, pods / trial.pods - 1));
+function hasTrialHelped(trial: Mark, seen: CallFigures, pods: number): boolean {
+  const gain = Math.max(GAIN_MIN, 1 + GAIN_PER_GROWTH_MIN * Math.min(1, pods / trial.pods - 1));
   const isFaster =
     trial.latencyMs !== undefined &&
     seen.latencyMs !== undefined &&
@@ -250,8 +323,8 @@ function isUseful(trial: Mark, seen: CallFigures, pods: number): boolean {
 }
 
 function isFutile(futile: Mark, seen: CallFigures, nowMs: number): boolean {
-  if (nowMs - futile.sinceMs > FUTILE_MS) return false;
-  return futile.okRps === undefined || (seen.okRps ?? 0) <= futile.okRps * NEW_LOAD;
+  if (nowMs - futile.sinceMs > FUTILE_TTL_MS) return false;
+  return futile.okRps === undefined || (seen.okRps ?? 0) <= futile.okRps * RETRY_LOAD_FACTOR;
 }
 
 function markOf(pods: number, seen: CallFigures, sinceMs: number): Mark {
@@ -264,7 +337,7 @@ function markOf(pods: number, seen: CallFigures, sinceMs: number): Mark {
   };
 }
 
-function forget(memory: Known, key: "wish" | "trial"): Known {
+function forget(memory: MemoryWithTarget, key: "wish" | "trial"): MemoryWithTarget {
   const { [key]: _forgotten, ...rest } = memory;
   return rest;
 }
@@ -273,6 +346,6 @@ function clamp(value: number, min: number, max: number): number {
   return Math.min(Math.max(value, min), max);
 }
 
-function podsWord(pods: number): string {
+function formatPods(pods: number): string {
   return pods === 1 ? "1 pod" : `${pods} pods`;
 }

@@ -1,18 +1,28 @@
-// What an object would be after a write, as far as it can be known without a server: no defaults,
-// no admission, and of other managers' fields only those that stay. Pure.
+// Predicts the result of a write for a dry run, without an API server. The prediction includes
+// neither defaulting nor admission, and does not track which field manager owns a field.
 
 import { elementKey, isAtomicMap, isSet, listKeys } from "../apply/list-keys.ts";
 import { differences, exactDifferences } from "../apply/match.ts";
 import type { KubeObject, Live } from "../kinds/kind.ts";
 import type { PlannedField } from "./types.ts";
 
-/** `live` after a server-side apply of `desired`; fields that are no longer applied stay. */
-export function merged(live: KubeObject, desired: KubeObject): KubeObject {
+/**
+ * Predicts `live` after a server-side apply of `desired`. Unlike a real apply, it keeps fields that
+ * were applied earlier and are missing from `desired`.
+ */
+export function predictApply(live: KubeObject, desired: KubeObject): KubeObject {
   return merge(live, desired, "") as KubeObject;
 }
 
-/** An object of a kind whose `spec` one person or one controller owns as a whole. */
-export function replaced(live: Live | undefined, desired: KubeObject, now: Date): KubeObject {
+/**
+ * Predicts a write to an object whose whole `spec` has a single owner. The spec is replaced,
+ * metadata is merged, status is kept, and the generation rises if the spec changes.
+ */
+export function predictSpecReplacement(
+  live: Live | undefined,
+  desired: KubeObject,
+  now: Date,
+): KubeObject {
   const { spec } = desired as { readonly spec?: unknown };
   const metadata = merge(live?.metadata ?? {}, desired.metadata, "metadata");
   const before = live as { readonly spec?: unknown; readonly status?: unknown } | undefined;
@@ -28,21 +38,21 @@ export function replaced(live: Live | undefined, desired: KubeObject, now: Date)
 }
 
 /**
- * Fields by which `after` differs from `before`, sorted by path. `owned`: `spec` is compared in
- * both directions. Values of Secrets are left out.
+ * Lists the fields in which `after` differs from `before`, sorted by path. With `isSpecOwned`,
+ * fields removed from `spec` are listed too. The values of a Secret's fields are omitted.
  */
-export function fieldsOf(
+export function changedFields(
   before: KubeObject,
   after: KubeObject,
-  owned: boolean,
+  isSpecOwned: boolean,
 ): readonly PlannedField[] {
-  const found = differences(withoutNoise(after), before).filter(
-    ({ path }) => !(owned && /^spec(\.|\[|$)/.test(path)),
+  const found = differences(withoutServerFields(after), before).filter(
+    ({ path }) => !(isSpecOwned && /^spec(\.|\[|$)/.test(path)),
   );
-  const specs = owned ? exactDifferences(specOf(after) ?? {}, specOf(before) ?? {}) : [];
+  const specs = isSpecOwned ? exactDifferences(specOf(after) ?? {}, specOf(before) ?? {}) : [];
   const all = [
     ...found,
-    ...specs.map((one) => ({ ...one, path: `spec${joint(one.path)}${one.path}` })),
+    ...specs.map((one) => ({ ...one, path: `spec${pathSeparator(one.path)}${one.path}` })),
   ];
   const secret = after.kind === "Secret";
   return all
@@ -54,7 +64,7 @@ export function fieldsOf(
     .sort((a, b) => (a.path < b.path ? -1 : a.path > b.path ? 1 : 0));
 }
 
-function joint(path: string): string {
+function pathSeparator(path: string): string {
   return path === "" || path.startsWith("[") ? "" : ".";
 }
 
@@ -62,8 +72,8 @@ function specOf(object: KubeObject): unknown {
   return (object as { readonly spec?: unknown }).spec;
 }
 
-/** Without what the server keeps about an object, and what only we compute about it. */
-function withoutNoise(object: KubeObject): object {
+/** Removes status and the metadata that the API server maintains, which a plan does not show. */
+function withoutServerFields(object: KubeObject): object {
   const { status: _status, ...rest } = object as KubeObject & { readonly status?: unknown };
   const {
     uid: _uid,
@@ -81,9 +91,9 @@ function merge(live: unknown, desired: unknown, field: string): unknown {
   if (Array.isArray(desired))
     return Array.isArray(live) ? mergeLists(live, desired, field) : desired;
   if (!isRecord(desired) || !isRecord(live) || isAtomicMap(field, desired)) return desired;
-  const sum: Record<string, unknown> = { ...live };
-  for (const [key, value] of Object.entries(desired)) sum[key] = merge(live[key], value, key);
-  return sum;
+  const result: Record<string, unknown> = { ...live };
+  for (const [key, value] of Object.entries(desired)) result[key] = merge(live[key], value, key);
+  return result;
 }
 
 function mergeLists(

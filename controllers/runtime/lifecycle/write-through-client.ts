@@ -5,15 +5,18 @@ import { Client } from "../client/client.ts";
 import type { RestClient } from "../client/rest-client.ts";
 import type { Kind, KubeObject, Live, ObjectKey } from "../kinds/kind.ts";
 
-/** Writer of such changes in the caches; they wake every controller. */
+/**
+ * The writer that the caches record for direct calls. It is no controller's name, so these writes
+ * wake every controller that watches the object.
+ */
 const WRITER = "direct call";
 
 /**
- * The client of a manager for direct calls, such as those of ports: what it writes is in the caches
- * before the call returns, so that no pass acts on a view that is older than any write of this
- * process. The engine itself tells the caches in its own way.
+ * The client that a manager provides for direct API calls, such as those of ports. It puts the
+ * result of each write into the informer caches before the call returns, so that a later reconcile
+ * pass sees the write. The reconcile engine updates the caches itself.
  */
-export class TellingClient extends Client {
+export class WriteThroughClient extends Client {
   readonly #caches: Pick<Informers, "wrote" | "deleted">;
 
   constructor(rest: RestClient, caches: Pick<Informers, "wrote" | "deleted">) {
@@ -26,7 +29,7 @@ export class TellingClient extends Client {
     object: KubeObject,
     options: CallOptions & { readonly fieldManager: string; readonly dryRun?: boolean },
   ): Promise<Live<T>> {
-    return this.#tell(kind, await super.create(kind, object, options), options.dryRun);
+    return this.#cache(kind, await super.create(kind, object, options), options.dryRun);
   }
 
   override async apply<T extends object>(
@@ -34,7 +37,7 @@ export class TellingClient extends Client {
     object: KubeObject,
     options: ApplyOptions,
   ): Promise<Live<T>> {
-    return this.#tell(kind, await super.apply(kind, object, options), options.dryRun);
+    return this.#cache(kind, await super.apply(kind, object, options), options.dryRun);
   }
 
   override async replace<T extends object>(
@@ -42,7 +45,7 @@ export class TellingClient extends Client {
     object: KubeObject,
     options: CallOptions & { readonly fieldManager: string },
   ): Promise<Live<T>> {
-    return this.#tell(kind, await super.replace(kind, object, options));
+    return this.#cache(kind, await super.replace(kind, object, options));
   }
 
   override async jsonPatch<T extends object>(
@@ -53,8 +56,8 @@ export class TellingClient extends Client {
   ): Promise<Live<T>> {
     const { subresource = "status" } = options;
     const live = await super.jsonPatch(kind, key, operations, options);
-    // Other subresources answer with documents of their own.
-    return this.#tell(kind, live, subresource !== "status");
+    // Subresources other than status return another kind, such as Scale, which must not be cached.
+    return this.#cache(kind, live, subresource !== "status");
   }
 
   override async delete<T extends object>(
@@ -64,13 +67,13 @@ export class TellingClient extends Client {
   ): Promise<Deleted<T>> {
     const result = await super.delete(kind, key, options);
     if (options.dryRun === true) return result;
-    if (result.outcome === "terminating") this.#tell(kind, result.object);
+    if (result.outcome === "terminating") this.#cache(kind, result.object);
     else if (options.uid !== undefined) this.#caches.deleted(kind, key, options.uid, WRITER);
     return result;
   }
 
-  #tell<T extends object>(kind: Kind<T>, live: Live<T>, quiet = false): Live<T> {
-    if (!quiet) this.#caches.wrote(kind, live, WRITER);
+  #cache<T extends object>(kind: Kind<T>, live: Live<T>, skipsCache = false): Live<T> {
+    if (!skipsCache) this.#caches.wrote(kind, live, WRITER);
     return live;
   }
 }
