@@ -63,7 +63,8 @@ spec:
                   properties:
                     assignments:
                       description: "Members of each partition: one entry per partition, in their order. Default: the
-                        operator decides."
+                        operator decides. Not served yet: setting it stalls the object with reason
+                        Unsupported."
                       type: array
                       items:
                         description: Members of one partition.
@@ -104,7 +105,8 @@ spec:
                       maxItems: 4096
                       x-kubernetes-list-type: atomic
                     group:
-                      description: "Members in several environments. Default: this one alone."
+                      description: "Members in several environments. Default: this one alone. Not served yet: setting it
+                        stalls the object with reason Unsupported."
                       type: object
                       properties:
                         members:
@@ -287,7 +289,8 @@ spec:
                   type: object
                   properties:
                     budget:
-                      description: Maximum total resource requests of all pods, over all environments.
+                      description: "Maximum total resource requests of all pods, over all environments. Not served yet:
+                        setting it stalls the object with reason Unsupported."
                       type: object
                       properties:
                         cpu:
@@ -371,7 +374,9 @@ spec:
                       minimum: 0
                       maximum: 86400
                     dimensions:
-                      description: Settings that Enforce may change. Default FunctionReplicas.
+                      description: Settings that Enforce may change. Default FunctionReplicas. FunctionCpu,
+                        FunctionMemory, DataReplicas and Partitions are not served with mode
+                        Enforce; status only recommends them.
                       type: array
                       items:
                         description: Settings that enforcement may change.
@@ -554,7 +559,8 @@ spec:
                         pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                         maxLength: 128
                       outputClass:
-                        description: Class of the object that it creates.
+                        description: "Class of the object that it creates. Not served yet: setting it stalls the object with
+                          reason Unsupported."
                         type: string
                         pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                         maxLength: 192
@@ -563,8 +569,8 @@ spec:
                         type: object
                         properties:
                           code:
-                            description: "A class from its source: a Deployment that serves all its methods. A package writes it
-                              at `classes[].code`."
+                            description: "A class from its source: a Deployment that serves all its methods. Not served in
+                              OPackage: write `classes[].code` instead."
                             type: object
                             properties:
                               configMapKeyRef:
@@ -753,7 +759,8 @@ spec:
                                 type: object
                                 properties:
                                   concurrency:
-                                    description: Calls at the same time per pod that are wanted.
+                                    description: "Calls at the same time per pod that are wanted. Not served yet: setting it stalls the
+                                      object with reason Unsupported."
                                     type: integer
                                     format: int32
                                     minimum: 1
@@ -1529,7 +1536,8 @@ spec:
                             required:
                               - image
                           knative:
-                            description: A Knative Service.
+                            description: "A Knative Service. Not served yet: setting it stalls the object with reason
+                              Unsupported."
                             type: object
                             properties:
                               args:
@@ -2197,7 +2205,8 @@ spec:
                               - Grpc
                               - Http
                           staticUrl:
-                            description: "An address outside: http://host[:port]/ or grpc://host:port."
+                            description: "An address outside: http://host[:port]/ or grpc://host:port. A path or TLS needs
+                              staticProtocol Http."
                             type: string
                             pattern: ^(https?|grpcs?)://[^\s/?#@]+(/[^\s]*)?$
                             maxLength: 1024
@@ -2235,7 +2244,8 @@ spec:
                         type: object
                         properties:
                           concurrency:
-                            description: Calls at the same time per pod that are wanted.
+                            description: "Calls at the same time per pod that are wanted. Not served yet: setting it stalls the
+                              object with reason Unsupported."
                             type: integer
                             format: int32
                             minimum: 1
@@ -2273,8 +2283,8 @@ spec:
                             message: "idleSeconds applies to scaling to zero: set min to 0, or remove idleSeconds"
                             fieldPath: .idleSeconds
                       state:
-                        description: "Disabled: not served. Frozen: served, but not rolled or scaled any more. Default
-                          Enabled."
+                        description: "Disabled: the function cannot be called. Frozen: it can be called, but is neither
+                          rolled out nor scaled. Default Enabled. Frozen is not served yet."
                         type: string
                         enum:
                           - Enabled
@@ -2290,7 +2300,7 @@ spec:
                         description: "Type of the function. Task: a workload of the user. Builtin: part of the data grid;
                           its name, after the last dot if any, is new, get, update or delete. Macro:
                           a flow of other functions. Logical: a contract that a subclass must bind.
-                          Default Task."
+                          Default Task. Builtin and Macro need a class with data pods."
                         type: string
                         enum:
                           - Task
@@ -2358,7 +2368,8 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                     locality:
-                      description: Where it is best placed; a preference, not a limit.
+                      description: "Where it is best placed; a preference, not a limit. Not served in ClassRuntime:
+                        setting it there stalls the object with reason Unsupported."
                       type: object
                       properties:
                         regions:
@@ -2465,7 +2476,7 @@ spec:
                           concurrency:
                             description: "How calls on one object run. Shared: concurrently. Exclusive: one at a time.
                               Reentrant: like Exclusive, but a call may call its own object again.
-                              Default Shared."
+                              Default Shared. Exclusive and Reentrant are not served on Mst shards."
                             type: string
                             enum:
                               - Exclusive
@@ -2518,7 +2529,8 @@ spec:
                             pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                             maxLength: 128
                           outputClass:
-                            description: "Class of the object that it creates. Default: the function's."
+                            description: "Class of the object that it creates. Default: the function's. Not served yet: setting
+                              it stalls the object with reason Unsupported."
                             type: string
                             pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                             maxLength: 192
@@ -2568,7 +2580,8 @@ spec:
                           type:
                             description: "Type of the value; writes of another type are refused. A String is stored as plain
                               text; Integer, Double, Boolean and Json as JSON. Counter, Map and
-                              CrdtMap merge and need Mst shards. Default Bytes: any value."
+                              CrdtMap merge and need Mst shards. Default Bytes: any value. File is
+                              not served yet."
                             type: string
                             enum:
                               - String
@@ -2609,7 +2622,8 @@ spec:
                         shards. Default true.
                       type: boolean
                     references:
-                      description: References to objects of other classes.
+                      description: "References to objects of other classes. Not served yet: setting it stalls the object
+                        with reason Unsupported."
                       type: array
                       items:
                         description: A reference to an object of another class.
@@ -2647,7 +2661,7 @@ spec:
                       maximum: 86400
                     stateType:
                       description: 'Normal: objects with state. Collection: objects that list others. Singleton: one
-                        object, with id "singleton". Default Normal.'
+                        object, with id "singleton". Default Normal. Collection is not served yet.'
                       type: string
                       enum:
                         - Normal
@@ -2679,7 +2693,8 @@ spec:
                           pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                           maxLength: 32
                     timers:
-                      description: Functions that are called at certain times.
+                      description: Functions that are called at certain times. Not available for a class without data
+                        pods.
                       type: array
                       items:
                         description: A call at scheduled times or at an interval.
@@ -2767,7 +2782,8 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     triggers:
-                      description: Functions that are called when an object changes or a function ends.
+                      description: Functions that are called when an object changes or a function ends. Not available for
+                        a class without data pods.
                       type: array
                       items:
                         description: A function call that is started by a changed entry or a completed function.
@@ -2904,7 +2920,8 @@ spec:
                       message: storage.provider Memory needs persistent false
                       fieldPath: .storage.provider
                 standbyFunctions:
-                  description: "Standby functions: only the first available replica of a partition calls them."
+                  description: "Standby functions: only the first available replica of a partition calls them. Not
+                    available for a class without data pods."
                   type: array
                   items:
                     description: Name of a function in its package; may contain dots ("Record.echo").
@@ -2923,7 +2940,8 @@ spec:
                   description: Pauses reconciliation; pods keep running.
                   type: boolean
                 telemetry:
-                  description: OpenTelemetry settings.
+                  description: "OpenTelemetry settings. Not served yet: setting it stalls the object with reason
+                    Unsupported."
                   type: object
                   properties:
                     enabled:
@@ -2981,7 +2999,8 @@ spec:
                       description: Export traces. Default true.
                       type: boolean
                 templateHint:
-                  description: "Template to use. Default: chosen from the requirements, then from the environment."
+                  description: "Template to use. Default: chosen from the requirements, then from the environment.
+                    Knative is not served yet."
                   type: string
                   enum:
                     - Dev

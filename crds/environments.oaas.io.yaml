@@ -50,7 +50,7 @@ spec:
                   description: Nothing new is placed here; existing deployments stay.
                   type: boolean
                 defaultTemplate:
-                  description: "Template for classes that specify none. Default: by tier."
+                  description: "Template for classes that specify none. Default: by tier. Knative is not served yet."
                   type: string
                   enum:
                     - Dev
@@ -58,12 +58,14 @@ spec:
                     - Cloud
                     - Knative
                 gatewayAddress:
-                  description: host:port of its gateway, for callers elsewhere.
+                  description: "host:port of its gateway, for callers elsewhere. Not served yet: setting it stalls the
+                    object with reason Unsupported."
                   type: string
                   pattern: ^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?):[0-9]{1,5}$
                   maxLength: 260
                 kubeconfigSecretRef:
-                  description: "Another cluster: its credentials."
+                  description: "Another cluster: its credentials. Not served yet: setting it stalls the object with
+                    reason Unsupported."
                   type: object
                   properties:
                     key:
@@ -89,7 +91,8 @@ spec:
                     maxLength: 63
                   maxProperties: 16
                 peerAddress:
-                  description: host:port at which data pods and routers elsewhere reach its data pods.
+                  description: "host:port at which data pods and routers elsewhere reach its data pods. Not served
+                    yet: setting it stalls the object with reason Unsupported."
                   type: string
                   pattern: ^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?):[0-9]{1,5}$
                   maxLength: 260
@@ -137,7 +140,8 @@ spec:
                   pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
                   maxLength: 63
                 remoteNamespace:
-                  description: "Namespace there for every package. Default: the package's own."
+                  description: "Namespace there for every package. Default: the package's own. Not served yet: setting
+                    it stalls the object with reason Unsupported."
                   type: string
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1

@@ -42,7 +42,8 @@ spec:
               properties:
                 assignments:
                   description: "Members of each partition: one entry per partition, in their order. Default: the
-                    operator decides."
+                    operator decides. Not served yet: setting it stalls the object with reason
+                    Unsupported."
                   type: array
                   items:
                     description: Members of one partition.
@@ -101,7 +102,8 @@ spec:
                     - Retain
                     - Delete
                 group:
-                  description: "Members in several environments. Default: this one alone."
+                  description: "Members in several environments. Default: this one alone. Not served yet: setting it
+                    stalls the object with reason Unsupported."
                   type: object
                   properties:
                     members:
@@ -329,7 +331,7 @@ spec:
                           concurrency:
                             description: "How calls on one object run. Shared: concurrently. Exclusive: one at a time.
                               Reentrant: like Exclusive, but a call may call its own object again.
-                              Default Shared."
+                              Default Shared. Exclusive and Reentrant are not served on Mst shards."
                             type: string
                             enum:
                               - Exclusive
@@ -382,7 +384,8 @@ spec:
                             pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                             maxLength: 128
                           outputClass:
-                            description: "Class of the object that it creates. Default: the function's."
+                            description: "Class of the object that it creates. Default: the function's. Not served yet: setting
+                              it stalls the object with reason Unsupported."
                             type: string
                             pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                             maxLength: 192
@@ -432,7 +435,8 @@ spec:
                           type:
                             description: "Type of the value; writes of another type are refused. A String is stored as plain
                               text; Integer, Double, Boolean and Json as JSON. Counter, Map and
-                              CrdtMap merge and need Mst shards. Default Bytes: any value."
+                              CrdtMap merge and need Mst shards. Default Bytes: any value. File is
+                              not served yet."
                             type: string
                             enum:
                               - String
@@ -473,7 +477,8 @@ spec:
                         shards. Default true.
                       type: boolean
                     references:
-                      description: References to objects of other classes.
+                      description: "References to objects of other classes. Not served yet: setting it stalls the object
+                        with reason Unsupported."
                       type: array
                       items:
                         description: A reference to an object of another class.
@@ -511,7 +516,7 @@ spec:
                       maximum: 86400
                     stateType:
                       description: 'Normal: objects with state. Collection: objects that list others. Singleton: one
-                        object, with id "singleton". Default Normal.'
+                        object, with id "singleton". Default Normal. Collection is not served yet.'
                       type: string
                       enum:
                         - Normal
@@ -543,7 +548,8 @@ spec:
                           pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                           maxLength: 32
                     timers:
-                      description: Functions that are called at certain times.
+                      description: Functions that are called at certain times. Not available for a class without data
+                        pods.
                       type: array
                       items:
                         description: A call at scheduled times or at an interval.
@@ -631,7 +637,8 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     triggers:
-                      description: Functions that are called when an object changes or a function ends.
+                      description: Functions that are called when an object changes or a function ends. Not available for
+                        a class without data pods.
                       type: array
                       items:
                         description: A function call that is started by a changed entry or a completed function.
@@ -1029,7 +1036,8 @@ spec:
                   description: Pauses reconciliation; pods keep running.
                   type: boolean
                 telemetry:
-                  description: OpenTelemetry of the data pods.
+                  description: "OpenTelemetry of the data pods. Not served yet: setting it stalls the object with
+                    reason Unsupported."
                   type: object
                   properties:
                     enabled:

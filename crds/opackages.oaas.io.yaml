@@ -244,7 +244,8 @@ spec:
                             type: object
                             properties:
                               concurrency:
-                                description: Calls at the same time per pod that are wanted.
+                                description: "Calls at the same time per pod that are wanted. Not served yet: setting it stalls the
+                                  object with reason Unsupported."
                                 type: integer
                                 format: int32
                                 minimum: 1
@@ -443,7 +444,8 @@ spec:
                             concurrency:
                               description: "How calls on one object run. Shared: concurrently. Exclusive: one at a time.
                                 Reentrant: like Exclusive, but a call may call its own object again.
-                                Default Shared."
+                                Default Shared. Exclusive and Reentrant are not served on Mst
+                                shards."
                               type: string
                               enum:
                                 - Exclusive
@@ -496,7 +498,8 @@ spec:
                               pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                               maxLength: 128
                             outputClass:
-                              description: "Class of the object that it creates. Default: the function's."
+                              description: "Class of the object that it creates. Default: the function's. Not served yet: setting
+                                it stalls the object with reason Unsupported."
                               type: string
                               pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                               maxLength: 192
@@ -546,7 +549,8 @@ spec:
                             type:
                               description: "Type of the value; writes of another type are refused. A String is stored as plain
                                 text; Integer, Double, Boolean and Json as JSON. Counter, Map and
-                                CrdtMap merge and need Mst shards. Default Bytes: any value."
+                                CrdtMap merge and need Mst shards. Default Bytes: any value. File is
+                                not served yet."
                               type: string
                               enum:
                                 - String
@@ -602,7 +606,8 @@ spec:
                           Raft shards. Default true.
                         type: boolean
                       references:
-                        description: References to objects of other classes.
+                        description: "References to objects of other classes. Not served yet: setting it stalls the object
+                          with reason Unsupported."
                         type: array
                         items:
                           description: A reference to an object of another class.
@@ -646,7 +651,8 @@ spec:
                           - Disabled
                       stateType:
                         description: 'Normal: objects with state. Collection: objects that list others. Singleton: one
-                          object, with id "singleton". Default Normal.'
+                          object, with id "singleton". Default Normal. Collection is not served
+                          yet.'
                         type: string
                         enum:
                           - Normal
@@ -678,7 +684,8 @@ spec:
                             pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                             maxLength: 32
                       timers:
-                        description: Functions that are called at certain times.
+                        description: Functions that are called at certain times. Not available for a class without data
+                          pods.
                         type: array
                         items:
                           description: A call at scheduled times or at an interval.
@@ -766,7 +773,8 @@ spec:
                         x-kubernetes-list-map-keys:
                           - name
                       triggers:
-                        description: Functions that are called when an object changes or a function ends.
+                        description: Functions that are called when an object changes or a function ends. Not available for
+                          a class without data pods.
                         type: array
                         items:
                           description: A function call that is started by a changed entry or a completed function.
@@ -935,7 +943,8 @@ spec:
                     type: object
                     properties:
                       assignments:
-                        description: "Members of each partition by id: one entry per partition, in their order."
+                        description: "Members of each partition by id: one entry per partition, in their order. Not served
+                          yet: setting it stalls the object with reason Unsupported."
                         type: array
                         items:
                           description: Members of one partition.
@@ -997,7 +1006,8 @@ spec:
                         type: object
                         properties:
                           budget:
-                            description: Maximum total resource requests of all pods, over all environments.
+                            description: "Maximum total resource requests of all pods, over all environments. Not served yet:
+                              setting it stalls the object with reason Unsupported."
                             type: object
                             properties:
                               cpu:
@@ -1071,7 +1081,9 @@ spec:
                             minimum: 0
                             maximum: 86400
                           dimensions:
-                            description: Settings that Enforce may change. Default FunctionReplicas.
+                            description: Settings that Enforce may change. Default FunctionReplicas. FunctionCpu,
+                              FunctionMemory, DataReplicas and Partitions are not served with mode
+                              Enforce; status only recommends them.
                             type: array
                             items:
                               description: Settings that enforcement may change.
@@ -1106,7 +1118,8 @@ spec:
                             minimum: 0
                             maximum: 86400
                       environments:
-                        description: "Environments in which it runs. Default: chosen by the operator."
+                        description: "Environments in which it runs. Default: chosen by the operator. More than one is not
+                          served yet."
                         type: array
                         items:
                           description: A DNS label (RFC 1123).
@@ -1118,14 +1131,16 @@ spec:
                         maxItems: 32
                         x-kubernetes-list-type: set
                       members:
-                        description: Alternative to environments, with settings for each environment.
+                        description: Alternative to environments, with settings for each environment. More than one is not
+                          served yet.
                         type: array
                         items:
                           description: One environment of a deployment.
                           type: object
                           properties:
                             allPartitions:
-                              description: It holds a replica of every partition.
+                              description: "It holds a replica of every partition. Not served yet: setting it stalls the object
+                                with reason Unsupported."
                               type: boolean
                             disabledFunctions:
                               description: Functions that are not served there.
@@ -1144,19 +1159,22 @@ spec:
                               minLength: 1
                               maxLength: 63
                             id:
-                              description: Number of the member, unique in the deployment.
+                              description: Number of the member, unique in the deployment. It has no effect yet, because a
+                                deployment has one member.
                               type: integer
                               format: int32
                               minimum: 1
                               maximum: 2147483647
                             maxShards:
-                              description: "Maximum number of partition replicas that it holds; -1: no limit. Default -1."
+                              description: "Maximum number of partition replicas that it holds; -1: no limit. Default -1. Not
+                                served yet: setting it stalls the object with reason Unsupported."
                               type: integer
                               format: int32
                               minimum: -1
                               maximum: 65535
                             standbyFunctions:
-                              description: "Standby functions: only the first available replica of a partition calls them."
+                              description: "Standby functions: only the first available replica of a partition calls them. Not
+                                available for a class without data pods."
                               type: array
                               items:
                                 description: Name of a function in its package; may contain dots ("Record.echo").
@@ -1167,7 +1185,7 @@ spec:
                               x-kubernetes-list-type: set
                             template:
                               description: "Template in this environment. Default: chosen from the requirements, then by
-                                environment."
+                                environment. Knative is not served yet."
                               type: string
                               enum:
                                 - Dev
@@ -1240,7 +1258,8 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                           locality:
-                            description: Where it is best placed; a preference, not a limit.
+                            description: "Where it is best placed; a preference, not a limit. Not served in ClassRuntime:
+                              setting it there stalls the object with reason Unsupported."
                             type: object
                             properties:
                               regions:
@@ -1277,7 +1296,8 @@ spec:
                           - Mst
                           - Raft
                       telemetry:
-                        description: OpenTelemetry settings.
+                        description: "OpenTelemetry settings. Not served yet: setting it stalls the object with reason
+                          Unsupported."
                         type: object
                         properties:
                           enabled:
@@ -1503,7 +1523,8 @@ spec:
                         pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                         maxLength: 128
                       outputClass:
-                        description: Class of the object that it creates.
+                        description: "Class of the object that it creates. Not served yet: setting it stalls the object with
+                          reason Unsupported."
                         type: string
                         pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                         maxLength: 192
@@ -1512,8 +1533,8 @@ spec:
                         type: object
                         properties:
                           code:
-                            description: "A class from its source: a Deployment that serves all its methods. A package writes it
-                              at `classes[].code`."
+                            description: "A class from its source: a Deployment that serves all its methods. Not served in
+                              OPackage: write `classes[].code` instead."
                             type: object
                             properties:
                               configMapKeyRef:
@@ -1702,7 +1723,8 @@ spec:
                                 type: object
                                 properties:
                                   concurrency:
-                                    description: Calls at the same time per pod that are wanted.
+                                    description: "Calls at the same time per pod that are wanted. Not served yet: setting it stalls the
+                                      object with reason Unsupported."
                                     type: integer
                                     format: int32
                                     minimum: 1
@@ -2478,7 +2500,8 @@ spec:
                             required:
                               - image
                           knative:
-                            description: A Knative Service.
+                            description: "A Knative Service. Not served yet: setting it stalls the object with reason
+                              Unsupported."
                             type: object
                             properties:
                               args:
@@ -3146,7 +3169,8 @@ spec:
                               - Grpc
                               - Http
                           staticUrl:
-                            description: "An address outside: http://host[:port]/ or grpc://host:port."
+                            description: "An address outside: http://host[:port]/ or grpc://host:port. A path or TLS needs
+                              staticProtocol Http."
                             type: string
                             pattern: ^(https?|grpcs?)://[^\s/?#@]+(/[^\s]*)?$
                             maxLength: 1024
@@ -3184,7 +3208,8 @@ spec:
                         type: object
                         properties:
                           concurrency:
-                            description: Calls at the same time per pod that are wanted.
+                            description: "Calls at the same time per pod that are wanted. Not served yet: setting it stalls the
+                              object with reason Unsupported."
                             type: integer
                             format: int32
                             minimum: 1
@@ -3222,8 +3247,8 @@ spec:
                             message: "idleSeconds applies to scaling to zero: set min to 0, or remove idleSeconds"
                             fieldPath: .idleSeconds
                       state:
-                        description: "Disabled: not served. Frozen: served, but not rolled or scaled any more. Default
-                          Enabled."
+                        description: "Disabled: the function cannot be called. Frozen: it can be called, but is neither
+                          rolled out nor scaled. Default Enabled. Frozen is not served yet."
                         type: string
                         enum:
                           - Enabled
@@ -3239,7 +3264,7 @@ spec:
                         description: "Type of the function. Task: a workload of the user. Builtin: part of the data grid;
                           its name, after the last dot if any, is new, get, update or delete. Macro:
                           a flow of other functions. Logical: a contract that a subclass must bind.
-                          Default Task."
+                          Default Task. Builtin and Macro need a class with data pods."
                         type: string
                         enum:
                           - Task

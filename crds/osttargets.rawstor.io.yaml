@@ -49,7 +49,8 @@ spec:
                   pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                   maxLength: 32
                 device:
-                  description: A disk or partition by id. Immutable.
+                  description: "A disk or partition by id. Immutable. Not served yet: setting it stalls the object
+                    with reason Unsupported."
                   type: string
                   pattern: ^/dev/disk/by-(id|path|partuuid|uuid|partlabel)/[-A-Za-z0-9_.:+]+$
                   maxLength: 512

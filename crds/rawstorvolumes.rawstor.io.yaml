@@ -48,7 +48,8 @@ spec:
                     - Retain
                     - Delete
                 export:
-                  description: "How it is offered to clients that do not speak Rawstor. Default: not at all."
+                  description: "How it is offered to clients that do not speak Rawstor. Default: not at all. Not
+                    served yet: setting it stalls the object with reason Unsupported."
                   type: object
                   properties:
                     nbd:
@@ -66,7 +67,7 @@ spec:
                           type: boolean
                 mode:
                   description: "Mutable: for block devices. Immutable: written once, then only read. Immutable.
-                    Default Mutable."
+                    Default Mutable. The mode Immutable is not served yet."
                   type: string
                   enum:
                     - Mutable
@@ -76,14 +77,14 @@ spec:
                   type: object
                   properties:
                     checksum:
-                      description: Checksum of each block of 4 KiB. Immutable. Default Xxh3.
+                      description: Checksum of each block of 4 KiB. Immutable. Default Xxh3. None is not served yet.
                       type: string
                       enum:
                         - None
                         - Xxh3
                     chunkSize:
                       description: "Size of a chunk: Whole for one chunk per object, else a power of two from 1Mi to 1Ti.
-                        Immutable. Default Whole."
+                        Immutable. Default Whole. Sizes other than Whole are not served yet."
                       type: string
                       enum:
                         - Whole
@@ -109,7 +110,8 @@ spec:
                         - 512Gi
                         - 1Ti
                     compression:
-                      description: Compression before encryption; with mode Immutable only. Immutable. Default None.
+                      description: Compression before encryption; with mode Immutable only. Immutable. Default None. Lz4
+                        and Zstd are not served yet.
                       type: string
                       enum:
                         - None
@@ -120,13 +122,14 @@ spec:
                       type: object
                       properties:
                         targets:
-                          description: "1: one target per copy (local). 0: all. Default 0."
+                          description: "1: one target per copy (local). 0: all. Default 0. Values above 1 are not served yet."
                           type: integer
                           format: int32
                           minimum: 0
                           maximum: 10000
                     encryption:
-                      description: "Encryption by the client. Immutable. Default: none."
+                      description: "Encryption by the client. Immutable. Default: none. Not served yet: setting it stalls
+                        the object with reason Unsupported."
                       type: object
                       properties:
                         secretRef:
@@ -168,7 +171,8 @@ spec:
                           minimum: 1
                           maximum: 8
                         dataShards:
-                          description: Data shards of erasure coding.
+                          description: "Data shards of erasure coding. Not served yet: setting it stalls the object with
+                            reason Unsupported."
                           type: integer
                           format: int32
                           minimum: 2
@@ -180,7 +184,8 @@ spec:
                           minimum: 1
                           maximum: 8
                         parityShards:
-                          description: Parity shards of erasure coding.
+                          description: "Parity shards of erasure coding. Not served yet: setting it stalls the object with
+                            reason Unsupported."
                           type: integer
                           format: int32
                           minimum: 1
@@ -243,7 +248,8 @@ spec:
                             maxLength: 63
                           maxProperties: 16
                 qos:
-                  description: Limits of all its clients together.
+                  description: "Limits of all its clients together. Not served yet: setting it stalls the object with
+                    reason Unsupported."
                   type: object
                   properties:
                     bytesPerSecond:
@@ -269,7 +275,8 @@ spec:
                   pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                   maxLength: 32
                 source:
-                  description: "Initial content. Immutable. Default: zeros."
+                  description: "Initial content. Immutable. Default: zeros. Not served yet: setting it stalls the
+                    object with reason Unsupported."
                   type: object
                   properties:
                     snapshotId:

@@ -120,7 +120,10 @@ export interface ClassRuntimeSpec {
   readonly resolvedClass?: ResolvedClass;
   /** The environment it runs in. Immutable. Default: default. */
   readonly environment?: DnsLabel;
-  /** Template to use. Default: chosen from the requirements, then from the environment. */
+  /**
+   * Template to use. Default: chosen from the requirements, then from the environment. Knative is
+   * not served yet.
+   */
   readonly templateHint?: Template;
   /**
    * Addons of the class. Default: Odgm, a data grid; an empty list means functions without data.
@@ -147,7 +150,8 @@ export interface ClassRuntimeSpec {
    */
   readonly disabledFunctions?: readonly FunctionName[];
   /**
-   * Standby functions: only the first available replica of a partition calls them.
+   * Standby functions: only the first available replica of a partition calls them. Not available
+   * for a class without data pods.
    *
    * @maxItems 64
    * @x-kubernetes-list-type set
@@ -161,7 +165,9 @@ export interface ClassRuntimeSpec {
   readonly constraints?: Constraints;
   /** Whether the operator acts on missed goals. */
   readonly enforcement?: Enforcement;
-  /** OpenTelemetry settings. */
+  /**
+   * OpenTelemetry settings. Not served yet: setting it stalls the object with reason Unsupported.
+   */
   readonly telemetry?: Telemetry;
   /** Whether the data is kept when this object is deleted. Default Retain. */
   readonly deletionPolicy?: DeletionPolicy;

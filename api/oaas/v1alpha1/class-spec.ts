@@ -16,7 +16,7 @@ export interface ClassBody {
   readonly description?: string;
   /**
    * Normal: objects with state. Collection: objects that list others. Singleton: one object, with
-   * id "singleton". Default Normal.
+   * id "singleton". Default Normal. Collection is not served yet.
    */
   readonly stateType?: StateType;
   /** Guarantee for readers. Default None. */
@@ -62,7 +62,8 @@ export interface ClassBody {
    */
   readonly keys?: readonly KeySpec[];
   /**
-   * References to objects of other classes.
+   * References to objects of other classes. Not served yet: setting it stalls the object with
+   * reason Unsupported.
    *
    * @maxItems 64
    * @x-kubernetes-list-type map
@@ -78,7 +79,8 @@ export interface ClassBody {
    */
   readonly functions?: readonly FunctionBinding[];
   /**
-   * Functions that are called when an object changes or a function ends.
+   * Functions that are called when an object changes or a function ends. Not available for a class
+   * without data pods.
    *
    * @maxItems 64
    * @x-kubernetes-list-type map
@@ -86,7 +88,7 @@ export interface ClassBody {
    */
   readonly triggers?: readonly Trigger[];
   /**
-   * Functions that are called at certain times.
+   * Functions that are called at certain times. Not available for a class without data pods.
    *
    * @maxItems 32
    * @x-kubernetes-list-type map
@@ -148,7 +150,7 @@ export interface KeySpec {
   /**
    * Type of the value; writes of another type are refused. A String is stored as plain text;
    * Integer, Double, Boolean and Json as JSON. Counter, Map and CrdtMap merge and need Mst shards.
-   * Default Bytes: any value.
+   * Default Bytes: any value. File is not served yet.
    */
   readonly type?: KeyType;
   /** Whether the entry must be set at creation and cannot be deleted alone. Default false. */
@@ -223,11 +225,15 @@ export interface FunctionBinding {
   readonly stateless?: boolean;
   /** It does not change the object that it is called on. Default: the function's. */
   readonly immutable?: boolean;
-  /** Class of the object that it creates. Default: the function's. */
+  /**
+   * Class of the object that it creates. Default: the function's. Not served yet: setting it stalls
+   * the object with reason Unsupported.
+   */
   readonly outputClass?: ClassRef;
   /**
    * How calls on one object run. Shared: concurrently. Exclusive: one at a time. Reentrant: like
-   * Exclusive, but a call may call its own object again. Default Shared.
+   * Exclusive, but a call may call its own object again. Default Shared. Exclusive and Reentrant
+   * are not served on Mst shards.
    */
   readonly concurrency?: Concurrency;
   /**

@@ -50,13 +50,16 @@ export interface CollectionShape {
   readonly placement?: Placement;
   /**
    * Members of each partition: one entry per partition, in their order. Default: the operator
-   * decides.
+   * decides. Not served yet: setting it stalls the object with reason Unsupported.
    *
    * @maxItems 4096
    * @x-kubernetes-list-type atomic
    */
   readonly assignments?: readonly ShardAssignment[];
-  /** Members in several environments. Default: this one alone. */
+  /**
+   * Members in several environments. Default: this one alone. Not served yet: setting it stalls the
+   * object with reason Unsupported.
+   */
   readonly group?: ReplicationGroup;
 }
 

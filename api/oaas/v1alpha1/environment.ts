@@ -80,13 +80,25 @@ export interface EnvironmentSpec {
    * @maxProperties 16
    */
   readonly nodeSelector?: { readonly [label: string]: LabelValue };
-  /** Another cluster: its credentials. */
+  /**
+   * Another cluster: its credentials. Not served yet: setting it stalls the object with reason
+   * Unsupported.
+   */
   readonly kubeconfigSecretRef?: KubeconfigSecretRef;
-  /** Namespace there for every package. Default: the package's own. */
+  /**
+   * Namespace there for every package. Default: the package's own. Not served yet: setting it
+   * stalls the object with reason Unsupported.
+   */
   readonly remoteNamespace?: DnsLabel;
-  /** host:port of its gateway, for callers elsewhere. */
+  /**
+   * host:port of its gateway, for callers elsewhere. Not served yet: setting it stalls the object
+   * with reason Unsupported.
+   */
   readonly gatewayAddress?: HostPort;
-  /** host:port at which data pods and routers elsewhere reach its data pods. */
+  /**
+   * host:port at which data pods and routers elsewhere reach its data pods. Not served yet: setting
+   * it stalls the object with reason Unsupported.
+   */
   readonly peerAddress?: HostPort;
   /**
    * Its Prometheus. Default: the operator's flag.
@@ -105,7 +117,7 @@ export interface EnvironmentSpec {
    * @x-kubernetes-list-type atomic
    */
   readonly zenohRouters?: readonly HostPort[];
-  /** Template for classes that specify none. Default: by tier. */
+  /** Template for classes that specify none. Default: by tier. Knative is not served yet. */
   readonly defaultTemplate?: Template;
   /** Share of time in which it is available. Default: the observed share. */
   readonly availability?: Ratio;

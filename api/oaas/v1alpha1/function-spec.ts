@@ -55,7 +55,8 @@ export interface FunctionSpec {
   /**
    * Type of the function. Task: a workload of the user. Builtin: part of the data grid; its name,
    * after the last dot if any, is new, get, update or delete. Macro: a flow of other functions.
-   * Logical: a contract that a subclass must bind. Default Task.
+   * Logical: a contract that a subclass must bind. Default Task. Builtin and Macro need a class
+   * with data pods.
    */
   readonly type?: FunctionType;
   /**
@@ -72,7 +73,10 @@ export interface FunctionSpec {
    * @x-kubernetes-list-map-keys ["name"]
    */
   readonly variables?: readonly Variable[];
-  /** Class of the object that it creates. */
+  /**
+   * Class of the object that it creates. Not served yet: setting it stalls the object with reason
+   * Unsupported.
+   */
   readonly outputClass?: ClassRef;
   /** The function does not change the object that it is called on. */
   readonly immutable?: boolean;
@@ -99,7 +103,10 @@ export interface FunctionSpec {
   readonly requirements?: FunctionRequirements;
   /** Limits; narrow those of the deployment. */
   readonly constraints?: FunctionConstraints;
-  /** Disabled: not served. Frozen: served, but not rolled or scaled any more. Default Enabled. */
+  /**
+   * Disabled: the function cannot be called. Frozen: it can be called, but is neither rolled out
+   * nor scaled. Default Enabled. Frozen is not served yet.
+   */
   readonly state?: FunctionState;
 }
 
@@ -151,14 +158,15 @@ export interface Provision {
   /** A Deployment of its own. */
   readonly deployment?: ContainerParts;
   /**
-   * A class from its source: a Deployment that serves all its methods. A package writes it at
-   * `classes[].code`.
+   * A class from its source: a Deployment that serves all its methods. Not served in OPackage:
+   * write `classes[].code` instead.
    */
   readonly code?: ClassCode;
-  /** A Knative Service. */
+  /** A Knative Service. Not served yet: setting it stalls the object with reason Unsupported. */
   readonly knative?: KnativeProvision;
   /**
-   * An address outside: http://host[:port]/ or grpc://host:port.
+   * An address outside: http://host[:port]/ or grpc://host:port. A path or TLS needs staticProtocol
+   * Http.
    *
    * @pattern ^(https?|grpcs?)://[^\s/?#@]+(/[^\s]*)?$
    * @maxLength 1024

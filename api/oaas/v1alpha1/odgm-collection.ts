@@ -169,7 +169,10 @@ export interface OdgmCollectionSpec extends CollectionShape {
    * @maxLength 512
    */
   readonly image?: string;
-  /** OpenTelemetry of the data pods. */
+  /**
+   * OpenTelemetry of the data pods. Not served yet: setting it stalls the object with reason
+   * Unsupported.
+   */
   readonly telemetry?: Telemetry;
   /** Whether the data is kept when this object is deleted. Default Retain. */
   readonly deletionPolicy?: DeletionPolicy;

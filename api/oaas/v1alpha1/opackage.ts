@@ -232,7 +232,8 @@ export interface OPackageDeployment {
   /** The class that is deployed: of this package, or "package.Class". */
   readonly class: ClassRef;
   /**
-   * Environments in which it runs. Default: chosen by the operator.
+   * Environments in which it runs. Default: chosen by the operator. More than one is not served
+   * yet.
    *
    * @minItems 1
    * @maxItems 32
@@ -240,7 +241,8 @@ export interface OPackageDeployment {
    */
   readonly environments?: readonly DnsLabel[];
   /**
-   * Alternative to environments, with settings for each environment.
+   * Alternative to environments, with settings for each environment. More than one is not served
+   * yet.
    *
    * @minItems 1
    * @maxItems 32
@@ -273,7 +275,8 @@ export interface OPackageDeployment {
   /** Replication protocol. Default: by the class's consistency. */
   readonly shardType?: ShardType;
   /**
-   * Members of each partition by id: one entry per partition, in their order.
+   * Members of each partition by id: one entry per partition, in their order. Not served yet:
+   * setting it stalls the object with reason Unsupported.
    *
    * @maxItems 4096
    * @x-kubernetes-list-type atomic
@@ -293,7 +296,9 @@ export interface OPackageDeployment {
   readonly constraints?: Constraints;
   /** Whether the operator acts on missed goals. */
   readonly enforcement?: Enforcement;
-  /** OpenTelemetry settings. */
+  /**
+   * OpenTelemetry settings. Not served yet: setting it stalls the object with reason Unsupported.
+   */
   readonly telemetry?: Telemetry;
   /** Whether the data is kept when the deployment is removed. Default Retain. */
   readonly deletionPolicy?: DeletionPolicy;
@@ -302,7 +307,8 @@ export interface OPackageDeployment {
 /** One environment of a deployment. */
 export interface DeploymentMember {
   /**
-   * Number of the member, unique in the deployment.
+   * Number of the member, unique in the deployment. It has no effect yet, because a deployment has
+   * one member.
    *
    * @minimum 1
    */
@@ -310,7 +316,8 @@ export interface DeploymentMember {
   /** Its environment. */
   readonly environment: DnsLabel;
   /**
-   * Maximum number of partition replicas that it holds; -1: no limit. Default -1.
+   * Maximum number of partition replicas that it holds; -1: no limit. Default -1. Not served yet:
+   * setting it stalls the object with reason Unsupported.
    *
    * @asType integer
    * @format int32
@@ -318,7 +325,10 @@ export interface DeploymentMember {
    * @maximum 65535
    */
   readonly maxShards?: number;
-  /** It holds a replica of every partition. */
+  /**
+   * It holds a replica of every partition. Not served yet: setting it stalls the object with reason
+   * Unsupported.
+   */
   readonly allPartitions?: boolean;
   /**
    * Functions that are not served there.
@@ -328,13 +338,17 @@ export interface DeploymentMember {
    */
   readonly disabledFunctions?: readonly FunctionName[];
   /**
-   * Standby functions: only the first available replica of a partition calls them.
+   * Standby functions: only the first available replica of a partition calls them. Not available
+   * for a class without data pods.
    *
    * @maxItems 64
    * @x-kubernetes-list-type set
    */
   readonly standbyFunctions?: readonly FunctionName[];
-  /** Template in this environment. Default: chosen from the requirements, then by environment. */
+  /**
+   * Template in this environment. Default: chosen from the requirements, then by environment.
+   * Knative is not served yet.
+   */
   readonly template?: Template;
 }
 

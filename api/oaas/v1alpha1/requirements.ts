@@ -25,7 +25,10 @@ export interface FunctionConstraints {
 
 /** Targets of a deployment of a class. */
 export interface Requirements extends FunctionRequirements {
-  /** Where it is best placed; a preference, not a limit. */
+  /**
+   * Where it is best placed; a preference, not a limit. Not served in ClassRuntime: setting it
+   * there stalls the object with reason Unsupported.
+   */
   readonly locality?: Locality;
 }
 
@@ -64,7 +67,10 @@ export interface Constraints extends FunctionConstraints {
    * @maximum 1000
    */
   readonly maxReplicas?: Int32;
-  /** Maximum total resource requests of all pods, over all environments. */
+  /**
+   * Maximum total resource requests of all pods, over all environments. Not served yet: setting it
+   * stalls the object with reason Unsupported.
+   */
   readonly budget?: Budget;
   /**
    * Regions in which data and functions may be; empty: everywhere.
@@ -90,7 +96,8 @@ export interface Enforcement {
   /** Disabled, Observe (recommend in status), Enforce (act). Default Observe. */
   readonly mode?: EnforcementMode;
   /**
-   * Settings that Enforce may change. Default FunctionReplicas.
+   * Settings that Enforce may change. Default FunctionReplicas. FunctionCpu, FunctionMemory,
+   * DataReplicas and Partitions are not served with mode Enforce; status only recommends them.
    *
    * @maxItems 5
    * @x-kubernetes-list-type set

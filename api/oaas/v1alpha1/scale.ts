@@ -41,7 +41,8 @@ export interface Scale {
    */
   readonly max?: Int32;
   /**
-   * Calls at the same time per pod that are wanted.
+   * Calls at the same time per pod that are wanted. Not served yet: setting it stalls the object
+   * with reason Unsupported.
    *
    * @minimum 1
    */

@@ -89,7 +89,8 @@ export interface OstTargetSpec {
    */
   readonly path?: string;
   /**
-   * A disk or partition by id. Immutable.
+   * A disk or partition by id. Immutable. Not served yet: setting it stalls the object with reason
+   * Unsupported.
    *
    * @pattern ^/dev/disk/by-(id|path|partuuid|uuid|partlabel)/[-A-Za-z0-9_.:+]+$
    * @maxLength 512

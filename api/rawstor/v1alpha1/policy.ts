@@ -8,7 +8,7 @@ import type { DnsName, Int32, LabelSelector } from "../../meta/index.ts";
 export interface StoragePolicy {
   /**
    * Size of a chunk: Whole for one chunk per object, else a power of two from 1Mi to 1Ti.
-   * Immutable. Default Whole.
+   * Immutable. Default Whole. Sizes other than Whole are not served yet.
    */
   readonly chunkSize?: ChunkSize;
   /** Copies, or data and parity. Default: two copies, one of which suffices to read and write. */
@@ -19,11 +19,17 @@ export interface StoragePolicy {
   readonly failureDomain?: FailureDomain;
   /** Targets that may be used, by their labels. Default: all. */
   readonly selector?: LabelSelector;
-  /** Checksum of each block of 4 KiB. Immutable. Default Xxh3. */
+  /** Checksum of each block of 4 KiB. Immutable. Default Xxh3. None is not served yet. */
   readonly checksum?: Checksum;
-  /** Compression before encryption; with mode Immutable only. Immutable. Default None. */
+  /**
+   * Compression before encryption; with mode Immutable only. Immutable. Default None. Lz4 and Zstd
+   * are not served yet.
+   */
   readonly compression?: Compression;
-  /** Encryption by the client. Immutable. Default: none. */
+  /**
+   * Encryption by the client. Immutable. Default: none. Not served yet: setting it stalls the
+   * object with reason Unsupported.
+   */
   readonly encryption?: Encryption;
 }
 
@@ -90,14 +96,16 @@ export interface Redundancy {
    */
   readonly copies?: Int32;
   /**
-   * Data shards of erasure coding.
+   * Data shards of erasure coding. Not served yet: setting it stalls the object with reason
+   * Unsupported.
    *
    * @minimum 2
    * @maximum 32
    */
   readonly dataShards?: Int32;
   /**
-   * Parity shards of erasure coding.
+   * Parity shards of erasure coding. Not served yet: setting it stalls the object with reason
+   * Unsupported.
    *
    * @minimum 1
    * @maximum 16
@@ -115,7 +123,7 @@ export interface Redundancy {
 /** Over how many targets chunks are spread. */
 export interface Distribution {
   /**
-   * 1: one target per copy (local). 0: all. Default 0.
+   * 1: one target per copy (local). 0: all. Default 0. Values above 1 are not served yet.
    *
    * @maximum 10000
    */

@@ -95,7 +95,7 @@ export interface RawstorVolumeSpec {
   readonly size: Quantity;
   /**
    * Mutable: for block devices. Immutable: written once, then only read. Immutable. Default
-   * Mutable.
+   * Mutable. The mode Immutable is not served yet.
    */
   readonly mode?: VolumeMode;
   /**
@@ -107,11 +107,20 @@ export interface RawstorVolumeSpec {
   readonly volumeId?: string;
   /** How its data is cut up, copied and prepared. */
   readonly policy?: StoragePolicy;
-  /** Limits of all its clients together. */
+  /**
+   * Limits of all its clients together. Not served yet: setting it stalls the object with reason
+   * Unsupported.
+   */
   readonly qos?: VolumeQos;
-  /** Initial content. Immutable. Default: zeros. */
+  /**
+   * Initial content. Immutable. Default: zeros. Not served yet: setting it stalls the object with
+   * reason Unsupported.
+   */
   readonly source?: VolumeSource;
-  /** How it is offered to clients that do not speak Rawstor. Default: not at all. */
+  /**
+   * How it is offered to clients that do not speak Rawstor. Default: not at all. Not served yet:
+   * setting it stalls the object with reason Unsupported.
+   */
   readonly export?: VolumeExport;
   /**
    * Whether the data is kept when this object is deleted. For the volume of a claim, the reclaim

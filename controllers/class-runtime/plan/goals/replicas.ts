@@ -32,7 +32,7 @@ export interface Mark {
 export interface ReplicaMemory {
   /**
    * The number of pods to run, or the autoscaler's minimum if the function has an autoscaler.
-   * Undefined before the first decision; every decision leaves it within the user's bounds.
+   * Undefined before the first decision. Each decision first clamps it to the user's bounds.
    */
   readonly target: number | undefined;
   /** Time of the last scale-up, scale-down or revert; undefined if there has been none. */
@@ -50,8 +50,8 @@ export interface ReplicaMemory {
    */
   readonly trial?: Mark;
   /**
-   * The pod count and throughput at which a goal was last missed, used as an estimate of the
-   * capacity of a pod when scaling down. Each scale-up sets it, `revertTrial` clears it, and it is
+   * The pod count and throughput at which a missed goal last caused a scale-up. Scaling down uses
+   * it to estimate the capacity of a pod. Each scale-up sets it, `revertTrial` clears it, and it is
    * ignored after LIMIT_TTL_MS.
    */
   readonly limit?: Mark;
