@@ -65,7 +65,7 @@ export async function planChanges(options: PlanOptions): Promise<PlanResult> {
     ),
     refusals: marked(result.refusals, baseline.refusals),
     waits: marked(result.waits, baseline.waits),
-    // A call's arguments may differ in each pass, such as the uid of an object that is only planned.
+    // A call's arguments may differ in each pass, such as the uid of a planned object.
     calls: marked(result.calls, baseline.calls, ({ calls, ...about }) =>
       JSON.stringify([about, calls.map((call) => (call as { readonly kind?: unknown }).kind)]),
     ),

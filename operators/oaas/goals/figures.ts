@@ -44,6 +44,8 @@ function queriesOf(cluster: PrometheusLabel | undefined): Readonly<Record<Figure
   const series = (name: string, ...matchers: readonly string[]): string =>
     `${name}{${[...matchers, ...own].join()}}`;
   const calls = series("oaas_function_calls_total");
+  const cpu = series("container_cpu_usage_seconds_total", OUR_CONTAINERS);
+  const memory = series("container_memory_working_set_bytes", OUR_CONTAINERS);
   return {
     calls: `sum by (${CALL_LABELS}, outcome) ${rate(calls)}`,
     slow: `sum by (${CALL_LABELS}) ${rate(series("oaas_function_over_goal_total"))}`,
@@ -54,8 +56,8 @@ function queriesOf(cluster: PrometheusLabel | undefined): Readonly<Record<Figure
     recentCalls: `sum by (${CALL_LABELS}, outcome) (increase(${calls}[5m]))`,
     // The increase between the last two samples, divided by their rate, is the scrape interval.
     scrape: `max(idelta(${calls}[5m]) / (irate(${calls}[5m]) > 0))`,
-    cpu: `1000 * sum by (${POD_LABELS}) ${rate(series("container_cpu_usage_seconds_total", OUR_CONTAINERS))}`,
-    memory: `sum by (${POD_LABELS}) (${series("container_memory_working_set_bytes", OUR_CONTAINERS)})`,
+    cpu: `1000 * sum by (${POD_LABELS}) ${rate(cpu)}`,
+    memory: `sum by (${POD_LABELS}) (${memory})`,
   };
 }
 

@@ -75,7 +75,8 @@ export function recommendData(data: DataInput): readonly Recommendation[] {
   if (nodes === 0) return found;
   const each = pods.cpuMillicores === undefined ? undefined : pods.cpuMillicores / nodes;
   if (each !== undefined && each >= DATA_CORE_MILLICORES) {
-    const basis = `a data pod uses ${formatFigure(each)}m of one core; spread them over more data pods`;
+    const usage = `a data pod uses ${formatFigure(each)}m of one core`;
+    const basis = `${usage}; spread them over more data pods`;
     found.push({ dimension: "Partitions", target: partitions * 2, basis });
   } else if (partitions < nodes) {
     const basis = `${nodes} data pods: one partition for each`;
