@@ -3,7 +3,9 @@ import { stripTypeScriptTypes } from "node:module";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { ODGM_MUTANTS } from "#test/mutants/odgm/index.ts";
 import { OPERATOR_MUTANTS } from "#test/mutants/operators/index.ts";
+import { VOLUME_MUTANTS } from "#test/mutants/volume/index.ts";
 
 import type { Mutant } from "./model.ts";
 import { staleMutants } from "./stale.ts";
@@ -116,20 +118,24 @@ it("the table says who killed and what survived", () => {
   ]);
 });
 
-describe("the operators' list", () => {
+describe.each([
+  ["operators", OPERATOR_MUTANTS],
+  ["odgm", ODGM_MUTANTS],
+  ["volume", VOLUME_MUTANTS],
+])("the mutants of %s", (_name, mutants) => {
   const root = join(import.meta.dirname, "..", "..");
   const read = (path: string): string | undefined =>
     existsSync(join(root, path)) ? readFileSync(join(root, path), "utf8") : undefined;
 
   it("has at least 25 bugs", () => {
-    expect(OPERATOR_MUTANTS.length).toBeGreaterThanOrEqual(25);
+    expect(mutants.length).toBeGreaterThanOrEqual(25);
   });
 
   it("is about the sources as they are", () => {
-    expect(staleMutants(OPERATOR_MUTANTS, read)).toEqual([]);
+    expect(staleMutants(mutants, read)).toEqual([]);
   });
 
-  it.each(OPERATOR_MUTANTS.map((one) => [one.id, one] as const))("%s is a program", (_id, one) => {
+  it.each(mutants.map((one) => [one.id, one] as const))("%s is a program", (_id, one) => {
     const text = (read(one.file) ?? "").split(one.find).join(one.replace);
     expect(() => stripTypeScriptTypes(text, { mode: "strip" })).not.toThrow();
   });

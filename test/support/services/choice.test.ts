@@ -4,12 +4,10 @@ import { chooseSource, type Command, type HostFacts } from "./choice.ts";
 import type { ServiceName } from "./model.ts";
 
 function host(options: {
-  docker?: boolean;
   commands?: readonly Command[];
   cached?: readonly ServiceName[];
 }): HostFacts {
   return {
-    dockerRuns: options.docker ?? false,
     commands: new Set(options.commands),
     cached: new Set(options.cached),
   };
@@ -18,10 +16,9 @@ function host(options: {
 const NAMES: readonly ServiceName[] = ["etcd", "prometheus"];
 
 describe("chooseSource", () => {
-  it.each(NAMES)("takes %s from Docker where it runs, else from the caches", (name) => {
-    const all = host({ docker: true, cached: NAMES, commands: ["go", "prometheus"] });
-    expect(chooseSource(name, all)).toEqual({ kind: "container" });
-    expect(chooseSource(name, { ...all, dockerRuns: false })).toEqual({ kind: "cached" });
+  it.each(NAMES)("prefers the cached %s", (name) => {
+    const all = host({ cached: NAMES, commands: ["go", "prometheus"] });
+    expect(chooseSource(name, all)).toEqual({ kind: "cached" });
   });
 
   it.each([
@@ -45,7 +42,7 @@ describe("chooseSource", () => {
   it.each(NAMES)("says what %s needs on a machine with nothing", (name) => {
     expect(chooseSource(name, host({}))).toEqual({
       kind: "unavailable",
-      message: expect.stringContaining("Docker"),
+      message: expect.stringContaining(name === "etcd" ? "Go" : "PATH"),
     });
   });
 });

@@ -1,5 +1,5 @@
-// Where a service comes from on this machine: a container where Docker runs, else a program that is
-// there, else one that can be made from a published package. Pure, so that every machine is a test.
+// Where a service comes from on this machine: a program that is there, else one that can be made
+// from a published package. Pure, so that the choice can be tested for any machine.
 import type { ServiceName } from "./model.ts";
 
 /** Programs that decide the choice. */
@@ -7,7 +7,6 @@ export type Command = "go" | "apt-get" | "dpkg-deb" | "etcd" | "prometheus";
 
 /** What is known about this machine. */
 export interface HostFacts {
-  readonly dockerRuns: boolean;
   /** Those found in PATH. */
   readonly commands: ReadonlySet<Command>;
   /** Services whose program lies in the caches folder already. */
@@ -16,7 +15,6 @@ export interface HostFacts {
 
 /** Where to take it from; `unavailable` says what to install. */
 export type ServiceSource =
-  | { readonly kind: "container" }
   | { readonly kind: "in-path"; readonly command: Command }
   | { readonly kind: "cached" }
   | { readonly kind: "go-module" }
@@ -25,19 +23,18 @@ export type ServiceSource =
 
 /** The best source of this service. */
 export function chooseSource(name: ServiceName, host: HostFacts): ServiceSource {
-  if (host.dockerRuns) return { kind: "container" };
   if (host.cached.has(name)) return { kind: "cached" };
   switch (name) {
     case "etcd":
       // An etcd in PATH may be a distribution's 3.4, which lacks what the cluster relies on.
       if (host.commands.has("go")) return { kind: "go-module" };
-      return unavailable("etcd needs Docker, or Go to build it");
+      return unavailable("etcd needs Go to build it");
     case "prometheus":
       if (host.commands.has("prometheus")) return { kind: "in-path", command: "prometheus" };
       if (host.commands.has("apt-get") && host.commands.has("dpkg-deb")) {
         return { kind: "debian-package" };
       }
-      return unavailable("Prometheus needs Docker, a `prometheus` in PATH, or Debian's packages");
+      return unavailable("Prometheus needs a `prometheus` in PATH, or Debian's packages");
   }
 }
 

@@ -22,17 +22,16 @@ const PACKAGE_DEADLINE_MS = 180_000;
 /** What chooseSource needs to know. */
 export async function observeHost(): Promise<HostFacts> {
   const commands = COMMANDS.filter((name) => findInPath(name) !== undefined);
-  const docker = await hostRunner.run(["docker", "info"], { timeoutMs: 10_000 });
   const cached = new Set<ServiceName>();
   if (haveBinaries(["etcd"])) cached.add("etcd");
   if (await isExecutable(prometheusPath())) cached.add("prometheus");
-  return { dockerRuns: docker.code === 0, commands: new Set(commands), cached };
+  return { commands: new Set(commands), cached };
 }
 
 /** Absolute path of the program; fetched or built into the caches folder where the source says so. */
 export async function provideProgram(
   name: ServiceName,
-  source: Exclude<ServiceSource, { kind: "container" | "unavailable" }>,
+  source: Exclude<ServiceSource, { kind: "unavailable" }>,
   say: (line: string) => void,
 ): Promise<string> {
   switch (source.kind) {

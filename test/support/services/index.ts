@@ -26,15 +26,6 @@ export async function startService(
   const say =
     options.say ?? ((line: string): void => void process.stderr.write(`${name}: ${line}\n`));
   const source = chooseSource(name, await observeHost());
-  switch (source.kind) {
-    case "unavailable":
-      throw new ServiceError(source.message);
-    case "container": {
-      // Loaded late: it is large, and not needed where Docker does not run.
-      const { startContainer } = await import("./container.ts");
-      return startContainer(name, options.config);
-    }
-    default:
-      return startProgram(name, await provideProgram(name, source, say), options.config);
-  }
+  if (source.kind === "unavailable") throw new ServiceError(source.message);
+  return startProgram(name, await provideProgram(name, source, say), options.config);
 }

@@ -1,11 +1,9 @@
-// How each service is started and recognised as ready, as a program and as a container.
-import { ETCD_VERSION } from "#hack/cluster/versions.ts";
-
+// How each service is started and recognised as ready.
 import type { ServiceName } from "./model.ts";
 
 /** Where a started program listens and keeps its data. */
 export interface Seat {
-  /** Address to listen on: loopback for a program, all within a container. */
+  /** The loopback address to listen on. */
   readonly host: string;
   /** As many as `portCount` says; the first is the service's own. */
   readonly ports: readonly number[];
@@ -15,10 +13,6 @@ export interface Seat {
 
 /** One service. */
 export interface ServiceRecipe {
-  /** Versions of the three sources are kept together here, and etcd's with the cluster's. */
-  readonly image: string;
-  readonly containerPorts: readonly number[];
-  readonly containerCommand: readonly string[];
   readonly portCount: number;
   /** Arguments of the program. `configPath` holds the text of `config`, if there is one. */
   readonly programArguments: (seat: Seat, configPath: string) => readonly string[];
@@ -50,12 +44,6 @@ function etcdArguments({ host, ports, folder }: Seat): readonly string[] {
 /** Every service. */
 export const RECIPES: Readonly<Record<ServiceName, ServiceRecipe>> = {
   etcd: {
-    image: `quay.io/coreos/etcd:${ETCD_VERSION}`,
-    containerPorts: [2379],
-    containerCommand: [
-      "etcd",
-      ...etcdArguments({ host: "0.0.0.0", ports: [2379, 2380], folder: "/tmp" }),
-    ],
     portCount: 2,
     programArguments: etcdArguments,
     config: "",
@@ -63,9 +51,6 @@ export const RECIPES: Readonly<Record<ServiceName, ServiceRecipe>> = {
     urlOf: httpUrl,
   },
   prometheus: {
-    image: "prom/prometheus:v2.53.5",
-    containerPorts: [9090],
-    containerCommand: ["--config.file=/config.yaml", "--storage.tsdb.path=/tmp/data"],
     portCount: 1,
     programArguments: ({ host, ports, folder }, configPath) => [
       `--config.file=${configPath}`,
