@@ -10,7 +10,7 @@ export { errorMessage, PlatformError } from "./errors.ts";
 export type { Retry } from "./errors.ts";
 export { errorReasons, fieldText, lineFields } from "./log-line.ts";
 export { nearestName } from "./nearest.ts";
-export type { Clock, Hasher, LogFields, Logger, Rng } from "./ports.ts";
+export type { CancelTimer, Clock, Hasher, LogFields, Logger, Rng, Scheduler } from "./ports.ts";
 export type { Rope } from "./rope.ts";
 export { copyTo, joined, References, ropeBytes } from "./rope.ts";
 export { shortLivedBytes, shortLivedCopy } from "./short-lived.ts";

@@ -9,6 +9,15 @@ export interface Clock {
   monotonicMs(): number;
 }
 
+/** One-shot timers. Components that need more, such as intervals, extend this port. */
+export interface Scheduler {
+  /** Calls `run` once after `delayMs`, unless cancelled; never before this call has returned. */
+  readonly schedule: (delayMs: number, run: () => void) => CancelTimer;
+}
+
+/** Cancels a timer. It is idempotent, and has no effect once a one-shot timer has run. */
+export type CancelTimer = () => void;
+
 /** Source of randomness. */
 export interface Rng {
   /** Uniform in [0, 1). */

@@ -1,21 +1,18 @@
 // Timers as a port, so that tests and the simulator own time. Everything in the runtime that waits
 // goes through here.
 
-import type { Clock, Rng } from "#api/base/index.ts";
+import type { Clock, Rng, Scheduler } from "#api/base/index.ts";
 
-/** One-shot timers. */
-export interface Timers {
-  /** Calls `run` once after `delayMs`, unless cancelled; never before this call has returned. */
-  schedule(delayMs: number, run: () => void): CancelTimer;
+export type { CancelTimer } from "#api/base/index.ts";
+
+/** The timers of an operator. */
+export interface Timers extends Scheduler {
   /**
    * Resolves once the event loop has looked after its connections and timers. Absent under a
    * simulated clock, where work takes no time and delays nothing.
    */
   turn?(): Promise<void>;
 }
-
-/** Idempotent; has no effect once the timer has run. */
-export type CancelTimer = () => void;
 
 /**
  * Timers of the process. They keep it alive: while the API server is away there may be nothing else

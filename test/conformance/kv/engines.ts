@@ -7,7 +7,7 @@ import type { KvEngine, Store } from "#workloads/core/grid/store/index.ts";
 import type { EngineLimits, OpenOutcome } from "#workloads/platform/kv/index.ts";
 import { openLogStore } from "#workloads/platform/kv/index.ts";
 import { openLmdbStore } from "#workloads/platform/kv/testing/lmdb-store.ts";
-import { memoryGround, openMemoryEngine } from "#workloads/platform/kv/testing/memory-engine.ts";
+import { memoryBackend, openMemoryEngine } from "#workloads/platform/kv/testing/memory-engine.ts";
 import { VirtualTimers } from "#workloads/platform/kv/testing/virtual-timers.ts";
 
 /** Where a store is; opened again after it was closed. */
@@ -55,10 +55,11 @@ export const ENGINES: readonly EngineUnderTest<KvEngine>[] = [
   {
     name: "segment log in memory",
     place: () => {
-      const ground = memoryGround();
+      const backend = memoryBackend();
       const timers = new VirtualTimers();
       return {
-        open: async (limits = {}) => wellOpened(await openMemoryEngine(ground, { timers, limits })),
+        open: async (limits = {}) =>
+          wellOpened(await openMemoryEngine(backend, { timers, limits })),
       };
     },
   },

@@ -112,7 +112,7 @@ export class CheckpointWriter {
     const { checkpoint, limits, timers } = this.#parts;
     while (checkpoint.readerAgeMs() > limits.readerAgeMaxMs && !isUrgent()) {
       await new Promise<void>((resolve) => {
-        timers.later(READER_RETRY_MS, resolve);
+        timers.schedule(READER_RETRY_MS, resolve);
       });
     }
   }

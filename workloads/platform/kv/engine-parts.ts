@@ -36,7 +36,7 @@ export const ENGINE_LIMITS: EngineLimits = {
 };
 
 /** What an engine stands on. */
-export interface EngineGround {
+export interface EngineBackend {
   readonly disk: Disk;
   readonly checkpoint: Checkpoint;
   readonly timers: Timers;
@@ -47,7 +47,7 @@ export interface EngineGround {
 }
 
 /** An engine that has been opened. */
-export interface EngineParts extends EngineGround {
+export interface EngineParts extends EngineBackend {
   readonly log: SegmentLog;
   readonly overlay: Overlay;
   readonly meta: CheckpointMeta;

@@ -345,7 +345,7 @@ export class LogEngine implements KvEngine {
   /** When nothing is to be written, a mark in the log says that the last frame was synced. */
   #markSoon(): void {
     if (this.#cancelMark !== undefined || this.#log.isMarked) return;
-    this.#cancelMark = this.#parts.timers.later(this.#parts.limits.markMs, () => {
+    this.#cancelMark = this.#parts.timers.schedule(this.#parts.limits.markMs, () => {
       this.#cancelMark = undefined;
       if (this.#broken !== undefined || this.#isEnding || this.#log.isMarked) return;
       this.#enqueue([], false, NOTHING, NOTHING);
@@ -454,7 +454,7 @@ export class LogEngine implements KvEngine {
 
   #pause(ms: number): Promise<void> {
     return new Promise((resolve) => {
-      this.#parts.timers.later(ms, resolve);
+      this.#parts.timers.schedule(ms, resolve);
     });
   }
 

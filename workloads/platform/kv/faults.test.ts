@@ -6,8 +6,8 @@ import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { KvEngine } from "#workloads/core/grid/store/index.ts";
 import { StoreError } from "#workloads/core/grid/store/index.ts";
 
-import type { MemoryGround } from "./testing/memory-engine.ts";
-import { crashed, memoryGround, openMemoryEngine } from "./testing/memory-engine.ts";
+import type { MemoryBackend } from "./testing/memory-engine.ts";
+import { crashed, memoryBackend, openMemoryEngine } from "./testing/memory-engine.ts";
 import { VirtualTimers } from "./testing/virtual-timers.ts";
 
 const LIMITS = { segmentBytes: 4_096, checkpointBytes: 1e9, logBytesMax: 1e9 };
@@ -24,7 +24,7 @@ function contentOf(engine: KvEngine): readonly string[] {
 }
 
 interface World {
-  ground: MemoryGround;
+  backend: MemoryBackend;
   readonly timers: VirtualTimers;
   readonly open: (limits?: Partial<typeof LIMITS>) => Promise<KvEngine>;
 }
@@ -32,11 +32,11 @@ interface World {
 function world(freeSpace?: () => Promise<boolean>): World {
   const timers = new VirtualTimers();
   const made: World = {
-    ground: memoryGround(),
+    backend: memoryBackend(),
     timers,
     open: async (limits = {}) => {
       const options = { timers, limits: { ...LIMITS, ...limits } };
-      const opened = await openMemoryEngine(made.ground, {
+      const opened = await openMemoryEngine(made.backend, {
         ...options,
         ...(freeSpace === undefined ? {} : { freeSpace }),
       });
@@ -60,12 +60,12 @@ async function stateOf(timers: VirtualTimers, promise: Promise<unknown>): Promis
 
 describe("a failed write, sync or checkpoint", () => {
   it.each(["write", "sync"] as const)("of the log (%s) ends the store", async (what) => {
-    const { ground, open } = world();
+    const { backend, open } = world();
     const engine = await open();
     const failures: StoreError[] = [];
     engine.whenFailed((cause) => failures.push(cause));
     await engine.commit([put("a", "1")]);
-    ground.disk.faults.failNext = what;
+    backend.disk.faults.failNext = what;
     const [first, second] = await Promise.allSettled([
       engine.commit([put("a", "2")]),
       engine.commit([put("b", "2")]),
@@ -82,15 +82,15 @@ describe("a failed write, sync or checkpoint", () => {
   });
 
   it("of a segment that is made ahead is told at once, although nobody writes", async () => {
-    const { ground, open, timers } = world();
+    const { backend, open, timers } = world();
     const engine = await open();
     const failures: StoreError[] = [];
     engine.whenFailed((cause) => failures.push(cause));
     let syncs = 0;
     // The commit's own sync is the first; the second is that of the next segment.
-    ground.disk.faults.beforeSync = () => {
+    backend.disk.faults.beforeSync = () => {
       syncs += 1;
-      if (syncs === 2) ground.disk.faults.failNext = "sync";
+      if (syncs === 2) backend.disk.faults.failNext = "sync";
       return Promise.resolve();
     };
     await engine.commit([put("a", "v".repeat(LIMITS.segmentBytes / 2))]);
@@ -99,14 +99,14 @@ describe("a failed write, sync or checkpoint", () => {
   });
 
   it("of the log is never tried again", async () => {
-    const { ground, open, timers } = world();
+    const { backend, open, timers } = world();
     const engine = await open();
     let syncs = 0;
-    ground.disk.faults.beforeSync = () => {
+    backend.disk.faults.beforeSync = () => {
       syncs += 1;
       return Promise.resolve();
     };
-    ground.disk.faults.failNext = "sync";
+    backend.disk.faults.failNext = "sync";
     await expect(engine.commit([put("a", "1")])).rejects.toThrow(/EIO/);
     await timers.pass(10_000);
     await engine.close();
@@ -114,12 +114,12 @@ describe("a failed write, sync or checkpoint", () => {
   });
 
   it("of the checkpoint ends the store although nobody commits", async () => {
-    const { ground, open } = world();
+    const { backend, open } = world();
     const engine = await open();
     await engine.commit([put("a", "1")]);
     const failures: StoreError[] = [];
     engine.whenFailed((cause) => failures.push(cause));
-    ground.checkpoint.faults.failNext = true;
+    backend.checkpoint.faults.failNext = true;
     await expect(engine.checkpoint()).rejects.toThrow(/EIO/);
     expect(failures).toHaveLength(1);
     expect(() => engine.get(bytes("a"))).toThrow(StoreError);
@@ -130,7 +130,7 @@ describe("a failed write, sync or checkpoint", () => {
     const engine = await made.open();
     await engine.commit([put("a", "1")]);
     await engine.close();
-    made.ground.disk.faults.failNext = "read";
+    made.backend.disk.faults.failNext = "read";
     await expect(made.open()).rejects.toThrow(/EIO/);
     expect(contentOf(await made.open())).toEqual(["a=1"]);
   });
@@ -138,10 +138,10 @@ describe("a failed write, sync or checkpoint", () => {
 
 describe("a full disk", () => {
   it("makes commits wait, and lets them go on when there is room", async () => {
-    const { ground, open, timers } = world();
+    const { backend, open, timers } = world();
     const engine = await open();
     await engine.commit([put("before", "1")]);
-    ground.disk.faults.capacityBytes = 8_192;
+    backend.disk.faults.capacityBytes = 8_192;
     const commits = Array.from({ length: 8 }, (_, at) =>
       engine.commit([put(`k${at}`, "v".repeat(1_200))]).then(() => at),
     );
@@ -151,7 +151,7 @@ describe("a full disk", () => {
     expect([await stateOf(timers, last), engine.stats().waitsForSpace]).toEqual(["pending", true]);
     // What is durable is still served.
     expect([engine.get(bytes("before"))?.index, engine.get(bytes("k0"))]).toEqual([1, undefined]);
-    delete ground.disk.faults.capacityBytes;
+    delete backend.disk.faults.capacityBytes;
     await timers.pass(600);
     expect(await last).toHaveLength(8);
     expect(engine.stats().waitsForSpace).toBe(false);
@@ -162,11 +162,11 @@ describe("a full disk", () => {
     let dropped = 0;
     const made = world(() => {
       dropped += 1;
-      made.ground.disk.faults.capacityBytes = 40_000;
+      made.backend.disk.faults.capacityBytes = 40_000;
       return Promise.resolve(true);
     });
     const engine = await made.open();
-    made.ground.disk.faults.capacityBytes = 4_096;
+    made.backend.disk.faults.capacityBytes = 4_096;
     for (let at = 0; at < 6; at += 1) await engine.commit([put(`k${at}`, "v".repeat(1_200))]);
     expect(dropped).toBe(1);
     await engine.close();
@@ -176,13 +176,13 @@ describe("a full disk", () => {
     const made = world();
     const engine = await made.open();
     await engine.commit([put("a", "1"), put("b", "v".repeat(500))]);
-    made.ground.checkpoint.faults.capacityBytes = 100;
+    made.backend.checkpoint.faults.capacityBytes = 100;
     const done = engine.checkpoint();
     await made.timers.pass(3_000);
     expect(await stateOf(made.timers, done)).toBe("pending");
     await engine.commit([put("a", "2")]);
     expect(engine.get(bytes("a"))?.index).toBe(1);
-    delete made.ground.checkpoint.faults.capacityBytes;
+    delete made.backend.checkpoint.faults.capacityBytes;
     await made.timers.pass(600);
     await done;
     expect(contentOf(engine)[0]).toBe("a=2");
@@ -190,12 +190,12 @@ describe("a full disk", () => {
   });
 
   it("refuses a snapshot and leaves no file behind", async () => {
-    const { ground, open } = world();
+    const { backend, open } = world();
     const engine = await open();
     await engine.commit([put("a", "v".repeat(1_000))]);
-    ground.disk.faults.capacityBytes = 4_100;
+    backend.disk.faults.capacityBytes = 4_100;
     await expect(engine.snapshot(EVERYTHING)).rejects.toThrow(/ENOSPC/);
-    expect((await ground.disk.names()).filter((name) => name.endsWith(".tmp"))).toEqual([]);
+    expect((await backend.disk.names()).filter((name) => name.endsWith(".tmp"))).toEqual([]);
     await engine.commit([put("b", "2")]);
     await engine.close();
   });
@@ -203,10 +203,10 @@ describe("a full disk", () => {
 
 describe("an old reader", () => {
   it("keeps checkpoints waiting, until the log is too long", async () => {
-    const { ground, open, timers } = world();
+    const { backend, open, timers } = world();
     const engine = await open({ logBytesMax: 6_000 });
     await engine.commit([put("a", "1")]);
-    ground.checkpoint.faults.readerAgeMs = 60_000;
+    backend.checkpoint.faults.readerAgeMs = 60_000;
     expect(engine.stats().readerAgeMs).toBe(60_000);
     const done = engine.checkpoint();
     await timers.pass(30_000);
@@ -239,17 +239,20 @@ describe("bit rot", () => {
     const want = contentOf(await reference.open());
     const seen = { damaged: 0, same: 0 };
     const made = await written();
-    for (const name of await made.ground.disk.names()) {
-      const size = made.ground.disk.bytesOf(name).byteLength;
+    for (const name of await made.backend.disk.names()) {
+      const size = made.backend.disk.bytesOf(name).byteLength;
       for (let at = 0; at < size; at += 13) {
-        made.ground.disk.flipBit(name, at);
-        const opened = await openMemoryEngine(made.ground, { timers: made.timers, limits: LIMITS });
+        made.backend.disk.flipBit(name, at);
+        const opened = await openMemoryEngine(made.backend, {
+          timers: made.timers,
+          limits: LIMITS,
+        });
         if (opened.kind === "damaged") seen.damaged += 1;
         else {
           expect([name, at, contentOf(opened.engine)]).toEqual([name, at, want]);
           seen.same += 1;
         }
-        made.ground.disk.flipBit(name, at);
+        made.backend.disk.flipBit(name, at);
       }
     }
     expect(seen.damaged).toBeGreaterThan(300);
@@ -262,10 +265,10 @@ describe("bit rot", () => {
     await engine.commit([put("a", "precious")]);
     // No clean end: the mark comes by itself when there is nothing to do.
     await made.timers.pass(50);
-    const ground = crashed(made.ground, { next: () => 0.5, bytes: () => new Uint8Array(0) });
-    const [name = ""] = await ground.disk.names();
-    ground.disk.flipBit(name, Buffer.from(ground.disk.bytesOf(name)).indexOf("precious"));
-    const opened = await openMemoryEngine(ground, { timers: made.timers, limits: LIMITS });
+    const backend = crashed(made.backend, { next: () => 0.5, bytes: () => new Uint8Array(0) });
+    const [name = ""] = await backend.disk.names();
+    backend.disk.flipBit(name, Buffer.from(backend.disk.bytesOf(name)).indexOf("precious"));
+    const opened = await openMemoryEngine(backend, { timers: made.timers, limits: LIMITS });
     expect(opened).toMatchObject({
       kind: "damaged",
       message: expect.stringMatching(/damaged at 00000001.seg:/),
@@ -274,11 +277,11 @@ describe("bit rot", () => {
 
   it("leaves a store that may be accepted with what is left; the damage is remembered", async () => {
     const made = await written();
-    const [first = ""] = await made.ground.disk.names();
-    const lost = Buffer.from(made.ground.disk.bytesOf(first)).indexOf("3".repeat(400));
-    made.ground.disk.flipBit(first, lost);
+    const [first = ""] = await made.backend.disk.names();
+    const lost = Buffer.from(made.backend.disk.bytesOf(first)).indexOf("3".repeat(400));
+    made.backend.disk.flipBit(first, lost);
     const options = { timers: made.timers, limits: LIMITS };
-    const opened = await openMemoryEngine(made.ground, options);
+    const opened = await openMemoryEngine(made.backend, options);
     if (opened.kind !== "damaged") throw new Error("the damage was not seen");
     expect(opened.get(bytes("k1"))).toMatchObject({ index: 11 });
     // Only the third write of k3 was after the lost one.
@@ -298,11 +301,11 @@ describe("bit rot", () => {
   });
 
   it("of a value at rest fails its read, is found by a scrub, and is never passed on", async () => {
-    const { ground, open } = world();
+    const { backend, open } = world();
     const engine = await open();
     await engine.commit([put("bad", "value"), put("good", "value")]);
     await engine.checkpoint();
-    ground.checkpoint.flipBit(bytes("bad"));
+    backend.checkpoint.flipBit(bytes("bad"));
     expect(engine.get(bytes("good"))).toBeDefined();
     expect(() => engine.get(bytes("bad"))).toThrow(/checksum of key 626164 does not hold/);
     expect(() => contentOf(engine)).toThrow(/checksum/);
@@ -325,12 +328,12 @@ describe("a torn tail", () => {
     // Of what was not synced: no name, not the first write, all of the second.
     const choices = [0, 0.1, 0.5];
     const rng = { next: () => choices.shift() ?? 0.5, bytes: () => new Uint8Array(0) };
-    made.ground = crashed(made.ground, rng);
+    made.backend = crashed(made.backend, rng);
     const second = await made.open();
     expect(contentOf(second)).toEqual(["a=kept"]);
     // As long as the torn one, so that the whole one would follow it.
     await second.commit([put("d", "next")]);
-    made.ground = crashed(made.ground, seededRng(1));
+    made.backend = crashed(made.backend, seededRng(1));
     expect(contentOf(await made.open())).toEqual(["a=kept", "d=next"]);
   });
 });
@@ -342,9 +345,9 @@ describe("the end of a segment", () => {
     await engine.commit([put("a", "x".repeat(2_000))]);
     await engine.commit([put("b", "y".repeat(1_500))], { sync: false });
     await engine.commit([put("c", "z".repeat(1_500))]);
-    expect((await made.ground.disk.names()).length).toBeGreaterThan(1);
+    expect((await made.backend.disk.names()).length).toBeGreaterThan(1);
     // Everything that was not synced is lost.
-    made.ground = crashed(made.ground, { next: () => 0.1, bytes: () => new Uint8Array(0) });
+    made.backend = crashed(made.backend, { next: () => 0.1, bytes: () => new Uint8Array(0) });
     expect(contentOf(await made.open()).map((each) => each.slice(0, 3))).toEqual([
       ...["a=x", "b=y", "c=z"],
     ]);
@@ -363,11 +366,11 @@ describe("a segment that the log needs no more", () => {
     const engine = await made.open();
     for (const letter of "abcdef") await fill(engine, letter);
     await engine.commit([put("x", "new".padEnd(1_000))]);
-    const { disk } = made.ground;
+    const { disk } = made.backend;
     const texts = (await disk.names()).map((name) => Buffer.from(disk.bytesOf(name)).toString());
     // Behind the last frame lies what the segment held before.
     expect(texts.find((text) => text.includes("new"))).toMatch(/new[^]*(aaa|bbb|ccc|ddd|eee)/);
-    made.ground = crashed(made.ground, seededRng(1));
+    made.backend = crashed(made.backend, seededRng(1));
     const content = contentOf(await made.open()).map((each) => each.slice(0, 5));
     expect(content).toEqual(["x=new", "y=fff", "z=fff"]);
   });
@@ -377,7 +380,7 @@ describe("a segment that the log needs no more", () => {
     const engine = await made.open();
     for (const letter of "abc") await fill(engine, letter);
     await engine.close();
-    const { disk } = made.ground;
+    const { disk } = made.backend;
     const first = "00000001.seg";
     for (const name of [first, "00000002.seg"]) {
       await disk.remove(name);
@@ -396,21 +399,21 @@ describe("a log that is not whole or not ours", () => {
     const engine = await made.open();
     for (let at = 0; at < 9; at += 1) await engine.commit([put(`k${at}`, "v".repeat(1_000))]);
     await engine.close();
-    const names = await made.ground.disk.names();
+    const names = await made.backend.disk.names();
     expect(names.length).toBeGreaterThan(2);
     for (const name of names.slice(0, 2)) {
-      const ground = crashed(made.ground, seededRng(1));
-      await ground.disk.remove(name);
-      const opened = await openMemoryEngine(ground, { timers: made.timers, limits: LIMITS });
+      const backend = crashed(made.backend, seededRng(1));
+      await backend.disk.remove(name);
+      const opened = await openMemoryEngine(backend, { timers: made.timers, limits: LIMITS });
       expect(opened.kind).toBe("damaged");
-      made.ground.disk.power.left = Number.POSITIVE_INFINITY;
+      made.backend.disk.power.left = Number.POSITIVE_INFINITY;
     }
   });
 
   it("is refused by name if it is newer than the program", async () => {
     const made = world();
     await (await made.open()).close();
-    const file = await made.ground.disk.open("00000001.seg");
+    const file = await made.backend.disk.open("00000001.seg");
     const header = Buffer.from(await file.read(0, 32));
     header.writeUInt32BE(2, 4);
     header.writeUInt32BE(crcOf(header.subarray(0, 28)), 28);
@@ -426,7 +429,7 @@ describe("a log that is not whole or not ours", () => {
     const engine = await made.open();
     await engine.commit([put("a", "1")]);
     await engine.close();
-    const other = { ...memoryGround(), disk: made.ground.disk };
+    const other = { ...memoryBackend(), disk: made.backend.disk };
     await expect(openMemoryEngine(other, { timers: made.timers })).rejects.toMatchObject({
       code: "STORE_REFUSED",
       message: expect.stringMatching(/holds data that the checkpoint knows nothing of/),
@@ -445,15 +448,15 @@ describe("a restore that the power interrupts", () => {
       const made = world();
       const engine = await made.open();
       await engine.commit([put("a", "1"), put("m10", "old"), put("m9", "old")]);
-      made.ground.disk.power.left = left;
+      made.backend.disk.power.left = left;
       await Promise.allSettled([engine.restore(range, snapshot.chunks())]);
-      made.ground = crashed(made.ground, seededRng(left));
+      made.backend = crashed(made.backend, seededRng(left));
       const after = contentOf(await made.open());
       const isOld = after.join() === "a=1,m10=old,m9=old";
       const isNew = after.length === 31 && after.slice(1).every((each) => each.endsWith("=new"));
       expect([left, isOld || isNew]).toEqual([left, true]);
       ends.add(isOld ? "old" : "new");
-      const names = await made.ground.disk.names();
+      const names = await made.backend.disk.names();
       expect(names.filter((name) => name.endsWith(".tmp"))).toEqual([]);
     }
     expect(ends).toEqual(new Set(["old", "new"]));

@@ -3,7 +3,7 @@ import { expect, test } from "@jest/globals";
 
 import { MemoryCheckpoint } from "#workloads/core/grid/store/testing/memory-checkpoint.ts";
 
-import { memoryGround, openMemoryEngine } from "./testing/memory-engine.ts";
+import { memoryBackend, openMemoryEngine } from "./testing/memory-engine.ts";
 import { VirtualTimers } from "./testing/virtual-timers.ts";
 
 /** Counts the bytes of the values that it hands out. */
@@ -18,7 +18,7 @@ class CountingCheckpoint extends MemoryCheckpoint {
 }
 
 test.each([false, true])("a scan reads the newest values alone, reverse: %s", async (reverse) => {
-  const { disk } = memoryGround();
+  const { disk } = memoryBackend();
   const checkpoint = new CountingCheckpoint();
   const timers = new VirtualTimers();
   const opened = await openMemoryEngine({ disk, checkpoint }, { timers });

@@ -1,6 +1,6 @@
 // Public face of the key/value engines.
 export { storeCrc32 } from "./crc32.ts";
-export type { EngineGround, EngineLimits } from "./engine-parts.ts";
+export type { EngineBackend, EngineLimits } from "./engine-parts.ts";
 export { ENGINE_LIMITS } from "./engine-parts.ts";
 export type { LogStoreOptions } from "./log-store.ts";
 export { CHECKPOINT_FILE, LOG_FOLDER, openLogStore } from "./log-store.ts";

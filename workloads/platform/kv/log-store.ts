@@ -29,7 +29,7 @@ export const PROCESS_TIMERS: Timers = {
     return (user + system) / 1000;
   },
   soon: (run) => void setImmediate(run),
-  later: (ms, run) => {
+  schedule: (ms, run) => {
     const timer = setTimeout(run, ms);
     return () => clearTimeout(timer);
   },
@@ -51,7 +51,7 @@ export async function openLogStore(options: LogStoreOptions): Promise<OpenOutcom
   const { folder } = options;
   const disk = await openFileDisk(join(folder, LOG_FOLDER));
   const checkpoint = new LmdbFile(join(folder, CHECKPOINT_FILE), PROCESS_TIMERS.monotonicMs);
-  const ground = {
+  const backend = {
     disk,
     checkpoint,
     timers: PROCESS_TIMERS,
@@ -60,7 +60,7 @@ export async function openLogStore(options: LogStoreOptions): Promise<OpenOutcom
     freeSpace: options.freeSpace ?? (() => Promise.resolve(false)),
   };
   try {
-    return await openEngine(ground, () => randomBytes(8));
+    return await openEngine(backend, () => randomBytes(8));
   } catch (cause: unknown) {
     await checkpoint.close();
     throw cause;

@@ -7,8 +7,8 @@ import type { Rng } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { KvEngine, StoreWrite } from "#workloads/core/grid/store/index.ts";
 
-import type { MemoryGround } from "./testing/memory-engine.ts";
-import { crashed, memoryGround, openMemoryEngine } from "./testing/memory-engine.ts";
+import type { MemoryBackend } from "./testing/memory-engine.ts";
+import { crashed, memoryBackend, openMemoryEngine } from "./testing/memory-engine.ts";
 import { VirtualTimers } from "./testing/virtual-timers.ts";
 
 const LIMITS = {
@@ -114,8 +114,8 @@ async function takeAndDiscard(engine: KvEngine, model: Model): Promise<void> {
   await snapshot.discard();
 }
 
-async function open(ground: MemoryGround): Promise<KvEngine> {
-  const opened = await openMemoryEngine(ground, { timers: new VirtualTimers(), limits: LIMITS });
+async function open(backend: MemoryBackend): Promise<KvEngine> {
+  const opened = await openMemoryEngine(backend, { timers: new VirtualTimers(), limits: LIMITS });
   if (opened.kind === "damaged") throw new Error(opened.message);
   return opened.engine;
 }
@@ -124,21 +124,21 @@ async function open(ground: MemoryGround): Promise<KvEngine> {
 async function live(seed: number, lives: number): Promise<number> {
   const rng = seededRng(seed);
   const model = new Model();
-  let ground = memoryGround();
+  let backend = memoryBackend();
   let lost = 0;
   for (let life = 0; life < lives; life += 1) {
-    const power = ground.disk.power;
+    const power = backend.disk.power;
     try {
       if (life % 3 === 2) power.left = Math.ceil(rng.next() * 12);
-      const engine = await open(ground);
+      const engine = await open(backend);
       power.left = Math.ceil(rng.next() * 120);
       await run(engine, model, rng);
       if (rng.next() < 0.5) await engine.close();
     } catch (cause: unknown) {
       if (!power.isOff) throw cause;
     }
-    ground = crashed(ground, rng);
-    const engine = await open(ground);
+    backend = crashed(backend, rng);
+    const engine = await open(backend);
     const count = model.prefixOf(read(engine));
     expect([seed, life, count === -1 ? [...read(engine)] : "a prefix"]).toEqual([
       seed,
@@ -148,7 +148,7 @@ async function live(seed: number, lives: number): Promise<number> {
     lost += model.states.length - 1 - count;
     model.cut(count);
     if (rng.next() < 0.5) await engine.close();
-    else ground = crashed(ground, rng);
+    else backend = crashed(backend, rng);
   }
   return lost;
 }
@@ -165,13 +165,13 @@ describe("an engine whose power fails", () => {
     let lost = 0;
     for (let seed = 1; seed <= 10; seed += 1) {
       const rng = seededRng(seed);
-      const ground = memoryGround();
+      const backend = memoryBackend();
       const model = new Model();
-      const engine = await open(ground);
-      ground.disk.faults.lieAboutSync = true;
+      const engine = await open(backend);
+      backend.disk.faults.lieAboutSync = true;
       await run(engine, model, rng);
       const options = { timers: new VirtualTimers(), limits: LIMITS };
-      const after = await openMemoryEngine(crashed(ground, rng), options);
+      const after = await openMemoryEngine(crashed(backend, rng), options);
       if (after.kind === "damaged" || model.prefixOf(read(after.engine)) === -1) lost += 1;
     }
     expect(lost).toBeGreaterThan(3);

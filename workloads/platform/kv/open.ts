@@ -1,4 +1,4 @@
-// Opens an engine on whatever ground: finds out where checkpoint and log stand, replays, cuts a
+// Opens an engine on a backend: finds out where checkpoint and log stand, replays, cuts a
 // torn tail, and says so if something that was acknowledged is lost.
 import { errorMessage } from "#api/base/index.ts";
 import type {
@@ -19,7 +19,7 @@ import {
 
 import type { CheckpointMeta } from "./checkpoint-meta.ts";
 import { metaWrite, readMeta } from "./checkpoint-meta.ts";
-import type { EngineGround, EngineParts } from "./engine-parts.ts";
+import type { EngineBackend, EngineParts } from "./engine-parts.ts";
 import { LogEngine } from "./engine.ts";
 import type { ReadLog } from "./recovery.ts";
 import { listSegments, readLog } from "./recovery.ts";
@@ -42,23 +42,23 @@ export type OpenOutcome =
 
 /** `newStoreId`: eight random bytes. Throws STORE_REFUSED if it is not ours to open. */
 export async function openEngine(
-  ground: EngineGround,
+  backend: EngineBackend,
   newStoreId: () => Uint8Array,
 ): Promise<OpenOutcome> {
-  const known = readMeta(ground.crc32, ground.checkpoint);
-  const meta = known ?? (await beginLog(ground, newStoreId()));
+  const known = readMeta(backend.crc32, backend.checkpoint);
+  const meta = known ?? (await beginLog(backend, newStoreId()));
   const overlay = new Overlay();
-  const identity = { crc32: ground.crc32, storeId: Buffer.from(meta.storeId, "hex") };
-  const turn = (): Promise<void> => new Promise((resolve) => ground.timers.soon(resolve));
+  const identity = { crc32: backend.crc32, storeId: Buffer.from(meta.storeId, "hex") };
+  const turn = (): Promise<void> => new Promise((resolve) => backend.timers.soon(resolve));
   const apply = (records: readonly LogRecord[]): void => {
     for (const record of records) overlay.apply(record);
   };
   const found = await readLog(
-    { disk: ground.disk, identity, turn },
+    { disk: backend.disk, identity, turn },
     { ...meta, storeId: identity.storeId },
     apply,
   );
-  const opening = { ground, identity, meta, overlay, found };
+  const opening = { backend, identity, meta, overlay, found };
   if (found.damage === undefined) {
     return { kind: "ready", engine: await openWell(opening) };
   }
@@ -68,7 +68,7 @@ export async function openEngine(
 }
 
 interface Opening {
-  readonly ground: EngineGround;
+  readonly backend: EngineBackend;
   readonly identity: LogIdentity;
   readonly meta: CheckpointMeta;
   readonly overlay: Overlay;
@@ -76,35 +76,35 @@ interface Opening {
 }
 
 /** A checkpoint without a log is empty, or of format version 1: everything is in it. */
-async function beginLog(ground: EngineGround, storeId: Uint8Array): Promise<CheckpointMeta> {
-  const identity = { crc32: ground.crc32, storeId };
-  for (const number of await listSegments(ground.disk)) {
-    const file = await ground.disk.open(segmentName(number));
+async function beginLog(backend: EngineBackend, storeId: Uint8Array): Promise<CheckpointMeta> {
+  const identity = { crc32: backend.crc32, storeId };
+  for (const number of await listSegments(backend.disk)) {
+    const file = await backend.disk.open(segmentName(number));
     const frames = (await file.read(SEGMENT_HEADER_BYTES, file.size)).some((byte) => byte !== 0);
     if (frames) {
       const text = `${segmentName(number)} holds data that the checkpoint knows nothing of`;
       throw new StoreError("STORE_REFUSED", text);
     }
-    await removeSegment(ground.disk, { number, file });
+    await removeSegment(backend.disk, { number, file });
   }
-  const { file } = await createSegment({ ...ground, ...ground.limits, identity }, 1);
+  const { file } = await createSegment({ ...backend, ...backend.limits, identity }, 1);
   file.close();
   const position = positionOf(1, SEGMENT_HEADER_BYTES);
   const hex = Buffer.from(storeId).toString("hex");
   const meta = { storeId: hex, position, sequence: 1, synced: position };
-  await ground.checkpoint.commit([metaWrite(ground.crc32, meta)]);
+  await backend.checkpoint.commit([metaWrite(backend.crc32, meta)]);
   return meta;
 }
 
 async function openWell(opening: Opening): Promise<KvEngine> {
-  const { ground, found } = opening;
+  const { backend, found } = opening;
   const { offset } = placeOfPosition(found.end.position);
   const last = found.segments.at(-1);
   // Recovered data is durable before it is read, and truncated data cannot come back.
   if (found.tail.hasFrames) await last?.file.truncate(offset);
-  for (const segment of found.tail.segments) await removeSegment(ground.disk, segment);
+  for (const segment of found.tail.segments) await removeSegment(backend.disk, segment);
   await last?.file.sync();
-  await ground.disk.syncNames();
+  await backend.disk.syncNames();
   const log = new SegmentLog(contextOf(opening), found.segments, found.end);
   for (const segment of found.older) await log.letGo(segment);
   return start({ ...opening, log });
@@ -126,20 +126,20 @@ async function openDamaged(opening: Opening, damage: string): Promise<KvEngine> 
   return engine;
 }
 
-function readLeft({ ground, overlay }: Opening, key: Uint8Array): StoreValue | undefined {
+function readLeft({ backend, overlay }: Opening, key: Uint8Array): StoreValue | undefined {
   const record = overlay.get(byteText(key));
-  const sealed = record === undefined ? ground.checkpoint.get(key) : record.sealed;
-  const opened = sealed === undefined ? undefined : openSealed(ground.crc32, key, sealed);
+  const sealed = record === undefined ? backend.checkpoint.get(key) : record.sealed;
+  const opened = sealed === undefined ? undefined : openSealed(backend.crc32, key, sealed);
   return opened === undefined ? undefined : { value: opened.value, index: opened.index };
 }
 
 async function start(
-  parts: Omit<EngineParts, keyof EngineGround> & { readonly ground: EngineGround },
+  parts: Omit<EngineParts, keyof EngineBackend> & { readonly backend: EngineBackend },
 ): Promise<KvEngine> {
-  const { ground, log, overlay, meta } = parts;
-  const engine = new LogEngine({ ...ground, log, overlay, meta });
+  const { backend, log, overlay, meta } = parts;
+  const engine = new LogEngine({ ...backend, log, overlay, meta });
   try {
-    await resumeRestore(ground, engine);
+    await resumeRestore(backend, engine);
   } catch (cause: unknown) {
     const text = `a restore cannot be finished: ${errorMessage(cause)}`;
     throw new StoreError("STORE_REFUSED", text, cause);
@@ -147,7 +147,7 @@ async function start(
   return engine;
 }
 
-function contextOf({ ground, identity }: Opening): LogContext {
-  const { disk, timers, freeSpace, limits } = ground;
+function contextOf({ backend, identity }: Opening): LogContext {
+  const { disk, timers, freeSpace, limits } = backend;
   return { disk, timers, freeSpace, segmentBytes: limits.segmentBytes, identity };
 }

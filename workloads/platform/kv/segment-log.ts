@@ -216,7 +216,7 @@ export class SegmentLog {
 
   #pause(): Promise<void> {
     return new Promise((resolve) => {
-      this.#context.timers.later(SPACE_RETRY_MS, resolve);
+      this.#context.timers.schedule(SPACE_RETRY_MS, resolve);
     });
   }
 }

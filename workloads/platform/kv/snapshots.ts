@@ -29,7 +29,7 @@ import {
 
 import { reservedKey } from "./checkpoint-meta.ts";
 import { damagedValue } from "./damaged-value.ts";
-import type { EngineGround } from "./engine-parts.ts";
+import type { EngineBackend } from "./engine-parts.ts";
 
 const SNAPSHOT_ID = Buffer.from("SNAPSHOT", "latin1");
 const RESTORE_KEY = reservedKey("restore");
@@ -50,23 +50,23 @@ export interface FrozenView {
 
 /** Copies the range to a file. The view does not change meanwhile. */
 export async function takeSnapshot(
-  ground: EngineGround,
+  backend: EngineBackend,
   range: TextRange,
   view: FrozenView,
 ): Promise<StoreSnapshot> {
   snapshotCount += 1;
   const name = `snapshot-${snapshotCount}.tmp`;
-  const file = await ground.disk.create(name, 0);
+  const file = await backend.disk.create(name, 0);
   const discard = async (): Promise<void> => {
     file.close();
-    await ground.disk.remove(name);
+    await backend.disk.remove(name);
   };
   try {
-    const writer = new SnapshotWriter(identityOf(ground), file);
+    const writer = new SnapshotWriter(identityOf(backend), file);
     let rest: TextRange | undefined = range;
     while (rest !== undefined) {
       const page: MergedPage = view.read(rest, PAGE);
-      for (const item of page.items) await writer.add(unsealed(ground, item));
+      for (const item of page.items) await writer.add(unsealed(backend, item));
       rest = page.rest;
       await view.turn();
     }
@@ -76,7 +76,7 @@ export async function takeSnapshot(
       count,
       discard,
       chunks: (from = 0) => chunksOf(file, from, bytes),
-      items: () => itemsOf(ground, file),
+      items: () => itemsOf(backend, file),
     };
   } catch (cause: unknown) {
     await discard();
@@ -96,11 +96,11 @@ export interface RestoreTarget {
 
 /** See {@link KvEngine.restore}. */
 export async function restoreSnapshot(
-  ground: EngineGround,
+  backend: EngineBackend,
   target: RestoreTarget,
   from: { readonly range: StoreRange; readonly chunks: AsyncIterable<Uint8Array> },
 ): Promise<void> {
-  const { disk } = ground;
+  const { disk } = backend;
   const { start, end } = from.range;
   await disk.remove(RESTORE_FILE);
   const file = await disk.create(RESTORE_FILE, 0);
@@ -111,7 +111,7 @@ export async function restoreSnapshot(
       size += chunk.byteLength;
     }
     let count = 0;
-    for await (const frame of framesOf(ground, file)) {
+    for await (const frame of framesOf(backend, file)) {
       checkRange(frame, from.range);
       count += frame.records.length;
       if (frame.records.length === 0 && frame.synced !== count) throw incomplete();
@@ -126,12 +126,12 @@ export async function restoreSnapshot(
   const range = { start: byteText(start), end: byteText(end) };
   const value = Buffer.from(JSON.stringify(range), "utf8");
   await target.commitReserved([{ key: RESTORE_KEY, value, index: 0 }]);
-  await finishRestore(ground, target, { file, range: from.range });
+  await finishRestore(backend, target, { file, range: from.range });
 }
 
 /** Carries on with a restore that a crash has interrupted; clears away what snapshots have left. */
-export async function resumeRestore(ground: EngineGround, target: RestoreTarget): Promise<void> {
-  const { disk } = ground;
+export async function resumeRestore(backend: EngineBackend, target: RestoreTarget): Promise<void> {
+  const { disk } = backend;
   const stored = target.get(RESTORE_KEY);
   if (stored !== undefined) {
     const text = JSON.parse(Buffer.from(stored.value).toString("utf8")) as {
@@ -140,13 +140,13 @@ export async function resumeRestore(ground: EngineGround, target: RestoreTarget)
     };
     const range = { start: textBytes(text.start), end: textBytes(text.end) };
     const file = await disk.open(RESTORE_FILE);
-    await finishRestore(ground, target, { file, range });
+    await finishRestore(backend, target, { file, range });
   }
   for (const name of await disk.names()) if (name.endsWith(".tmp")) await disk.remove(name);
 }
 
 async function finishRestore(
-  ground: EngineGround,
+  backend: EngineBackend,
   target: RestoreTarget,
   from: { readonly file: DiskFile; readonly range: StoreRange },
 ): Promise<void> {
@@ -163,13 +163,13 @@ async function finishRestore(
     const writes = keys.map((key) => ({ key, value: undefined, index: 0 }));
     await target.commitReserved(writes, { sync: false });
   }
-  for await (const { records } of framesOf(ground, file)) {
-    const writes = records.map(({ key, sealed }) => unsealed(ground, { key, sealed }));
+  for await (const { records } of framesOf(backend, file)) {
+    const writes = records.map(({ key, sealed }) => unsealed(backend, { key, sealed }));
     await target.commitReserved(writes, { sync: false });
   }
   await target.commitReserved([{ key: RESTORE_KEY, value: undefined, index: 0 }]);
   file.close();
-  await ground.disk.remove(RESTORE_FILE);
+  await backend.disk.remove(RESTORE_FILE);
 }
 
 class SnapshotWriter {
@@ -218,17 +218,17 @@ async function* chunksOf(file: DiskFile, from: number, size: number): AsyncGener
 }
 
 async function* itemsOf(
-  ground: EngineGround,
+  backend: EngineBackend,
   file: DiskFile,
 ): AsyncGenerator<readonly StoreWrite[]> {
-  for await (const { records } of framesOf(ground, file)) {
-    if (records.length > 0) yield records.map((record) => unsealed(ground, record));
+  for await (const { records } of framesOf(backend, file)) {
+    if (records.length > 0) yield records.map((record) => unsealed(backend, record));
   }
 }
 
 /** Every frame, the empty one at the end included; throws SnapshotError unless all are whole. */
-async function* framesOf(ground: EngineGround, file: DiskFile): AsyncGenerator<Frame> {
-  const identity = identityOf(ground);
+async function* framesOf(backend: EngineBackend, file: DiskFile): AsyncGenerator<Frame> {
+  const identity = identityOf(backend);
   let at = 0;
   for (let number = 0; ; number += 1) {
     const header = Buffer.from(await file.read(at, FRAME_HEADER_BYTES));
@@ -259,18 +259,18 @@ function incomplete(): SnapshotError {
   return new SnapshotError("the snapshot is incomplete");
 }
 
-function identityOf(ground: EngineGround): LogIdentity {
-  return { crc32: ground.crc32, storeId: SNAPSHOT_ID };
+function identityOf(backend: EngineBackend): LogIdentity {
+  return { crc32: backend.crc32, storeId: SNAPSHOT_ID };
 }
 
 /** The value as it was written; its seal is checked, so that a damaged one is never passed on. */
 function unsealed(
-  ground: EngineGround,
+  backend: EngineBackend,
   item: { readonly key: Uint8Array; readonly sealed: Uint8Array | undefined },
 ): StoreWrite {
   const { key, sealed } = item;
   assert(sealed !== undefined, "a snapshot holds no removed keys");
-  if (openSealed(ground.crc32, key, sealed) === undefined) throw damagedValue(key);
+  if (openSealed(backend.crc32, key, sealed) === undefined) throw damagedValue(key);
   const { value, index, expiresAtMs } = readSealed(sealed);
   return expiresAtMs === undefined ? { key, value, index } : { key, value, index, expiresAtMs };
 }

@@ -1,5 +1,6 @@
 // The dependencies of a replicated volume's client: the metadata service (mds) that stores the
 // volume map, connections to the storage targets, and a clock. Simulations supply their own.
+import type { Scheduler } from "#api/base/index.ts";
 import type { MapWork, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { HolderChange, MapRefusal } from "#api/workload/volume-map.ts";
 import type { ObjectId, VolumeTarget } from "#workloads/core/rawstor/ost/index.ts";
@@ -33,10 +34,8 @@ export interface MapService {
 }
 
 /** A monotonic clock in milliseconds, with timers. */
-export interface VolumeTime {
+export interface VolumeTime extends Scheduler {
   nowMs(): number;
-  /** Calls `run` once after `delayMs`. Returns a function that cancels the timer. */
-  schedule(delayMs: number, run: () => void): () => void;
 }
 
 /** Opens a connection to a target, or rejects with RawstorError. */

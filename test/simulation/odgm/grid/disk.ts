@@ -24,7 +24,7 @@ interface Marked {
 }
 
 /** What a machine's disk holds. */
-export class Ground {
+export class Backend {
   disk: MemoryDisk;
   checkpoint: MemoryCheckpoint;
   readonly speed: DiskSpeed = { fromMs: 0.3, toMs: 2 };
@@ -73,7 +73,7 @@ export class Ground {
     const wait = (): Promise<void> =>
       loop.sleep(speed.fromMs + rng.next() * (speed.toMs - speed.fromMs));
     checkpoint.faults.beforeCommit = wait;
-    return { disk: new TimedDisk(disk, { loop, wait, ground: this }), checkpoint };
+    return { disk: new TimedDisk(disk, { loop, wait, backend: this }), checkpoint };
   }
 
   wrote(name: string, end: number): void {
@@ -148,7 +148,7 @@ const PAGE = 2_000;
 
 interface Timing {
   readonly loop: Loop;
-  readonly ground: Ground;
+  readonly backend: Backend;
   /** What a sync takes. */
   readonly wait: () => Promise<void>;
 }
@@ -171,7 +171,7 @@ class TimedDisk implements Disk {
 
   async create(name: string, bytes: number): Promise<DiskFile> {
     this.check();
-    this.timing.ground.forget(name);
+    this.timing.backend.forget(name);
     return this.file(name, await this.inner.create(name, bytes));
   }
 
@@ -181,13 +181,13 @@ class TimedDisk implements Disk {
 
   async remove(name: string): Promise<void> {
     this.check();
-    this.timing.ground.forget(name);
+    this.timing.backend.forget(name);
     await this.inner.remove(name);
   }
 
   async rename(from: string, to: string): Promise<void> {
     this.check();
-    this.timing.ground.forget(from);
+    this.timing.backend.forget(from);
     await this.inner.rename(from, to);
     const called = this.called.get(from);
     if (called === undefined) return;
@@ -206,7 +206,7 @@ class TimedDisk implements Disk {
   }
 
   private file(name: string, file: DiskFile): DiskFile {
-    const { wait, ground } = this.timing;
+    const { wait, backend } = this.timing;
     const called = { name };
     this.called.set(name, called);
     return {
@@ -217,14 +217,14 @@ class TimedDisk implements Disk {
       write: async (at, bytes) => {
         this.check();
         await file.write(at, bytes);
-        ground.wrote(called.name, at + bytes.byteLength);
+        backend.wrote(called.name, at + bytes.byteLength);
       },
       truncate: (length) => file.truncate(length),
       sync: async () => {
-        const upTo = ground.writtenTo(called.name);
+        const upTo = backend.writtenTo(called.name);
         await wait();
         await file.sync();
-        ground.synced(called.name, upTo);
+        backend.synced(called.name, upTo);
       },
       close: () => file.close(),
     };

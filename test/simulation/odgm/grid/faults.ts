@@ -131,10 +131,10 @@ export class Faults {
 }
 
 function mend(machine: Machine): void {
-  Object.assign(machine.ground.speed, { fromMs: 0.3, toMs: 2 });
-  machine.ground.fill(undefined);
-  machine.ground.disown();
-  machine.ground.failPowerAfter(Number.POSITIVE_INFINITY);
+  Object.assign(machine.backend.speed, { fromMs: 0.3, toMs: 2 });
+  machine.backend.fill(undefined);
+  machine.backend.disown();
+  machine.backend.failPowerAfter(Number.POSITIVE_INFINITY);
 }
 
 function hurt(faults: Faults, machine: Machine): void {
@@ -180,8 +180,8 @@ function failNext(faults: Faults, what: "write" | "sync" | "commit"): boolean {
   if (machine === undefined) return false;
   hurt(faults, machine);
   machine.isDoomed = true;
-  if (what === "commit") machine.ground.checkpoint.faults.failNext = true;
-  else machine.ground.disk.faults.failNext = what;
+  if (what === "commit") machine.backend.checkpoint.faults.failNext = true;
+  else machine.backend.disk.faults.failNext = what;
   return true;
 }
 
@@ -199,7 +199,7 @@ const KINDS: Readonly<Record<string, Fault>> = {
   // In the middle of whatever the disk is asked for next.
   "power-cut-midway": (faults) => {
     const machine = faults.running();
-    return machine?.ground.failPowerAfter(1 + faults.upTo(12)) === true;
+    return machine?.backend.failPowerAfter(1 + faults.upTo(12)) === true;
   },
   "power-cut-everywhere": (faults) => {
     for (const machine of faults.around.machines()) {
@@ -238,17 +238,17 @@ const KINDS: Readonly<Record<string, Fault>> = {
     return true;
   },
   "slow-disk": (faults) => {
-    const { ground } = faults.running() ?? {};
-    if (ground === undefined) return false;
-    Object.assign(ground.speed, { fromMs: 5, toMs: 20 + faults.upTo(600) });
-    faults.undo([500, 4_000], () => Object.assign(ground.speed, { fromMs: 0.3, toMs: 2 }));
+    const { backend } = faults.running() ?? {};
+    if (backend === undefined) return false;
+    Object.assign(backend.speed, { fromMs: 5, toMs: 20 + faults.upTo(600) });
+    faults.undo([500, 4_000], () => Object.assign(backend.speed, { fromMs: 0.3, toMs: 2 }));
     return true;
   },
   "full-disk": (faults) => {
-    const { ground } = faults.running() ?? {};
-    if (ground === undefined) return false;
-    ground.fill(faults.upTo(8) << 10);
-    faults.undo([500, 4_000], () => ground.fill(undefined));
+    const { backend } = faults.running() ?? {};
+    if (backend === undefined) return false;
+    backend.fill(faults.upTo(8) << 10);
+    faults.undo([500, 4_000], () => backend.fill(undefined));
     return true;
   },
   "sync-fails": (faults) => failNext(faults, "sync"),
@@ -256,7 +256,7 @@ const KINDS: Readonly<Record<string, Fault>> = {
   "commit-fails": (faults) => failNext(faults, "commit"),
   "bit-rot": (faults) => {
     const machine = faults.expendable();
-    if (machine?.ground.rotLog(faults.around.rng) !== true) return false;
+    if (machine?.backend.rotLog(faults.around.rng) !== true) return false;
     hurt(faults, machine);
     machine.end(faults.upTo(2) === 0 ? "kill" : "power");
     return true;
@@ -264,7 +264,7 @@ const KINDS: Readonly<Record<string, Fault>> = {
   // Nobody may ever read it, so it can stay there.
   "bit-rot-at-rest": (faults) => {
     const machine = faults.expendable();
-    if (machine?.ground.rotCheckpoint(faults.around.rng) !== true) return false;
+    if (machine?.backend.rotCheckpoint(faults.around.rng) !== true) return false;
     hurt(faults, machine);
     machine.isRotten = true;
     if (faults.upTo(2) === 0) machine.end("kill");

@@ -129,7 +129,7 @@ export class Loop implements Timers, Clock {
           this.world.isStirred = true;
           run();
         }),
-      later: (ms, run) =>
+      schedule: (ms, run) =>
         this.after(ms, () => {
           this.world.isStirred = true;
           run();

@@ -4,7 +4,7 @@ import type { GroupLinks } from "#workloads/odgm/raft/ports.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import { FEATURE_LEVEL } from "#workloads/core/grid/raft/index.ts";
 
-import { Ground } from "./disk.ts";
+import { Backend } from "./disk.ts";
 import type { MachineClock } from "./loop.ts";
 import { Loop } from "./loop.ts";
 import type { Network } from "./network.ts";
@@ -37,7 +37,7 @@ const RESTART_MS = { from: 50, to: 2_500 };
 export class Machine {
   readonly member: MemberId;
   readonly observer: ProcessObserver;
-  readonly ground = new Ground();
+  readonly backend = new Backend();
   readonly clock: MachineClock;
   /** Feature level of the release that runs here from the next start on. */
   supports: number;
@@ -78,11 +78,11 @@ export class Machine {
     const loop = new Loop(world, this.clock, rng);
     this.loop = loop;
     trace(`${this.member} starts`);
-    const { member, ground, supports } = this;
+    const { member, backend, supports } = this;
     world.isStirred = true;
     const links = this.links(loop);
     const onStoreFailure = (cause: unknown): void => this.storeFailed(loop, cause);
-    const options = { member, ground, loop, rng, links, tuning, supports, observer };
+    const options = { member, backend, loop, rng, links, tuning, supports, observer };
     Process.start({ ...options, onStoreFailure }, this.firstPlan()).then(
       (started) => {
         if (loop.isOver) return;
@@ -92,14 +92,15 @@ export class Machine {
       (cause: unknown) => {
         if (loop.isOver) return;
         // As the program does: it ends and is started again.
-        if (isNoSpace(cause) || ground.power.isOff) this.end(ground.power.isOff ? "power" : "kill");
+        if (isNoSpace(cause) || backend.power.isOff)
+          this.end(backend.power.isOff ? "power" : "kill");
         else this.around.violation(`start: ${member}: ${errorMessage(cause)}`);
       },
     );
   }
 
   private refused(message: string): void {
-    if (this.ground.power.isOff) {
+    if (this.backend.power.isOff) {
       this.end("power");
       return;
     }
@@ -111,7 +112,7 @@ export class Machine {
   private storeFailed(loop: Loop, cause: unknown): void {
     if (loop.isOver) return;
     this.around.trace(`${this.member}: ${errorMessage(cause)}`);
-    this.end(this.ground.power.isOff ? "power" : "lost");
+    this.end(this.backend.power.isOff ? "power" : "lost");
   }
 
   /** The process ends in the middle of what it does; it comes back unless the disk is lost. */
@@ -128,8 +129,8 @@ export class Machine {
         if (this.restarts) this.start();
       });
     }
-    if (how === "power") this.ground.loseTail(rng);
-    this.ground.disown();
+    if (how === "power") this.backend.loseTail(rng);
+    this.backend.disown();
   }
 
   /** The newest release from the next start on, which is now if the old one cannot take part. */
@@ -153,7 +154,7 @@ export class Machine {
 
   /** What an order to it came to, if it failed; one whose store has failed ends anyway. */
   told(cause: unknown): void {
-    if (this.isLost || this.process === undefined || this.ground.power.isOff) return;
+    if (this.isLost || this.process === undefined || this.backend.power.isOff) return;
     this.around.violation(`order refused: ${this.member}: ${errorMessage(cause)}`);
   }
 

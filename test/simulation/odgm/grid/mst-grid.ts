@@ -133,10 +133,10 @@ export class MstGrid {
   private heal(): void {
     this.isCalm = true;
     this.network.heal();
-    for (const { ground, clock } of this.machines.values()) {
-      Object.assign(ground.speed, { fromMs: 0.3, toMs: 2 });
+    for (const { backend, clock } of this.machines.values()) {
+      Object.assign(backend.speed, { fromMs: 0.3, toMs: 2 });
       // A power cut that was to come in the middle of something comes no more.
-      ground.failPowerAfter(Number.POSITIVE_INFINITY);
+      backend.failPowerAfter(Number.POSITIVE_INFINITY);
       clock.wallOffsetMs = Math.max(-SKEW_MS, Math.min(SKEW_MS, clock.wallOffsetMs));
     }
   }
@@ -180,7 +180,7 @@ export class MstGrid {
   private async damageOne(): Promise<void> {
     const first = await this.settled();
     const machine = this.machines.get(first);
-    if (machine?.ground.rotLog(this.rng) !== true) return;
+    if (machine?.backend.rotLog(this.rng) !== true) return;
     this.recorder.fault("bit-rot");
     this.isCalm = false;
     for (let client = 0; client < 4; client += 1) this.think();
@@ -356,7 +356,7 @@ export class MstGrid {
         machine.end("power");
         return;
       case "power-cut-midway":
-        machine.ground.failPowerAfter(1 + this.pick(12));
+        machine.backend.failPowerAfter(1 + this.pick(12));
         return;
       case "cut":
       case "one-way-cut":
@@ -381,8 +381,8 @@ export class MstGrid {
         machine.clock.wallOffsetMs += (this.rng.next() - 0.5) * 30_000;
         return;
       case "slow-disk":
-        Object.assign(machine.ground.speed, { fromMs: 5, toMs: 300 });
-        later(() => Object.assign(machine.ground.speed, { fromMs: 0.3, toMs: 2 }));
+        Object.assign(machine.backend.speed, { fromMs: 5, toMs: 300 });
+        later(() => Object.assign(machine.backend.speed, { fromMs: 0.3, toMs: 2 }));
         return;
     }
   }

@@ -17,7 +17,7 @@ import { shardKey } from "#workloads/core/grid/store/index.ts";
 import { ENGINE_LIMITS, openEngine, storeCrc32 } from "#workloads/platform/kv/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
-import { Ground } from "./disk.ts";
+import { Backend } from "./disk.ts";
 import type { MachineClock } from "./loop.ts";
 import { Loop } from "./loop.ts";
 import type { Network } from "./network.ts";
@@ -85,7 +85,7 @@ const SETTINGS = {
  */
 export class MstMachine {
   readonly node: string;
-  readonly ground = new Ground();
+  readonly backend = new Backend();
   readonly clock: MachineClock;
   /** While a process runs. */
   shards: readonly (MstShard | undefined)[] = [];
@@ -118,18 +118,18 @@ export class MstMachine {
     world.isStirred = true;
     this.open(loop).catch((cause: unknown) => {
       if (loop.isOver) return;
-      if (this.ground.power.isOff) this.end("power");
+      if (this.backend.power.isOff) this.end("power");
       else this.around.violation(`start: ${this.node}: ${errorMessage(cause)}`);
     });
   }
 
   private async open(loop: Loop): Promise<void> {
     const { rng } = this.around;
-    const { disk, checkpoint } = this.ground.openedBy(loop, rng);
+    const { disk, checkpoint } = this.backend.openedBy(loop, rng);
     const timers = loop.forStore;
     const freeSpace = (): Promise<boolean> => Promise.resolve(false);
-    const ground = { disk, checkpoint, timers, crc32: storeCrc32, limits: LIMITS, freeSpace };
-    const found = await openEngine(ground, () => rng.bytes(8));
+    const backend = { disk, checkpoint, timers, crc32: storeCrc32, limits: LIMITS, freeSpace };
+    const found = await openEngine(backend, () => rng.bytes(8));
     const engine = found.kind === "damaged" ? await found.accept() : found.engine;
     const failed = (): void => {
       if (!loop.isOver) this.end("power");
@@ -215,7 +215,7 @@ export class MstMachine {
         this.start(),
       );
     }
-    if (how === "power") this.ground.loseTail(rng);
+    if (how === "power") this.backend.loseTail(rng);
   }
 
   /** Another generation is in force. */

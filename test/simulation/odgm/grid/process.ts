@@ -15,7 +15,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { EngineLimits, OpenOutcome } from "#workloads/platform/kv/index.ts";
 import { ENGINE_LIMITS, openEngine, storeCrc32 } from "#workloads/platform/kv/index.ts";
 
-import type { Ground } from "./disk.ts";
+import type { Backend } from "./disk.ts";
 import type { Loop } from "./loop.ts";
 import type { Plan, PlannedGroup } from "./plan.ts";
 import { decodePlan, encodePlan } from "./plan.ts";
@@ -57,7 +57,7 @@ export interface ProcessObserver {
 /** What a process runs on. */
 export interface ProcessOptions {
   readonly member: MemberId;
-  readonly ground: Ground;
+  readonly backend: Backend;
   readonly loop: Loop;
   readonly rng: Rng;
   readonly links: GroupLinks;
@@ -147,7 +147,7 @@ export class Process {
     } catch (cause: unknown) {
       return { kind: "refused", message: errorMessage(cause) };
     }
-    options.ground.reopened();
+    options.backend.reopened();
     return { kind: "ready", process };
   }
 
@@ -250,8 +250,8 @@ export class Process {
   }
 }
 
-function openStore({ ground, loop, rng }: ProcessOptions): Promise<OpenOutcome> {
-  const { disk, checkpoint } = ground.openedBy(loop, rng);
+function openStore({ backend, loop, rng }: ProcessOptions): Promise<OpenOutcome> {
+  const { disk, checkpoint } = backend.openedBy(loop, rng);
   return openEngine(
     {
       disk,

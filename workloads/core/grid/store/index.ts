@@ -71,7 +71,7 @@ export {
   SEGMENT_SPAN,
 } from "./frame.ts";
 export type { Frame, FrameMark, LogIdentity, LogRecord } from "./frame.ts";
-export type { Checkpoint, Disk, DiskFile, SealedItem, SealedWrite, Timers } from "./ground.ts";
+export type { Checkpoint, Disk, DiskFile, SealedItem, SealedWrite, Timers } from "./backend.ts";
 export { mergedPage, Overlay } from "./overlay.ts";
 export type { Layer, LayerItem, MergedPage } from "./overlay.ts";
 export { byteText, textBytes } from "./sorted.ts";

@@ -12,7 +12,7 @@ import type { OpenOutcome } from "../open.ts";
 import { openEngine } from "../open.ts";
 
 /** What survives a crash. */
-export interface MemoryGround {
+export interface MemoryBackend {
   readonly disk: MemoryDisk;
   readonly checkpoint: MemoryCheckpoint;
 }
@@ -25,25 +25,25 @@ export interface MemoryEngineOptions {
 }
 
 /** An empty disk. */
-export function memoryGround(): MemoryGround {
+export function memoryBackend(): MemoryBackend {
   const power = new Power();
   return { disk: new MemoryDisk(power), checkpoint: new MemoryCheckpoint(power) };
 }
 
 /** What a power failure leaves of it. */
-export function crashed(ground: MemoryGround, rng: Rng): MemoryGround {
+export function crashed(backend: MemoryBackend, rng: Rng): MemoryBackend {
   const power = new Power();
-  return { disk: ground.disk.crash(rng, power), checkpoint: ground.checkpoint.crash(power) };
+  return { disk: backend.disk.crash(rng, power), checkpoint: backend.checkpoint.crash(power) };
 }
 
 /** Opens what is on the disk; see {@link openEngine}. */
 export function openMemoryEngine(
-  ground: MemoryGround,
+  backend: MemoryBackend,
   options: MemoryEngineOptions,
 ): Promise<OpenOutcome> {
   return openEngine(
     {
-      ...ground,
+      ...backend,
       timers: options.timers,
       crc32: testCrc32,
       limits: { ...ENGINE_LIMITS, segmentBytes: 64 * 1024, ...options.limits },
@@ -55,7 +55,7 @@ export function openMemoryEngine(
 
 /** An engine on a disk that is well, for tests that need any store. */
 export async function memoryEngine(timers: Timers): Promise<KvEngine> {
-  const opened = await openMemoryEngine(memoryGround(), { timers });
+  const opened = await openMemoryEngine(memoryBackend(), { timers });
   if (opened.kind === "damaged") throw new Error(opened.message);
   return opened.engine;
 }

@@ -10,7 +10,7 @@ export class VirtualTimers implements Timers {
   readonly monotonicMs = (): number => this.#nowMs;
   readonly cpuMs = (): number => this.#nowMs;
   readonly soon = (run: () => void): void => void setImmediate(run);
-  readonly later = (ms: number, run: () => void): (() => void) => {
+  readonly schedule = (ms: number, run: () => void): (() => void) => {
     const timer = { atMs: this.#nowMs + ms, run };
     this.#timers.push(timer);
     return () => {

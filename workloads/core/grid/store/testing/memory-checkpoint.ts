@@ -1,4 +1,4 @@
-import type { Checkpoint, SealedItem, SealedWrite } from "../ground.ts";
+import type { Checkpoint, SealedItem, SealedWrite } from "../backend.ts";
 import type { ScanOptions, StoreRange, StoreUsage } from "../port.ts";
 import { byteText, SortedMap } from "../sorted.ts";
 import { MemoryDiskError, Power } from "./memory-disk.ts";

@@ -1,7 +1,7 @@
 import { PlatformError } from "#api/base/index.ts";
 import type { Rng } from "#api/base/index.ts";
 
-import type { Disk, DiskFile } from "../ground.ts";
+import type { Disk, DiskFile } from "../backend.ts";
 
 /** What the disk does on purpose. All may be changed while it is used. */
 export interface DiskFaults {

@@ -1,3 +1,7 @@
+// The storage under the log engine: a folder of log files, a checkpoint, and timers. The real
+// implementations are in workloads/platform/kv; those in testing/ run in memory and inject faults.
+import type { Scheduler } from "#api/base/index.ts";
+
 import type { ScanOptions, StoreRange, StoreUsage } from "./port.ts";
 
 /** An open file. */
@@ -41,9 +45,8 @@ export interface SealedWrite {
 }
 
 /**
- * What an engine with a log stands on: a folder of files that are written and synced, and an
- * ordered file of sealed values where they rest once the log no longer holds them. Real ones are in
- * workloads/platform/kv, ones in memory that fail on purpose in testing/.
+ * An ordered file of sealed values. The engine moves values here from its log, and then deletes
+ * that part of the log.
  */
 export interface Checkpoint {
   get(key: Uint8Array): Uint8Array | undefined;
@@ -66,8 +69,8 @@ export interface Checkpoint {
   close(): Promise<void>;
 }
 
-/** Time, for an engine. */
-export interface Timers {
+/** The clocks and timers of a storage engine. */
+export interface Timers extends Scheduler {
   /** Wall clock, milliseconds since the epoch. */
   readonly nowMs: () => number;
   readonly monotonicMs: () => number;
@@ -75,6 +78,4 @@ export interface Timers {
   readonly cpuMs: () => number;
   /** After what is at hand in this turn of the event loop. */
   readonly soon: (run: () => void) => void;
-  /** Returns what cancels it. */
-  readonly later: (ms: number, run: () => void) => () => void;
 }
