@@ -1,4 +1,5 @@
 // `npm run check [-- --only types,tidy]`: what needs no cluster; the same count at the end.
-import { CHECK_STEPS, runDoor } from "./steps.ts";
+import { runDoor } from "./runner/run.ts";
+import { CHECK_STEPS } from "./runner/steps.ts";
 
 process.exitCode = await runDoor(CHECK_STEPS, process.argv.slice(2));

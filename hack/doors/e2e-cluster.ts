@@ -61,11 +61,11 @@ export async function bringUpE2eCluster(): Promise<void> {
 }
 
 /** Writes objects, events and logs of the cluster if it is up; the folder, below the root. */
-export async function keepE2eLogs(): Promise<string | undefined> {
+export async function keepE2eLogs(name = "e2e"): Promise<string | undefined> {
   const engine = await chooseEngine({ say });
   const cluster = await engine.find({ name: E2E_CLUSTER });
   if (cluster === undefined) return undefined;
-  const folder = join(FAILURE_LOGS, "e2e");
+  const folder = join(FAILURE_LOGS, name);
   await rm(join(ROOT, folder), { recursive: true, force: true });
   await mkdir(join(ROOT, folder), { recursive: true });
   await cluster.logs(join(ROOT, folder));

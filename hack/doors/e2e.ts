@@ -7,7 +7,7 @@ import {
   prepareClusterPrograms,
 } from "./e2e-cluster.ts";
 import { runJest } from "./jest.ts";
-import { areStandalone, needNoCluster } from "./long-e2e.ts";
+import { areStandalone, needNoCluster } from "./runner/e2e-suites.ts";
 
 const words = process.argv.slice(2);
 const isAlone = needNoCluster(words);

@@ -5,7 +5,7 @@ import { join } from "node:path";
 /** What each script of package.json is for. */
 export const COMMANDS: Readonly<Record<string, string>> = {
   start: "a cluster with the system and a sample that answers; again: only what is not done yet",
-  test: "every check and test, with a cluster of its own; ends with a counted line",
+  test: "the quick suites; -- --changed: also those whose code changed; -- --all; -- --list",
   down: "remove everything that `npm start` made; --all: every local cluster",
   help: "this list",
   check: "format, lint, types, layers, unit tests, generated files: what needs no cluster",

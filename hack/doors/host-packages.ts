@@ -56,11 +56,21 @@ export const PYTHON_PROGRAMS: readonly HostProgram[] = [
   { program: "pip3", package: "python3-pip", purpose: "fetches them" },
 ];
 
-/** What tests need besides: the recorder of writes that rebuilds a disk after a power failure. */
+/** Records writes, so that a test can rebuild a disk as it would be after a power failure. */
+export const TRACE_PROGRAMS: readonly HostProgram[] = [
+  { program: "strace", package: "strace", purpose: "records what a program writes" },
+];
+
+/** The browser in which a test calls the gateway from a web page. */
+export const BROWSER_PROGRAMS: readonly HostProgram[] = [
+  { program: "chromium", package: "chromium", purpose: "calls the gateway from a web page" },
+];
+
+/** What `npm run e2e` installs besides the programs of the cluster. */
 export const TEST_PROGRAMS: readonly HostProgram[] = [
   ...PYTHON_PROGRAMS,
   ...STORAGE_PROGRAMS,
-  { program: "strace", package: "strace", purpose: "records what a program writes" },
+  ...TRACE_PROGRAMS,
 ];
 
 /** The programs of the list that are not installed. `exists` and `path` are arguments for tests. */

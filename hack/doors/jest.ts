@@ -19,28 +19,6 @@ const TEST_TIMEOUT_MS: Readonly<Record<JestProject, number>> = {
   e2e: 900_000,
 };
 
-/** Conformance in three parts that can run beside each other. */
-const MUTATION = "/test/conformance/mutation/";
-const DATA_PLANE = "/test/conformance/(odgm|gateway)/";
-
-/** The steps of `npm test` that are tests, in its order: a project, and which files, for Jest. */
-export const JEST_STEPS = {
-  unit: { project: "unit", files: [] },
-  simulation: { project: "simulation", files: [] },
-  "data-plane": { project: "conformance", files: [`--testPathPatterns=${DATA_PLANE}`] },
-  conformance: {
-    project: "conformance",
-    files: [`--testPathIgnorePatterns=${MUTATION}|${DATA_PLANE}`],
-  },
-  mutation: { project: "conformance", files: [`--testPathPatterns=${MUTATION}`] },
-  integration: { project: "integration", files: [] },
-  e2e: { project: "e2e", files: [] },
-} as const satisfies Readonly<
-  Record<string, { readonly project: JestProject; readonly files: readonly string[] }>
->;
-/** One of them. */
-export type JestStep = keyof typeof JEST_STEPS;
-
 const ROOT = join(import.meta.dirname, "..", "..");
 
 /** The command line of Node for these projects, without the path of Node itself. */

@@ -37,19 +37,3 @@ export class Signals {
 export function exitCodeOf(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal];
 }
-
-/**
- * Runs these steps one after the other until a signal comes; then the step that runs has to end by
- * itself, because its programs were stopped (see runNode). Returns the signal.
- */
-export async function inSequence<T>(
-  signals: Signals,
-  steps: readonly T[],
-  run: (step: T) => Promise<void>,
-): Promise<NodeJS.Signals | undefined> {
-  for (const step of steps) {
-    if (signals.first !== undefined) break;
-    await run(step);
-  }
-  return signals.first;
-}

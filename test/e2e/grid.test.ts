@@ -1,7 +1,7 @@
 // Everything that can happen to a grid of three nodes, one after the other, under clients outside of
 // the cluster that write and read all the time: processes, nodes, links and disks are lost and come
 // back. One history explains every answer, and nothing that was acknowledged is missing. This is the
-// full form; `npm test` runs raft.test.ts (README.md says why).
+// full form; raft.test.ts is the short one.
 import { setTimeout as delay } from "node:timers/promises";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";

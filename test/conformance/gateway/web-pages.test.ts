@@ -10,6 +10,8 @@ import { delimiter, join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
+import { describeOrSkip } from "#test/support/skip.ts";
+
 import { clearAll, startStandalone } from "../odgm/odgm-process.ts";
 import type { GatewayProgram } from "./support/process.ts";
 import { makeFolder, startGatewayProgram } from "./support/process.ts";
@@ -102,7 +104,8 @@ const chromium = (process.env["PATH"] ?? "")
   .map((place) => join(place, "chromium"))
   .find((program) => existsSync(program));
 
-if (chromium !== undefined) describe("a page in Chromium", inBrowser);
+const skipReason = chromium === undefined ? "needs Chromium" : undefined;
+describeOrSkip("a page in Chromium", skipReason, inBrowser);
 
 function inBrowser(): void {
   const browsers: ChildProcess[] = [];
@@ -116,6 +119,9 @@ function inBrowser(): void {
     const args = [
       "--headless",
       "--no-first-run",
+      // The browser reaches nothing but loopback.
+      "--no-proxy-server",
+      "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
       ...quiet.map((what) => `--disable-${what}`),
       `--user-data-dir=${join(folder.path, `browser${browsers.length}`)}`,
       // It does not start as root without.

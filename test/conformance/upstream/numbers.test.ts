@@ -12,6 +12,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { SingleObjectRequestSchema } from "#api/gen/oprc-data_pb.ts";
 import { freePorts } from "#test/support/free-ports.ts";
 import { pythonPackages } from "#test/support/services/python.ts";
+import { describeOrSkip } from "#test/support/skip.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { DataClient } from "../odgm/data-client.ts";
@@ -105,7 +106,8 @@ describe("a request over gRPC that names its object by number", () => {
   });
 });
 
-if (isBuiltForHere()) describe("a client that knows numbers only", withOlderClient);
+const skipReason = isBuiltForHere() ? undefined : "needs Python 3.11 to 3.13 on Linux x86-64";
+describeOrSkip("a client that knows numbers only", skipReason, withOlderClient);
 
 function withOlderClient(): void {
   let older: OlderClient;

@@ -1,7 +1,10 @@
 // A run of two steps for signals.test.ts, each a program that starts another one and goes on until
 // it is stopped. It says who is there.
 import { runNode } from "#hack/doors/run-node.ts";
-import { exitCodeOf, inSequence, Signals } from "#hack/doors/signals.ts";
+import { runPhases } from "#hack/doors/runner/phases.ts";
+import type { Selected } from "#hack/doors/runner/select.ts";
+import { tallyCheck } from "#hack/doors/runner/tally.ts";
+import { exitCodeOf, Signals } from "#hack/doors/signals.ts";
 
 const FOREVER = "setInterval(() => {}, 1000);";
 const PROGRAM = `
@@ -11,11 +14,34 @@ const PROGRAM = `
   ${FOREVER}
 `;
 
+const suites = ["one", "two"].map((name): Selected => ({
+  name,
+  step: "unit",
+  command: { kind: "node", args: ["-e", PROGRAM] },
+  seconds: 1,
+  tier: "quick",
+  about: [],
+  isRequired: true,
+  reason: "",
+}));
+
 const signals = new Signals();
-const signal = await inSequence(signals, ["one", "two"], async (step) => {
-  console.log(`step ${step}`);
-  const code = await runNode(["-e", PROGRAM], { ended: signals.ended });
-  console.log(`step ${step} ended with ${code}`);
-});
+const { ended } = signals;
+await runPhases(
+  suites,
+  { budgetSeconds: Infinity, before: [] },
+  {
+    async run({ suites: [{ name }] }) {
+      console.log(`step ${name}`);
+      const code = await runNode(["-e", PROGRAM], { ended });
+      console.log(`step ${name} ended with ${code}`);
+      return tallyCheck(name, code);
+    },
+    elapsedSeconds: () => 0,
+    remember: () => undefined,
+    say: () => undefined,
+    ended,
+  },
+);
 signals.close();
-if (signal !== undefined) process.exitCode = exitCodeOf(signal);
+if (signals.first !== undefined) process.exitCode = exitCodeOf(signals.first);

@@ -3,6 +3,7 @@
 // exit code 1 if anything does.
 import { Command, InvalidArgumentError } from "commander";
 
+import { REGRESSION_SEEDS } from "./regressions.ts";
 import type { RunResult } from "./runner.ts";
 import { runSeeds } from "./runner.ts";
 import type { SeedReport } from "./suite.ts";
@@ -16,6 +17,7 @@ interface Flags {
   readonly workers?: number;
   readonly bug?: string;
   readonly trace: boolean;
+  readonly regressions: boolean;
 }
 
 const PROGRESS_MS = 30_000;
@@ -30,6 +32,7 @@ const command = new Command("sim")
   .argument("<simulation>", Object.keys(SUITES).join(", "))
   .option("--seeds <count>", "how many seeds", count, 2000)
   .option("--start <seed>", "the first of them", count, 1)
+  .option("--regressions", "also every seed that has ever failed", false)
   .option("--seed <seed>", "only this one", count)
   .option("--steps <count>", "length of the phase with faults; by the seed if not given", count)
   .option("--workers <count>", "processes; one per core if not given", count)
@@ -75,6 +78,7 @@ async function many(): Promise<number> {
     suite: name,
     start,
     seeds,
+    also: flags.regressions ? (REGRESSION_SEEDS[name] ?? []) : [],
     ...(steps === undefined ? {} : { steps }),
     ...(bug === undefined ? {} : { bug }),
     ...(workers === undefined ? {} : { workers }),
@@ -89,8 +93,9 @@ async function many(): Promise<number> {
   const injected = Object.values(result.faults).reduce((sum, times) => sum + times, 0);
   const seconds = (result.elapsedMs / 1_000).toFixed(1);
   const failed = result.failed.length;
+  const also = result.seeds > seeds ? ` and ${result.seeds - seeds} that once failed` : "";
   console.log(
-    `${name}: ${seeds} seeds from ${start}, ${failed} failed, ${result.writes} writes, ` +
+    `${name}: ${seeds} seeds from ${start}${also}, ${failed} failed, ${result.writes} writes, ` +
       `${injected} faults, ${seconds} s`,
   );
   for (const [fault, times] of Object.entries(result.faults).sort()) {

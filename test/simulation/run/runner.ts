@@ -25,6 +25,8 @@ export interface RunOptions extends Omit<SeedOptions, "seed"> {
   readonly suite: string;
   readonly start: number;
   readonly seeds: number;
+  /** Seeds to run besides the range. */
+  readonly also?: readonly number[];
   /** All cores if not given. */
   readonly workers?: number;
   /** Called for each report, in the order in which they come. */
@@ -41,16 +43,20 @@ export interface RunResult {
   readonly elapsedMs: number;
 }
 
-/** Runs seeds `start` to `start + seeds - 1`. Rejects if a seed throws. */
+/** Runs seeds `start` to `start + seeds - 1`, and those of `also`. Rejects if a seed throws. */
 export async function runSeeds(options: RunOptions): Promise<RunResult> {
-  const { suite, start, seeds, onReport, workers = availableParallelism(), ...rest } = options;
+  const { suite, start, seeds: length, also = [], onReport, workers, ...rest } = options;
+  const outside = also.filter((seed) => seed < start || seed >= start + length);
+  const seeds = length + outside.length;
   const startedAtMs = performance.now();
   const failed: SeedReport[] = [];
   const faults: Record<string, number> = {};
   let writes = 0;
   let next = start;
-  const take = (): SeedOptions | undefined =>
-    next < start + seeds ? { ...omitUndefined(rest), seed: next++ } : undefined;
+  const take = (): SeedOptions | undefined => {
+    const seed = next < start + length ? next++ : outside.shift();
+    return seed === undefined ? undefined : { ...omitUndefined(rest), seed };
+  };
   const see = (report: SeedReport): void => {
     writes += report.writes;
     for (const [name, times] of Object.entries(report.faults)) {
@@ -59,7 +65,7 @@ export async function runSeeds(options: RunOptions): Promise<RunResult> {
     if (report.violations.length > 0) failed.push(report);
     onReport?.(report);
   };
-  const count = Math.min(workers, seeds);
+  const count = Math.min(workers ?? availableParallelism(), seeds);
   await Promise.all(Array.from({ length: count }, () => work(suite, take, see)));
   failed.sort((a, b) => a.seed - b.seed);
   return { seeds, failed, faults, writes, elapsedMs: performance.now() - startedAtMs };

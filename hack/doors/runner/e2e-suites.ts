@@ -1,0 +1,91 @@
+// The files of test/e2e, in the order in which they get the time that is left. Every one of them
+// runs the operators and the gateway, so each declares the code that it is about.
+import { basename } from "node:path";
+
+/** One file, `test/e2e/NAME.test.ts`. */
+export interface E2eSuite {
+  readonly name: string;
+  /** Expected on two quiet cores, with the cluster up. */
+  readonly minutes: number;
+  /** Entry points and folders. A change to them, or to anything they import, selects the suite. */
+  readonly about: readonly string[];
+  /** `own`: it starts its own clusters. `none`: it needs none. Absent: it uses the shared one. */
+  readonly cluster?: "own" | "none";
+}
+
+const ODGM = "workloads/odgm/main.ts";
+const GATEWAY = "workloads/gateway/main.ts";
+const OST = "workloads/ost/main.ts";
+const DRIVER = "workloads/csi-driver/main.ts";
+const OPERATOR = ["operators/oaas", "config/operators"];
+const GRID = [ODGM, GATEWAY, "controllers/odgm-collection"];
+const BACKUPS = ["controllers/odgm-backup", "workloads/odgm/archive", "workloads/odgm/backup"];
+const CLAIMS = [DRIVER, OST, "workloads/mds", "operators/rawstor", "config/csi", "config/mds"];
+const RUNBOOKS = [
+  "docs/runbooks/member-lost-its-data.md",
+  "docs/runbooks/restore-after-namespace-deletion.md",
+];
+const CLASSES = ["workloads/runner", "workloads/sdk/classes"];
+
+/** Together about five minutes. The first one is part of every run. */
+export const SHORT_E2E: readonly E2eSuite[] = [
+  { name: "quickstart", minutes: 1.5, about: [...OPERATOR, ...GRID] },
+  { name: "raft", minutes: 1.5, about: GRID },
+  { name: "mst", minutes: 0.5, about: GRID },
+  { name: "drift", minutes: 0.5, about: OPERATOR },
+  { name: "operator", minutes: 0.5, about: OPERATOR },
+  { name: "trouble", minutes: 0.5, about: OPERATOR },
+];
+
+const GUARDING_DATA: readonly E2eSuite[] = [
+  { name: "handover", minutes: 10, about: CLAIMS },
+  { name: "backup", minutes: 1, about: BACKUPS },
+  // Stored formats select it too.
+  {
+    name: "upgrade",
+    minutes: 5,
+    about: ["config/operators", "docs/guides/upgrade.md"],
+    cluster: "own",
+  },
+  { name: "grid", minutes: 7, about: GRID },
+  { name: "claim", minutes: 6, about: [...CLAIMS, "docs/guides/volumes.md"] },
+  { name: "disaster", minutes: 4, about: BACKUPS },
+  { name: "restore", minutes: 2, about: BACKUPS, cluster: "own" },
+  { name: "claim-database", minutes: 12, about: [...CLAIMS, "docs/runbooks/wrong-disk.md"] },
+  { name: "ost-target", minutes: 6, about: [OST, "controllers/ost-target"] },
+  { name: "deletion", minutes: 3, about: [...OPERATOR, ...RUNBOOKS] },
+];
+
+const OTHERS: readonly E2eSuite[] = [
+  { name: "class-suite", minutes: 1, about: CLASSES },
+  { name: "oaas", minutes: 1, about: ["cli/cluster", "cli/calls", "bin"] },
+  { name: "calls", minutes: 3, about: [GATEWAY, "workloads/odgm/invoke"] },
+  { name: "code", minutes: 5, about: [...CLASSES, "controllers/class-runtime/render"] },
+  { name: "tenants", minutes: 3, about: [...OPERATOR, "workloads/gateway/routing"] },
+  { name: "outage", minutes: 3, about: [...OPERATOR, "config"] },
+  { name: "scale-to-zero", minutes: 3, about: ["operators/oaas/zero", GATEWAY] },
+  { name: "goals", minutes: 5, about: ["operators/oaas/goals", "controllers/class-runtime"] },
+  { name: "release", minutes: 2, about: ["hack/release", "hack/images/push"], cluster: "own" },
+  { name: "argocd", minutes: 5, about: ["config/argocd", "docs/guides/argocd.md"], cluster: "own" },
+  { name: "stock-kernel", minutes: 10, about: [DRIVER], cluster: "none" },
+];
+
+/** All of them, in order. */
+export const E2E_SUITES: readonly E2eSuite[] = [...SHORT_E2E, ...GUARDING_DATA, ...OTHERS];
+
+/** Whether these arguments of `npm run e2e` name only tests that do not use the shared cluster. */
+export function needNoCluster(args: readonly string[]): boolean {
+  return nameOnly(args, ({ cluster }) => cluster !== undefined);
+}
+
+/** Whether these arguments name only tests that need none of the programs of a cluster. */
+export function areStandalone(args: readonly string[]): boolean {
+  return nameOnly(args, ({ cluster }) => cluster === "none");
+}
+
+function nameOnly(args: readonly string[], isWanted: (suite: E2eSuite) => boolean): boolean {
+  const wanted = E2E_SUITES.filter(isWanted).map(({ name }) => name);
+  const paths = args.filter((arg) => !arg.startsWith("-"));
+  const names = paths.map((path) => basename(path, ".test.ts"));
+  return names.length > 0 && names.every((name) => wanted.includes(name));
+}

@@ -1,0 +1,73 @@
+// What suites need from the machine, and what happens to them when it is missing. prepare.ts tries
+// to provide each need before the first suite starts.
+import type { Graph } from "./graph.ts";
+import { testCodeOf, type Selected, type Selection } from "./select.ts";
+import type { Suite } from "./suites.ts";
+import type { Skip } from "./tally.ts";
+import { isWithin } from "./tree.ts";
+
+/** The name of each need, as the reader of a run sees it. */
+export const NEEDS = {
+  cluster: "an engine that can run a cluster",
+  "control-plane": "the programs of a Kubernetes control plane",
+  mounts: "root and the programs that format volumes",
+  go: "Go",
+  python: "Python with pip",
+  strace: "strace",
+  micromamba: "micromamba",
+  chromium: "Chromium",
+  history: "the commits of former releases",
+  debian: "Debian 12 on x86-64",
+} as const;
+
+/** One of them. */
+export type Need = keyof typeof NEEDS;
+
+/** For each need that could not be provided: why not. */
+export type Unmet = Readonly<Partial<Record<Need, string>>>;
+
+/** A suite has a need if its test code is, or directly imports, a file or folder that stands for it. */
+export const NEED_MARKERS: Readonly<Record<string, Need>> = {
+  "hack/cluster/index.ts": "control-plane",
+  "test/integration/csi": "mounts",
+  "test/support/go-program.ts": "go",
+  "test/support/services/python.ts": "python",
+  "test/support/power/strace.ts": "strace",
+  "test/support/conda.ts": "micromamba",
+  "test/conformance/gateway/web-pages.test.ts": "chromium",
+  "test/support/release-at.ts": "history",
+  "test/kernel/debian-kernel.ts": "debian",
+};
+
+/** The needs of a suite. */
+export function needsOf(suite: Suite, graph: Graph): readonly Need[] {
+  const files = [...testCodeOf(suite, graph)].flatMap((file) => [file, ...graph.uses(file).files]);
+  const markers = Object.entries(NEED_MARKERS);
+  const found = markers.filter(([place]) => files.some((file) => isWithin(file, [place])));
+  const needs = new Set(found.map(([, need]) => need));
+  if (suite.cluster === "shared" || suite.cluster === "own") {
+    // The engine brings its own control plane.
+    needs.delete("control-plane");
+    needs.add("cluster");
+  }
+  return [...needs];
+}
+
+/** Skips the suites with an unmet need. */
+export function withoutUnmet(suites: readonly Selected[], unmet: Unmet, graph: Graph): Selection {
+  const selected: Selected[] = [];
+  const skips: Skip[] = [];
+  for (const suite of suites) {
+    // Only some tests of the file need Chromium, and they report their own skip.
+    const need = needsOf(suite, graph).find((one) => one in unmet && one !== "chromium");
+    if (need === undefined) selected.push(suite);
+    else skips.push({ name: suite.name, reason: `needs ${NEEDS[need]}` });
+  }
+  return { selected, skips };
+}
+
+/** In CI a missing engine or tool is a failure. An unsupported platform never is. */
+export function failuresOfUnmet(unmet: Unmet, isCi: boolean): readonly string[] {
+  const missing = (Object.keys(unmet) as Need[]).filter((need) => isCi && need !== "debian");
+  return missing.map((need) => `CI=true, and this machine lacks ${NEEDS[need]}`);
+}

@@ -1,0 +1,87 @@
+// The command line of `npm test` and `npm run check`.
+import { Command, InvalidArgumentError, Option } from "commander";
+
+/**
+ * `quick`: the quick suites. `changed`: also the suites whose code changed. `all`: every suite.
+ * `steps`: `--only` without a form; whole steps, but of the long e2e suites only the changed ones.
+ */
+export type Form = "quick" | "changed" | "all" | "steps";
+
+/** A parsed command line. */
+export interface Options {
+  readonly form: Form;
+  /** The revision to compare with; absent for the default. */
+  readonly since?: string;
+  readonly steps: readonly string[];
+  /** The time budget. It cuts only suites that were selected by a change. */
+  readonly minutes: number;
+  readonly isList: boolean;
+}
+
+interface Flags {
+  readonly changed?: string | true;
+  readonly all?: true;
+  readonly only?: readonly string[];
+  readonly minutes?: number;
+  readonly list?: true;
+}
+
+const BUDGET_MINUTES: Readonly<Record<Form, number>> = {
+  quick: 20,
+  changed: 55,
+  steps: 55,
+  all: Infinity,
+};
+
+/** Throws a CommanderError after it has printed the help, or what is wrong, through `say`. */
+export function parseOptions(
+  available: readonly string[],
+  args: readonly string[],
+  say: (text: string) => void,
+): Options {
+  const minutes = new Option("--minutes <count>", `time budget; default ${BUDGET_MINUTES.changed}`);
+  const flags = new Command("npm test --")
+    .description("Without options: the quick suites. See docs/testing.md.")
+    .option("--changed [revision]", "also the suites whose code changed since the revision")
+    .addOption(
+      new Option("--all", "every suite; continues an interrupted run").conflicts("changed"),
+    )
+    .option("--only <steps>", `out of ${available.join(",")}`, (text) =>
+      parseSteps(available, text),
+    )
+    .addOption(minutes.argParser(parseMinutes).conflicts("all"))
+    .option("--list", "print what would run and what would be skipped")
+    .configureOutput({ writeOut: say, writeErr: say })
+    .showHelpAfterError()
+    .exitOverride()
+    .parse(args, { from: "user" })
+    .opts<Flags>();
+  const form = formOf(flags);
+  return {
+    form,
+    ...(typeof flags.changed === "string" ? { since: flags.changed } : {}),
+    steps: flags.only ?? available,
+    minutes: flags.minutes ?? BUDGET_MINUTES[form],
+    isList: flags.list === true,
+  };
+}
+
+function formOf({ all, changed, only }: Flags): Form {
+  if (all === true) return "all";
+  if (changed !== undefined) return "changed";
+  return only === undefined ? "quick" : "steps";
+}
+
+function parseSteps(available: readonly string[], text: string): readonly string[] {
+  const names = text.split(",").filter((name) => name !== "");
+  if (names.length === 0 || names.some((name) => !available.includes(name))) {
+    throw new InvalidArgumentError(`The steps are ${available.join(", ")}.`);
+  }
+  return available.filter((name) => names.includes(name));
+}
+
+function parseMinutes(text: string): number {
+  const minutes = Number(text);
+  if (!(minutes > 0)) throw new InvalidArgumentError("A number above 0 is needed.");
+  return minutes;
+}

@@ -1,0 +1,74 @@
+// The text that ends a run, and the text of `--list`.
+import { forecast } from "./schedule.ts";
+import type { Selection } from "./select.ts";
+import { closingLine, type Counts, type Skip, type StepResult } from "./tally.ts";
+
+/** More names of one folder than this are given as a count; e2e suites are always named. */
+const NAMES_MAX = 3;
+
+/** Times, skips, failures, and the closing line last. `rest` counts what belongs to no batch. */
+export function summaryLines(run: {
+  readonly results: readonly StepResult[];
+  readonly rest: Counts;
+  readonly seconds: number;
+  readonly budgetSeconds: number;
+  readonly logFolders: readonly string[];
+}): readonly string[] {
+  const counts = [...run.results, run.rest];
+  const failures = counts.flatMap((one) => one.failures).map((failure) => `  ${failure}`);
+  const logs = run.logFolders.map((folder) => `logs: ${folder}`);
+  const steps = [...Map.groupBy(run.results, ({ step }) => step)].map(([step, results]) => {
+    const seconds = results.reduce((sum, one) => sum + one.seconds, 0);
+    const expected = results.reduce((sum, one) => sum + one.expectedSeconds, 0);
+    return timeRow(step, seconds, expected);
+  });
+  return [
+    "",
+    `  ${"step".padEnd(16)}${"took".padStart(8)}${"expected".padStart(10)}`,
+    ...steps,
+    timeRow("total, budget", run.seconds, run.budgetSeconds),
+    ...skipLines(counts.flatMap(({ skips }) => skips)),
+    ...(failures.length === 0 ? [] : ["", "failed:", ...failures, ...logs]),
+    "",
+    closingLine(counts),
+  ];
+}
+
+/** Every suite by name, with the reason why it would run or be skipped. */
+export function listLines(
+  { selected, skips }: Selection,
+  budgetSeconds: number,
+): readonly string[] {
+  const { run, skips: cut, seconds } = forecast(selected, budgetSeconds);
+  const skipped = [...cut, ...skips];
+  const row = (verb: string, { name, reason }: Skip): string =>
+    `${verb.padEnd(5)}${name.padEnd(40)} ${reason}`;
+  const minutes = Math.ceil(seconds / 60);
+  return [
+    ...run.map((suite) => row("run", suite)),
+    ...skipped.map((skip) => row("skip", skip)),
+    "",
+    `${run.length} suites would run in about ${minutes} minutes, ${skipped.length} would be skipped`,
+  ];
+}
+
+/** One entry per reason, with its count and what it concerns. */
+export function skipLines(skips: readonly Skip[]): readonly string[] {
+  if (skips.length === 0) return [];
+  const entries = [...Map.groupBy(skips, ({ reason }) => reason)].flatMap(([reason, some]) => {
+    const names = [...new Set(some.map(({ name }) => name))];
+    const folders = [...Map.groupBy(names, (name) => name.replace(/\/.*/, ""))];
+    const parts = folders.map(([folder, inside]) => {
+      if (folder === "e2e") return `e2e: ${inside.join(" ").replaceAll("e2e/", "")}`;
+      return inside.length > NAMES_MAX ? `${folder}: ${inside.length} files` : inside.join(", ");
+    });
+    return [`  ${String(some.length).padStart(3)}  ${reason}`, `       ${parts.join(", ")}`];
+  });
+  return ["", "skipped:", ...entries];
+}
+
+function timeRow(name: string, seconds: number, expected: number): string {
+  const limit = Number.isFinite(expected) ? `${Math.round(expected)} s` : "";
+  const times = `${Math.round(seconds)} s`.padStart(8) + limit.padStart(10);
+  return `  ${name.padEnd(16)}${times}${seconds > expected ? "  over" : ""}`.trimEnd();
+}

@@ -1,0 +1,186 @@
+// The selection on the real tree.
+import { describe, expect, it } from "@jest/globals";
+
+import { E2E_SUITES, needNoCluster } from "./e2e-suites.ts";
+import { COMPUTED_USES, Graph } from "./graph.ts";
+import { failuresOfUnmet, NEED_MARKERS, withoutUnmet, type Unmet } from "./needs.ts";
+import type { Form } from "./options.ts";
+import { forecast } from "./schedule.ts";
+import { selectSuites, USED_BY_ALL, type Selection } from "./select.ts";
+import { ALL_STEPS } from "./steps.ts";
+import { FORMAT_SUITES, STORED_FORMATS } from "./stored-formats.ts";
+import { listSuites, QUICK_CONFORMANCE } from "./suites.ts";
+import { isWithin, readTree } from "./tree.ts";
+
+const tree = readTree();
+const graph = new Graph(tree);
+const suites = listSuites(tree.files, 5_000_000);
+
+function select(
+  form: Form,
+  changed: readonly string[] | "everything" = [],
+  steps: readonly string[] = ALL_STEPS,
+): Selection {
+  return selectSuites(suites, { form, steps }, changed, graph);
+}
+
+function names(some: readonly { readonly name: string }[]): readonly string[] {
+  return some.map(({ name }) => name);
+}
+
+describe("a change of one file", () => {
+  it.each([
+    {
+      what: "the Raft core",
+      file: "workloads/core/grid/raft/leader.ts",
+      selects: ["e2e/grid", "e2e/raft", "sim-odgm", "mutants-odgm", "conformance/odgm/raft"],
+      spares: ["e2e/claim", "e2e/upgrade", "sim-volume", "sim-operators", "mutants"],
+    },
+    {
+      what: "the store",
+      file: "workloads/platform/kv/log-store.ts",
+      selects: ["e2e/grid", "sim-odgm", "conformance/kv/power", "conformance/odgm/crash"],
+      spares: ["e2e/handover", "sim-volume", "conformance/ost/crash"],
+    },
+    {
+      what: "the volume machine",
+      file: "workloads/core/rawstor/volume/machine.ts",
+      selects: ["e2e/claim", "e2e/handover", "sim-volume", "mutants-volume"],
+      spares: ["e2e/grid", "sim-odgm", "mutants-odgm", "conformance/odgm/raft"],
+    },
+    {
+      what: "FUSE",
+      file: "workloads/core/rawstor/fuse/request.ts",
+      selects: ["e2e/stock-kernel", "e2e/claim", "integration/csi/sanity"],
+      spares: ["e2e/grid", "e2e/ost-target", "sim-volume"],
+    },
+    {
+      what: "a stored format",
+      file: "workloads/core/grid/store/record.ts",
+      selects: ["e2e/upgrade", "e2e/grid", "conformance/odgm/other-release"],
+      spares: ["e2e/argocd", "sim-operators"],
+    },
+    {
+      what: "the command oaas, which tests start by path",
+      file: "cli/main.ts",
+      selects: ["e2e/oaas", "conformance/runner/dev"],
+      spares: ["e2e/grid"],
+    },
+  ])("in $what selects $selects", ({ file, selects, spares }) => {
+    expect(tree.files).toContain(file);
+    const { selected, skips } = select("changed", [file]);
+    expect(names(selected)).toEqual(expect.arrayContaining(selects));
+    expect(names(skips)).toEqual(expect.arrayContaining(spares));
+  });
+
+  it("in an e2e test selects only that test", () => {
+    const { selected } = select("changed", ["test/e2e/goals.test.ts"]);
+    expect(names(selected.filter(({ isRequired }) => !isRequired))).toEqual(["e2e/goals"]);
+  });
+
+  it("in the lock file selects all but the new seeds", () => {
+    const { skips } = select("changed", ["package-lock.json"]);
+    expect(names(skips)).toEqual(["sim-volume/new", "sim-odgm/new", "sim-operators/new"]);
+  });
+});
+
+describe("the forms", () => {
+  it.each(["quick", "changed", "all", "steps"] as const)("%s accounts for every suite", (form) => {
+    const { selected, skips } = select(form, "everything");
+    const { run, skips: cut } = forecast(selected, 30 * 60);
+    expect(names([...run, ...cut, ...skips]).toSorted()).toEqual(names(suites).toSorted());
+  });
+
+  it("quick has the data of former releases and one e2e, and is planned for under 20 minutes", () => {
+    const { selected } = select("quick");
+    const compat = names(suites).filter((name) => name.startsWith("conformance/compat/"));
+    expect(names(selected)).toEqual(expect.arrayContaining([...compat, "sim-volume/quick"]));
+    expect(names(selected.filter(({ step }) => step === "e2e"))).toEqual(["e2e/quickstart"]);
+    expect(forecast(selected, Infinity).seconds).toBeLessThan(20 * 60);
+  });
+
+  it("changed cuts only long e2e suites when everything has changed", () => {
+    const { selected } = select("changed", "everything");
+    const { run, skips } = forecast(selected, 55 * 60);
+    const long = names(suites.filter(({ tier }) => tier === "long"));
+    expect(long).toEqual(expect.arrayContaining([...names(skips)]));
+    expect(long[0]).toBe("e2e/handover");
+    expect(names(run)).toContain("mutants");
+  });
+
+  it("all skips nothing and draws new seeds", () => {
+    const { selected, skips } = select("all");
+    expect(skips).toEqual([]);
+    const random = selected.find(({ name }) => name === "sim-odgm/new");
+    expect(random?.command).toMatchObject({ args: expect.arrayContaining(["--start=5000000"]) });
+  });
+
+  it("--only runs a whole step although nothing has changed", () => {
+    const { selected } = select("steps", [], ["mutation", "sim-odgm"]);
+    const want = ["sim-odgm/quick", "sim-odgm", "conformance/mutation/mutation"];
+    expect(names(selected)).toEqual(want);
+  });
+});
+
+describe("a machine that lacks something", () => {
+  const skipped = (unmet: Unmet): readonly string[] =>
+    names(withoutUnmet(select("all").selected, unmet, graph).skips);
+
+  it("skips the suites that need it, and no others", () => {
+    const onCluster = E2E_SUITES.filter(({ cluster }) => cluster !== "none");
+    expect(skipped({ cluster: "" })).toEqual(onCluster.map(({ name }) => `e2e/${name}`));
+    expect(skipped({ go: "" })).toContain("conformance/http2/h2spec");
+    expect(skipped({ strace: "" })).toContain("conformance/kv/power");
+    expect(skipped({ debian: "" })).toEqual(["e2e/stock-kernel"]);
+    expect(skipped({ chromium: "" })).toEqual([]);
+  });
+
+  it("fails only in CI, and not for its platform", () => {
+    expect(failuresOfUnmet({ cluster: "", go: "" }, true)).toHaveLength(2);
+    expect(failuresOfUnmet({ cluster: "", go: "" }, false)).toEqual([]);
+    expect(failuresOfUnmet({ debian: "" }, true)).toEqual([]);
+  });
+});
+
+describe("the tables", () => {
+  it("name files and folders that exist", () => {
+    const places = [
+      ...suites.flatMap(({ about, harness = [] }) => [...about, ...harness]),
+      ...Object.entries(COMPUTED_USES).flat(2),
+      ...Object.keys(NEED_MARKERS),
+      ...STORED_FORMATS,
+      ...FORMAT_SUITES,
+      ...QUICK_CONFORMANCE,
+      ...USED_BY_ALL,
+    ];
+    const exists = (place: string): boolean => tree.files.some((file) => isWithin(file, [place]));
+    expect([...new Set(places)].filter((place) => !exists(place))).toEqual([]);
+  });
+
+  it("have an entry for every e2e file", () => {
+    const files = tree.files.filter((file) => /^test\/e2e\/.*\.test\.ts$/.test(file));
+    expect(E2E_SUITES.map(({ name }) => `test/e2e/${name}.test.ts`).toSorted()).toEqual(files);
+  });
+
+  it("give every test file under test/ to one suite, or to a whole Jest project", () => {
+    const files = tree.files.filter((file) => /^test\/.*\.test\.ts$/.test(file));
+    const inProjects = ["test/support", "test/bench", "test/simulation"];
+    const run = suites.flatMap(
+      ({ command }) => (command.kind === "jest" ? command.file : []) ?? [],
+    );
+    expect(run.toSorted()).toEqual(files.filter((file) => !isWithin(file, inProjects)));
+  });
+});
+
+it.each([
+  [["release"], true],
+  [["test/e2e/release.test.ts"], true],
+  [["release", "-t", "loses"], false],
+  [["release", "-t=loses"], true],
+  [["stock-kernel"], true],
+  [["release", "grid"], false],
+  [["all"], false],
+  [[], false],
+])("npm run e2e -- %j needs no shared cluster: %s", (args, isSo) => {
+  expect(needNoCluster(args)).toBe(isSo);
+});

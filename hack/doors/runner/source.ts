@@ -1,0 +1,51 @@
+// Finds the imports, exports and paths in a source file. Regular expressions suffice, because
+// Prettier gives all sources one form, and a parser would take ten times as long.
+
+/** An `import` or `export ... from` that exists at run time. */
+export interface Import {
+  readonly specifier: string;
+  readonly isReexport: boolean;
+  /** From the name in this file to the name in the other one. Absent: the whole module. */
+  readonly names?: ReadonlyMap<string, string>;
+}
+
+/** What the graph needs to know of a source file. */
+export interface Source {
+  /** Of modules of this repository. */
+  readonly imports: readonly Import[];
+  /** The values that the file defines and exports. */
+  readonly exports: ReadonlySet<string>;
+  /** Strings that could be paths. */
+  readonly paths: readonly string[];
+}
+
+const IMPORT = /^(import|export)\s+(?:([^;"]*?)\s+from\s+)?"([^"\n]+)";/gm;
+const EXPORT = /^export (?:async |abstract )?(?:function\*?|const|let|class) (\w+)/gm;
+/** One string, or several in a row as in `join(ROOT, "bin", "oaas.mjs")`. */
+const PATH = /"[\w.#/-]+"(?:,\s*"[\w./-]+")*/g;
+
+/** Imports of types are left out: a change of types alone is the compiler's to check. */
+export function parseSource(text: string): Source {
+  const imports = [...text.matchAll(IMPORT)].flatMap(([, verb, clause = "", specifier = ""]) => {
+    if (clause.startsWith("type ") || !/^[#.]/.test(specifier)) return [];
+    const whole: Import = { specifier, isReexport: verb === "export" };
+    return [clause.startsWith("{") ? { ...whole, names: parseNames(clause) } : whole];
+  });
+  const paths = (text.replace(IMPORT, "").match(PATH) ?? []).flatMap((strings) => {
+    const parts = strings.replace(/["\s]/g, "").split(",");
+    return [parts.join("/"), ...parts.filter((part) => /\w[./]\w/.test(part))];
+  });
+  const exports = new Set([...text.matchAll(EXPORT)].map(([, name = ""]) => name));
+  return { imports, exports, paths: paths.filter((path) => /\w/.test(path)) };
+}
+
+function parseNames(clause: string): ReadonlyMap<string, string> {
+  const entries = clause.replace(/[{}]/g, "").split(",");
+  const values = entries.map((one) => one.trim()).filter((one) => !/^(type |$)/.test(one));
+  return new Map(
+    values.map((value) => {
+      const [original = "", alias = original] = value.split(" as ");
+      return [alias, original];
+    }),
+  );
+}

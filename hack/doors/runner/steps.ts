@@ -1,0 +1,19 @@
+// The steps of `npm test`, which `--only` names, and which of them run at the same time.
+
+/** The steps that need no cluster, no network and no disk of their own. */
+export const CHECK_STEPS: readonly string[] = ["format", "lint", "types", "tidy", "gen", "unit"];
+
+/**
+ * Phases run one after the other. The lanes of a phase run at the same time, because they share
+ * nothing and leave a core free. The steps of a lane run one after the other.
+ */
+export const PHASES: readonly (readonly (readonly string[])[])[] = [
+  [["lint"], ["format", "types", "tidy", "gen"]],
+  [["unit"]],
+  [["sim-volume", "sim-odgm", "sim-operators", "simulation"]],
+  [["data-plane"], ["conformance", "mutation", "integration"]],
+  [["e2e"], ["mutants-volume", "mutants-odgm", "mutants"]],
+];
+
+/** Every step, in order. */
+export const ALL_STEPS: readonly string[] = PHASES.flat(2);

@@ -1,0 +1,30 @@
+// The code that defines what is written to disks, backups and Kubernetes objects. A change here
+// selects the suites that open the data of another release, even if they do not import it.
+
+function inFolder(folder: string, ...names: readonly string[]): readonly string[] {
+  return names.map((name) => `${folder}/${name}.ts`);
+}
+
+/** Files and folders. A new stored format gets an entry. */
+export const STORED_FORMATS: readonly string[] = [
+  "crds",
+  "api/proto",
+  ...inFolder("api/workload", "backup", "volume-map"),
+  ...inFolder("workloads/core/grid/store", "changes", "frame", "keys", "object", "record", "seal"),
+  ...inFolder("workloads/core/grid/raft", "codec", "entry-data"),
+  ...inFolder("workloads/core/grid", "merge/codec", "meta/codec", "mst/codec", "backup/manifest"),
+  ...inFolder("workloads/core/grid", "events/commands", "invocations/commands", "moves/commands"),
+  ...inFolder("workloads/platform/kv", "checkpoint-meta", "checkpoint-writer", "segment-log"),
+  ...inFolder("workloads/odgm", "storage/data-dir", "archive/partition-file"),
+  ...inFolder("workloads/odgm", "raft/commands", "shards/raft/raft-commands"),
+  ...inFolder("workloads/ost", "blocks", "intents", "layout", "superblock"),
+  ...inFolder("workloads/ost/volumes", "dirty", "owner", "records", "sealed"),
+];
+
+/** The test files, and folders of them, that open the data of another release. */
+export const FORMAT_SUITES: readonly string[] = [
+  "test/conformance/compat",
+  "test/conformance/odgm/other-release.test.ts",
+  "test/conformance/ost/compat.test.ts",
+  "test/e2e/upgrade.test.ts",
+];

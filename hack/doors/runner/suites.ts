@@ -1,0 +1,148 @@
+// Everything that `npm test` can run, as suites: the smallest parts that are selected, skipped or
+// remembered. A suite is a static check, a range of seeds, a set of mutants or a test file.
+import type { JestProject } from "../jest.ts";
+import { E2E_SUITES, SHORT_E2E, type E2eSuite } from "./e2e-suites.ts";
+import { isWithin } from "./tree.ts";
+
+/** How a suite is run: by Node with these arguments, or by Jest; without a file, a whole project. */
+export type Command =
+  | { readonly kind: "node"; readonly args: readonly string[] }
+  | { readonly kind: "jest"; readonly project: JestProject; readonly file?: string };
+
+/** One suite. */
+export interface Suite {
+  /** Unique. For a test file, its path without `test/` and `.test.ts`. */
+  readonly name: string;
+  readonly step: string;
+  readonly command: Command;
+  /** Expected on two quiet cores. */
+  readonly seconds: number;
+  /**
+   * `quick` suites are part of every run. `regular` and `long` ones run when their code changed;
+   * `--only` runs the regular ones in any case. `random` ones run only with `--all`.
+   */
+  readonly tier: "quick" | "regular" | "long" | "random";
+  /** Files and folders. A change to them, or to anything that they use, selects the suite. */
+  readonly about: readonly string[];
+  /** Files and folders whose own change selects the suite; what they use is not followed. */
+  readonly harness?: readonly string[];
+  /** For e2e suites: the shared cluster, clusters of its own, or none. */
+  readonly cluster?: "shared" | "own" | "none";
+}
+
+/** The quick part of conformance: files and folders. */
+export const QUICK_CONFORMANCE: readonly string[] = [
+  "test/conformance/compat",
+  ...[
+    ...["odgm/data-service", "odgm/durable", "odgm/backup", "gateway/routed"],
+    ...["kv/suite", "ost/compat", "ost/protocol", "mds/mds", "volume/volume", "runner/test-world"],
+  ].map((name) => `test/conformance/${name}.test.ts`),
+];
+
+/** Test files that guard data run before the others of their step. */
+const GUARDS_DATA = /^test\/\w+\/(odgm|kv|ost|volumes?|mds|csi)\//;
+
+/** A test file belongs to the first step that matches. `seconds` is the average of a file. */
+const FILE_STEPS = [
+  { step: "data-plane", files: /^test\/conformance\/(odgm|gateway)\//, seconds: 16 },
+  { step: "mutation", files: /^test\/conformance\/mutation\//, seconds: 180 },
+  { step: "conformance", files: /^test\/conformance\//, seconds: 8 },
+  { step: "integration", files: /^test\/(integration|guides)\//, seconds: 15 },
+] as const;
+
+const PRETTIER = [
+  ...["node_modules/prettier/bin/prettier.cjs", "--check", "--log-level", "warn", "."],
+  ...["--cache", "--cache-strategy", "content", "--cache-location", ".build/cache/prettier"],
+];
+const SUBJECTS = ["volume", "odgm", "operators"];
+const QUICK_SEEDS = 200;
+/** How many seeds a full run of a simulation has, fixed or new. */
+export const FULL_SEEDS = 2_000;
+
+/** Every suite of a tree with these files; within a step, in the order in which they run. */
+export function listSuites(files: readonly string[], firstNewSeed: number): readonly Suite[] {
+  const tests = files.filter((file) => file.endsWith(".test.ts"));
+  const rank = (file: string): number =>
+    isWithin(file, QUICK_CONFORMANCE) ? 0 : GUARDS_DATA.test(file) ? 1 : 2;
+  const declared = E2E_SUITES.map(({ name }) => `test/e2e/${name}.test.ts`);
+  // A file without an entry still runs with `--all`; a unit test asks for the entry.
+  const undeclared = tests
+    .filter((file) => file.startsWith("test/e2e/") && !declared.includes(file))
+    .map((file) => ({ name: nameOf(file).slice("e2e/".length), minutes: 5, about: [] }));
+  return [
+    always("format", 60, node(...PRETTIER)),
+    always("lint", 240, node("node_modules/eslint/bin/eslint.js", "--max-warnings", "0", ".")),
+    always("types", 80, node("node_modules/typescript/bin/tsc", "-b")),
+    always("tidy", 20, node("hack/tidy/main.ts")),
+    always("gen", 10, node("hack/gen/main.ts", "--check")),
+    always("unit", 180, { kind: "jest", project: "unit" }),
+    ...SUBJECTS.flatMap((subject) => simulations(subject, firstNewSeed)),
+    always("simulation", 60, { kind: "jest", project: "simulation" }),
+    ...tests.toSorted((a, b) => rank(a) - rank(b)).flatMap(testFile),
+    ...SUBJECTS.map(mutants),
+    ...[...E2E_SUITES, ...undeclared].map(e2e),
+  ];
+}
+
+function node(...args: readonly string[]): Command {
+  return { kind: "node", args };
+}
+
+function nameOf(file: string): string {
+  return file.slice("test/".length, -".test.ts".length);
+}
+
+function always(step: string, seconds: number, command: Command): Suite {
+  return { name: step, step, command, seconds, tier: "quick", about: [] };
+}
+
+function simulations(subject: string, firstNewSeed: number): readonly Suite[] {
+  const step = `sim-${subject}`;
+  const run = (start: number, seeds: number, ...rest: readonly string[]): Command =>
+    node("test/simulation/run/main.ts", subject, `--start=${start}`, `--seeds=${seeds}`, ...rest);
+  const about = [`test/simulation/${subject}/suite.ts`];
+  const full = { step, seconds: 60, about, harness: ["test/simulation/run"] };
+  return [
+    { ...always(step, 12, run(1, QUICK_SEEDS, "--regressions")), name: `${step}/quick` },
+    { ...full, name: step, tier: "regular", command: run(1, FULL_SEEDS) },
+    { ...full, name: `${step}/new`, tier: "random", command: run(firstNewSeed, FULL_SEEDS) },
+  ];
+}
+
+function testFile(file: string): readonly Suite[] {
+  const found = FILE_STEPS.find(({ files }) => files.test(file));
+  if (found === undefined) return [];
+  const { step, seconds } = found;
+  const project = step === "integration" ? "integration" : "conformance";
+  const tier = isWithin(file, QUICK_CONFORMANCE) ? "quick" : "regular";
+  const command: Command = { kind: "jest", project, file };
+  return [{ name: nameOf(file), step, command, seconds, tier, about: [file] }];
+}
+
+/** The lists name the mutated files and the killing tests by path, so the graph finds both. */
+function mutants(subject: string): Suite {
+  const step = subject === "operators" ? "mutants" : `mutants-${subject}`;
+  return {
+    name: step,
+    step,
+    command: node("hack/mutants/main.ts", subject),
+    seconds: 180,
+    tier: "regular",
+    about: [`test/mutants/${subject}`],
+    harness: ["hack/mutants"],
+  };
+}
+
+function e2e(suite: E2eSuite): Suite {
+  const file = `test/e2e/${suite.name}.test.ts`;
+  const tier = SHORT_E2E.includes(suite) ? "regular" : "long";
+  return {
+    name: nameOf(file),
+    step: "e2e",
+    command: { kind: "jest", project: "e2e", file },
+    seconds: suite.minutes * 60,
+    tier: suite === SHORT_E2E[0] ? "quick" : tier,
+    about: suite.about,
+    cluster: suite.cluster ?? "shared",
+  };
+}

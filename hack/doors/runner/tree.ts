@@ -1,0 +1,44 @@
+// The files of the checkout. They are read without git, so that an unpacked archive works too.
+import { createHash } from "node:crypto";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+
+/** The repository root. */
+export const ROOT = join(import.meta.dirname, "..", "..", "..");
+
+const IGNORED = /^(\.git|\.build|node_modules|coverage|__pycache__|.*\.(tsbuildinfo|log))$/;
+
+/** Files by their path below the root, with `/` as the separator. */
+export interface Tree {
+  /** Sorted. */
+  readonly files: readonly string[];
+  read(path: string): Buffer;
+}
+
+/** Lists the files now; their content is read on demand. */
+export function readTree(): Tree {
+  return { files: filesBelow("").sort(), read: (path) => readFileSync(join(ROOT, path)) };
+}
+
+/** Differs whenever the name or the content of any file does. */
+export function hashTree(tree: Tree): string {
+  const hash = createHash("sha256");
+  for (const path of tree.files) {
+    const content = tree.read(path);
+    hash.update(`${path}\0${content.length}\0`).update(content);
+  }
+  return hash.digest("hex");
+}
+
+/** Whether the path is one of these files, or lies in one of these folders. */
+export function isWithin(path: string, places: readonly string[]): boolean {
+  return places.some((place) => path === place || path.startsWith(`${place}/`));
+}
+
+function filesBelow(prefix: string): string[] {
+  return readdirSync(join(ROOT, prefix), { withFileTypes: true }).flatMap((entry) => {
+    if (IGNORED.test(entry.name)) return [];
+    if (entry.isDirectory()) return filesBelow(`${prefix}${entry.name}/`);
+    return entry.isFile() ? [prefix + entry.name] : [];
+  });
+}
