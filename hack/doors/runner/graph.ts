@@ -61,7 +61,7 @@ export class Graph {
     }
   }
 
-  /** These files and folders, and all that they use. Only files that `follows` accepts are added. */
+  /** These files and folders, and all that they use. `follows` filters what is added. */
   reach(places: readonly string[], follows: (file: string) => boolean = () => true): Set<string> {
     const reached = new Set(places.flatMap((place) => this.#expand(place)));
     const indexes = new Set<string>();

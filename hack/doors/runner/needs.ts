@@ -26,7 +26,7 @@ export type Need = keyof typeof NEEDS;
 /** For each need that could not be provided: why not. */
 export type Unmet = Readonly<Partial<Record<Need, string>>>;
 
-/** A suite has a need if its test code is, or directly imports, a file or folder that stands for it. */
+/** A suite has a need if its test code lies in, or directly imports, the file or folder. */
 export const NEED_MARKERS: Readonly<Record<string, Need>> = {
   "hack/cluster/index.ts": "control-plane",
   "test/integration/csi": "mounts",

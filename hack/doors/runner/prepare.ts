@@ -28,7 +28,7 @@ const isLinuxRoot = process.platform === "linux" && process.getuid?.() === 0;
 /** Each one throws if the need cannot be met. */
 const PROVIDERS: Readonly<Record<Need, () => Promise<void> | void>> = {
   async cluster() {
-    if ((await chooseEngine({ say })).name !== "local") return;
+    if ((await chooseEngine({ say })).name !== "local") return await install(STORAGE_PROGRAMS);
     check(isLinuxRoot, "the local engine needs Linux and root, and kind needs a running Docker");
     await install([...CLUSTER_PROGRAMS, ...STORAGE_PROGRAMS]);
     await ensureBinaries(hostRunner, say);

@@ -48,7 +48,7 @@ export function listLines(
     ...run.map((suite) => row("run", suite)),
     ...skipped.map((skip) => row("skip", skip)),
     "",
-    `${run.length} suites would run in about ${minutes} minutes, ${skipped.length} would be skipped`,
+    `${run.length} suites to run in about ${minutes} minutes, ${skipped.length} to skip`,
   ];
 }
 

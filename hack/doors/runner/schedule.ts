@@ -1,5 +1,5 @@
-// Applies the time budget. Suites start in a fixed order, and each decision reads the clock: a suite
-// starts only if it, and the required suites after it, are expected to end within the budget.
+// Applies the time budget. Suites start in a fixed order, and each decision reads the clock. A
+// suite starts only if it, and the required suites after it, are expected to end within the budget.
 import type { Selected } from "./select.ts";
 import { PHASES } from "./steps.ts";
 import type { Skip } from "./tally.ts";

@@ -38,7 +38,7 @@ describe("a change of one file", () => {
     },
     {
       what: "the store",
-      file: "workloads/platform/kv/log-store.ts",
+      file: "workloads/platform/kv/engine.ts",
       selects: ["e2e/grid", "sim-odgm", "conformance/kv/power", "conformance/odgm/crash"],
       spares: ["e2e/handover", "sim-volume", "conformance/ost/crash"],
     },

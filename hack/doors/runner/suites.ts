@@ -4,7 +4,7 @@ import type { JestProject } from "../jest.ts";
 import { E2E_SUITES, SHORT_E2E, type E2eSuite } from "./e2e-suites.ts";
 import { isWithin } from "./tree.ts";
 
-/** How a suite is run: by Node with these arguments, or by Jest; without a file, a whole project. */
+/** Node with these arguments, or Jest with one file; without a file, with a whole project. */
 export type Command =
   | { readonly kind: "node"; readonly args: readonly string[] }
   | { readonly kind: "jest"; readonly project: JestProject; readonly file?: string };

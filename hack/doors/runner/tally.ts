@@ -84,7 +84,8 @@ export function closingLine(counts: readonly Counts[]): string {
   const sum = (part: (one: Counts) => number): number =>
     counts.reduce((total, one) => total + part(one), 0);
   const skipped = sum(({ skips }) => skips.length);
-  return `${sum((one) => one.passed)} passed, ${sum((one) => one.failed)} failed, ${skipped} skipped`;
+  const [passed, failed] = [sum((one) => one.passed), sum((one) => one.failed)];
+  return `${passed} passed, ${failed} failed, ${skipped} skipped`;
 }
 
 function parseReport(text: string | undefined): JestReport | undefined {
