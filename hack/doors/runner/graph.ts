@@ -80,6 +80,11 @@ export class Graph {
     return uses;
   }
 
+  /** The strings in a source file that could be paths or names of programs. */
+  names(file: string): readonly string[] {
+    return this.#source(file).paths;
+  }
+
   #findUses(file: string): Uses {
     const { imports, paths } = this.#source(file);
     const chains = imports.flatMap((one) => this.#chainsOf(file, one));

@@ -10,7 +10,7 @@ import { isWithin } from "./tree.ts";
 export const NEEDS = {
   cluster: "an engine that can run a cluster",
   "control-plane": "the programs of a Kubernetes control plane",
-  mounts: "root and the programs that format volumes",
+  mounts: "root and the programs that format and mount volumes",
   go: "Go",
   python: "Python with pip",
   strace: "strace",
@@ -32,19 +32,29 @@ export const NEED_MARKERS: Readonly<Record<string, Need>> = {
   "test/integration/csi": "mounts",
   "test/support/go-program.ts": "go",
   "test/support/services/python.ts": "python",
-  "test/support/power/strace.ts": "strace",
   "test/support/conda.ts": "micromamba",
   "test/conformance/gateway/web-pages.test.ts": "chromium",
   "test/support/release-at.ts": "history",
   "test/kernel/debian-kernel.ts": "debian",
 };
 
+/** A suite also has a need if its test code starts the program by name. */
+const NEED_PROGRAMS: Readonly<Record<string, Need>> = {
+  strace: "strace",
+  python3: "python",
+};
+
 /** The needs of a suite. */
 export function needsOf(suite: Suite, graph: Graph): readonly Need[] {
-  const files = [...testCodeOf(suite, graph)].flatMap((file) => [file, ...graph.uses(file).files]);
+  const code = [...testCodeOf(suite, graph)];
+  const files = code.flatMap((file) => [file, ...graph.uses(file).files]);
   const markers = Object.entries(NEED_MARKERS);
   const found = markers.filter(([place]) => files.some((file) => isWithin(file, [place])));
-  const needs = new Set(found.map(([, need]) => need));
+  const names = code.flatMap((file) => graph.names(file));
+  const started = Object.entries(NEED_PROGRAMS).filter(([program]) =>
+    names.some((name) => isWithin(name, [program])),
+  );
+  const needs = new Set([...found, ...started].map(([, need]) => need));
   if (suite.cluster === "shared" || suite.cluster === "own") {
     // The engine brings its own control plane.
     needs.delete("control-plane");

@@ -38,7 +38,7 @@ const PROVIDERS: Readonly<Record<Need, () => Promise<void> | void>> = {
     await ensureBinaries(hostRunner, say);
   },
   async mounts() {
-    check(isLinuxRoot, "loop devices and mounts need Linux and root");
+    check(isLinuxRoot, "they need Linux and root");
     await install([...CLUSTER_PROGRAMS, ...STORAGE_PROGRAMS]);
   },
   go: () => check(findInPath("go") !== undefined, "go is not in PATH"),
