@@ -30,7 +30,7 @@ export const EVENTS_MUTANTS: readonly Mutant[] = [
     id: "event-overtakes",
     breaks: "a function hears of a later change of an object before an earlier one",
     file: `${EVENTS}/queue.ts`,
-    find: "if (first === undefined || lane.isRunning || lane.notBeforeMs > nowMs) continue;",
+    find: "if (first === undefined || lane.isInFlight || lane.notBeforeMs > nowMs) continue;",
     replace: "if (first === undefined || lane.notBeforeMs > nowMs) continue;",
     killers: [
       inQueue(
@@ -42,7 +42,7 @@ export const EVENTS_MUTANTS: readonly Mutant[] = [
     id: "event-handed-out-again-at-once",
     breaks: "what was taken and is not on record yet is called again",
     file: `${EVENTS}/queue.ts`,
-    find: "    if (this.known.has(id)) return;\n",
+    find: "    if (this.unsettledIds.has(id)) return;\n",
     replace: "",
     killers: [inQueue("a queue of events knows an event until what became of it is on record")],
   },

@@ -4,9 +4,9 @@ import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
 
-const BOOK = "workloads/core/grid/invocations/book.ts";
+const INVOCATIONS = "workloads/core/grid/invocations/state-machine.ts";
 const MACHINE = "workloads/odgm/shards/raft/raft-machine.ts";
-const inBook = testsOf("workloads/core/grid/invocations/book.test.ts");
+const inInvocations = testsOf("workloads/core/grid/invocations/state-machine.test.ts");
 const inMachine = testsOf("workloads/odgm/shards/raft/raft-machine.test.ts");
 const AGAIN = "an invocation that comes again";
 const LEAVES = inMachine(
@@ -19,11 +19,11 @@ export const INVOCATION_MUTANTS: readonly Mutant[] = [
   {
     id: "any-attempt-ends-an-invocation",
     breaks: "a call that was given up long ago says what came of a later one",
-    file: BOOK,
-    find: 'return known?.state === "running" && known.attempt === attempt;',
-    replace: 'return known?.state === "running";',
+    file: INVOCATIONS,
+    find: 'return existing?.state === "running" && existing.attempt === attempt;',
+    replace: 'return existing?.state === "running";',
     killers: [
-      inBook(
+      inInvocations(
         `${AGAIN} begins again if nobody ended it, and the earlier attempt cannot end it any more`,
       ),
     ],
@@ -31,10 +31,10 @@ export const INVOCATION_MUTANTS: readonly Mutant[] = [
   {
     id: "result-expires-as-it-comes",
     breaks: "a repeated call runs again",
-    file: BOOK,
-    find: "  const expiresAtMs = nowMs + ttlMs;\n  list(",
-    replace: "  const expiresAtMs = nowMs;\n  list(",
-    killers: [inBook(`${AGAIN} is answered with the result that it had`)],
+    file: INVOCATIONS,
+    find: "  const expiresAtMs = nowMs + ttlMs;\n  putIndexEntry(",
+    replace: "  const expiresAtMs = nowMs;\n  putIndexEntry(",
+    killers: [inInvocations(`${AGAIN} is answered with the result that it had`)],
   },
   {
     id: "effects-of-a-stale-call",

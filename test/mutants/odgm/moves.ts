@@ -74,7 +74,7 @@ export const MOVES_MUTANTS: readonly Mutant[] = [
     breaks:
       "a function hears of a change at the new partition before it hears of those at the old one",
     file: "workloads/core/grid/events/outbox.ts",
-    find: "    const order = this.base + at.index;\n",
+    find: "    const order = this.orderBase + at.index;\n",
     replace: "    const order = at.index;\n",
     killers: [
       testsOf("workloads/core/grid/events/events.test.ts")(

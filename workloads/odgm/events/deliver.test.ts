@@ -34,7 +34,7 @@ it.each([
   ["ACCESS_DENIED", false, "refused"],
   ["FUNCTION_DISABLED", false, "failed"],
   ["SHARD_NOT_READY", true, "unreached"],
-] as const)("an event whose call ends with %s (again: %s) is %s", (reason, again, want) => {
-  const outcome = verdictOf({ kind: "failed", failure: refuse(reason, "no"), again });
+] as const)("an event whose call ends with %s (again: %s) is %s", (reason, isTransient, want) => {
+  const outcome = verdictOf({ kind: "failed", failure: refuse(reason, "no"), isTransient });
   expect(outcome).toEqual({ verdict: want, why: `${reason}: no` });
 });

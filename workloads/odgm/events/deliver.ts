@@ -1,5 +1,5 @@
-// Calls the target of an event: through the calls of this program if its class is served here, else
-// through the gateway, which knows where every class is.
+// Calls the target function of an event and classifies the result. A class that this member serves
+// is called through the member's own request handler, any other class through the gateway.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { EffectiveEvents } from "#api/oaas/v1alpha1/index.ts";
@@ -12,49 +12,58 @@ import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
-import type { Attempt, Delivered } from "./dispatcher.ts";
+import type { Attempt, DeliveryCallback } from "./dispatcher.ts";
 import type { OwnOutcome } from "./invoker.ts";
 import { Invoker } from "./invoker.ts";
 
-/** How targets are reached. */
+/** The two routes to a target function: within this member, or through the gateway. */
 export interface DeliveryRoutes {
-  /** Classes that this program serves ... */
+  /** Whether this member serves the class, so that the `local` route applies. */
   readonly serves: (cls: string) => boolean;
-  readonly here: Pick<Invoker, "invoke">;
-  /** ... and all others; undefined: no gateway is known. */
-  readonly elsewhere: Pick<Invoker, "invoke"> | undefined;
-  /** What says there that functions of this class call; undefined without certificates. */
+  readonly local: Pick<Invoker, "invoke">;
+  /** The route to all other classes; undefined if no gateway address is configured. */
+  readonly gateway: Pick<Invoker, "invoke"> | undefined;
+  /**
+   * Issues the credential that identifies a call as coming from a function of this class. Undefined
+   * if the member runs without certificates.
+   */
   readonly credentialOf: ((cls: string) => string) | undefined;
 }
 
-/** What is given up at once, for it would be refused each time. */
-const HOPELESS: ReadonlySet<number> = new Set([
+/** gRPC statuses that a retry would get again. The event becomes a dead letter at once. */
+const PERMANENT_STATUSES: ReadonlySet<number> = new Set([
   status.INVALID_ARGUMENT,
   status.UNIMPLEMENTED,
   status.PERMISSION_DENIED,
 ]);
-/** Bytes of an answer that say why a function could not. */
-const WHY_BYTES_MAX = 200;
+/** Most bytes of a function's error response that are quoted in logs and in the dead letter. */
+const REASON_BYTES_MAX = 200;
 
 /**
- * Calls functions of any class through the gateway at host:port, with the call's id as idempotency
- * key. A class that cannot remember calls refuses those with a key and does nothing: it is called
- * without.
+ * Returns an invoker that calls functions through the gateway at `address` (host:port), with the
+ * call's id as idempotency key. A class that cannot deduplicate calls rejects the key with
+ * UNSUPPORTED before it runs the function; the call is then repeated without the key.
  */
 export function gatewayInvoker(address: string, functions: Pick<FunctionPool, "call">): Invoker {
   const handle = (call: DataCall, respond: Responder): Cancel => {
     const { method, request, timeoutMs, identity } = call;
     const { [IDEMPOTENCY_HEADER]: _, ...headers } = call.headers;
     const name = method === Method.INVOKE_OBJ ? "invokeObj" : "invokeFn";
-    const plain = { url: `http://${address}`, method: name, request, timeoutMs, headers } as const;
+    const withoutKey = {
+      url: `http://${address}`,
+      method: name,
+      request,
+      timeoutMs,
+      headers,
+    } as const;
     const key = identity?.kind === "key" ? { [IDEMPOTENCY_HEADER]: identity.key } : {};
-    return functions.call({ ...plain, headers: { ...headers, ...key } }, (result) => {
+    return functions.call({ ...withoutKey, headers: { ...headers, ...key } }, (result) => {
       if (!(result instanceof GrpcFailure)) respond.ok([result]);
       else if (result.code !== "UNSUPPORTED") respond.fail(result);
       else {
-        functions.call(plain, (again) => {
-          if (again instanceof GrpcFailure) respond.fail(again);
-          else respond.ok([again]);
+        functions.call(withoutKey, (retried) => {
+          if (retried instanceof GrpcFailure) respond.fail(retried);
+          else respond.ok([retried]);
         });
       }
     });
@@ -62,20 +71,20 @@ export function gatewayInvoker(address: string, functions: Pick<FunctionPool, "c
   return new Invoker(handle, () => true);
 }
 
-/** Calls the target once; `done` is called once. */
+/** Makes one attempt to deliver the event, and calls `done` exactly once with the verdict. */
 export function deliver(
   routes: DeliveryRoutes,
   source: EventSource,
-  { stored, answers, isWanted, policy }: Attempt & { readonly policy: EffectiveEvents },
-  done: Delivered,
+  { stored, failures, isWanted, policy }: Attempt & { readonly policy: EffectiveEvents },
+  done: DeliveryCallback,
 ): void {
   const { target, depth } = stored.event;
-  const invoker = routes.serves(target.cls) ? routes.here : routes.elsewhere;
+  const invoker = routes.serves(target.cls) ? routes.local : routes.gateway;
   if (invoker === undefined) {
     done("refused", `class ${target.cls} is not served here, and no gateway is known`);
     return;
   }
-  const id = eventCallKey(source, stored, answers);
+  const id = eventCallKey(source, stored, failures);
   const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
   const payload = eventPayload(source, stored, { format: policy.payloadFormat, base64 });
   const credential = routes.credentialOf?.(source.cls);
@@ -91,25 +100,29 @@ export function deliver(
   });
 }
 
-/** What an outcome means for its event, and why. */
+/** Maps the outcome of a call to a delivery verdict and an error text (empty on success). */
 export function verdictOf(outcome: OwnOutcome): {
   readonly verdict: Verdict;
   readonly why: string;
 } {
   if (outcome.kind === "failed") {
-    const { failure, again } = outcome;
-    const isHopeless = HOPELESS.has(failure.status) || failure.code === "CONDITION_FALSE";
-    const otherwise = isHopeless ? "refused" : "failed";
-    return { verdict: again ? "unreached" : otherwise, why: `${failure.code}: ${failure.message}` };
+    const { failure, isTransient } = outcome;
+    const isPermanent =
+      PERMANENT_STATUSES.has(failure.status) || failure.code === "CONDITION_FALSE";
+    const finalVerdict = isPermanent ? "refused" : "failed";
+    return {
+      verdict: isTransient ? "unreached" : finalVerdict,
+      why: `${failure.code}: ${failure.message}`,
+    };
   }
   const { status: code, payload = new Uint8Array(0) } = outcome.response;
   if (code === ResponseStatus.OKAY) return { verdict: "taken", why: "" };
-  const text = Buffer.from(payload.subarray(0, WHY_BYTES_MAX)).toString("utf8");
+  const text = Buffer.from(payload.subarray(0, REASON_BYTES_MAX)).toString("utf8");
   const verdict = code === ResponseStatus.INVALID_REQUEST ? "refused" : "failed";
   return { verdict, why: `${statusName(code)}: ${text}` };
 }
 
-/** Name of an oprc.ResponseStatus; a number that is none is given back. */
+/** Returns the name of an oprc.ResponseStatus, or the number as text if it has no name. */
 export function statusName(code: number): string {
   const found = Object.entries(ResponseStatus).find(([, number]) => number === code);
   return found?.[0] ?? String(code);

@@ -60,9 +60,9 @@ class Lone {
       },
       whenDurable: (done) => void this.time.at(1, done),
       triggersOf: () => undefined,
-      isHere: () => this.isServing,
+      mayDeliver: () => this.isServing,
     });
-    this.events.judgeBy(RULES);
+    this.events.setRules(RULES);
   }
 
   /** One event of each of these objects. */
@@ -78,16 +78,16 @@ class Lone {
     const { events } = this;
     this.time.at(10, () => {
       this.isServing = false;
-      events.placesChanged();
+      events.slotsChanged();
       const waiting = readEvents(events.reader, undefined, 10);
       const taken = eventRanges(waiting.map(({ id }) => id));
-      events.run({ kind: "settle", taken, dead: [], forgotten: [] }, () => {
-        events.take(replace(waiting), () => undefined);
+      events.run({ kind: "settle", acknowledged: taken, dead: [], evicted: [] }, () => {
+        events.importEvents(replace(waiting), () => undefined);
       });
     });
     this.time.at(50, () => {
       this.isServing = true;
-      events.placesChanged();
+      events.slotsChanged();
     });
   }
 

@@ -1,6 +1,3 @@
-// Hands out the events of one partition from where they lie: reads them in order, tries each until
-// it is taken or given up, and records the result. An event without a recorded result is handed
-// out again by the next dispatcher, under the same id.
 import type { Logger } from "#api/base/index.ts";
 import type { EffectiveEvents } from "#api/oaas/v1alpha1/index.ts";
 import type {
@@ -25,191 +22,256 @@ import type { StopTimer, Time } from "../base/timers.ts";
 import type { ShardEvents } from "../shards/shard-events.ts";
 import { DamageGuard } from "../storage/damage-guard.ts";
 
-/** An event that is tried; `answers`: so often the function has said that it could not. */
+/** One attempt to deliver an event. */
 export interface Attempt {
   readonly stored: StoredEvent;
-  readonly answers: number;
-  /** False once a move or a restore has taken the event away: the call must not be retried. */
+  /**
+   * Number of earlier attempts that the target function answered with an error. It is part of the
+   * idempotency key, so that a retry runs the function instead of replaying the stored error.
+   */
+  readonly failures: number;
+  /**
+   * Checked before the call is retried. Returns false once a slot move or a restore has removed the
+   * event, or this replica has stopped delivering events.
+   */
   readonly isWanted: () => boolean;
 }
 
-/** How a try went, and why unless it was taken. */
-export type Delivered = (verdict: Verdict, why: string) => void;
+/** Receives the result of a delivery attempt. `why` is the error text, empty on success. */
+export type DeliveryCallback = (verdict: Verdict, why: string) => void;
 
-/** Counts what becomes of events. */
+/** Receives delivery results for the metrics. */
 export interface EventObserver {
   eventTried(verdict: Verdict): void;
+  /** An event became a dead letter, or was lost because its record was damaged. */
   eventDead(): void;
 }
 
-/** What events are handed out by. */
+/** The outbox that a {@link Dispatcher} reads, and the means to deliver its events. */
 export interface DispatcherOptions {
   readonly events: ShardEvents;
+  /** Returns the current event settings of the class, which change when the class is updated. */
   readonly policy: () => EffectiveEvents;
-  /** Calls the target; `done` is called once. */
-  readonly deliver: (attempt: Attempt, policy: EffectiveEvents, done: Delivered) => void;
+  /** Calls the target function of the event, and then `done` exactly once. */
+  readonly deliver: (attempt: Attempt, policy: EffectiveEvents, done: DeliveryCallback) => void;
   readonly time: Time;
   readonly log: Logger;
   readonly observer: EventObserver;
 }
 
-/** Events that are kept in memory; the others are read when there is room again. */
-const WINDOW = 1_000;
-const PAGE = 200;
-/** Dead letters of a partition that can still be read. */
-const DEAD_MAX = 1_000;
-/** What could not be put on record is tried again after. */
-const AGAIN_MS = 500;
+/** The dispatcher stops reading the outbox while this many events are queued in memory. */
+const QUEUED_EVENTS_MAX = 1_000;
+/** Most events in one read of the outbox, and in each list of one `settle` command. */
+const BATCH_EVENTS_MAX = 200;
+/** Dead letters kept per partition. The oldest are evicted beyond this number. */
+const DEAD_LETTERS_MAX = 1_000;
+/** Delay before a failed `settle` command is retried. */
+const SETTLE_RETRY_MS = 500;
 
-/** One stretch of time in which this replica hands events out. */
-interface Stint {
+/**
+ * The in-memory state for one uninterrupted period in which this replica delivers the events of the
+ * partition. For a Raft shard, that is a period as leader.
+ */
+interface DeliverySession {
   readonly queue: EventQueue;
-  readonly dead: EventId[];
   /**
-   * Events that are being tried or whose result is not recorded yet. An event leaves the set early
-   * when its slot goes out of service: a move takes it along, and a restore discards it.
+   * Ids of the stored dead letters, in eviction order. Loaded when the session starts, then
+   * extended and trimmed by `#reportDeadLetters`.
    */
-  readonly open: Set<StoredEvent>;
-  after: EventId | undefined;
-  /** There may be events that were not read. */
-  isBehind: boolean;
+  readonly deadLetterIds: EventId[];
+  /**
+   * Events that were attempted at least once and whose final result is not stored yet. `#attempt`
+   * adds an event, and a successful `settle` command removes it. `#dropMovingEvents` removes it
+   * early when a move or a restore takes its slot out of service.
+   */
+  readonly unsettled: Set<StoredEvent>;
+  /**
+   * Id of the last event read from the outbox; undefined to read from the start. `#readPage`
+   * advances it and `#rewind` resets it.
+   */
+  cursor: EventId | undefined;
+  /**
+   * True if the outbox may hold events beyond the cursor. Set at the start and whenever the shard
+   * reports a change; `#readPage` clears it when it reads less than a full page.
+   */
+  hasUnread: boolean;
 }
 
-/** Delivers the events of one partition while this replica is their origin. */
+/**
+ * Delivers the events of one partition at least once. It reads the outbox in order, retries each
+ * event until the target acknowledges it or the retries run out, and then settles it: a `settle`
+ * command deletes the event or turns it into a dead letter.
+ *
+ * After a crash or a leader change, the next dispatcher delivers all unsettled events again under
+ * the same ids.
+ */
 export class Dispatcher {
   readonly #options: DispatcherOptions;
   readonly #guard: DamageGuard;
-  #stint: Stint | undefined;
-  #isPlanned = false;
+  /**
+   * Set by `poll` while this replica is the deliverer, and cleared when it is not. Callbacks
+   * compare their session with this field and ignore results of an earlier session.
+   */
+  #session: DeliverySession | undefined;
+  /** True from `#schedulePoll` until that poll starts, so that requests are coalesced. */
+  #isPollScheduled = false;
   #isClosed = false;
-  #stopTimer: StopTimer | undefined;
-  /** What became of events and is not on record yet. */
-  #taken: StoredEvent[] = [];
-  #given: { readonly stored: StoredEvent; readonly why: string }[] = [];
+  /** Cancels the timer for the next due retry. `#dispatch` replaces the timer on every run. */
+  #stopRetryTimer: StopTimer | undefined;
+  /**
+   * Events that their target has acknowledged and that await a `settle` command. `#attempt`
+   * appends; `#settle` removes a batch and puts it back if the command fails. Cleared with the
+   * session.
+   */
+  #acknowledged: StoredEvent[] = [];
+  /** Events that await a `settle` command to become dead letters. Managed like `#acknowledged`. */
+  #undeliverable: { readonly stored: StoredEvent; readonly why: string }[] = [];
+  /** True while a `settle` command is in flight. `#settle` runs at most one at a time. */
   #isSettling = false;
 
   constructor(options: DispatcherOptions) {
     this.#options = options;
     this.#guard = new DamageGuard(options.log);
-    options.events.watch((anew) => {
-      if (this.#stint !== undefined) this.#stint.isBehind = true;
-      if (anew) this.#readAnew(this.#stint);
-      this.#soon();
+    options.events.watch((slotsChanged) => {
+      if (this.#session !== undefined) this.#session.hasUnread = true;
+      if (slotsChanged) this.#rewind(this.#session);
+      this.#schedulePoll();
     });
   }
 
-  /** Looks whether this replica is the one that hands out, and does. To be called now and then. */
+  /**
+   * Delivers the due events if this replica is the deliverer, and otherwise drops the session. The
+   * owner must call it periodically, because a leader change is not signalled.
+   */
   poll(): void {
     const { events } = this.#options;
     if (this.#isClosed) return;
-    if (!events.isOrigin) {
-      this.#stint = undefined;
-      this.#taken = [];
-      this.#given = [];
+    if (!events.isDeliverer) {
+      this.#session = undefined;
+      this.#acknowledged = [];
+      this.#undeliverable = [];
       return;
     }
     this.#guard.run(
       () => {
-        this.#stint ??= this.#begin();
-        this.#work(this.#stint);
+        this.#session ??= this.#startSession();
+        this.#dispatch(this.#session);
       },
-      (key) => this.#lose(key),
+      (key) => this.#discardDamaged(key),
     );
   }
 
-  /** A damaged event that has no other copy must not block those behind it. */
-  #lose(key: Uint8Array): boolean {
+  /**
+   * Deletes a damaged event that no other replica has, so that it does not block later events.
+   * Returns false if the shard keeps the record, for example because Raft will repair it.
+   */
+  #discardDamaged(key: Uint8Array): boolean {
     const { events, log, observer } = this.#options;
-    if (!events.discard(key, () => this.#soon())) return false;
+    if (!events.discard(key, () => this.#schedulePoll())) return false;
     log.error("event lost: its record is damaged", { event: eventIdText(eventIdOf(key)) });
     observer.eventDead();
     return true;
   }
 
-  /** Deliveries in flight end by themselves, and the next dispatcher retries them. */
+  /**
+   * Stops the dispatcher. Calls in flight are not cancelled, but their results are not stored, so
+   * the next dispatcher delivers those events again.
+   */
   close(): void {
     this.#isClosed = true;
     this.#options.events.watch(undefined);
-    this.#stopTimer?.();
+    this.#stopRetryTimer?.();
   }
 
-  #readAnew(stint: Stint | undefined): void {
-    if (stint === undefined) return;
-    stint.after = undefined;
-    this.#forgetAbsent(stint);
+  /** Reads the outbox from the start again: an arriving slot can bring events before the cursor. */
+  #rewind(session: DeliverySession | undefined): void {
+    if (session === undefined) return;
+    session.cursor = undefined;
+    this.#dropMovingEvents(session);
   }
 
-  /** Forgets events whose slot is out of service. They are read again if they return with it. */
-  #forgetAbsent({ queue, open }: Stint): void {
-    queue.keepOnly(this.#isHere);
-    for (const stored of open) {
-      if (this.#isHere(stored)) continue;
-      open.delete(stored);
-      queue.settled(stored);
+  /**
+   * Drops from memory the events whose slot is being moved or restored. If the slot comes back into
+   * service here, `#rewind` makes the dispatcher read them again.
+   */
+  #dropMovingEvents({ queue, unsettled }: DeliverySession): void {
+    queue.keepOnly(this.#isDeliverable);
+    for (const stored of unsettled) {
+      if (this.#isDeliverable(stored)) continue;
+      unsettled.delete(stored);
+      queue.markSettled(stored);
     }
   }
 
-  readonly #isHere = ({ event: { object } }: StoredEvent): boolean =>
-    object === undefined || this.#options.events.isHere(object);
+  readonly #isDeliverable = ({ event: { object } }: StoredEvent): boolean =>
+    object === undefined || this.#options.events.mayDeliver(object);
 
-  #begin(): Stint {
-    const dead = readDeadLetters(this.#options.events.reader, undefined, 2 * DEAD_MAX);
+  #startSession(): DeliverySession {
+    const dead = readDeadLetters(this.#options.events.reader, undefined, 2 * DEAD_LETTERS_MAX);
     return {
       queue: new EventQueue(),
-      dead: dead.map(({ id }) => id),
-      open: new Set(),
-      after: undefined,
-      isBehind: true,
+      deadLetterIds: dead.map(({ id }) => id),
+      unsettled: new Set(),
+      cursor: undefined,
+      hasUnread: true,
     };
   }
 
-  /** After what is at hand in this turn. */
-  #soon(): void {
-    if (this.#isPlanned || this.#isClosed) return;
-    this.#isPlanned = true;
+  /** Schedules one `poll` for the end of the current event-loop turn. */
+  #schedulePoll(): void {
+    if (this.#isPollScheduled || this.#isClosed) return;
+    this.#isPollScheduled = true;
     this.#options.time.timers.endOfTurn(() => {
-      this.#isPlanned = false;
+      this.#isPollScheduled = false;
       this.poll();
     });
   }
 
-  #work(stint: Stint): void {
-    const { time, policy: policyNow } = this.#options;
-    const policy = policyNow();
-    while (stint.isBehind && stint.queue.size < WINDOW) this.#read(stint);
+  /**
+   * Refills the queue, starts the due attempts, settles finished events and sets the retry timer.
+   */
+  #dispatch(session: DeliverySession): void {
+    const { time, policy: currentPolicy } = this.#options;
+    const policy = currentPolicy();
+    while (session.hasUnread && session.queue.size < QUEUED_EVENTS_MAX) this.#readPage(session);
     const nowMs = time.clock.monotonicMs();
-    for (const stored of stint.queue.take(nowMs, policy.maxConcurrent)) {
-      this.#try(stint, stored, policy);
+    for (const stored of session.queue.startDue(nowMs, policy.maxConcurrent)) {
+      this.#attempt(session, stored, policy);
     }
-    this.#settle(stint);
-    this.#stopTimer?.();
-    const nextMs = stint.queue.nextAtMs();
-    // One that is due now waits for others to end, which comes back here.
+    this.#settle(session);
+    this.#stopRetryTimer?.();
+    const nextMs = session.queue.nextDueMs();
+    // An event that is already due waits only for the concurrency limit. It needs no timer, because
+    // every finished attempt schedules a poll.
     const isLater = nextMs !== undefined && nextMs > nowMs;
-    this.#stopTimer = isLater ? time.timers.after(nextMs - nowMs, () => this.poll()) : undefined;
+    this.#stopRetryTimer = isLater
+      ? time.timers.after(nextMs - nowMs, () => this.poll())
+      : undefined;
   }
 
-  #read(stint: Stint): void {
-    const page = readEvents(this.#options.events.reader, stint.after, PAGE);
-    for (const stored of page) if (this.#isHere(stored)) stint.queue.add(stored);
-    stint.after = page.at(-1)?.id ?? stint.after;
-    stint.isBehind = page.length === PAGE;
+  #readPage(session: DeliverySession): void {
+    const page = readEvents(this.#options.events.reader, session.cursor, BATCH_EVENTS_MAX);
+    for (const stored of page) if (this.#isDeliverable(stored)) session.queue.add(stored);
+    session.cursor = page.at(-1)?.id ?? session.cursor;
+    session.hasUnread = page.length === BATCH_EVENTS_MAX;
   }
 
-  #try(stint: Stint, stored: StoredEvent, policy: EffectiveEvents): void {
+  #attempt(session: DeliverySession, stored: StoredEvent, policy: EffectiveEvents): void {
     const { deliver, observer, time, log } = this.#options;
     const { event } = stored;
-    const isWanted = (): boolean => this.#stint === stint && stint.open.has(stored);
-    const told = (verdict: Verdict, why: string): void => {
-      if (this.#stint !== stint) return;
+    const isWanted = (): boolean => this.#session === session && session.unsettled.has(stored);
+    const onVerdict = (verdict: Verdict, why: string): void => {
+      if (this.#session !== session) return;
       observer.eventTried(verdict);
-      if (!this.#isHere(stored)) this.#forgetAbsent(stint);
+      if (!this.#isDeliverable(stored)) this.#dropMovingEvents(session);
       if (!isWanted()) {
-        if (verdict === "taken") this.#taken.push(stored);
-        this.#soon();
+        // The event's slot went out of service during the call. The acknowledgement is still stored
+        // if `#settle` finds the same event in the outbox.
+        if (verdict === "taken") this.#acknowledged.push(stored);
+        this.#schedulePoll();
         return;
       }
-      const fate = stint.queue.tried(stored, verdict, time.clock.monotonicMs());
+      const fate = session.queue.finishAttempt(stored, verdict, time.clock.monotonicMs());
       if (policy.logging) {
         const { kind, object, key, fn, target } = event;
         const result = verdict === "taken" ? {} : { why, fate: fate.kind };
@@ -217,77 +279,82 @@ export class Dispatcher {
         const id = eventIdText(stored.id);
         log.info(`event ${verdict}`, { event: id, kind, object, key, fn, called, ...result });
       }
-      if (fate.kind === "taken") this.#taken.push(stored);
-      else if (fate.kind === "dead") this.#given.push({ stored, why });
-      this.#soon();
+      if (fate.kind === "taken") this.#acknowledged.push(stored);
+      else if (fate.kind === "dead") this.#undeliverable.push({ stored, why });
+      this.#schedulePoll();
     };
-    stint.open.add(stored);
-    const answers = stint.queue.answersTo(stored);
-    if (event.depth <= policy.maxDepth) deliver({ stored, answers, isWanted }, policy, told);
-    else told("refused", `a chain of triggered events is longer than ${policy.maxDepth}`);
+    session.unsettled.add(stored);
+    const failures = session.queue.failureCount(stored);
+    if (event.depth <= policy.maxDepth) deliver({ stored, failures, isWanted }, policy, onVerdict);
+    else onVerdict("refused", `a chain of triggered events is longer than ${policy.maxDepth}`);
   }
 
-  /** Puts on record what became of events, all of a turn together. */
-  #settle(stint: Stint): void {
+  /** Stores the results of a batch of finished events with one `settle` command. */
+  #settle(session: DeliverySession): void {
     if (this.#isSettling) return;
     const { events, time, log } = this.#options;
-    const { open, queue } = stint;
-    this.#taken = this.#taken.filter((one) => open.has(one) || isStillWaiting(events.reader, one));
-    this.#given = this.#given.filter(({ stored }) => open.has(stored));
-    if (this.#taken.length + this.#given.length === 0) return;
-    const taken = this.#taken.splice(0, PAGE);
-    const given = this.#given.splice(0, PAGE);
-    const undone = (): void => {
-      this.#taken.push(...taken);
-      this.#given.push(...given);
+    const { unsettled, queue } = session;
+    this.#acknowledged = this.#acknowledged.filter(
+      (one) => unsettled.has(one) || isStillWaiting(events.reader, one),
+    );
+    this.#undeliverable = this.#undeliverable.filter(({ stored }) => unsettled.has(stored));
+    if (this.#acknowledged.length + this.#undeliverable.length === 0) return;
+    const acknowledged = this.#acknowledged.splice(0, BATCH_EVENTS_MAX);
+    const undeliverable = this.#undeliverable.splice(0, BATCH_EVENTS_MAX);
+    const requeue = (): void => {
+      this.#acknowledged.push(...acknowledged);
+      this.#undeliverable.push(...undeliverable);
     };
-    const told = (failure: GrpcFailure | undefined): void => {
+    const onSettled = (failure: GrpcFailure | undefined): void => {
       this.#isSettling = false;
-      if (this.#stint !== stint) return;
+      if (this.#session !== session) return;
       if (failure === undefined) {
-        for (const stored of [...taken, ...given.map((one) => one.stored)]) {
-          if (open.delete(stored)) queue.settled(stored);
+        for (const stored of [...acknowledged, ...undeliverable.map((one) => one.stored)]) {
+          if (unsettled.delete(stored)) queue.markSettled(stored);
         }
-        this.#tellDead(stint, given);
-        this.#soon();
+        this.#reportDeadLetters(session, undeliverable);
+        this.#schedulePoll();
         return;
       }
       log.warn("results of events are not recorded yet", { why: failure.message });
-      undone();
-      time.timers.after(AGAIN_MS, () => this.#soon());
+      requeue();
+      time.timers.after(SETTLE_RETRY_MS, () => this.#schedulePoll());
     };
     this.#isSettling = true;
     try {
-      events.run(this.#commandOf(stint, taken, given), told);
+      events.run(this.#settleCommand(session, acknowledged, undeliverable), onSettled);
     } catch (cause: unknown) {
-      // One that is given up has rotted since it was read.
+      // The command reads each event that becomes a dead letter, and throws if that record was
+      // damaged in the meantime. The damage guard in `poll` handles the error.
       this.#isSettling = false;
-      undone();
+      requeue();
       throw cause;
     }
   }
 
-  #commandOf(
-    stint: Stint,
-    taken: readonly StoredEvent[],
-    given: readonly { readonly stored: StoredEvent; readonly why: string }[],
+  /** Builds the `settle` command, which also evicts dead letters beyond the limit. */
+  #settleCommand(
+    session: DeliverySession,
+    acknowledged: readonly StoredEvent[],
+    undeliverable: readonly { readonly stored: StoredEvent; readonly why: string }[],
   ): OutboxCommand {
-    const dead = given.map(({ stored, why }): DeadEvent => ({ id: stored.id, why }));
-    const tooMany = Math.max(0, stint.dead.length + dead.length - DEAD_MAX);
+    const dead = undeliverable.map(({ stored, why }): DeadEvent => ({ id: stored.id, why }));
+    const excess = Math.max(0, session.deadLetterIds.length + dead.length - DEAD_LETTERS_MAX);
     return {
       kind: "settle",
-      taken: eventRanges(taken.map(({ id }) => id)),
+      acknowledged: eventRanges(acknowledged.map(({ id }) => id)),
       dead,
-      forgotten: eventRanges(stint.dead.slice(0, tooMany)),
+      evicted: eventRanges(session.deadLetterIds.slice(0, excess)),
     };
   }
 
-  #tellDead(
-    stint: Stint,
-    given: readonly { readonly stored: StoredEvent; readonly why: string }[],
+  /** Logs and counts newly stored dead letters, and updates the session's list of their ids. */
+  #reportDeadLetters(
+    session: DeliverySession,
+    undeliverable: readonly { readonly stored: StoredEvent; readonly why: string }[],
   ): void {
     const { observer, log } = this.#options;
-    for (const { stored, why } of given) {
+    for (const { stored, why } of undeliverable) {
       const { object, key, fn, kind, target } = stored.event;
       const called = `${target.cls}/${target.fn}`;
       const event = eventIdText(stored.id);
@@ -301,8 +368,8 @@ export class Dispatcher {
         why,
       });
       observer.eventDead();
-      stint.dead.push(stored.id);
+      session.deadLetterIds.push(stored.id);
     }
-    stint.dead.splice(0, Math.max(0, stint.dead.length - DEAD_MAX));
+    session.deadLetterIds.splice(0, Math.max(0, session.deadLetterIds.length - DEAD_LETTERS_MAX));
   }
 }

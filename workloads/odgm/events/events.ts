@@ -19,14 +19,14 @@ import type { DeliveryRoutes } from "./deliver.ts";
 import { deliver, statusName } from "./deliver.ts";
 import type { EventObserver } from "./dispatcher.ts";
 import { Dispatcher } from "./dispatcher.ts";
-import type { EndHost } from "./ended.ts";
-import { reportEnd } from "./ended.ts";
+import type { EndHost } from "./function-ends.ts";
+import { reportEnd } from "./function-ends.ts";
 
-/** What events run on. */
+/** The parts of the member that {@link Events} depends on. */
 export interface EventHost {
   readonly collections: () => readonly ServedCollection[];
   readonly routes: DeliveryRoutes;
-  /** Calls of this program. */
+  /** Submits a call to this member's own request handler, which forwards it if necessary. */
   readonly call: EndHost["call"];
   readonly defaults: EventDefaults;
   readonly time: Time;
@@ -34,112 +34,125 @@ export interface EventHost {
   readonly observer: EventObserver;
 }
 
-/** A function that has ended. */
+/** A finished function call, which may fire `Completed` or `Failed` triggers. */
 export interface EndedCall {
   readonly collection: ServedCollection;
   readonly call: Pick<DataCall, "headers" | "timeoutMs">;
   readonly fn: string;
-  /** Undefined: a call of the class. */
+  /** The object that the function was called on; undefined for a call on the class. */
   readonly object: string | undefined;
   readonly partition: number;
   readonly result: Uint8Array | GrpcFailure;
 }
 
-/** How often to check which replica delivers events; new events are delivered at once. */
+/**
+ * Interval of the check for added or removed shards, leader changes and due timers. New events do
+ * not wait for it: a shard notifies its dispatcher at once.
+ */
 const POLL_MS = 500;
-/** An answer up to this length goes with its event. */
+/**
+ * Largest function response that is copied into an event. For a larger response, the event carries
+ * only the size.
+ */
 const PAYLOAD_BYTES_MAX = 64 * 1024;
 
 /**
- * The events of everything that this program serves: a dispatcher for each shard that is here, and
- * the ends of functions on their way into the outboxes.
+ * Event handling of one member. Keeps a {@link Dispatcher} for every local shard that has an
+ * outbox, fires the timers of classes, and records finished function calls in the outbox.
  */
 export class Events {
   readonly #host: EventHost;
   readonly #guard: DamageGuard;
+  /** One dispatcher per local shard. `poll` adds and removes entries as shards come and go. */
   readonly #dispatchers = new Map<Shard, Dispatcher>();
-  readonly #timers = new WeakMap<Shard, ClassTimers>();
-  readonly #stop: StopTimer;
+  /** The timers of each class, keyed by the shard of its partition 0. Created on first use. */
+  readonly #classTimers = new WeakMap<Shard, ClassTimers>();
+  readonly #stopPolling: StopTimer;
 
   constructor(host: EventHost) {
     this.#host = host;
     this.#guard = new DamageGuard(host.log);
-    this.#stop = host.time.timers.every(POLL_MS, () => this.poll());
+    this.#stopPolling = host.time.timers.every(POLL_MS, () => this.poll());
   }
 
-  /** Follows the shards that are here. Happens now and then by itself. */
+  /**
+   * Starts dispatchers for new shards, closes those of removed shards, and polls the dispatchers
+   * and the class timers. Runs every {@link POLL_MS}.
+   */
   poll(): void {
-    const seen = new Set<Shard>();
+    const served = new Set<Shard>();
     for (const collection of this.#host.collections()) {
       for (const shard of collection.shards) {
         if (shard.events === undefined) continue;
-        seen.add(shard);
-        this.#dispatcherOf(collection, shard)?.poll();
+        served.add(shard);
+        this.#ensureDispatcher(collection, shard)?.poll();
         if (shard.partition === 0) this.#pollTimers(collection, shard, shard.events);
       }
     }
     for (const [shard, dispatcher] of this.#dispatchers) {
-      if (seen.has(shard)) continue;
+      if (served.has(shard)) continue;
       dispatcher.close();
       this.#dispatchers.delete(shard);
     }
   }
 
   /**
-   * A function has ended: `answer` is called once that is on record, which is at once if no trigger
-   * matches; with a failure if the outcome is unknown.
+   * Records the end of a function call in the outbox, so that its triggers fire. Calls `done` once
+   * the record is durable, or at once if no trigger matches. `done` gets OUTCOME_UNKNOWN if the
+   * record could not be confirmed.
    */
-  ended(ended: EndedCall, answer: (failure: GrpcFailure | undefined) => void): void {
-    const { collection, object, fn, call, result, partition } = ended;
+  recordEnd(recordEnd: EndedCall, done: (failure: GrpcFailure | undefined) => void): void {
+    const { collection, object, fn, call, result, partition } = recordEnd;
     const shard = collection.shards.find((one) => one.partition === partition);
-    const isHeard =
+    const firesTrigger =
       classEvents(collection.spec, this.#host.defaults).ends.has(fn) ||
-      (object !== undefined && shard?.events?.listens(fn, object) === true);
-    if (!isHeard) {
-      answer(undefined);
+      (object !== undefined && shard?.events?.hasEndTrigger(fn, object) === true);
+    if (!firesTrigger) {
+      done(undefined);
       return;
     }
     const depth = eventDepth(call.headers);
-    const command = { kind: "ended", object, depth, end: endOf(fn, result) } as const;
+    const command = { kind: "ended", object, depth, end: toFunctionEnd(fn, result) } as const;
     const { timeoutMs } = call;
     reportEnd(
       this.#host,
       { collection: collection.name, partition, command, timeoutMs },
       (cause) => {
         const text = `function "${fn}" has ended, and its triggers may not be recorded`;
-        answer(cause && refuse("OUTCOME_UNKNOWN", `${text}: ${cause.message}`, { cause }));
+        done(cause && refuse("OUTCOME_UNKNOWN", `${text}: ${cause.message}`, { cause }));
       },
     );
   }
 
   #pollTimers(collection: ServedCollection, shard: Shard, events: ShardEvents): void {
     const { spec } = collection;
-    // Every replica of an Mst partition hands out, but only one of them is asked first.
-    const isAsked = spec.shardType !== "Mst" || collection.isPrimaryOf(0);
-    if (!events.isOrigin || !isAsked) return;
-    const timers = this.#timers.get(shard) ?? new ClassTimers(events);
-    this.#timers.set(shard, timers);
+    // Every replica of an Mst partition delivers events, so only the primary fires timers:
+    // otherwise each timer would fire once per replica.
+    const mayFireTimers = spec.shardType !== "Mst" || collection.isPrimaryOf(0);
+    if (!events.isDeliverer || !mayFireTimers) return;
+    const timers = this.#classTimers.get(shard) ?? new ClassTimers(events);
+    this.#classTimers.set(shard, timers);
     const { time, defaults } = this.#host;
     this.#guard.run(
       () => timers.poll(spec, classEvents(spec, defaults), time.clock.nowMs()),
-      // It begins to count anew.
+      // Deletes a damaged timer record. The timer then restarts from the current time.
       (key) => events.discard(key, () => undefined),
     );
   }
 
   close(): void {
-    this.#stop();
+    this.#stopPolling();
     for (const dispatcher of this.#dispatchers.values()) dispatcher.close();
     this.#dispatchers.clear();
   }
 
-  #dispatcherOf(collection: ServedCollection, shard: Shard): Dispatcher | undefined {
-    const known = this.#dispatchers.get(shard);
+  #ensureDispatcher(collection: ServedCollection, shard: Shard): Dispatcher | undefined {
+    const existing = this.#dispatchers.get(shard);
     const { events, partition } = shard;
-    if (known !== undefined || events === undefined) return known;
+    if (existing !== undefined || events === undefined) return existing;
     const { routes, time, log, observer, defaults } = this.#host;
     const source = eventSource(collection.spec, shard);
-    const made = new Dispatcher({
+    const dispatcher = new Dispatcher({
       events,
       policy: () => classEvents(collection.spec, defaults).policy,
       deliver: (attempt, policy, done) => deliver(routes, source, { ...attempt, policy }, done),
@@ -147,18 +160,21 @@ export class Events {
       log: log.child({ collection: collection.name, partition }),
       observer,
     });
-    this.#dispatchers.set(shard, made);
-    return made;
+    this.#dispatchers.set(shard, dispatcher);
+    return dispatcher;
   }
 }
 
-/** A function that answers with an error has failed, as one that does not answer. */
-function endOf(fn: string, result: Uint8Array | GrpcFailure): FunctionEnd {
+/**
+ * Converts the result of a call for the outbox. Both a gRPC failure and a response with a status
+ * other than OKAY count as failed.
+ */
+function toFunctionEnd(fn: string, result: Uint8Array | GrpcFailure): FunctionEnd {
   if (result instanceof GrpcFailure) {
     const context = { code: result.code, error: result.message };
     return { fn, failed: true, context, payload: undefined };
   }
-  const { status, payload } = answerOf(result);
+  const { status, payload } = decodeResponse(result);
   const isLarge = payload.byteLength > PAYLOAD_BYTES_MAX;
   return {
     fn,
@@ -171,16 +187,19 @@ function endOf(fn: string, result: Uint8Array | GrpcFailure): FunctionEnd {
   };
 }
 
-/** Status and payload of an encoded oprc.InvocationResponse; what is none is an error. */
-function answerOf(response: Uint8Array): {
+/**
+ * Reads the status and payload of an encoded oprc.InvocationResponse. A malformed response gets the
+ * status SYSTEM_ERROR.
+ */
+function decodeResponse(response: Uint8Array): {
   readonly status: number;
   readonly payload: Uint8Array;
 } {
   let status: number = ResponseStatus.OKAY;
   let payload = new Uint8Array(0);
-  const isWhole = scanFields(response, (number, varint, bytes) => {
+  const isWellFormed = scanFields(response, (number, varint, bytes) => {
     if (number === 1) payload = new Uint8Array(bytes);
     else if (number === 2) status = varint;
   });
-  return isWhole ? { status, payload } : { status: ResponseStatus.SYSTEM_ERROR, payload };
+  return isWellFormed ? { status, payload } : { status: ResponseStatus.SYSTEM_ERROR, payload };
 }

@@ -62,7 +62,7 @@ describe("an invocation of our own", () => {
     ["OUTCOME_UNKNOWN", true],
     ["FUNCTION_STATUS", false],
     ["NO_FUNCTION", false],
-  ])("that failed with %s may be made again: %s", (reason, again) => {
+  ])("that failed with %s may be made again: %s", (reason, isTransient) => {
     const invoker = new Invoker(
       (_asked, respond) => {
         respond.fail(refuse(reason, "no"));
@@ -72,6 +72,6 @@ describe("an invocation of our own", () => {
     );
     const outcomes: OwnOutcome[] = [];
     invoker.invoke(call, (outcome) => outcomes.push(outcome));
-    expect(outcomes).toMatchObject([{ kind: "failed", again }]);
+    expect(outcomes).toMatchObject([{ kind: "failed", isTransient }]);
   });
 });

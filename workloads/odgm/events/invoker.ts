@@ -41,7 +41,7 @@ export type OwnOutcome =
   /** The function has answered; whether it liked the request is in the status of its answer. */
   | { readonly kind: "answered"; readonly response: InvocationResponse }
   /** `again`: the same call may well succeed later, and is safe under its id. */
-  | { readonly kind: "failed"; readonly failure: GrpcFailure; readonly again: boolean };
+  | { readonly kind: "failed"; readonly failure: GrpcFailure; readonly isTransient: boolean };
 
 /** Makes such calls. */
 export class Invoker {
@@ -98,12 +98,12 @@ function answered(bytes: Uint8Array | undefined): OwnOutcome {
     return { kind: "answered", response };
   } catch (cause: unknown) {
     const text = `the answer is not an InvocationResponse: ${errorMessage(cause)}`;
-    return { kind: "failed", failure: refuse("INTERNAL", text, { cause }), again: false };
+    return { kind: "failed", failure: refuse("INTERNAL", text, { cause }), isTransient: false };
   }
 }
 
 /** Transient failures: the target was unreachable or busy, or the outcome is unknown. */
-const PASSING: ReadonlySet<string> = new Set([
+const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   "FUNCTION_BUSY",
   "FUNCTION_UNAVAILABLE",
   "DEADLINE_EXCEEDED",
@@ -115,6 +115,6 @@ const PASSING: ReadonlySet<string> = new Set([
 ]);
 
 function failed(failure: GrpcFailure): OwnOutcome {
-  const again = isNotDone(failure.code) || PASSING.has(failure.code);
-  return { kind: "failed", failure, again };
+  const isTransient = isNotDone(failure.code) || TRANSIENT_CODES.has(failure.code);
+  return { kind: "failed", failure, isTransient };
 }

@@ -28,7 +28,7 @@ export interface CallingHost {
   /** Runs those that no workload serves. */
   readonly inner: { readonly call: (job: Job, done: CallEnded) => () => void };
   /** Hears of every call that has ended, before its caller does. */
-  readonly events: Pick<Events, "ended">;
+  readonly events: Pick<Events, "recordEnd">;
   /** Undefined without certificates: then callers cannot be told apart. */
   readonly callers: Callers | undefined;
 }
@@ -52,7 +52,7 @@ export interface Job {
   readonly call: Pick<DataCall, "method" | "request" | "headers" | "timeoutMs" | "isWanted">;
   readonly fn: CollectionFunction;
   /** Longest time of the call. */
-  readonly bound: number;
+  readonly timeLimitMs: number;
   /** Its class: the options say how the function is reached. */
   readonly spec: Pick<CollectionSpec, "collection" | "options">;
 }
@@ -83,11 +83,11 @@ const BACKOFF_MS = 50;
 /** Calls the function; returns what cancels it. */
 export function callFunction(host: CallingHost, job: Job, done: CallEnded): () => void {
   const { member, functions } = host;
-  const { call, fn, bound, spec } = job;
+  const { call, fn, timeLimitMs, spec } = job;
   const credential = host.callers?.issue(spec.collection);
   const headers = credential ? { ...call.headers, [CALLER_HEADER]: credential } : call.headers;
   const startedAt = performance.now();
-  const endsAt = startedAt + Math.min(call.timeoutMs, bound);
+  const endsAt = startedAt + Math.min(call.timeoutMs, timeLimitMs);
   let cancel = (): void => undefined;
   const request = withDefaultArgs(defaultArgsOf(fn), call.request);
   if (isInner(fn)) {

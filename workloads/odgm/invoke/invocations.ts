@@ -1,7 +1,12 @@
-// Invocations: the owner of the object calls the function. Calls from outside are checked by the
-// gateway; callers of this port need the credential that functions are given. A call with an id,
-// by its idempotency key or because its caller does not wait, is remembered by the partition
-// (durable/).
+// Routes a function call to the member that must run it, and runs it there. A call takes one of
+// three paths:
+//
+// - Plain: any replica of the partition calls the function at once. For a call on the class, the
+//   member that received it does.
+// - Exclusive (concurrency Exclusive or Reentrant): the leader calls the function while it holds
+//   the lock of the object.
+// - Durable (asynchronous calls, macros, and calls with an idempotency key): the leader records the
+//   call and its result in the partition, and takes the lock if needed; see durable/.
 import { randomUUID } from "node:crypto";
 
 import { create } from "@bufbuild/protobuf";
@@ -46,17 +51,17 @@ import type { ObjectLock, ReleaseLock } from "./object-locks.ts";
 import { lockNameOf, ObjectLocks } from "./object-locks.ts";
 import { findActive } from "./standby.ts";
 
-/** How invocations are treated. */
+/** The member's settings for function calls. */
 export interface InvokeSettings extends NameSettings {
-  /** Bound of an invocation if the function says nothing. */
+  /** The timeout of a call whose function declares none. */
   readonly invokeTimeoutMs: number;
 }
 
-/** Calls functions for one member. */
+/** The entry point for all function calls that reach this member. */
 export class Invocations {
   readonly #host: CallingHost;
   readonly #settings: InvokeSettings;
-  /** Of exclusive calls. */
+  /** The object locks, shared by durable and non-durable exclusive calls. */
   readonly #locks = new ObjectLocks();
   readonly durable: DurableInvocations;
   readonly #queue: InvocationQueue;
@@ -67,50 +72,58 @@ export class Invocations {
     this.durable = new DurableInvocations({
       ...host,
       locks: this.#locks,
-      queued: () => this.wake(),
+      wakeQueue: () => this.wake(),
     });
     this.#queue = new InvocationQueue({
       member: host.member,
       durable: this.durable,
       time: nodeTime,
       log,
-      prepare: (at, invocation) => this.#prepare(at, invocation),
+      prepare: (at, invocation) => this.#prepareQueued(at, invocation),
     });
   }
 
-  /** Calls may have been queued that are due. */
+  /** Makes the queue look for due invocations at once. Called after a write has queued calls. */
   wake(): void {
     this.#queue.wake();
   }
 
-  /** Begins nothing more by itself. */
+  /** Stops the periodic polling for queued invocations. Running calls continue. */
   close(): void {
     this.#queue.close();
   }
 
-  /** Calls the function, or hands the call to the owner of the object. Throws the refusal. */
-  answer(given: DataCall, respond: Responder): Cancel {
+  /**
+   * Handles an invocation request: checks it, then runs the function or forwards the request to the
+   * responsible member. Throws a GrpcFailure if the request is rejected at once.
+   */
+  answer(received: DataCall, respond: Responder): Cancel {
     const { member } = this.#host;
-    const request = wellFormed(decodeInvokeRequest(given.request));
-    const collection = calledCollection(member, given, request.cls);
+    const request = wellFormed(decodeInvokeRequest(received.request));
+    const collection = calledCollection(member, received, request.cls);
     const fn = collection.functionOf(request.fn);
     const isNamed = request.fn !== "";
-    const call = isNamed ? given : { ...given, request: withFunction(given.request, fn.name) };
-    refuseUnserved(collection, fn, call);
-    this.#refuseStrangers(collection, fn, call);
+    const call = isNamed
+      ? received
+      : { ...received, request: withFunction(received.request, fn.name) };
+    checkCallable(collection, fn, call);
+    this.#checkAccess(collection, fn, call);
     refuseUnmet(fn, call);
-    const asked = { collection, fn, request };
-    // What was handed on has found the replica that calls.
-    if (!fn.standby || !isForAnyReplica(call, fn, collection) || call.forwarded) {
-      return this.#place(call, asked, respond);
+    const decoded = { collection, fn, request };
+    // A forwarded call is not routed to the active replica again: its sender has chosen this one.
+    if (!fn.standby || !runsOnAnyReplica(call, fn, collection) || call.forwarded) {
+      return this.#route(call, decoded, respond);
     }
-    return this.#atActive(call, asked, respond);
+    return this.#routeToActiveReplica(call, decoded, respond);
   }
 
-  /** The function stands by at all replicas but one: the call is made there. */
-  #atActive(call: DataCall, asked: Asked, respond: Responder): Cancel {
+  /**
+   * Routes the call of a standby function. Such a function is active on one replica of the
+   * partition, the first reachable one in order of preference, and the call must run there.
+   */
+  #routeToActiveReplica(call: DataCall, decoded: DecodedCall, respond: Responder): Cancel {
     const { member } = this.#host;
-    const { collection, fn, request } = asked;
+    const { collection, fn, request } = decoded;
     const partition =
       call.method === Method.INVOKE_OBJ
         ? collection.partitionOf(
@@ -119,12 +132,12 @@ export class Invocations {
           )
         : request.partition;
     let cancel: Cancel;
-    let isGone = false;
+    let isCancelled = false;
     findActive(member.peers, collection, { fn, partition }, (active) => {
-      if (isGone) return;
+      if (isCancelled) return;
       try {
         if (active === undefined) {
-          cancel = this.#place(call, asked, respond);
+          cancel = this.#route(call, decoded, respond);
           return;
         }
         const owner = { kind: "remote" as const, member: active, others: [], partition };
@@ -134,17 +147,20 @@ export class Invocations {
       }
     });
     return () => {
-      isGone = true;
+      isCancelled = true;
       cancel?.();
     };
   }
 
-  /** Finds out where it belongs, and calls the function if that is here. */
-  #place(call: DataCall, { collection, fn, request }: Asked, respond: Responder): Cancel {
+  /**
+   * Forwards the call to the partition's owner or leader if necessary. Otherwise runs it on this
+   * member as a plain, exclusive or durable call.
+   */
+  #route(call: DataCall, { collection, fn, request }: DecodedCall, respond: Responder): Cancel {
     const { member } = this.#host;
     const { spec } = collection;
-    const ofClass = { collection, partition: request.partition, object: undefined };
-    const job = { call, fn, bound: this.#boundOf(fn), at: ofClass, spec };
+    const classTarget = { collection, partition: request.partition, object: undefined };
+    const job = { call, fn, timeLimitMs: this.#timeLimitMs(fn), at: classTarget, spec };
     const onObject = call.method === Method.INVOKE_OBJ;
     const isDurable = isDurableCall(call, fn, collection);
     if (!onObject && !isDurable) return this.#run(job, respond);
@@ -152,36 +168,42 @@ export class Invocations {
       ? checkedId(request.id, collection.objectIds, this.#settings)
       : undefined;
     const id = isDurable ? (invocationIdOf(call) ?? randomUUID()) : "";
-    const named = isDurable ? { ...call, identity: call.identity ?? keyOf(id) } : call;
+    const identified = isDurable ? { ...call, identity: call.identity ?? keyIdentity(id) } : call;
     const partition = collection.partitionOf(object ?? id, request.partition);
-    const owner = onlyPrimary(collection, fn, partition) ?? collection.ownerOf(partition);
+    const owner = remotePrimary(collection, fn, partition) ?? collection.ownerOf(partition);
     if (owner.kind === "remote") {
-      return forward(member, { call: named, collection, owner }, respond);
+      return forward(member, { call: identified, collection, owner }, respond);
     }
     const { shard } = owner;
-    const ofObject = { ...job, ...asAccepted(job, { collection, shard, object }) };
-    const isElsewhere = isPrimaryOnly(collection, fn) && shard.lead.kind === "elsewhere";
-    if (isForAnyReplica(call, fn, collection) && !isElsewhere) return this.#run(ofObject, respond);
+    const objectJob = { ...job, ...bindToShard(job, { collection, shard, object }) };
+    const isLeaderRequired = isPrimaryOnly(collection, fn) && shard.lead.kind === "elsewhere";
+    if (runsOnAnyReplica(call, fn, collection) && !isLeaderRequired) {
+      return this.#run(objectJob, respond);
+    }
     if (shard.lead.kind !== "here") {
       const { lead } = shard;
-      return toLeader(member, { call: named, collection, partition, lead }, respond);
+      return toLeader(member, { call: identified, collection, partition, lead }, respond);
     }
     const at = { collection, shard, object };
-    // What is carried out later waits for the lock like any other.
+    // An asynchronous call never shares its caller's lock: it runs later and takes the lock itself.
     const lock =
-      needsObjectLock(fn) && call.respondAsync !== true ? this.#ownLock(call, at) : undefined;
-    if (lock !== undefined) return this.#comeBack(ofObject, lock, respond);
-    const run = (now: DataCall, answer: Responder): Cancel => {
-      const made = { ...ofObject, call: now };
-      if (isDurable) return this.#remembered(made, { ...at, id }, answer);
-      return this.#runAlone(made, { ...at, object: object ?? "" }, answer);
+      needsObjectLock(fn) && call.respondAsync !== true ? this.#inheritedLock(call, at) : undefined;
+    if (lock !== undefined) return this.#runReentrant(objectJob, lock, respond);
+    const run = (currentCall: DataCall, answer: Responder): Cancel => {
+      const currentJob = { ...objectJob, call: currentCall };
+      if (isDurable) return this.#runDurable(currentJob, { ...at, id }, answer);
+      return this.#runExclusive(currentJob, { ...at, object: object ?? "" }, answer);
     };
-    if (!needsObjectLock(fn) || call.respondAsync === true) return run(ofObject.call, respond);
-    return runUnconflicted(ofObject.call, respond, run);
+    if (!needsObjectLock(fn) || call.respondAsync === true) return run(objectJob.call, respond);
+    return runUnconflicted(objectJob.call, respond, run);
   }
 
-  /** Gateways and members have already checked access; other callers need a credential. */
-  #refuseStrangers(collection: ServedCollection, fn: CollectionFunction, call: DataCall): void {
+  /**
+   * Throws ACCESS_DENIED unless the caller's credential permits calling the function. Calls from
+   * gateways and members were checked by their sender, and are exempt like this member's own.
+   * Without certificates, callers cannot be identified and nothing is checked.
+   */
+  #checkAccess(collection: ServedCollection, fn: CollectionFunction, call: DataCall): void {
     const { callers } = this.#host;
     if (callers === undefined || call.isFromMember || call.isOwn === true) return;
     const caller = callerIn(callers, call.headers);
@@ -190,10 +212,15 @@ export class Invocations {
     throw refuse("ACCESS_DENIED", `function "${fn.name}" is ${fn.access}, not for ${from}`);
   }
 
-  #boundOf(fn: CollectionFunction): number {
+  /** The longest duration of a call: the function's timeout plus the time to wake its workload. */
+  #timeLimitMs(fn: CollectionFunction): number {
     return (fn.timeoutMs === 0 ? this.#settings.invokeTimeoutMs : fn.timeoutMs) + fn.wakeTimeoutMs;
   }
 
+  /**
+   * Calls the function, records its end for triggers, and then responds. A lock conflict is not
+   * recorded, because the call will be restarted. Returns a function that cancels the call.
+   */
   #run(job: PlacedJob, respond: Responder): () => void {
     const { at, fn, call } = job;
     return callFunction(this.#host, job, (result) => {
@@ -201,17 +228,21 @@ export class Invocations {
         respond.fail(result);
         return;
       }
-      this.#host.events.ended({ ...at, fn: fn.name, call, result }, (unsure) => {
-        if (unsure !== undefined) respond.fail(unsure);
+      this.#host.events.recordEnd({ ...at, fn: fn.name, call, result }, (recordFailure) => {
+        if (recordFailure !== undefined) respond.fail(recordFailure);
         else if (result instanceof GrpcFailure) respond.fail(result);
         else respond.ok([result]);
       });
     });
   }
 
-  #remembered(
-    { call, fn, bound }: Job & { readonly call: DataCall },
-    at: Place & { readonly object: string | undefined; readonly id: string },
+  /**
+   * Hands a call to {@link DurableInvocations}. Throws UNSUPPORTED on an Mst shard, which keeps no
+   * invocation records, and STORAGE_FULL on a Basic shard whose disk is full.
+   */
+  #runDurable(
+    { call, fn, timeLimitMs }: Job & { readonly call: DataCall },
+    at: LocalPartition & { readonly object: string | undefined; readonly id: string },
     respond: Responder,
   ): Cancel {
     const { collection, shard } = at;
@@ -228,35 +259,43 @@ export class Invocations {
     }
     const { method, request, headers } = call;
     const ttlMs = fn.resultTtlSeconds === 0 ? RESULT_TTL_MS : fn.resultTtlSeconds * 1000;
-    const durable = { ...at, invocations, fn, bound, method, request, headers, ttlMs };
+    const durable = { ...at, invocations, fn, timeLimitMs, method, request, headers, ttlMs };
     if (call.respondAsync === true) this.durable.accept(durable, respond, () => this.#queue.wake());
-    else if (fn.macro !== "") return this.#acceptedFirst(durable, respond);
+    else if (fn.macro !== "") return this.#queueThenRun(durable, respond);
     else return this.durable.answer(durable, respond);
     return undefined;
   }
 
-  /** A flow ends even if its caller and this member go before. */
-  #acceptedFirst(call: NewDurableCall, respond: Responder): Cancel {
+  /**
+   * Stores a macro call in the queue, then runs it and waits for the result. Because it is queued,
+   * the macro runs to its end even if the caller disconnects or this member crashes.
+   */
+  #queueThenRun(call: NewDurableCall, respond: Responder): Cancel {
     let cancel: Cancel;
-    let isGone = false;
+    let isCancelled = false;
     const accepted: Responder = {
       ok: () => {
-        if (!isGone) cancel = this.durable.answer(call, respond);
+        if (!isCancelled) cancel = this.durable.answer(call, respond);
       },
       fail: (failure) => respond.fail(failure),
     };
     this.durable.accept(call, accepted, () => this.#queue.wake());
     return () => {
-      isGone = true;
+      isCancelled = true;
       cancel?.();
     };
   }
 
-  /** What was queued, as it is called now. Throws while the function is switched off. */
-  #prepare({ collection }: QueuedAt, { fn: name, object, work, atMs }: Invocation) {
-    const known = collection.spec.functions.find((fn) => fn.name === name);
+  /**
+   * Builds the call for a queued invocation from the current class definition. Throws
+   * FUNCTION_DISABLED while the function is disabled, which leaves the invocation queued.
+   */
+  #prepareQueued({ collection }: QueuedAt, { fn: name, object, work, atMs }: Invocation) {
+    const declared = collection.spec.functions.find((fn) => fn.name === name);
     const fn =
-      name === SEND_FUNCTION ? SEND : (known ?? create(CollectionFunctionSchema, { name }));
+      name === SEND_FUNCTION
+        ? SEND_BUILTIN
+        : (declared ?? create(CollectionFunctionSchema, { name }));
     if (fn.disabled) throw refuse("FUNCTION_DISABLED", `function "${name}" is disabled`);
     const text = `class ${collection.name} has no workload for function "${name}"`;
     const refusal = hasWorkload(fn) ? undefined : refuse("NO_FUNCTION", text);
@@ -265,19 +304,25 @@ export class Invocations {
       fn,
       object: object === "" ? undefined : object,
       request: work?.request ?? new Uint8Array(0),
-      // Among others that wait it is as old as it is.
+      // In a lock conflict the older call wins. A queued call's age counts from its time in the
+      // queue, so it keeps its priority across attempts.
       headers: chained({}, atMs),
-      bound: this.#boundOf(fn),
+      timeLimitMs: this.#timeLimitMs(fn),
       refusal,
-      // What an exclusive call has written is nowhere yet, so it may as well begin again.
-      endsUnknown: !fn.immutable && !needsObjectLock(fn),
+      // A retry after an unknown outcome is safe for an immutable function, and for an exclusive
+      // one, whose writes are staged until it ends. Any other function might take effect twice.
+      failsOnUnknownOutcome: !fn.immutable && !needsObjectLock(fn),
     };
   }
 
-  /** The lock that the call was made under, if it is of its own object. Throws TOKEN_STALE. */
-  #ownLock(
+  /**
+   * Returns the object's lock if the call was made, directly or indirectly, by the call that holds
+   * this lock. Throws TOKEN_STALE if the call carries a fencing token for the object but does not
+   * belong to the current lock holder.
+   */
+  #inheritedLock(
     call: DataCall,
-    at: Place & { readonly object: string | undefined },
+    at: LocalPartition & { readonly object: string | undefined },
   ): ObjectLock | undefined {
     const { collection, object = "" } = at;
     const lock = this.#locks.current(lockNameOf(at));
@@ -287,8 +332,12 @@ export class Invocations {
     throw refuse("TOKEN_STALE", `${text}, or did not forward its tracestate`);
   }
 
-  /** Calls the function beside the call that it comes back from, as a part of it. */
-  #comeBack(
+  /**
+   * Runs a nested call on an object that one of its own callers has locked. The call shares that
+   * lock and its fencing token, since waiting for the lock would deadlock. Throws CALL_CYCLE unless
+   * both functions are Reentrant, or if too many calls share the lock.
+   */
+  #runReentrant(
     job: PlacedJob & { readonly call: DataCall },
     lock: ObjectLock,
     respond: Responder,
@@ -306,89 +355,105 @@ export class Invocations {
     if (isDurableCall(call, fn, at.collection)) {
       throw refuse("UNSUPPORTED", `${text}, and is recorded with it: omit the idempotency key`);
     }
-    const end = lock.enter();
+    const releaseLock = lock.enter();
     const headers = { ...call.headers, [EXCLUSIVE_HEADER]: token };
-    const cancel = this.#run({ ...job, call: { ...call, headers } }, releasing(respond, end));
+    const cancel = this.#run(
+      { ...job, call: { ...call, headers } },
+      releaseBeforeResponse(respond, releaseLock),
+    );
     return () => {
       cancel();
-      end();
+      releaseLock();
     };
   }
 
   /**
-   * Calls the function when no other exclusive call of the object runs, with a token that is later
-   * than all before: what a call writes that was given up, and runs on somewhere, is TOKEN_STALE.
+   * Waits for the object's lock, then calls the function with a new fencing token. The token is
+   * greater than all earlier ones, so the writes of an abandoned call that is still running
+   * somewhere fail with TOKEN_STALE.
    */
-  #runAlone(job: PlacedJob, at: Place & { readonly object: string }, respond: Responder): Cancel {
+  #runExclusive(
+    job: PlacedJob,
+    at: LocalPartition & { readonly object: string },
+    respond: Responder,
+  ): Cancel {
     const { collection, shard, object } = at;
     const { call } = job;
     const cls = collection.name;
-    const cameAt = performance.now();
+    const arrivedAtMs = performance.now();
     let cancel: Cancel;
     let release: ReleaseLock | undefined;
-    let isGone = false;
+    let isCancelled = false;
     const refuseLock = (): void => respond.fail(lockConflict(object));
-    const begin = (end: ReleaseLock, lock: ObjectLock): void => {
-      release = end;
-      const ending = releasing(respond, end);
+    const begin = (releaseLock: ReleaseLock, lock: ObjectLock): void => {
+      release = releaseLock;
+      const releasingResponder = releaseBeforeResponse(respond, releaseLock);
       shard.issueToken(object, (token) => {
-        const timeoutMs = call.timeoutMs - (performance.now() - cameAt);
+        const timeoutMs = call.timeoutMs - (performance.now() - arrivedAtMs);
         if (token instanceof GrpcFailure) {
-          ending.fail(token);
+          releasingResponder.fail(token);
           return;
         }
-        if (isGone || timeoutMs < 1) {
+        if (isCancelled || timeoutMs < 1) {
           const text = "the call was cancelled while it waited for the object lock";
-          ending.fail(new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text));
+          releasingResponder.fail(
+            new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text),
+          );
           return;
         }
-        const held = renderExclusiveToken({ ...token, cls, object });
-        const headers = lock.begin({ headers: call.headers, token: held, fn: job.fn });
-        cancel = this.#run({ ...job, call: { ...call, timeoutMs, headers } }, ending);
+        const tokenHeader = renderExclusiveToken({ ...token, cls, object });
+        const headers = lock.begin({ headers: call.headers, token: tokenHeader, fn: job.fn });
+        cancel = this.#run({ ...job, call: { ...call, timeoutMs, headers } }, releasingResponder);
       });
     };
-    const by = { headers: call.headers, refuse: refuseLock };
-    const leave = this.#locks.take(lockNameOf(at), begin, by);
-    if (leave === undefined) throw refuse("OVERLOADED", `too many calls wait for "${object}"`);
+    const taker = { headers: call.headers, refuse: refuseLock };
+    const leaveQueue = this.#locks.take(lockNameOf(at), begin, taker);
+    if (leaveQueue === undefined) throw refuse("OVERLOADED", `too many calls wait for "${object}"`);
     return () => {
-      isGone = true;
-      leave();
-      // A cancelled call does not report its end.
+      isCancelled = true;
+      leaveQueue();
+      // A cancelled call never responds, so its lock must be released here.
       cancel?.();
       release?.();
     };
   }
 }
 
-/** Hands a call to its target; made again, it is still one. */
-const SEND = create(CollectionFunctionSchema, {
+/**
+ * The built-in function that delivers a call which a write has queued. It is marked immutable, so
+ * it may be retried: every attempt sends the same idempotency key.
+ */
+const SEND_BUILTIN = create(CollectionFunctionSchema, {
   name: SEND_FUNCTION,
   builtin: "Send",
   immutable: true,
 });
 
-/** A call of a function, and what it is called on. */
+/** A function call together with the collection, partition and object that it runs on. */
 interface PlacedJob extends Job {
   readonly at: Pick<EndedCall, "collection" | "partition" | "object">;
 }
 
-/** A call, decoded as far as needed. */
-interface Asked {
+/** The parts of an invocation request that are needed to route it. */
+interface DecodedCall {
   readonly collection: ServedCollection;
   readonly fn: CollectionFunction;
   readonly request: { readonly id: string | undefined; readonly partition: number };
 }
 
 /**
- * Upstream's option: functions are called by the primary of a partition alone. One that stands by
- * is called by one replica anyway.
+ * Whether the class option `invoke_only_primary` restricts the function to the primary replica of a
+ * partition. Standby functions are exempt, because they already run on a single replica.
  */
 function isPrimaryOnly({ spec }: ServedCollection, fn: CollectionFunction): boolean {
   return spec.options["invoke_only_primary"] === "true" && !fn.standby;
 }
 
-/** The primary, if it is another member and none of the replicas leads. */
-function onlyPrimary(
+/**
+ * Returns the primary replica to forward to, if `invoke_only_primary` applies to an Mst partition
+ * (which has no leader) and the primary is another member. Otherwise returns undefined.
+ */
+function remotePrimary(
   collection: ServedCollection,
   fn: CollectionFunction,
   partition: number,
@@ -399,10 +464,14 @@ function onlyPrimary(
   return member && { kind: "remote", member, others: [], partition };
 }
 
-/** The call and where it is; a macro with its flow and object as they are now. */
-function asAccepted(
+/**
+ * Returns the call with the local partition that it runs on. For a macro, it also copies the
+ * current flow definition, and the object's state if the flow reads it, into the request, so that a
+ * resumed run sees the same input.
+ */
+function bindToShard(
   { call, fn }: Pick<PlacedJob, "fn"> & { readonly call: DataCall },
-  { collection, shard, object }: Place & { readonly object: string | undefined },
+  { collection, shard, object }: LocalPartition & { readonly object: string | undefined },
 ): Pick<PlacedJob, "at"> & { readonly call: DataCall } {
   const at = { collection, partition: shard.partition, object };
   if (fn.macro === "") return { call, at };
@@ -410,20 +479,23 @@ function asAccepted(
   return { call: { ...call, request: withRun(call.request, fn.macro, collection, state) }, at };
 }
 
-/** Whether the partition remembers it. */
+/**
+ * Whether the partition must record the call and its result. True for asynchronous calls, for
+ * macros, and for calls with a request identity unless the function is immutable.
+ */
 function isDurableCall(
   call: DataCall,
   fn: CollectionFunction,
   { spec }: Pick<ServedCollection, "spec">,
 ): boolean {
-  // The runs of a macro are remembered wherever anything is.
-  const isRun = fn.macro !== "" && spec.shardType !== "Mst";
-  if (call.respondAsync === true || isRun) return true;
+  // Mst shards keep no invocation records, so macros run there without durability.
+  const isMacroRun = fn.macro !== "" && spec.shardType !== "Mst";
+  if (call.respondAsync === true || isMacroRun) return true;
   return call.identity !== undefined && !fn.immutable;
 }
 
-/** Whether it needs no leader: nothing of it is remembered, and it waits for no lock. */
-function isForAnyReplica(
+/** Whether a follower may run the call: true if it is neither durable nor exclusive. */
+function runsOnAnyReplica(
   call: DataCall,
   fn: CollectionFunction,
   collection: Pick<ServedCollection, "spec">,
@@ -431,34 +503,31 @@ function isForAnyReplica(
   return !isDurableCall(call, fn, collection) && !needsObjectLock(fn);
 }
 
-/** Where the owner of a call is. */
-interface Place {
+/** A partition of which this member holds a replica. */
+interface LocalPartition {
   readonly collection: ServedCollection;
   readonly shard: Shard;
 }
 
-function releasing(respond: Responder, end: () => void): Responder {
+function releaseBeforeResponse(respond: Responder, releaseLock: () => void): Responder {
   return {
     ok: (responses) => {
-      end();
+      releaseLock();
       respond.ok(responses);
     },
     fail: (failure) => {
-      end();
+      releaseLock();
       respond.fail(failure);
     },
   };
 }
 
-function keyOf(key: string) {
+function keyIdentity(key: string) {
   return { kind: "key" as const, key };
 }
 
-function refuseUnserved(
-  collection: ServedCollection,
-  fn: CollectionFunction,
-  call: DataCall,
-): void {
+/** Throws if the function is disabled, has no workload, or is exclusive but has no object. */
+function checkCallable(collection: ServedCollection, fn: CollectionFunction, call: DataCall): void {
   const name = `function "${fn.name}" of class ${collection.name}`;
   if (fn.disabled) throw refuse("FUNCTION_DISABLED", `${name} is disabled`);
   if (needsObjectLock(fn) && call.method !== Method.INVOKE_OBJ) {

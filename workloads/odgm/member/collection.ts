@@ -193,7 +193,7 @@ export class ServedCollection {
     this.#owners = owners;
     // Before the first write of the generation: what it does is judged by these rules.
     const { rules } = classEvents(spec, this.#host.events);
-    for (const shard of this.#shards.values()) shard.events?.judgeBy(rules);
+    for (const shard of this.#shards.values()) shard.events?.setRules(rules);
   }
 
   /** The binding of that name; without one the default. Throws NO_FUNCTION. */

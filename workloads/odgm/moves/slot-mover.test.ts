@@ -75,7 +75,7 @@ class Listener {
 
   /** Hands out what the shard has, as long as its process lives. */
   follow({ events, partition }: RaftShard, time: Time): void {
-    events.judgeBy(RULES);
+    events.setRules(RULES);
     const dispatcher = new Dispatcher({
       events,
       time,

@@ -297,9 +297,10 @@ class MoveAttempt {
       const moved = page.filter(({ event: { object } }) => {
         return object !== undefined && isMoving(slotOf(xxh3, object));
       });
-      const taken = eventRanges(moved.map(({ id }) => id));
-      if (taken.length > 0)
-        await this.#runOutboxCommand({ kind: "settle", taken, dead: [], forgotten: [] });
+      const acknowledged = eventRanges(moved.map(({ id }) => id));
+      if (acknowledged.length > 0) {
+        await this.#runOutboxCommand({ kind: "settle", acknowledged, dead: [], evicted: [] });
+      }
     } while (page.length === EVENTS_MAX);
   }
 

@@ -195,8 +195,8 @@ function routesOf(
 ): DeliveryRoutes {
   return {
     serves: (cls) => member.collections.some(({ name }) => name === cls),
-    elsewhere: gateway && gatewayInvoker(`${gateway.host}:${gateway.port}`, functions),
-    here: { invoke: (...one) => calls().invoker.invoke(...one) },
+    gateway: gateway && gatewayInvoker(`${gateway.host}:${gateway.port}`, functions),
+    local: { invoke: (...one) => calls().invoker.invoke(...one) },
     credentialOf: callers && ((cls) => callers.issue(cls)),
   };
 }

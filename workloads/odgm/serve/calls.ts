@@ -12,7 +12,7 @@ import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";
 import { decodeSessionRequest, identityOf, tokenOf } from "../base/request-identity.ts";
 import { answerDeadLetters } from "../events/dead-letters.ts";
-import { answerEvent } from "../events/ended.ts";
+import { answerEvent } from "../events/function-ends.ts";
 import { Invoker } from "../events/invoker.ts";
 import type { Callers, CallingHost } from "../invoke/function-call.ts";
 import { callerIn } from "../invoke/function-call.ts";

@@ -45,7 +45,7 @@ export function answerStaged(
     const { partition, lead } = shard;
     return toLeader(member, { call, collection, partition, lead }, respond);
   }
-  const staged = durable.stagedOf(token);
+  const staged = durable.findStaged(token);
   if (staged === undefined) {
     throw refuse("TOKEN_STALE", `the exclusive call of "${token.object}" has ended`);
   }

@@ -21,7 +21,7 @@ export interface CallEffects {
 }
 
 /** What is asked about an invocation. */
-export interface InvocationAsk {
+export interface InvocationProposal {
   readonly command: InvocationCommand;
   /** The object, or the id of an invocation without one: it has to be served here. */
   readonly place: string;
@@ -37,7 +37,7 @@ export interface ShardInvocations {
    * as a write of the object would be; VERSION_MISMATCH if the effects of an end do not fit any
    * more, and then nothing was done.
    */
-  run(ask: InvocationAsk, done: (outcome: InvocationOutcome | GrpcFailure) => void): void;
+  run(proposal: InvocationProposal, done: (outcome: InvocationOutcome | GrpcFailure) => void): void;
 }
 
 /** Another writer has changed data that the call depended on. */

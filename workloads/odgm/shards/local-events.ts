@@ -13,136 +13,146 @@ import type { ObjectWrite, StoreWrite } from "#workloads/core/grid/store/index.t
 
 import type { OnEvents, ShardEvents } from "./shard-events.ts";
 
-/** A record to write. */
+/** A change of one outbox record. The shard assigns the operation index when it commits it. */
 export type EventWrite = Omit<StoreWrite, "index">;
 
-/** The shard, as far as its events need it. */
+/** The operations of a Basic or Mst shard that {@link LocalEvents} depends on. */
 export interface LocalEventHost {
   readonly clock: Pick<Clock, "nowMs">;
-  /** Index of the operation that {@link add} would be. */
+  /** Returns the index that the shard will assign to the next {@link add}. */
   nextIndex(): number;
-  /** With the next commit, as one operation. */
+  /** Adds the writes to the shard's next commit, as one atomic operation. */
   add(writes: readonly EventWrite[]): void;
   whenDurable(done: () => void): void;
-  /** Triggers of an object as of its newest state. */
+  /** Returns the object's own encoded triggers, from its newest state. */
   triggersOf(id: string): Uint8Array | undefined;
-  /** See {@link ShardEvents.isHere}. */
-  isHere(object: string): boolean;
+  /** False while the object's slot is moving; see {@link ShardEvents.mayDeliver}. */
+  mayDeliver(object: string): boolean;
 }
 
-/** A write that is about to be carried out. */
+/** An object write that the shard is about to apply. */
 export interface LocalWrite {
   readonly write: ObjectWrite;
   readonly before: () => EntriesBefore;
-  /** Whether the object has triggers of its own, before or after. */
+  /** Whether the object has triggers of its own before or after the write. */
   readonly hasTriggers: boolean;
   readonly depth: number;
-  /** Index of its operation. */
+  /** The operation index that the shard assigns to the write. */
   readonly index: number;
 }
 
-const NOTHING: readonly EventWrite[] = [];
+const NO_WRITES: readonly EventWrite[] = [];
 
 /**
- * The outbox of a shard that decides its writes by itself: events go into the commit of the write
- * that they come from.
+ * The outbox of a Basic shard or an Mst replica, both of which commit writes without consensus.
+ * Events are stored in the same commit as the write that fires them.
  */
 export class LocalEvents implements ShardEvents {
-  readonly isOrigin = true;
+  readonly isDeliverer = true;
   readonly reader: OutboxReader;
   readonly #host: LocalEventHost;
   readonly #outbox = new Outbox();
+  /** The dispatcher's listener, set and removed through `watch`. */
   #onEvents: OnEvents | undefined;
 
   constructor(reader: OutboxReader, host: LocalEventHost) {
     this.reader = reader;
     this.#host = host;
     this.#outbox.load(reader);
-    this.#outbox.judgeBy(undefined);
+    this.#outbox.setRules(undefined);
   }
 
-  /** Some have yet to be handed out, or what became of them is not on record. */
-  get isWaiting(): boolean {
+  /** True if the outbox holds an event that is undelivered, or delivered but not yet settled. */
+  get hasWaitingEvents(): boolean {
     return readEvents(this.reader, undefined, 1).length > 0;
   }
 
-  judgeBy(text: string): void {
-    if (this.#outbox.rulesText !== text) this.#outbox.judgeBy(text);
+  setRules(text: string): void {
+    if (this.#outbox.rulesText !== text) this.#outbox.setRules(text);
   }
 
-  listens(fn: string, object: string | undefined): boolean {
+  hasEndTrigger(fn: string, object: string | undefined): boolean {
     const triggers = object === undefined ? undefined : this.#host.triggersOf(object);
-    return this.#outbox.listens(fn, triggers);
+    return this.#outbox.hasEndTrigger(fn, triggers);
   }
 
-  isHere(object: string): boolean {
-    return this.#host.isHere(object);
+  mayDeliver(object: string): boolean {
+    return this.#host.mayDeliver(object);
   }
 
   watch(onEvents: OnEvents | undefined): void {
     this.#onEvents = onEvents;
   }
 
-  /** Whether a write can fire an event; most match no trigger. */
+  /** Cheap check whether a write can fire an event. `hasTriggers`: the object has its own. */
   mayFire(hasTriggers: boolean): boolean {
-    return this.#outbox.watchesEntries || (hasTriggers && this.#outbox.isOn);
+    return this.#outbox.watchesEntries || (hasTriggers && this.#outbox.isEnabled);
   }
 
-  /** Records that go with the write, which has not changed anything yet; see {@link added}. */
-  written({ write, before, hasTriggers, depth, index }: LocalWrite): readonly EventWrite[] {
-    if (!this.mayFire(hasTriggers)) return NOTHING;
-    const own = write.kind === "mutate" ? write.event : undefined;
-    const triggers = hasTriggers ? (own ?? this.#host.triggersOf(write.id)) : undefined;
-    const staged = new Staged(this.reader);
+  /**
+   * Returns the event records that the shard must commit together with the write. Call it before
+   * the write is applied, and call {@link notifyWhenDurable} if it returns any records.
+   */
+  recordsForWrite({ write, before, hasTriggers, depth, index }: LocalWrite): readonly EventWrite[] {
+    if (!this.mayFire(hasTriggers)) return NO_WRITES;
+    const newTriggers = write.kind === "mutate" ? write.event : undefined;
+    const triggers = hasTriggers ? (newTriggers ?? this.#host.triggersOf(write.id)) : undefined;
+    const buffer = new WriteBuffer(this.reader);
     const at = { index, timeMs: this.#host.clock.nowMs() };
-    const seen = { write, before: before(), triggers, depth };
-    this.#outbox.written(seen, at, staged);
-    return staged.writes;
+    const pending = { write, before: before(), triggers, depth };
+    this.#outbox.appendForWrite(pending, at, buffer);
+    return buffer.writes;
   }
 
-  /** The records of new events are on their way to the disk. */
-  added(): void {
+  /** Notifies the dispatcher once the event records that were just added are durable. */
+  notifyWhenDurable(): void {
     this.#host.whenDurable(() => this.#onEvents?.(false));
   }
 
-  /** Events have come with their slot; `done` is called when they are durable. */
-  take(events: readonly StoredEvent[], done: () => void): void {
-    const staged = new Staged(this.reader);
-    for (const event of events) this.#outbox.take(event, staged);
-    this.#outbox.keepBase(staged);
-    this.#host.add(staged.writes);
+  /** Stores events that arrived with a moved slot, and calls `done` when they are durable. */
+  importEvents(events: readonly StoredEvent[], done: () => void): void {
+    const buffer = new WriteBuffer(this.reader);
+    for (const event of events) this.#outbox.importEvent(event, buffer);
+    this.#outbox.storeOrderBase(buffer);
+    this.#host.add(buffer.writes);
     this.#host.whenDurable(() => {
-      this.placesChanged();
+      this.slotsChanged();
       done();
     });
   }
 
-  /** Other slots are here than before. */
-  placesChanged(): void {
+  /** Tells the dispatcher that slots arrived or left, so that it reads the outbox again. */
+  slotsChanged(): void {
     this.#onEvents?.(true);
   }
 
-  /** An event is coming with its slot, under this key; see {@link moved}. */
-  comes(key: Uint8Array): void {
-    this.#outbox.comes(key);
+  /**
+   * Notes that a slot move is writing an event under this key, so that later events sort after it.
+   * {@link onMoveCommand} stores the resulting order base.
+   */
+  noteImported(key: Uint8Array): void {
+    this.#outbox.noteImported(key);
   }
 
-  /** A command of a move was carried out, and this is written with it. */
-  moved(command: MoveCommand, writer: OutboxWriter): void {
-    this.#outbox.keepBase(writer);
-    if (changesPlaces(command)) this.placesChanged();
+  /**
+   * Called after a slot-move command was applied. Stores the outbox's order base in the same
+   * commit, and notifies the dispatcher if slots arrived or left.
+   */
+  onMoveCommand(command: MoveCommand, writer: OutboxWriter): void {
+    this.#outbox.storeOrderBase(writer);
+    if (changesPlaces(command)) this.slotsChanged();
   }
 
   run(command: OutboxCommand, done: (failure: undefined) => void): void {
-    const staged = new Staged(this.reader);
+    const buffer = new WriteBuffer(this.reader);
     const at = { index: this.#host.nextIndex(), timeMs: this.#host.clock.nowMs() };
-    const hasNew = this.#outbox.run(command, at, staged, (id) => this.#host.triggersOf(id));
-    if (staged.writes.length > 0) this.#host.add(staged.writes);
-    if (hasNew) this.added();
+    const hasNew = this.#outbox.run(command, at, buffer, (id) => this.#host.triggersOf(id));
+    if (buffer.writes.length > 0) this.#host.add(buffer.writes);
+    if (hasNew) this.notifyWhenDurable();
     this.#host.whenDurable(() => done(undefined));
   }
 
-  /** No other replica has the event. */
+  /** Deletes a damaged outbox record, which cannot be repaired: no other replica has a copy. */
   discard(key: Uint8Array, done: () => void): boolean {
     if (!isOutboxItem(key)) return false;
     this.#host.add([{ key, value: undefined }]);
@@ -151,8 +161,11 @@ export class LocalEvents implements ShardEvents {
   }
 }
 
-/** What one command changes. Commands that read what others write wait for these. */
-class Staged implements OutboxWriter {
+/**
+ * Collects the writes of one outbox operation. Reads go to the committed records and do not see
+ * buffered writes, so a command that depends on an earlier one must wait until that is durable.
+ */
+class WriteBuffer implements OutboxWriter {
   readonly number: number;
   readonly writes: EventWrite[] = [];
   readonly #reader: OutboxReader;

@@ -1,30 +1,41 @@
-// What a shard offers to the code that hands out its events: the outbox that lies in its records,
-// and the commands that change it, decided where its writes are.
 import type { OutboxCommand, OutboxReader } from "#workloads/core/grid/events/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
-/** The events of one shard. */
+/**
+ * The interface between a shard and the code that delivers its events: read access to the shard's
+ * outbox, and commands that change the outbox through the shard's write path.
+ */
 export interface ShardEvents {
-  /** This replica hands out what waits here: it leads, is alone, or keeps what it wrote itself. */
-  readonly isOrigin: boolean;
-  /** What can be read now: only what will not be undone. */
+  /**
+   * True if this replica must deliver the events in its outbox. A Raft replica does so only as
+   * leader. Basic shards and Mst replicas always do, because each has an outbox of its own.
+   */
+  readonly isDeliverer: boolean;
+  /** Reads the outbox. It shows only committed records, which cannot be rolled back. */
   readonly reader: OutboxReader;
-  /** False: a move has the object between two partitions, and the next one hands out its events. */
-  isHere(object: string): boolean;
-  /** Every write that comes from now on is judged by these rules; see `rulesText`. */
-  judgeBy(text: string): void;
-  /** Whether the end of the function calls something: by its class, or by the object's triggers. */
-  listens(fn: string, object: string | undefined): boolean;
-  /** Runs the command; `done` is called once, when it is durable or surely not done. */
+  /**
+   * False while the object's slot is moving between partitions. The partition that receives the
+   * slot delivers the object's events.
+   */
+  mayDeliver(object: string): boolean;
+  /** Sets the trigger rules for all later writes. `text` is the output of `rulesText`. */
+  setRules(text: string): void;
+  /** Whether the class or the object has a trigger on the end of this function. */
+  hasEndTrigger(fn: string, object: string | undefined): boolean;
+  /** Applies an outbox command. Calls `done` once: when it is durable, or with the failure. */
   run(command: OutboxCommand, done: (failure: GrpcFailure | undefined) => void): void;
   /**
-   * Removes an event or timer whose record has rotted, and calls back when that is durable. False:
-   * it is none, or is learned anew from other replicas.
+   * Deletes a damaged event or timer record, and calls `done` when the deletion is durable. Returns
+   * false and deletes nothing if the key is of another kind of record, or if the shard repairs
+   * damage from other replicas.
    */
   discard(key: Uint8Array, done: () => void): boolean;
-  /** Sets the listener that is called when there are events to read. */
+  /** Sets or removes the single listener that is notified of new events. */
   watch(onEvents: OnEvents | undefined): void;
 }
 
-/** `anew`: other slots are here than before, and their events may lie before what was read. */
-export type OnEvents = (anew: boolean) => void;
+/**
+ * Notifies the dispatcher that the outbox has changed. `slotsChanged` is true if slots arrived or
+ * left; the outbox may then hold new events that sort before those already read.
+ */
+export type OnEvents = (slotsChanged: boolean) => void;

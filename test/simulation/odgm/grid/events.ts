@@ -59,7 +59,7 @@ export class EventWatch {
 
   /** Hands out the events of a shard as long as its process lives. */
   follow(group: GroupId, shard: RaftShard, loop: Loop): void {
-    shard.events.judgeBy(RULES);
+    shard.events.setRules(RULES);
     const dispatcher = new Dispatcher({
       events: shard.events,
       policy: () => POLICY,

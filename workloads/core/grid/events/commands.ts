@@ -35,9 +35,9 @@ export type OutboxCommand =
   /** Events were taken by their targets, are given up, or are not even remembered any more. */
   | {
       readonly kind: "settle";
-      readonly taken: readonly EventRange[];
+      readonly acknowledged: readonly EventRange[];
       readonly dead: readonly DeadEvent[];
-      readonly forgotten: readonly EventRange[];
+      readonly evicted: readonly EventRange[];
     }
   /**
    * A timer was due at this time and calls its target; without one it only begins to count.
@@ -89,7 +89,7 @@ export function encodeOutboxCommand(command: OutboxCommand): Uint8Array {
       writeEnd(writer, command);
       break;
     case "settle":
-      writeRanges(writer, command.taken);
+      writeRanges(writer, command.acknowledged);
       writer.varint(command.dead.length);
       for (const { id, why } of command.dead) {
         writer.varint(id.partition);
@@ -97,7 +97,7 @@ export function encodeOutboxCommand(command: OutboxCommand): Uint8Array {
         writer.varint(id.n);
         writer.text(why);
       }
-      writeRanges(writer, command.forgotten);
+      writeRanges(writer, command.evicted);
       break;
     case "timer":
       writer.text(command.name);
@@ -132,9 +132,9 @@ function readCommand(reader: ByteReader, kind: OutboxCommand["kind"]): OutboxCom
     case "settle":
       return {
         kind,
-        taken: readRanges(reader),
+        acknowledged: readRanges(reader),
         dead: readDead(reader),
-        forgotten: readRanges(reader),
+        evicted: readRanges(reader),
       };
     case "timer": {
       const name = readText(reader);

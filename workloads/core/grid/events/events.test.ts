@@ -75,7 +75,7 @@ const none = (): undefined => undefined;
 
 function outboxOf(body: ClassBody): Outbox {
   const outbox = new Outbox();
-  outbox.judgeBy(rulesText("shop.Cart", body));
+  outbox.setRules(rulesText("shop.Cart", body));
   return outbox;
 }
 
@@ -130,7 +130,7 @@ describe("an outbox", () => {
         trigger("some", { key: "a*", events: ALL }, { object: "$source", class: "shop.Log" }),
       ],
     });
-    outbox.written({ ...seen, write: mutation(["a", "ab", "b"]) }, at, records);
+    outbox.appendForWrite({ ...seen, write: mutation(["a", "ab", "b"]) }, at, records);
     const found = readEvents(records, undefined, 10);
     expect(found.map(({ id, event }) => [id.n, event.target.fn, event.kind, event.key])).toEqual([
       [0, "exact", "Updated", "a"],
@@ -152,7 +152,7 @@ describe("an outbox", () => {
       }),
     );
     const records = new Records();
-    outboxOf({}).written({ ...seen, triggers, write: mutation(["a"]) }, at, records);
+    outboxOf({}).appendForWrite({ ...seen, triggers, write: mutation(["a"]) }, at, records);
     const [first, ...others] = readEvents(records, undefined, 10);
     expect(first?.event.target).toEqual({
       cls: "shop.Log",
@@ -168,7 +168,7 @@ describe("an outbox", () => {
     const records = new Records();
     const triggers = [trigger("any", { key: "*", events: ALL })];
     const outbox = outboxOf({ triggers, events: { enabled: false } });
-    expect(outbox.written({ ...seen, write: mutation(["a"]) }, at, records)).toBe(false);
+    expect(outbox.appendForWrite({ ...seen, write: mutation(["a"]) }, at, records)).toBe(false);
     expect(readEvents(records, undefined, 1)).toEqual([]);
   });
 
@@ -176,7 +176,7 @@ describe("an outbox", () => {
     const records = new Records();
     const outbox = outboxOf({ triggers: [trigger("any", { key: "*", events: ALL })] });
     const keys = Array.from({ length: EVENTS_PER_WRITE_MAX }, (_, n) => `k${n}`);
-    outbox.written({ ...seen, write: mutation(["a", ...keys]) }, at, records);
+    outbox.appendForWrite({ ...seen, write: mutation(["a", ...keys]) }, at, records);
     const found = readEvents(records, undefined, 1_000);
     expect(found.map(({ event }) => [event.kind, event.key, event.context["keys"]])).toEqual([
       ["Updated", "a", undefined],
@@ -187,16 +187,16 @@ describe("an outbox", () => {
   it("forgets what was taken and keeps what was given up until that is forgotten", () => {
     const records = new Records();
     const outbox = outboxOf({ triggers: [trigger("any", { key: "*", events: ALL })] });
-    outbox.written({ ...seen, write: mutation(["a", "b", "c"]) }, at, records);
+    outbox.appendForWrite({ ...seen, write: mutation(["a", "b", "c"]) }, at, records);
     const [a, b, c] = readEvents(records, undefined, 3).map(({ id }) => id);
     if (a === undefined || b === undefined || c === undefined) throw new Error("three events");
-    const settle = { kind: "settle", taken: eventRanges([b, a]), forgotten: [] } as const;
+    const settle = { kind: "settle", acknowledged: eventRanges([b, a]), evicted: [] } as const;
     outbox.run({ ...settle, dead: [{ id: c, why: "no" }] }, at, records, none);
     expect(readEvents(records, undefined, 3)).toEqual([]);
     // Whoever handed out before has the same to say.
     outbox.run({ ...settle, dead: [{ id: c, why: "again" }] }, at, records, none);
     expect(readDeadLetters(records, undefined, 3)).toMatchObject([{ id: c, why: "no" }]);
-    const forget = { ...settle, taken: [], dead: [], forgotten: eventRanges([c]) };
+    const forget = { ...settle, acknowledged: [], dead: [], evicted: eventRanges([c]) };
     outbox.run(forget, at, records, none);
     expect(readDeadLetters(records, undefined, 3)).toEqual([]);
   });
@@ -207,7 +207,7 @@ describe("an outbox", () => {
     new Outbox().run({ kind: "rules", text }, at, records, none);
     const again = new Outbox();
     again.load(records);
-    again.written({ ...seen, write: mutation(["a"]) }, at, records);
+    again.appendForWrite({ ...seen, write: mutation(["a"]) }, at, records);
     expect(readEvents(records, undefined, 2).map(({ id }) => id.order)).toEqual([5]);
   });
 
@@ -218,13 +218,13 @@ describe("an outbox", () => {
     outbox.run({ kind: "rules", text: rulesText("shop.Cart", { triggers }) }, at, records, none);
     for (const order of [2 ** 40, 9]) {
       const id = { partition: 3, order, n: 0 };
-      outbox.comes(eventRecord(records.number, EVENT_RECORD.waiting, id));
+      outbox.noteImported(eventRecord(records.number, EVENT_RECORD.waiting, id));
     }
-    outbox.keepBase(records);
+    outbox.storeOrderBase(records);
     const again = new Outbox();
     again.load(records);
-    outbox.written({ ...seen, write: mutation(["a"]) }, { ...at, index: 6 }, records);
-    again.written({ ...seen, write: mutation(["a"]) }, { ...at, index: 7 }, records);
+    outbox.appendForWrite({ ...seen, write: mutation(["a"]) }, { ...at, index: 6 }, records);
+    again.appendForWrite({ ...seen, write: mutation(["a"]) }, { ...at, index: 7 }, records);
     const orders = readEvents(records, undefined, 3).map(({ id }) => id.order);
     expect(orders).toEqual([2 ** 40 + 6, 2 ** 40 + 7]);
   });
@@ -263,9 +263,9 @@ describe("commands", () => {
     },
     {
       kind: "settle",
-      taken: [{ partition: 1, order: 2 ** 40, first: 0, last: 9 }],
+      acknowledged: [{ partition: 1, order: 2 ** 40, first: 0, last: 9 }],
       dead: [{ id: { partition: 1, order: 2, n: 3 }, why: "no" }],
-      forgotten: [],
+      evicted: [],
     },
     { kind: "timer", name: "t", dueMs: 5, target },
     { kind: "timer", name: "t", dueMs: 5, target: undefined },
@@ -282,7 +282,7 @@ it("an event is told of in the same words wherever its slot is", () => {
   const records = new Records();
   const outbox = outboxOf({ triggers: [trigger("any", { key: "*", events: ALL })] });
   const write = mutation(["a"]);
-  outbox.written({ before: entries(), triggers: undefined, depth: 0, write }, at, records);
+  outbox.appendForWrite({ before: entries(), triggers: undefined, depth: 0, write }, at, records);
   const [stored] = readEvents(records, undefined, 1);
   if (stored === undefined) throw new Error("one event");
   const told = eventInfo({ cls: "shop.Cart" }, { ...stored, id: { ...stored.id, partition: 3 } });

@@ -24,7 +24,13 @@ export {
 } from "./event.ts";
 export type { EventId, EventKind, EventTarget, GridEvent, StoredEvent } from "./event.ts";
 export { isStillWaiting, Outbox, readDeadLetters, readEvents, readTimers } from "./outbox.ts";
-export type { DeadLetter, OutboxMoment, OutboxReader, OutboxWriter, WriteSeen } from "./outbox.ts";
+export type {
+  DeadLetter,
+  OutboxMoment,
+  OutboxReader,
+  OutboxWriter,
+  PendingWrite,
+} from "./outbox.ts";
 export { eventCallKey, eventInfo, eventPayload } from "./payload.ts";
 export type { EventSource, PayloadForm } from "./payload.ts";
 export { EventQueue, fateOf } from "./queue.ts";

@@ -24,132 +24,156 @@ import {
 import type { EventRules } from "./rules.ts";
 import { objectRules, parseRules } from "./rules.ts";
 
-/** The partition's records; `number` is the shard in their keys. */
+/** Read access to a partition's records. `number` is the shard number that prefixes their keys. */
 export interface OutboxReader {
   readonly number: number;
   get(key: Uint8Array): StoreValue | undefined;
   scan(range: StoreRange): Iterable<StoreItem>;
 }
 
-/** The records while an operation is carried out. */
+/** Access to a partition's records while an operation is being applied. */
 export interface OutboxWriter extends Pick<OutboxReader, "number" | "get"> {
-  /** undefined removes the key. */
+  /** Writes a record, or deletes it if `value` is undefined. */
   set(key: Uint8Array, value: Uint8Array | undefined): void;
 }
 
-/** The operation that is carried out. */
+/** The index and the timestamp of the operation that is being applied. */
 export interface OutboxMoment {
   readonly index: number;
   readonly timeMs: number;
 }
 
-/** An event that was given up. */
+/** An event whose delivery has failed for good, with the error of the last attempt. */
 export interface DeadLetter extends StoredEvent {
   readonly why: string;
 }
 
-/** A write that is about to be carried out. */
-export interface WriteSeen {
+/** An object write that is about to be applied, with the data needed to compute its events. */
+export interface PendingWrite {
   readonly write: ObjectWrite;
   readonly before: EntriesBefore;
-  /** Those of the object, encoded, as of after the write; of a deletion as of before. */
+  /**
+   * The object's own encoded triggers: those after the write, or for a deletion those before it.
+   */
   readonly triggers: Uint8Array | undefined;
-  /** Of the event that led to it; 0: a client wrote. */
+  /** Length of the chain of events that caused this write; 0 for a write by a client. */
   readonly depth: number;
 }
 
 /**
- * The outbox of a partition: events lie in it from the record of the write that they come from
- * until their target has taken them. A part of the partition's state machine: the same on every
- * replica, it looks at nothing but its arguments and the state.
+ * The transactional outbox of a partition. An event is stored atomically with the write that fires
+ * it, and stays until its target acknowledges it or it becomes a dead letter. The outbox is part of
+ * the partition's state machine, so it is deterministic: it uses only its arguments and the stored
+ * records.
  *
- *   head   | has rules u8 | rules text | base varint, none: 0 |
- *   dead   | why text | event bytes |
- *   timer  | due ms varint |
+ * Values of its records (event.ts describes the keys and the waiting events):
+ *
+ *   head   | has rules u8 | rules text | order base varint, omitted if 0 |
+ *   dead   | error text | event bytes |
+ *   timer  | last due time, ms varint |
  */
 export class Outbox {
   /**
-   * Orders of new events are above it, and it is not below that of any event that has come with its
-   * slot: what happens here is later.
+   * A new event's `order` is this base plus the index of its operation. `noteImported` raises the
+   * base to the order of every event that arrives with a moved slot, so that new events of an
+   * object sort after its imported ones. `load` restores it from the head record.
    */
-  private base = 0;
-  private keptBase = 0;
-  private order = 0;
-  private next = 0;
-  private text: string | undefined;
-  private current: EventRules | undefined;
+  private orderBase = 0;
+  /** The `orderBase` in the head record, set by `load` and `storeHead`. Never above `orderBase`. */
+  private storedOrderBase = 0;
+  /** The `order` that `append` used last. One operation may call `append` several times. */
+  private lastOrder = 0;
+  /** The `n` of the next event within `lastOrder`. `append` resets it when the order changes. */
+  private nextInOrder = 0;
+  /** The trigger rules as text. `setRules` sets it together with `rules`, its parsed form. */
+  private currentText: string | undefined;
+  /** The parsed trigger rules; undefined if none were set or events are disabled for the class. */
+  private rules: EventRules | undefined;
 
-  /** Text of the rules in force; undefined: nothing was said, and nothing happens. */
+  /**
+   * The current trigger rules as text. Undefined until rules are set; no events fire until then.
+   */
   get rulesText(): string | undefined {
-    return this.text;
+    return this.currentText;
   }
 
-  /** Whether writes of entries may call something although their object has no triggers. */
+  /** Whether the class has triggers on entry changes, which apply to all of its objects. */
   get watchesEntries(): boolean {
-    return this.current !== undefined && this.current.data.length > 0;
-  }
-
-  /** Whether there are events at all. */
-  get isOn(): boolean {
-    return this.current !== undefined;
+    return this.rules !== undefined && this.rules.data.length > 0;
   }
 
   /**
-   * Whether the end of this function fires a trigger. `triggers` are those of the object; `ofClass`
-   * defaults to the rules in force.
+   * Whether events are enabled for the class. If not, the triggers of objects do not fire either.
    */
-  listens(fn: string, triggers: Uint8Array | undefined, ofClass = this.current): boolean {
-    if (ofClass === undefined) return false;
-    const rules = [...ofClass.functions, ...objectRules(triggers).functions];
+  get isEnabled(): boolean {
+    return this.rules !== undefined;
+  }
+
+  /**
+   * Whether the class or the object has a trigger on the end of this function. `triggers` are the
+   * object's own encoded triggers; `classRules` defaults to the current rules.
+   */
+  hasEndTrigger(fn: string, triggers: Uint8Array | undefined, classRules = this.rules): boolean {
+    if (classRules === undefined) return false;
+    const rules = [...classRules.functions, ...objectRules(triggers).functions];
     return rules.some(({ source }) => source === fn);
   }
 
-  /** Takes what the records say. */
+  /** Resets the in-memory state to the rules and the order base in the stored head record. */
   load(reader: Pick<OutboxReader, "number" | "get">): void {
     const stored = reader.get(eventRecordKey(reader.number, EVENT_RECORD.head));
-    this.order = this.next = this.base = this.keptBase = 0;
+    this.lastOrder = this.nextInOrder = this.orderBase = this.storedOrderBase = 0;
     if (stored === undefined) {
-      this.judgeBy(undefined);
+      this.setRules(undefined);
       return;
     }
     const head = new ByteReader(stored.value);
-    this.judgeBy(head.bool() ? head.text(head.remaining) : undefined);
-    if (head.remaining > 0) this.base = this.keptBase = head.varint();
+    this.setRules(head.bool() ? head.text(head.remaining) : undefined);
+    if (head.remaining > 0) this.orderBase = this.storedOrderBase = head.varint();
   }
 
-  /** An event has come with its slot. To be followed by {@link keepBase}. */
-  take({ id, event }: StoredEvent, writer: OutboxWriter): void {
+  /** Stores an event that arrived with a moved slot. Call {@link storeOrderBase} afterwards. */
+  importEvent({ id, event }: StoredEvent, writer: OutboxWriter): void {
     const key = eventRecord(writer.number, EVENT_RECORD.waiting, id);
     writer.set(key, encodeEvent(event));
-    this.comes(key);
+    this.noteImported(key);
   }
 
-  /** As {@link take}, of one that is being written under this key. */
-  comes(key: Uint8Array): void {
-    this.base = Math.max(this.base, eventIdOf(key).order);
+  /**
+   * Raises the order base for an imported event that the caller itself stores under this key. Call
+   * {@link storeOrderBase} afterwards.
+   */
+  noteImported(key: Uint8Array): void {
+    this.orderBase = Math.max(this.orderBase, eventIdOf(key).order);
   }
 
-  /** Puts on record what has come. */
-  keepBase(writer: OutboxWriter): void {
-    if (this.base > this.keptBase) this.keepHead(writer);
+  /** Writes the head record if imported events have raised the order base. */
+  storeOrderBase(writer: OutboxWriter): void {
+    if (this.orderBase > this.storedOrderBase) this.storeHead(writer);
   }
 
-  /** Rules that are not part of the state. */
-  judgeBy(text: string | undefined): void {
-    this.text = text;
-    this.current = text === undefined ? undefined : parseRules(text);
+  /** Sets the trigger rules in memory only. The `rules` command also stores them. */
+  setRules(text: string | undefined): void {
+    this.currentText = text;
+    this.rules = text === undefined ? undefined : parseRules(text);
   }
 
-  /** To be called before the write is carried out. Answers whether there are events of it. */
-  written(seen: WriteSeen, at: OutboxMoment, writer: OutboxWriter): boolean {
-    if (this.current === undefined) return false;
-    const { write, before, triggers, depth } = seen;
+  /**
+   * Appends the events that a write fires, and returns whether there are any. Call it before the
+   * write is applied, because it compares the write with the object's previous entries.
+   */
+  appendForWrite(pending: PendingWrite, at: OutboxMoment, writer: OutboxWriter): boolean {
+    if (this.rules === undefined) return false;
+    const { write, before, triggers, depth } = pending;
     const cause = { object: write.id, depth, atMs: at.timeMs };
     const changes = changesOf(before, write);
-    return this.put(changeEvents(this.current, triggers, changes, cause), at, writer);
+    return this.append(changeEvents(this.rules, triggers, changes, cause), at, writer);
   }
 
-  /** Answers whether there are events of it. `triggersOf` reads those of an object. */
+  /**
+   * Applies an outbox command and returns whether it appended events. `triggersOf` reads the
+   * encoded triggers of an object.
+   */
   run(
     command: OutboxCommand,
     at: OutboxMoment,
@@ -158,21 +182,21 @@ export class Outbox {
   ): boolean {
     switch (command.kind) {
       case "rules":
-        this.judgeBy(command.text);
-        this.keepHead(writer);
+        this.setRules(command.text);
+        this.storeHead(writer);
         return false;
       case "ended": {
-        if (this.current === undefined) return false;
+        if (this.rules === undefined) return false;
         const { object, depth, end } = command;
         const triggers = object === undefined ? undefined : triggersOf(object);
         const cause = { object, depth, atMs: at.timeMs };
-        return this.put(endEvents(this.current, triggers, end, cause), at, writer);
+        return this.append(endEvents(this.rules, triggers, end, cause), at, writer);
       }
       case "settle":
         this.settle(command, writer);
         return false;
       case "timer":
-        return this.timer(command, at, writer);
+        return this.fireTimer(command, at, writer);
       case "no-timer":
         writer.set(timerKey(writer.number, command.name), undefined);
         return false;
@@ -181,38 +205,39 @@ export class Outbox {
     }
   }
 
-  private keepHead(writer: OutboxWriter): void {
+  private storeHead(writer: OutboxWriter): void {
     const head = new ByteWriter();
-    head.byte(this.text === undefined ? 0 : 1);
-    if (this.text !== undefined) head.text(this.text);
-    if (this.base > 0) head.varint(this.base);
-    this.keptBase = this.base;
+    head.byte(this.currentText === undefined ? 0 : 1);
+    if (this.currentText !== undefined) head.text(this.currentText);
+    if (this.orderBase > 0) head.varint(this.orderBase);
+    this.storedOrderBase = this.orderBase;
     writer.set(eventRecordKey(writer.number, EVENT_RECORD.head), head.finish());
   }
 
-  private put(events: readonly GridEvent[], at: OutboxMoment, writer: OutboxWriter): boolean {
-    const order = this.base + at.index;
-    if (order !== this.order) this.next = 0;
-    this.order = order;
-    // The number of a shard is that of its partition and what differs between stores above it.
+  private append(events: readonly GridEvent[], at: OutboxMoment, writer: OutboxWriter): boolean {
+    const order = this.orderBase + at.index;
+    if (order !== this.lastOrder) this.nextInOrder = 0;
+    this.lastOrder = order;
+    // The partition is the low part of the shard number; the high part differs between stores.
     const partition = writer.number % PARTITIONS_MAX;
     for (const event of events) {
-      const id = { partition, order, n: this.next };
-      this.next += 1;
+      const id = { partition, order, n: this.nextInOrder };
+      this.nextInOrder += 1;
       writer.set(eventRecord(writer.number, EVENT_RECORD.waiting, id), encodeEvent(event));
     }
     return events.length > 0;
   }
 
+  /** Turns undeliverable events into dead letters; deletes acknowledged and evicted records. */
   private settle(
-    { taken, dead, forgotten }: Extract<OutboxCommand, { kind: "settle" }>,
+    { acknowledged, dead, evicted }: Extract<OutboxCommand, { kind: "settle" }>,
     writer: OutboxWriter,
   ): void {
     const { number } = writer;
     for (const { id, why } of dead) {
       const key = eventRecord(number, EVENT_RECORD.waiting, id);
       const stored = writer.get(key);
-      // An earlier dispatcher has already settled it.
+      // An earlier dispatcher has already settled this event.
       if (stored === undefined) continue;
       const letter = new ByteWriter();
       letter.text(why);
@@ -220,15 +245,19 @@ export class Outbox {
       writer.set(key, undefined);
       writer.set(eventRecord(number, EVENT_RECORD.dead, id), letter.finish());
     }
-    for (const id of idsOf(taken)) {
+    for (const id of expandRanges(acknowledged)) {
       writer.set(eventRecord(number, EVENT_RECORD.waiting, id), undefined);
     }
-    for (const id of idsOf(forgotten)) {
+    for (const id of expandRanges(evicted)) {
       writer.set(eventRecord(number, EVENT_RECORD.dead, id), undefined);
     }
   }
 
-  private timer(
+  /**
+   * Stores the timer's due time and, if the command has a target, appends an event. A due time that
+   * is not later than the stored one is ignored, so a repeated command fires only once.
+   */
+  private fireTimer(
     { name, dueMs, target }: Extract<OutboxCommand, { kind: "timer" }>,
     at: OutboxMoment,
     writer: OutboxWriter,
@@ -239,38 +268,41 @@ export class Outbox {
     const due = new ByteWriter();
     due.varint(dueMs);
     writer.set(key, due.finish());
-    if (target === undefined || this.current === undefined) return false;
+    if (target === undefined || this.rules === undefined) return false;
     const context = { timer: name, due: String(dueMs) };
     const nothing = { object: undefined, key: undefined, payload: undefined };
     const event = { ...nothing, kind: "Timer", depth: 1, atMs: at.timeMs, fn: undefined } as const;
-    return this.put([{ ...event, context, target }], at, writer);
+    return this.append([{ ...event, context, target }], at, writer);
   }
 }
 
-/** At most `limit` events that wait, in their order, after this one. */
+/** Reads up to `limit` waiting events in order, starting after the id `after` if it is given. */
 export function readEvents(
   reader: OutboxReader,
   after: EventId | undefined,
   limit: number,
 ): readonly StoredEvent[] {
-  return read(reader, EVENT_RECORD.waiting, after, limit).map(({ key, value }) => {
+  return readRecords(reader, EVENT_RECORD.waiting, after, limit).map(({ key, value }) => {
     return { id: eventIdOf(key), event: decodeEvent(value) };
   });
 }
 
-/** Whether this very event waits. A restore can put another event under the same id. */
+/**
+ * Whether this event is still in the outbox. Compares the content too, because a restore can put a
+ * different event under the same id.
+ */
 export function isStillWaiting(reader: OutboxReader, { id, event }: StoredEvent): boolean {
   const found = reader.get(eventRecord(reader.number, EVENT_RECORD.waiting, id));
   return found !== undefined && compareBytes(found.value, encodeEvent(event)) === 0;
 }
 
-/** At most `limit` events that were given up, in their order, after this one. */
+/** Reads up to `limit` dead letters in order, starting after the id `after` if it is given. */
 export function readDeadLetters(
   reader: OutboxReader,
   after: EventId | undefined,
   limit: number,
 ): readonly DeadLetter[] {
-  return read(reader, EVENT_RECORD.dead, after, limit).map(({ key, value }) => {
+  return readRecords(reader, EVENT_RECORD.dead, after, limit).map(({ key, value }) => {
     const letter = new ByteReader(value);
     const why = letter.text(letter.remaining);
     const event = decodeEvent(letter.bytes(letter.remaining));
@@ -278,26 +310,26 @@ export function readDeadLetters(
   });
 }
 
-/** When each timer was due last, by name. */
+/** Returns the last due time of each timer (milliseconds since the epoch) by timer name. */
 export function readTimers(reader: OutboxReader): ReadonlyMap<string, number> {
   const timers = new Map<string, number>();
-  const range = rangeOf(reader.number, EVENT_RECORD.timer);
+  const range = kindRange(reader.number, EVENT_RECORD.timer);
   for (const { key, value } of reader.scan(range)) {
     let name = "";
-    // Names of timers are those of DNS labels.
+    // Timer names are DNS labels, so every byte is one ASCII character.
     for (const byte of key.subarray(range.start.byteLength)) name += String.fromCharCode(byte);
     timers.set(name, new ByteReader(value).varint());
   }
   return timers;
 }
 
-function read(
+function readRecords(
   reader: OutboxReader,
   kind: number,
   after: EventId | undefined,
   limit: number,
 ): readonly StoreItem[] {
-  const range = rangeOf(reader.number, kind);
+  const range = kindRange(reader.number, kind);
   const start =
     after === undefined ? range.start : keyAfter(eventRecord(reader.number, kind, after));
   const found: StoreItem[] = [];
@@ -309,14 +341,14 @@ function read(
   return found;
 }
 
-/** The next key in byte order. */
+/** Returns the smallest key that sorts after `key`. */
 function keyAfter(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.byteLength + 1);
   next.set(key);
   return next;
 }
 
-function rangeOf(shard: number, kind: number): StoreRange {
+function kindRange(shard: number, kind: number): StoreRange {
   return { start: eventRecordKey(shard, kind), end: eventRecordKey(shard, kind + 1) };
 }
 
@@ -324,7 +356,7 @@ function timerKey(shard: number, name: string): Uint8Array {
   return eventRecordKey(shard, EVENT_RECORD.timer, utf8Encode(name));
 }
 
-function* idsOf(ranges: readonly EventRange[]): Iterable<EventId> {
+function* expandRanges(ranges: readonly EventRange[]): Iterable<EventId> {
   for (const { first, last, ...of } of ranges) {
     assert(last >= first, "a range of events has a first and a last one");
     for (let n = first; n <= last; n += 1) yield { ...of, n };

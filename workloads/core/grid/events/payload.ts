@@ -21,9 +21,9 @@ export interface EventSource {
  * By what a call for the event is recognised. A function that has said that it could not is asked
  * anew: under the same key it would only be said again.
  */
-export function eventCallKey(source: EventSource, stored: StoredEvent, answers: number): string {
+export function eventCallKey(source: EventSource, stored: StoredEvent, failures: number): string {
   const key = eventKeyText(source, stored);
-  return answers === 0 ? key : `${key}.${answers}`;
+  return failures === 0 ? key : `${key}.${failures}`;
 }
 
 /** How a payload is written. */

@@ -23,19 +23,19 @@ describe("a queue of events", () => {
     const [a1, b2, a3, other] = [event(1, "a"), event(2, "b"), event(3, "a"), event(4, "a", "g")];
     for (const each of [a1, b2, a3, other, a1]) queue.add(each);
     expect(queue.size).toBe(4);
-    expect(names(queue.take(0, 10))).toBe("a1 b2 a4");
-    expect(queue.take(0, 10)).toEqual([]);
-    expect(queue.tried(a1, "taken", 0)).toEqual({ kind: "taken" });
-    expect(names(queue.take(0, 10))).toBe("a3");
+    expect(names(queue.startDue(0, 10))).toBe("a1 b2 a4");
+    expect(queue.startDue(0, 10)).toEqual([]);
+    expect(queue.finishAttempt(a1, "taken", 0)).toEqual({ kind: "taken" });
+    expect(names(queue.startDue(0, 10))).toBe("a3");
   });
 
   it("hands out so many at a time, and objects take turns", () => {
     const queue = new EventQueue();
     const [a1, a2, b3, c4] = [event(1, "a"), event(2, "a"), event(3, "b"), event(4, "c")];
     for (const each of [a1, a2, b3, c4]) queue.add(each);
-    expect(names(queue.take(0, 1))).toBe("a1");
-    queue.tried(a1, "taken", 0);
-    expect(names(queue.take(0, 2))).toBe("b3 c4");
+    expect(names(queue.startDue(0, 1))).toBe("a1");
+    queue.finishAttempt(a1, "taken", 0);
+    expect(names(queue.startDue(0, 2))).toBe("b3 c4");
   });
 
   it("lets what comes behind a failure wait, twice as long each time", () => {
@@ -43,18 +43,21 @@ describe("a queue of events", () => {
     const [a1, a2] = [event(1, "a"), event(2, "a")];
     queue.add(a1);
     queue.add(a2);
-    queue.take(0, 1);
-    expect(queue.tried(a1, "unreached", 1_000)).toEqual({ kind: "again", inMs: RETRY_MS });
-    expect(queue.nextAtMs()).toBe(1_000 + RETRY_MS);
-    expect(queue.take(999 + RETRY_MS, 1)).toEqual([]);
-    expect(names(queue.take(1_000 + RETRY_MS, 1))).toBe("a1");
-    expect(queue.nextAtMs()).toBeUndefined();
-    expect(queue.tried(a1, "unreached", 2_000)).toEqual({ kind: "again", inMs: 2 * RETRY_MS });
-    queue.take(9_000, 1);
-    expect(queue.tried(a1, "refused", 9_000)).toEqual({ kind: "dead" });
+    queue.startDue(0, 1);
+    expect(queue.finishAttempt(a1, "unreached", 1_000)).toEqual({ kind: "again", inMs: RETRY_MS });
+    expect(queue.nextDueMs()).toBe(1_000 + RETRY_MS);
+    expect(queue.startDue(999 + RETRY_MS, 1)).toEqual([]);
+    expect(names(queue.startDue(1_000 + RETRY_MS, 1))).toBe("a1");
+    expect(queue.nextDueMs()).toBeUndefined();
+    expect(queue.finishAttempt(a1, "unreached", 2_000)).toEqual({
+      kind: "again",
+      inMs: 2 * RETRY_MS,
+    });
+    queue.startDue(9_000, 1);
+    expect(queue.finishAttempt(a1, "refused", 9_000)).toEqual({ kind: "dead" });
     // The next one begins anew.
-    expect(names(queue.take(9_000, 1))).toBe("a2");
-    expect(queue.tried(a2, "failed", 9_000)).toEqual({ kind: "again", inMs: RETRY_MS });
+    expect(names(queue.startDue(9_000, 1))).toBe("a2");
+    expect(queue.finishAttempt(a2, "failed", 9_000)).toEqual({ kind: "again", inMs: RETRY_MS });
   });
 
   it("gives up what the function cannot do sooner than what cannot reach it", () => {
@@ -71,25 +74,25 @@ describe("a queue of events", () => {
     const queue = new EventQueue();
     const [a1, a2, b3, c4] = [event(1, "a"), event(2, "a"), event(3, "b"), event(4, "c")];
     for (const each of [a1, a2, b3, c4]) queue.add(each);
-    queue.take(0, 1);
+    queue.startDue(0, 1);
     const isHere = ({ event: { object } }: StoredEvent): boolean => object === "c";
     queue.keepOnly(isHere);
     expect(queue.size).toBe(1);
-    expect(names(queue.take(0, 1))).toBe("c4");
+    expect(names(queue.startDue(0, 1))).toBe("c4");
     // The slot may come back.
     queue.add(a1);
-    expect(names(queue.take(RETRY_MS, 10))).toBe("a1");
+    expect(names(queue.startDue(RETRY_MS, 10))).toBe("a1");
   });
 
   it("knows an event until what became of it is on record", () => {
     const queue = new EventQueue();
     const a1 = event(1, "a");
     queue.add(a1);
-    queue.take(0, 1);
-    queue.tried(a1, "taken", 0);
+    queue.startDue(0, 1);
+    queue.finishAttempt(a1, "taken", 0);
     queue.add(a1);
-    expect(queue.take(0, 1)).toEqual([]);
-    queue.settled(a1);
+    expect(queue.startDue(0, 1)).toEqual([]);
+    queue.markSettled(a1);
     expect(queue.size).toBe(0);
   });
 });

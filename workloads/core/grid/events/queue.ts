@@ -4,35 +4,51 @@ import type { EventTarget, StoredEvent } from "./event.ts";
 import { eventIdText } from "./event.ts";
 
 /**
- * How a try went. `failed`: the function says that it could not; `unreached`: it was not asked, or
- * the outcome is unknown; `refused`: it would say the same each time.
+ * The result of one delivery attempt. The values appear in logs and as a metric label.
+ * - `taken`: the target function succeeded, which acknowledges the event.
+ * - `failed`: the function returned an error. The event is retried.
+ * - `unreached`: the function was not reached, or the outcome is unknown. The event is retried.
+ * - `refused`: a permanent error, which a retry would get again. The event is not retried.
  */
 export type Verdict = "taken" | "failed" | "unreached" | "refused";
 
-/** What becomes of an event after a try. */
+/**
+ * The next step for an event after a delivery attempt.
+ * - `taken`: the event was acknowledged and is to be deleted from the outbox.
+ * - `dead`: the event is to become a dead letter.
+ * - `again`: the event is retried in `inMs` milliseconds.
+ */
 export type Fate =
   { readonly kind: "taken" | "dead" } | { readonly kind: "again"; readonly inMs: number };
 
-/** First pause, doubled for each next one up to ... */
+/** Delay before the first retry of an event. It doubles with every further retry. */
 export const RETRY_MS = 250;
-/** ... this. */
+/** Upper limit of the delay between two delivery attempts. */
 const RETRY_MS_MAX = 300_000;
-/** Tries of what a function says that it could not do: for two minutes. */
+/** Most attempts if the function returns errors. With the backoff they span about two minutes. */
 export const FAILED_TRIES_MAX = 10;
-/** Tries to reach it: for about an hour. */
+/** Most attempts if the function is unreachable. With the backoff they span about an hour. */
 export const UNREACHED_TRIES_MAX = 20;
 
+/**
+ * A FIFO of the events that share a source object and a target. Only its first event is ever
+ * attempted, and the mutable fields describe that event. `finishAttempt` resets them when it
+ * removes the event.
+ */
 interface Lane {
   readonly name: string;
   readonly events: StoredEvent[];
+  /** Delivery attempts started for the first event. `startDue` increments it. */
   tries: number;
-  /** Tries that the function has answered: it could not. */
-  answers: number;
+  /** Attempts of the first event with the verdict `failed`. `finishAttempt` increments it. */
+  failures: number;
+  /** Earliest time of the next attempt. `finishAttempt` sets it for a retry; 0 means at once. */
   notBeforeMs: number;
-  isRunning: boolean;
+  /** True while the first event is being delivered: from `startDue` until `finishAttempt`. */
+  isInFlight: boolean;
 }
 
-/** What becomes of an event whose try number `tries` (from 1) went like this. */
+/** Decides the next step for an event. `tries` counts its attempts, including this one. */
 export function fateOf(verdict: Verdict, tries: number): Fate {
   if (verdict === "taken") return { kind: "taken" };
   const triesMax = verdict === "failed" ? FAILED_TRIES_MAX : UNREACHED_TRIES_MAX;
@@ -41,111 +57,127 @@ export function fateOf(verdict: Verdict, tries: number): Fate {
 }
 
 /**
- * Which event is handed out next: those of one object and target one after the other, in their
- * order, all others together up to a bound. What fails is tried again after a pause that doubles
- * each time, and given up in the end; what comes behind it in its lane waits until then.
+ * Schedules the delivery of events. Events with the same source object and target form a lane and
+ * are delivered one at a time, in order. Different lanes run concurrently, up to a limit. A failed
+ * event is retried with exponential backoff and blocks its lane until it is acknowledged or becomes
+ * a dead letter.
  */
 export class EventQueue {
+  /** The non-empty lanes by `laneKey`. The map's order is the round-robin order. */
   private readonly lanes = new Map<string, Lane>();
-  private readonly known = new Set<string>();
-  private running = 0;
+  /**
+   * Ids of all events from `add` until `markSettled`. An id outlives the event's place in its lane,
+   * so that reading the outbox again does not queue a delivered event a second time.
+   */
+  private readonly unsettledIds = new Set<string>();
+  /** Number of lanes whose `isInFlight` is true. */
+  private inFlight = 0;
 
-  /** Events that are here. */
+  /** Number of events that were added and are not settled yet. */
   get size(): number {
-    return this.known.size;
+    return this.unsettledIds.size;
   }
 
-  /** Behind what is there of its lane; one that is here already is not taken twice. */
+  /** Appends an event to its lane. Ignores an event that was already added and is not settled. */
   add(stored: StoredEvent): void {
     const id = eventIdText(stored.id);
-    if (this.known.has(id)) return;
-    this.known.add(id);
-    const name = laneOf(stored);
+    if (this.unsettledIds.has(id)) return;
+    this.unsettledIds.add(id);
+    const name = laneKey(stored);
     const lane = this.lanes.get(name);
     if (lane !== undefined) lane.events.push(stored);
     else {
-      const rest = { tries: 0, answers: 0, notBeforeMs: 0, isRunning: false };
+      const rest = { tries: 0, failures: 0, notBeforeMs: 0, isInFlight: false };
       this.lanes.set(name, { name, events: [stored], ...rest });
     }
   }
 
   /**
-   * Forgets the events of which this does not hold, also those that are being tried: their results
-   * must not be passed to {@link tried}.
+   * Drops the queued events for which `shouldKeep` is false, including those in flight. The caller
+   * must not pass the results of dropped events to {@link finishAttempt}.
    */
-  keepOnly(isHere: (stored: StoredEvent) => boolean): void {
+  keepOnly(shouldKeep: (stored: StoredEvent) => boolean): void {
     for (const lane of this.lanes.values()) {
       const [first] = lane.events;
-      // All of a lane are of one object.
-      if (first === undefined || isHere(first)) continue;
-      for (const stored of lane.events) this.settled(stored);
-      if (lane.isRunning) this.running -= 1;
+      // All events of a lane belong to one object, so the first event decides for the lane.
+      if (first === undefined || shouldKeep(first)) continue;
+      for (const stored of lane.events) this.markSettled(stored);
+      if (lane.isInFlight) this.inFlight -= 1;
       this.lanes.delete(lane.name);
     }
   }
 
-  /** What is to be tried now, at most so many at a time with those that are being tried. */
-  take(nowMs: number, concurrentMax: number): readonly StoredEvent[] {
-    const taken: StoredEvent[] = [];
+  /**
+   * Marks the first event of each due lane as in flight, and returns these events for delivery.
+   * Stops when `concurrentMax` events are in flight, counting those of earlier calls.
+   */
+  startDue(nowMs: number, concurrentMax: number): readonly StoredEvent[] {
+    const started: StoredEvent[] = [];
     for (const lane of this.lanes.values()) {
-      if (this.running >= concurrentMax) break;
+      if (this.inFlight >= concurrentMax) break;
       const [first] = lane.events;
-      if (first === undefined || lane.isRunning || lane.notBeforeMs > nowMs) continue;
-      lane.isRunning = true;
+      if (first === undefined || lane.isInFlight || lane.notBeforeMs > nowMs) continue;
+      lane.isInFlight = true;
       lane.tries += 1;
-      this.running += 1;
-      taken.push(first);
+      this.inFlight += 1;
+      started.push(first);
     }
-    return taken;
+    return started;
   }
 
-  /** How the try of an event that was taken went. */
-  tried(stored: StoredEvent, verdict: Verdict, nowMs: number): Fate {
-    const name = laneOf(stored);
+  /**
+   * Records the verdict for an event from {@link startDue}. Schedules a retry or removes the event
+   * from its lane, and returns that decision.
+   */
+  finishAttempt(stored: StoredEvent, verdict: Verdict, nowMs: number): Fate {
+    const name = laneKey(stored);
     const lane = this.lanes.get(name);
-    assert(lane?.isRunning === true && lane.events[0] === stored, "an event that is being tried");
-    this.running -= 1;
-    lane.isRunning = false;
-    if (verdict === "failed") lane.answers += 1;
+    assert(lane?.isInFlight === true && lane.events[0] === stored, "an event that is being tried");
+    this.inFlight -= 1;
+    lane.isInFlight = false;
+    if (verdict === "failed") lane.failures += 1;
     const fate = fateOf(verdict, lane.tries);
     if (fate.kind === "again") {
       lane.notBeforeMs = nowMs + fate.inMs;
       return fate;
     }
     lane.events.shift();
-    lane.tries = lane.answers = 0;
+    lane.tries = lane.failures = 0;
     lane.notBeforeMs = 0;
-    // To the end: lanes that have more take turns with the others.
+    // Moves the lane to the end of the map, so that a long lane cannot starve the others.
     this.lanes.delete(name);
     if (lane.events.length > 0) this.lanes.set(name, lane);
     return fate;
   }
 
-  /** How often the function has said of an event that is being tried that it could not. */
-  answersTo(stored: StoredEvent): number {
-    return this.lanes.get(laneOf(stored))?.answers ?? 0;
+  /** Returns how many attempts of this in-flight event ended with the verdict `failed`. */
+  failureCount(stored: StoredEvent): number {
+    return this.lanes.get(laneKey(stored))?.failures ?? 0;
   }
 
-  /** What became of the event is on record: it may be forgotten that it was here. */
-  settled(stored: StoredEvent): void {
-    this.known.delete(eventIdText(stored.id));
+  /** Forgets the event's id. Call it once the event's result is stored in the outbox. */
+  markSettled(stored: StoredEvent): void {
+    this.unsettledIds.delete(eventIdText(stored.id));
   }
 
-  /** When the next try is due; undefined: none is, before one that runs has ended. */
-  nextAtMs(): number | undefined {
+  /**
+   * Returns the earliest time at which an idle lane may start an attempt, which can be in the past.
+   * Undefined if the queue is empty or all lanes are in flight.
+   */
+  nextDueMs(): number | undefined {
     let next: number | undefined;
-    for (const { isRunning, notBeforeMs } of this.lanes.values()) {
-      if (!isRunning) next = Math.min(next ?? Infinity, notBeforeMs);
+    for (const { isInFlight, notBeforeMs } of this.lanes.values()) {
+      if (!isInFlight) next = Math.min(next ?? Infinity, notBeforeMs);
     }
     return next;
   }
 }
 
-/** Events of a class, not of an object, have one lane for each target, too. */
-function laneOf({ event: { object, target } }: StoredEvent): string {
-  return JSON.stringify([object ?? null, nameOf(target)]);
+/** Identifies an event's lane. Events without a source object share one lane per target. */
+function laneKey({ event: { object, target } }: StoredEvent): string {
+  return JSON.stringify([object ?? null, targetKey(target)]);
 }
 
-function nameOf({ cls, partition, object, fn }: EventTarget): readonly unknown[] {
+function targetKey({ cls, partition, object, fn }: EventTarget): readonly unknown[] {
   return [cls, partition, object ?? null, fn];
 }

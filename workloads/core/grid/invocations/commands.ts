@@ -1,5 +1,5 @@
-// What is asked of a partition about an invocation, and what comes of it, as bytes. Written by one
-// release and applied by others: a form once released keeps its number.
+// The commands that change invocation records, their outcomes, and the encodings of both. One
+// release may apply a command that another wrote to the log, so a released kind keeps its number.
 import { assert, assertNever } from "#api/base/index.ts";
 import type { ByteReader } from "#workloads/core/grid/raft/index.ts";
 import { ByteWriter, decodeKind } from "#workloads/core/grid/raft/index.ts";
@@ -7,48 +7,56 @@ import { ByteWriter, decodeKind } from "#workloads/core/grid/raft/index.ts";
 import type { InvocationHead, InvocationResult, InvocationWork } from "./invocation.ts";
 import { readHead, readResult, readWork, writeHead, writeResult, writeWork } from "./invocation.ts";
 
-/** What is asked. Every one but `sweep` names the invocation. */
+/** A command for the invocation state machine. All but `sweep` address one invocation by id. */
 export type InvocationCommand =
   /**
-   * A call with this id has come. With `work` no caller waits for it: it is queued. Else it begins,
-   * or begins again if the last attempt has not ended.
+   * Registers a request with this id. With `work`, the invocation is queued. Without, its first
+   * attempt begins, or a new attempt if an earlier synchronous one never ended.
    */
   | ({
       readonly kind: "open";
       readonly id: string;
       readonly work: InvocationWork | undefined;
     } & InvocationHead)
-  /** A member starts the call that was queued at this time. */
+  /** Begins an attempt of a queued invocation. `atMs` is its time in the waiting index. */
   | { readonly kind: "start"; readonly id: string; readonly atMs: number }
+  /** Stores the result and ends the invocation, if `attempt` is still its latest attempt. */
   | {
       readonly kind: "end";
       readonly id: string;
       readonly attempt: number;
       readonly result: InvocationResult;
     }
-  /** The outcome of this attempt stays unknown: the next call with the id starts afresh. */
+  /**
+   * Abandons an attempt that has no result. A synchronous invocation is deleted, so that a retry
+   * starts afresh. A queued invocation is left unchanged.
+   */
   | { readonly kind: "drop"; readonly id: string; readonly attempt: number }
-  /** Forgets what has expired; so does every other command, a few at a time. */
+  /** Deletes a batch of expired records. Every other command does this too, as a side effect. */
   | { readonly kind: "sweep" };
 
-/** What came of it. */
+/** The outcome of applying an {@link InvocationCommand}. */
 export type InvocationOutcome =
-  /** The function is to be called, and the result to be told with this attempt. */
+  /** An attempt has begun. The proposer must call the function and report with this number. */
   | { readonly kind: "begun"; readonly attempt: number }
-  /** It will be carried out. */
+  /** The invocation was stored in the queue, and the leader will start it. */
   | { readonly kind: "queued" }
-  /** It is here and was not changed: look at it. */
+  /** The same request is already recorded and was left unchanged; `findInvocation` reads it. */
   | { readonly kind: "known" }
-  /** The id belongs to another call. */
+  /** The id is already in use for a request with a different fingerprint. */
   | { readonly kind: "reused" }
-  /** It is not there, has ended, or a later attempt has begun: nothing was changed. */
+  /**
+   * The command does not apply, for example because the invocation is gone, has ended, or has a
+   * later attempt. The invocation was not changed.
+   */
   | { readonly kind: "superseded" }
+  /** The `end`, `drop` or `sweep` command was applied. */
   | { readonly kind: "done" };
 
 const COMMANDS = ["open", "start", "end", "drop", "sweep"] as const;
 const OUTCOMES = ["begun", "queued", "known", "reused", "superseded", "done"] as const;
 
-/** Bytes of a command. */
+/** Encodes an invocation command for the log: one byte for its kind, then its fields. */
 export function encodeInvocationCommand(command: InvocationCommand): Uint8Array {
   const writer = new ByteWriter();
   writer.byte(COMMANDS.indexOf(command.kind));
@@ -80,7 +88,7 @@ export function encodeInvocationCommand(command: InvocationCommand): Uint8Array 
   return writer.finish();
 }
 
-/** The inverse; asserts that it is one: it was in the log. */
+/** Decodes an invocation command from the log, and asserts that it is well-formed. */
 export function decodeInvocationCommand(bytes: Uint8Array): InvocationCommand {
   return decodeKind(bytes, COMMANDS, readCommand);
 }
@@ -100,7 +108,7 @@ function readCommand(reader: ByteReader, kind: InvocationCommand["kind"]): Invoc
   return { kind, id, attempt, result };
 }
 
-/** Bytes of an outcome. */
+/** Encodes an outcome: one byte for its kind, then the attempt number if it is `begun`. */
 export function encodeInvocationOutcome(outcome: InvocationOutcome): Uint8Array {
   const writer = new ByteWriter();
   writer.byte(OUTCOMES.indexOf(outcome.kind));
@@ -108,7 +116,7 @@ export function encodeInvocationOutcome(outcome: InvocationOutcome): Uint8Array 
   return writer.finish();
 }
 
-/** The inverse; asserts that it is one. */
+/** Decodes the outcome of an invocation command, and asserts that it is well-formed. */
 export function decodeInvocationOutcome(bytes: Uint8Array): InvocationOutcome {
   return decodeKind(bytes, OUTCOMES, (reader, kind) =>
     kind === "begun" ? { kind, attempt: reader.varint() } : { kind },

@@ -1,7 +1,7 @@
 // Public face: what a partition remembers of invocations.
 export {
   findInvocation,
-  forgetMoved,
+  deleteMovedInvocation,
   hasExpired,
   INVOCATION_KINDS,
   isCurrentAttempt,
@@ -9,8 +9,8 @@ export {
   runInvocation,
   slotOfInvocationRecord,
   waitingInvocations,
-} from "./book.ts";
-export type { ListedInvocation } from "./book.ts";
+} from "./state-machine.ts";
+export type { ListedInvocation } from "./state-machine.ts";
 export {
   decodeInvocationCommand,
   decodeInvocationOutcome,

@@ -1,33 +1,38 @@
-// What a partition keeps of an invocation that has an id of its own, as it lies in the state.
+// The stored record of a durable invocation, and its encoding:
 //
-//   state u8 | slot varint | fingerprint | function | object | time to live varint | came varint |
-//   attempt varint | ends varint | work { form u8 | request? } | result { form u8 | ... }
+//   state u8 | slot varint | fingerprint | function | object | ttlMs varint | atMs varint |
+//   attempt varint | expiresAtMs varint, 0 if none | work { form u8 | request? } |
+//   result { form u8 | ... }
 import { assert } from "#api/base/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 
-/** How far it has got. */
+/** The state of a durable invocation. A synchronous invocation starts in `running`. */
 export type InvocationState =
-  /** Accepted, and no caller waits: the leader of the partition will carry it out. */
+  /** The invocation is stored, and the partition's leader will start it when it is due. */
   | "queued"
-  /** A function was called. The member that called it may be gone; then it is called again. */
+  /**
+   * An attempt has begun. If its member crashes, the state stays until the queue or a retry by the
+   * caller begins the next attempt.
+   */
   | "running"
+  /** The result is stored, and is replayed to retries until the record expires. */
   | "ended";
 
-/** The call to make for an asynchronous invocation. */
+/** The stored request of a queued invocation, from which any leader can make the call. */
 export interface InvocationWork {
-  /** On an object, or a function of the class. */
+  /** True for a call on an object, false for a call on the class. */
   readonly onObject: boolean;
-  /** The encoded request, as it came. */
+  /** The encoded invocation request. */
   readonly request: Uint8Array;
 }
 
-/** How the function ended. */
+/** The stored result of an invocation that has ended. */
 export type InvocationResult =
-  /** The encoded oprc.InvocationResponse. */
+  /** The function responded. `response` is the encoded oprc.InvocationResponse. */
   | { readonly kind: "answered"; readonly response: Uint8Array }
-  /** The answer has too many bytes to be kept; only waiting callers got it. */
+  /** The response was too large to store. Only the callers waiting at the time received it. */
   | { readonly kind: "too-large"; readonly bytes: number }
-  /** A gRPC status instead of an answer. */
+  /** The call failed with a gRPC status instead of a response. */
   | {
       readonly kind: "failed";
       readonly code: number;
@@ -35,40 +40,44 @@ export type InvocationResult =
       readonly message: string;
     };
 
-/** By what a call is recognised, and what it is. */
+/** The fields of an invocation that are fixed when it is created. */
 export interface InvocationHead {
-  /** Tells calls apart that wrongly share an id. */
+  /** A hash of the request, which detects the reuse of an id for a different request. */
   readonly fingerprint: string;
-  /** With which slot it moves: that of the object, or of the id if there is none. */
+  /** The slot that the record moves with: the object's, or the id's for a call on the class. */
   readonly slot: number;
   readonly fn: string;
-  /** Empty: a function of the class. */
+  /** The object that the function is called on; empty for a call on the class. */
   readonly object: string;
-  /** How long the result is kept. */
+  /** How long the result is kept after the invocation has ended. */
   readonly ttlMs: number;
 }
 
-/** One invocation. */
+/** The record that a partition stores for one durable invocation. */
 export interface Invocation extends InvocationHead {
   readonly state: InvocationState;
-  /** When it came, in milliseconds since the epoch. */
+  /** When the invocation was accepted or, for a delayed call, is due. Epoch milliseconds. */
   readonly atMs: number;
-  /** How often the function was called, from 1; the result is that of the last call. */
+  /** Number of attempts begun; 0 while queued. Only the latest attempt may store a result. */
   readonly attempt: number;
-  /** undefined: it stays until it has ended. */
+  /**
+   * When the record is deleted. Set when a synchronous invocation is opened, and again when any
+   * invocation ends. Undefined for a queued invocation, which never expires before it has ended.
+   */
   readonly expiresAtMs: number | undefined;
+  /** The request of a queued invocation, kept until it ends. Undefined for a synchronous one. */
   readonly work: InvocationWork | undefined;
-  /** Of one that has ended. */
+  /** The result, which is present exactly in the state `ended`. */
   readonly result: InvocationResult | undefined;
 }
 
-/** Longest answer that is kept. */
+/** Size of the largest function response that is stored for retries. */
 export const RESULT_BYTES_MAX = 512 * 1024;
 
 const STATES = ["queued", "running", "ended"] as const satisfies readonly InvocationState[];
 const RESULTS = ["none", "answered", "too-large", "failed"] as const;
 
-/** Bytes of an invocation. */
+/** Encodes an invocation record for the store. */
 export function encodeInvocation(invocation: Invocation): Uint8Array {
   const writer = new ByteWriter();
   writer.byte(STATES.indexOf(invocation.state));
@@ -82,7 +91,7 @@ export function encodeInvocation(invocation: Invocation): Uint8Array {
   return writer.finish();
 }
 
-/** The inverse; asserts that it is one: we made it. Byte strings are copies. */
+/** Decodes a stored invocation record and asserts that it is well-formed. Copies byte fields. */
 export function decodeInvocation(bytes: Uint8Array): Invocation {
   const reader = new ByteReader(bytes);
   const state = STATES[reader.byte()];
@@ -99,14 +108,14 @@ export function decodeInvocation(bytes: Uint8Array): Invocation {
   return { ...head, state, slot, atMs, attempt, expiresAtMs, work, result };
 }
 
-/** The slot of an encoded invocation, without reading the rest. */
+/** Reads the slot of an encoded invocation without decoding the rest. */
 export function slotOfInvocation(bytes: Uint8Array): number {
   const reader = new ByteReader(bytes);
   reader.byte();
   return reader.varint();
 }
 
-/** All but the slot. */
+/** Writes the fixed fields of an invocation except the slot, which the caller writes earlier. */
 export function writeHead(writer: ByteWriter, head: Omit<InvocationHead, "slot">): void {
   writer.text(head.fingerprint);
   writer.text(head.fn);
@@ -114,7 +123,7 @@ export function writeHead(writer: ByteWriter, head: Omit<InvocationHead, "slot">
   writer.varint(head.ttlMs);
 }
 
-/** The inverse. */
+/** Reads the fields that {@link writeHead} wrote. */
 export function readHead(reader: ByteReader): Omit<InvocationHead, "slot"> {
   const fingerprint = reader.text(reader.remaining);
   const fn = reader.text(reader.remaining);
@@ -122,20 +131,20 @@ export function readHead(reader: ByteReader): Omit<InvocationHead, "slot"> {
   return { fingerprint, fn, object, ttlMs: reader.varint() };
 }
 
-/** Bytes of work, or that there is none. */
+/** Writes a form byte (0 no request, 1 call on the class, 2 on an object), then the request. */
 export function writeWork(writer: ByteWriter, work: InvocationWork | undefined): void {
   writer.byte(work === undefined ? 0 : work.onObject ? 2 : 1);
   if (work !== undefined) writer.bytes(work.request);
 }
 
-/** The inverse. */
+/** Reads the optional request that {@link writeWork} wrote. */
 export function readWork(reader: ByteReader): InvocationWork | undefined {
   const form = reader.byte();
   if (form === 0) return undefined;
   return { onObject: form === 2, request: reader.bytes(reader.remaining).slice() };
 }
 
-/** Bytes of a result, or that there is none. */
+/** Writes the kind of the result as one byte (0 for no result), then the fields of that kind. */
 export function writeResult(writer: ByteWriter, result: InvocationResult | undefined): void {
   writer.byte(RESULTS.indexOf(result?.kind ?? "none"));
   switch (result?.kind) {
@@ -155,7 +164,7 @@ export function writeResult(writer: ByteWriter, result: InvocationResult | undef
   }
 }
 
-/** The inverse. */
+/** Reads the optional result that {@link writeResult} wrote. An unknown kind fails the reader. */
 export function readResult(reader: ByteReader): InvocationResult | undefined {
   const kind = RESULTS[reader.byte()];
   switch (kind) {

@@ -5,7 +5,7 @@ import { escapeId } from "#api/workload/object-ids.ts";
 import type { RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import type { LaterCall } from "#workloads/core/grid/store/index.ts";
 
-import { forgetQueued, putQueued } from "./book.ts";
+import { deleteQueued, putQueued } from "./state-machine.ts";
 
 /** Name of the function that hands such a call to its target; no binding can have it. */
 export const SEND_FUNCTION = "~send";
@@ -22,7 +22,7 @@ export function queueLater(
   for (const { name, afterMs, request } of calls) {
     // Neither an idempotency key nor an escaped id contains a space.
     const id = `later ${escapeId(of.object)} ${name}`;
-    forgetQueued(id, writer);
+    deleteQueued(id, writer);
     if (request === undefined) continue;
     const head = { ...of, fingerprint: "", fn: SEND_FUNCTION, ttlMs: RESULT_MS };
     putQueued(id, { ...head, work: { onObject: true, request } }, writer, nowMs + afterMs);

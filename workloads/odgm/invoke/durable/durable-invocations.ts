@@ -11,48 +11,58 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 import type { Cancel } from "../../base/call.ts";
 import type { DurableCall, DurableEnd, DurableHost } from "./durable-run.ts";
 import { DurableRun, keyReused } from "./durable-run.ts";
-import { acceptance, invocationFingerprint, resultAgain } from "./results.ts";
+import { acceptedResponse, invocationFingerprint, replayResult } from "./results.ts";
 import type { StagedCall } from "./staged.ts";
 
-/** How long a result is kept if the function says nothing. */
+/** How long a result is kept if the function does not configure a time to live. */
 export const RESULT_TTL_MS = 3_600_000;
 
-/** An invocation with an id as it came, and for how long its result is kept. */
+/** A durable call as received from a caller. `ttlMs` is how long its result will be kept. */
 export interface NewDurableCall extends DurableCall {
   readonly method: Method;
   readonly ttlMs: number;
 }
 
-interface Running {
+/** An invocation that this member is running, with the callbacks that await its result. */
+interface ActiveRun {
   readonly fingerprint: string;
   readonly waiters: Set<DurableEnd>;
 }
 
-interface Staged {
+interface StagedEntry {
   readonly token: HeldToken;
   readonly call: StagedCall;
 }
 
 /**
- * Invocations with an id at the member that leads their partition: one at a time for each id.
- * Calls that come meanwhile wait for the same end, later ones are answered from memory.
+ * Runs durable invocations on the leader of their partition, at most one run per invocation id. A
+ * duplicate request that arrives during the run waits for the same result. One that arrives later
+ * gets the stored result.
  */
 export class DurableInvocations {
   readonly #host: Omit<DurableHost, "stage">;
-  readonly #running = new Map<string, Running>();
-  readonly #staged = new Map<string, Staged>();
+  /** The runs in progress, by `runKey`. `#run` adds an entry and removes it when the run ends. */
+  readonly #running = new Map<string, ActiveRun>();
+  /**
+   * The staged writes of running exclusive calls, by class and object. An entry exists while its
+   * function runs. The object's lock ensures that there is at most one per object.
+   */
+  readonly #staged = new Map<string, StagedEntry>();
 
   constructor(host: Omit<DurableHost, "stage">) {
     this.#host = host;
   }
 
-  /** Answers with how the function ended, now or before. */
+  /**
+   * Handles a synchronous call: responds with the stored result, joins the run in progress, or
+   * starts a run. Responds with KEY_REUSED if the id belongs to a different request.
+   */
   answer(call: NewDurableCall, respond: Responder): Cancel {
-    const command = openOf(call, false);
-    const known = findInvocation(call.invocations.reader, call.id, systemClock.nowMs());
-    const running = this.#running.get(nameOf(call));
-    const other = known?.fingerprint ?? running?.fingerprint;
-    if (other !== undefined && other !== command.fingerprint) {
+    const command = openCommand(call, false);
+    const stored = findInvocation(call.invocations.reader, call.id, systemClock.nowMs());
+    const running = this.#running.get(runKey(call));
+    const existingFingerprint = stored?.fingerprint ?? running?.fingerprint;
+    if (existingFingerprint !== undefined && existingFingerprint !== command.fingerprint) {
       respond.fail(keyReused(call.id));
       return undefined;
     }
@@ -60,45 +70,51 @@ export class DurableInvocations {
       if (result instanceof GrpcFailure) respond.fail(result);
       else respond.ok([result], { repeated });
     };
-    if (known?.result !== undefined) {
-      waiter(resultAgain(known.result), true);
+    if (stored?.result !== undefined) {
+      waiter(replayResult(stored.result), true);
       return undefined;
     }
-    // The function runs on if its caller goes: a retry must find the result.
+    // Cancelling only removes the waiter. The function keeps running, so a retry finds its result.
     if (running === undefined) this.#run(call, command, waiter);
     else running.waiters.add(waiter);
-    return () => this.#running.get(nameOf(call))?.waiters.delete(waiter);
+    return () => this.#running.get(runKey(call))?.waiters.delete(waiter);
   }
 
-  /** Answers as soon as the invocation is sure to be carried out. */
-  accept(call: NewDurableCall, respond: Responder, accepted: () => void): void {
+  /**
+   * Queues an invocation and responds as soon as its record is durable, without waiting for the
+   * function. Calls `onAccepted` after a successful response.
+   */
+  accept(call: NewDurableCall, respond: Responder, onAccepted: () => void): void {
     const { invocations, id, object } = call;
-    const command = openOf(call, true);
+    const command = openCommand(call, true);
     invocations.run({ command, place: object ?? id }, (outcome) => {
       if (outcome instanceof GrpcFailure) {
         respond.fail(outcome);
         return;
       }
-      const known = findInvocation(invocations.reader, id, systemClock.nowMs());
-      if (outcome.kind === "reused" || known === undefined) {
+      const stored = findInvocation(invocations.reader, id, systemClock.nowMs());
+      if (outcome.kind === "reused" || stored === undefined) {
         respond.fail(keyReused(id));
         return;
       }
-      respond.ok([acceptance(id, known)], { repeated: outcome.kind === "known" });
-      accepted();
+      respond.ok([acceptedResponse(id, stored)], { repeated: outcome.kind === "known" });
+      onAccepted();
     });
   }
 
-  /** Carries out what is queued; false if it runs already. `over` hears how it ended. */
-  carryOut(call: DurableCall, atMs: number, over: DurableEnd): boolean {
-    if (this.#running.has(nameOf(call))) return false;
+  /**
+   * Starts an attempt of the invocation that is queued for time `atMs`; `onEnd` gets the result.
+   * Returns false and does nothing if this member is already running the invocation.
+   */
+  startQueued(call: DurableCall, atMs: number, onEnd: DurableEnd): boolean {
+    if (this.#running.has(runKey(call))) return false;
     const fingerprint = "";
-    this.#run(call, { kind: "start", id: call.id, atMs, fingerprint }, over);
+    this.#run(call, { kind: "start", id: call.id, atMs, fingerprint }, onEnd);
     return true;
   }
 
-  /** The staged writes of the exclusive call with this token, if it runs here. */
-  stagedOf(token: HeldToken): StagedCall | undefined {
+  /** Returns the staged writes of the exclusive call with this token, if it runs on this member. */
+  findStaged(token: HeldToken): StagedCall | undefined {
     const staged = this.#staged.get(`${token.cls}/${token.object}`);
     const { term, sequence } = staged?.token ?? {};
     return term === token.term && sequence === token.sequence ? staged?.call : undefined;
@@ -109,7 +125,7 @@ export class DurableInvocations {
     command: InvocationCommand & { readonly fingerprint: string },
     first: DurableEnd,
   ): void {
-    const name = nameOf(call);
+    const name = runKey(call);
     const running = { fingerprint: command.fingerprint, waiters: new Set([first]) };
     this.#running.set(name, running);
     const stage = (token: HeldToken, staged: StagedCall): (() => void) => {
@@ -125,11 +141,11 @@ export class DurableInvocations {
   }
 }
 
-function nameOf({ collection, shard, id }: DurableCall): string {
+function runKey({ collection, shard, id }: DurableCall): string {
   return `${collection.name}/${shard.partition}/${id}`;
 }
 
-function openOf(call: NewDurableCall, isQueued: boolean) {
+function openCommand(call: NewDurableCall, isQueued: boolean) {
   const { id, object, fn, request, ttlMs, method } = call;
   return {
     kind: "open" as const,

@@ -22,88 +22,110 @@ import { callFunction, needsObjectLock } from "../function-call.ts";
 import { isLockConflict, lockConflict } from "../lock-conflicts.ts";
 import type { ObjectLock, ObjectLocks, ReleaseLock } from "../object-locks.ts";
 import { lockNameOf } from "../object-locks.ts";
-import { resultAgain, withInvocationId } from "./results.ts";
+import { replayResult, withInvocationId } from "./results.ts";
 import { StagedCall } from "./staged.ts";
 
-/** An invocation with an id, at the replica that leads its partition. */
+/** The input for one attempt of a durable invocation, on the leader of its partition. */
 export interface DurableCall {
   readonly collection: ServedCollection;
   readonly shard: Shard;
   readonly invocations: ShardInvocations;
   readonly fn: CollectionFunction;
   readonly id: string;
-  /** undefined: a function of the class. */
+  /** The object that the function is called on; undefined for a call on the class. */
   readonly object: string | undefined;
   readonly request: Uint8Array;
   readonly headers: Readonly<Record<string, string>>;
-  /** Longest time of one call of the function. */
-  readonly bound: number;
-  /** Why the function is not called: then the invocation ends with it. */
+  /** The longest duration of one call of the function. */
+  readonly timeLimitMs: number;
+  /** If set, the function is not called, and this failure is stored as the invocation's result. */
   readonly refusal?: GrpcFailure | undefined;
-  /** It ends if the function's outcome is unknown, instead of being forgotten or begun again. */
-  readonly endsUnknown?: boolean;
+  /**
+   * If true, a call with an unknown outcome (a timeout, for example) ends the invocation with that
+   * failure. Otherwise the attempt is dropped, and the function may be called again.
+   */
+  readonly failsOnUnknownOutcome?: boolean;
 }
 
-/** What they run on. */
+/** The parts of the member that a {@link DurableRun} depends on. */
 export interface DurableHost extends CallingHost {
   readonly locks: ObjectLocks;
-  /** A call has ended that has queued others. */
-  readonly queued: () => void;
-  /** Reads and writes with this token see what the call has written. */
+  /** Wakes the invocation queue. Called when the writes of a finished call have queued calls. */
+  readonly wakeQueue: () => void;
+  /**
+   * Routes the reads and writes that carry this fencing token to the staged call. Returns a
+   * function that removes the route.
+   */
   stage(token: HeldToken, call: StagedCall): () => void;
 }
 
-/** How it ended. `repeated`: the function ran for another caller, or before. */
+/**
+ * Receives the result of a durable invocation. `repeated` is true if the result comes from a run
+ * that an earlier request started.
+ */
 export type DurableEnd = (result: Uint8Array | GrpcFailure, repeated: boolean) => void;
 
 /**
- * One invocation that a partition remembers, from the lock of its object to its end: begun where
- * writes are decided, the function called, and the result told there together with what the call
- * has written. Calls that ask for the same invocation meanwhile wait for the same end.
+ * One attempt of a durable invocation. It goes through these steps:
+ *
+ *   1. If the function is exclusive, take the object's lock and a fencing token.
+ *   2. Commit an `open` or `start` command, which assigns the attempt number.
+ *   3. Call the function. The writes of an exclusive call to its object are staged in memory.
+ *   4. Record the end of the function for triggers.
+ *   5. Commit an `end` command, which stores the result and the staged writes atomically.
+ *
+ * If the function gave no definite result, step 5 is usually a `drop` command, which permits a
+ * retry. Every path ends in `#finish`, which releases the lock.
  */
 export class DurableRun {
   readonly #host: DurableHost;
   readonly #call: DurableCall;
-  readonly #over: DurableEnd;
-  #release: ReleaseLock = () => undefined;
-  /** It has the object to itself. */
-  #alone: { readonly lock: ObjectLock; readonly token: ExclusiveToken } | undefined;
+  readonly #onEnd: DurableEnd;
+  /** Releases the object's lock. Does nothing until `start` has acquired the lock. */
+  #releaseLock: ReleaseLock = () => undefined;
+  /** The object's lock and fencing token. Set by `start`, and only for an exclusive function. */
+  #exclusive: { readonly lock: ObjectLock; readonly token: ExclusiveToken } | undefined;
+  /** Stops routing requests to `#staged`. Set by `#stage`, and called when the function ends. */
   #unstage: () => void = () => undefined;
+  /** The uncommitted writes of an exclusive call. Set by `#stage` before the function is called. */
   #staged: StagedCall | undefined;
 
-  /** `over` is called once. */
-  constructor(host: DurableHost, call: DurableCall, over: DurableEnd) {
+  /** `onEnd` is called exactly once, with the result or the failure of the attempt. */
+  constructor(host: DurableHost, call: DurableCall, onEnd: DurableEnd) {
     this.#host = host;
     this.#call = call;
-    this.#over = over;
+    this.#onEnd = onEnd;
   }
 
-  /** Begins with this command as soon as it has the lock of the object. */
+  /**
+   * Takes the object's lock if the function needs it, then proposes `first` (`open` or `start`).
+   */
   start(first: InvocationCommand): void {
     const { fn, object, shard } = this.#call;
     if (!needsObjectLock(fn) || object === undefined) {
-      this.#ask(first, (outcome) => this.#opened(outcome));
+      this.#propose(first, (outcome) => this.#onOpened(outcome));
       return;
     }
     const refuseLock = (): void => this.#finish(lockConflict(object));
-    const by = { headers: this.#call.headers, refuse: refuseLock };
+    const taker = { headers: this.#call.headers, refuse: refuseLock };
     const begin = (end: ReleaseLock, lock: ObjectLock): void => {
-      this.#release = end;
+      this.#releaseLock = end;
       shard.issueToken(object, (token) => {
         if (token instanceof GrpcFailure) {
           this.#finish(token);
           return;
         }
-        this.#alone = { lock, token };
-        this.#ask(first, (outcome) => this.#opened(outcome));
+        this.#exclusive = { lock, token };
+        this.#propose(first, (outcome) => this.#onOpened(outcome));
       });
     };
-    if (this.#host.locks.take(lockNameOf(this.#call), begin, by) === undefined) {
+    if (this.#host.locks.take(lockNameOf(this.#call), begin, taker) === undefined) {
       this.#finish(refuse("OVERLOADED", `too many calls wait for object "${object}"`));
     }
   }
 
-  #ask(command: InvocationCommand, done: (outcome: InvocationOutcome) => void): void {
+  /** Commits a command to the partition. If that fails, ends the run without calling `done`. */
+  #propose(command: InvocationCommand, done: (outcome: InvocationOutcome) => void): void {
     const { invocations, object, id } = this.#call;
     const effects = command.kind === "end" ? this.#effects() : undefined;
     invocations.run({ command, place: object ?? id, effects }, (outcome) => {
@@ -113,19 +135,19 @@ export class DurableRun {
   }
 
   #effects(): CallEffects | undefined {
-    if (this.#alone === undefined) return undefined;
+    if (this.#exclusive === undefined) return undefined;
     const writes = this.#staged?.effects ?? [];
-    return { writes, token: this.#alone.token, depth: eventDepth(this.#call.headers) };
+    return { writes, token: this.#exclusive.token, depth: eventDepth(this.#call.headers) };
   }
 
-  #opened(outcome: InvocationOutcome): void {
+  #onOpened(outcome: InvocationOutcome): void {
     const { id } = this.#call;
     switch (outcome.kind) {
       case "begun":
-        this.#run(outcome.attempt);
+        this.#callFunction(outcome.attempt);
         return;
       case "known":
-        this.#known();
+        this.#resumeExisting();
         return;
       case "reused":
         this.#finish(keyReused(id));
@@ -133,52 +155,68 @@ export class DurableRun {
       case "queued":
       case "superseded":
       case "done":
-        this.#finish(elsewhere(id));
+        this.#finish(supersededFailure(id));
         return;
     }
   }
 
-  /** It has ended meanwhile, or it was queued: then it runs now, for the waiting caller. */
-  #known(): void {
+  /**
+   * Handles an `open` command that found an existing record. Replays the result if the invocation
+   * has ended. Otherwise the invocation is in the queue, and is started now for the waiting caller.
+   */
+  #resumeExisting(): void {
     const { invocations, id } = this.#call;
-    const known = findInvocation(invocations.reader, id, systemClock.nowMs());
-    if (known?.result !== undefined) this.#finish(resultAgain(known.result), true);
-    else if (known === undefined) this.#finish(elsewhere(id));
+    const stored = findInvocation(invocations.reader, id, systemClock.nowMs());
+    if (stored?.result !== undefined) this.#finish(replayResult(stored.result), true);
+    else if (stored === undefined) this.#finish(supersededFailure(id));
     else {
-      const { atMs } = known;
-      this.#ask({ kind: "start", id, atMs }, (outcome) => this.#opened(outcome));
+      const { atMs } = stored;
+      this.#propose({ kind: "start", id, atMs }, (outcome) => this.#onOpened(outcome));
     }
   }
 
-  #run(attempt: number): void {
-    const { object, bound, fn, id, refusal, collection } = this.#call;
+  #callFunction(attempt: number): void {
+    const { object, timeLimitMs, fn, id, refusal, collection } = this.#call;
     if (refusal !== undefined) {
-      this.#end(attempt, refusal);
+      this.#commitResult(attempt, refusal);
       return;
     }
     const method = object === undefined ? Method.INVOKE_FN : Method.INVOKE_OBJ;
     const headers = this.#stage({ ...this.#call.headers, [INVOCATION_HEADER]: id });
     const isWanted = (): boolean =>
       isCurrentAttempt(this.#call.invocations.reader, { id, attempt }, systemClock.nowMs());
-    const call = { method, request: this.#request(), headers, timeoutMs: bound, isWanted };
+    const call = {
+      method,
+      request: this.#requestToSend(),
+      headers,
+      timeoutMs: timeLimitMs,
+      isWanted,
+    };
     const { spec } = collection;
-    callFunction(this.#host, { call, fn, bound, spec }, (answer, fate) => {
-      this.#answered(attempt, answer, fate);
+    callFunction(this.#host, { call, fn, timeLimitMs, spec }, (answer, fate) => {
+      this.#onFunctionEnd(attempt, answer, fate);
     });
   }
 
-  /** A macro runs as it was when its run was accepted, whichever call resumes it. */
-  #request(): Uint8Array {
+  /**
+   * Returns the request for the function. A macro uses the request stored when it was queued, so
+   * that every attempt runs the same flow on the same input.
+   */
+  #requestToSend(): Uint8Array {
     const { fn, id, invocations, request } = this.#call;
     if (fn.macro === "") return request;
-    const known = findInvocation(invocations.reader, id, systemClock.nowMs());
-    return known?.work?.request ?? request;
+    const stored = findInvocation(invocations.reader, id, systemClock.nowMs());
+    return stored?.work?.request ?? request;
   }
 
+  /**
+   * For an exclusive call, starts staging its writes and adds the fencing token and the lock's name
+   * to the headers. For any other call, returns the headers unchanged.
+   */
   #stage(headers: DurableCall["headers"]): DurableCall["headers"] {
     const { object, collection, shard, invocations, fn } = this.#call;
-    if (this.#alone === undefined || object === undefined) return headers;
-    const { lock, token } = this.#alone;
+    if (this.#exclusive === undefined || object === undefined) return headers;
+    const { lock, token } = this.#exclusive;
     const { reader } = invocations;
     this.#staged = new StagedCall({ partition: shard.partition, reader, object });
     const held = { ...token, cls: collection.name, object, staged: true };
@@ -186,66 +224,73 @@ export class DurableRun {
     return lock.begin({ headers, token: renderExclusiveToken(held), fn });
   }
 
-  #answered(attempt: number, answer: Uint8Array | GrpcFailure, fate: CallFate): void {
+  #onFunctionEnd(attempt: number, answer: Uint8Array | GrpcFailure, fate: CallFate): void {
     this.#unstage();
-    const { collection, shard, fn, object, headers, bound, id, endsUnknown } = this.#call;
-    const call = { headers, timeoutMs: bound };
+    const { collection, shard, fn, object, headers, timeLimitMs, id, failsOnUnknownOutcome } =
+      this.#call;
+    const call = { headers, timeoutMs: timeLimitMs };
     const at = { collection, partition: shard.partition, fn: fn.name, object, call };
     if (isLockConflict(answer)) {
-      this.#drop(attempt);
+      this.#dropAttempt(attempt);
       this.#finish(answer);
       return;
     }
-    this.#host.events.ended({ ...at, result: answer }, (unsure) => {
-      if (unsure !== undefined) {
-        this.#drop(attempt);
-        this.#finish(unsure);
+    this.#host.events.recordEnd({ ...at, result: answer }, (recordFailure) => {
+      if (recordFailure !== undefined) {
+        this.#dropAttempt(attempt);
+        this.#finish(recordFailure);
       } else if (!(answer instanceof GrpcFailure)) {
-        this.#end(attempt, withInvocationId(answer, id));
-      } else if (fate === "decided" || (fate === "unknown" && endsUnknown === true)) {
-        this.#end(attempt, answer);
+        this.#commitResult(attempt, withInvocationId(answer, id));
+      } else if (fate === "decided" || (fate === "unknown" && failsOnUnknownOutcome === true)) {
+        this.#commitResult(attempt, answer);
       } else {
-        this.#drop(attempt);
+        this.#dropAttempt(attempt);
         this.#finish(answer);
       }
     });
   }
 
-  /** The outcome is unknown: the next call with this id runs it again. */
-  #drop(attempt: number): void {
+  /** Abandons the attempt without a result, so that a retry calls the function again. */
+  #dropAttempt(attempt: number): void {
     const { invocations, object, id } = this.#call;
     const command = { kind: "drop" as const, id, attempt };
-    // If it is not done the next call begins another attempt.
+    // A failure is harmless: the record stays `running`, and a retry begins a new attempt anyway.
     invocations.run({ command, place: object ?? id }, () => undefined);
   }
 
-  #end(attempt: number, told: Uint8Array | GrpcFailure): void {
+  /** Commits the result together with the staged writes, unless a later attempt has begun. */
+  #commitResult(attempt: number, result: Uint8Array | GrpcFailure): void {
     const { id } = this.#call;
-    const queues = this.#staged?.effects.some((one) => one.kind === "mutate" && one.terms?.later);
-    this.#ask({ kind: "end", id, attempt, result: resultOf(told) }, ({ kind }) => {
-      if (queues === true) this.#host.queued();
-      this.#finish(kind === "done" ? told : elsewhere(id));
+    const queuesCalls = this.#staged?.effects.some(
+      (one) => one.kind === "mutate" && one.terms?.later,
+    );
+    this.#propose({ kind: "end", id, attempt, result: toStoredResult(result) }, ({ kind }) => {
+      if (queuesCalls === true) this.#host.wakeQueue();
+      this.#finish(kind === "done" ? result : supersededFailure(id));
     });
   }
 
   #finish(result: Uint8Array | GrpcFailure, repeated = false): void {
-    this.#release();
-    this.#over(result, repeated);
+    this.#releaseLock();
+    this.#onEnd(result, repeated);
   }
 }
 
-function resultOf(told: Uint8Array | GrpcFailure): InvocationResult {
-  if (!(told instanceof GrpcFailure)) return { kind: "answered", response: told };
-  const { status: code, code: reason, message } = told;
+function toStoredResult(result: Uint8Array | GrpcFailure): InvocationResult {
+  if (!(result instanceof GrpcFailure)) return { kind: "answered", response: result };
+  const { status: code, code: reason, message } = result;
   return { kind: "failed", code, reason, message };
 }
 
-/** The id came with another call before. */
+/** The failure for a request whose idempotency key was already used for a different request. */
 export function keyReused(id: string): GrpcFailure {
   return refuse("KEY_REUSED", `idempotency key "${id}" was already used for another request`);
 }
 
-/** This attempt is discarded; a retry gets the result of the valid one. */
-function elsewhere(id: string): GrpcFailure {
+/**
+ * The failure for an attempt that has been superseded, typically after a leader change. Its code
+ * makes the caller retry, and the retry gets the result of the current attempt.
+ */
+function supersededFailure(id: string): GrpcFailure {
   return refuse("NO_LEADER", `another member is running invocation "${id}"`);
 }

@@ -20,30 +20,33 @@ import { DamageGuard } from "../../storage/damage-guard.ts";
 import type { DurableInvocations } from "./durable-invocations.ts";
 import type { DurableCall } from "./durable-run.ts";
 
-/** They are looked for this often, and at once when one was accepted here. */
-const LOOK_MS = 1_000;
-/** Carried out at once by one member. */
+/** Interval at which the partitions are scanned for due invocations. `wake` scans at once. */
+const POLL_MS = 1_000;
+/** Most queued invocations that one member runs concurrently. */
 const RUNNING_MAX = 64;
-/** Looked at in one partition. */
+/** Most due invocations that one scan reads from a partition. */
 const LISTED_MAX = 256;
-/** Calls of the function for one invocation, of which none was answered. */
+/** After this many attempts without a result, an invocation fails with FUNCTION_UNAVAILABLE. */
 const ATTEMPTS_MAX = 12;
-/** As many in a week: its sender has ended and counts on it. */
+/**
+ * The attempt limit for a call that a write has queued: about a week of retries. It is high because
+ * the sender has already finished and cannot react to a failure.
+ */
 const SEND_ATTEMPTS_MAX = 20_000;
 const BACKOFF_MS = 200;
 const BACKOFF_MAX_MS = 30_000;
 
-/** What it needs to know of a function before it calls it. */
+/** The parts of the member that the {@link InvocationQueue} depends on. */
 export interface QueueHost {
   readonly member: Member;
   readonly durable: DurableInvocations;
   readonly time: Time;
   readonly log: Logger;
-  /** The call as it would be made now. Throws why it cannot be. */
+  /** Builds the call from the current class definition. Throws if the invocation must wait. */
   prepare(at: QueuedAt, invocation: Invocation): Omit<DurableCall, "invocations" | "shard" | "id">;
 }
 
-/** A queued invocation and where it is. */
+/** Identifies a queued invocation by its collection, shard and id. */
 export interface QueuedAt {
   readonly collection: ServedCollection;
   readonly shard: Shard;
@@ -51,81 +54,92 @@ export interface QueuedAt {
 }
 
 /**
- * Invocations whose callers do not wait. The member that leads their partition carries them out,
- * also if another member had begun. A function is called again if it surely was not reached, or if
- * a second call does no harm; otherwise, and in the end, the invocation has failed.
+ * Runs the queued invocations of the partitions that this member leads, including those that a
+ * previous leader started but did not finish. A failed attempt is retried with backoff if the
+ * function was certainly not reached, or if calling it twice is safe. Otherwise, or when the
+ * attempts run out, the failure is stored as the invocation's result.
  */
 export class InvocationQueue {
   readonly #host: QueueHost;
   readonly #guard: DamageGuard;
-  readonly #stop: () => void;
-  /** When the next call may be made, by partition and id, after one that failed. */
-  readonly #again = new Map<string, number>();
+  readonly #stopPolling: () => void;
+  /**
+   * Earliest monotonic time of an invocation's next attempt, by collection, partition and id. Set
+   * when an attempt fails, and removed when a later attempt ends. It is kept in memory only, so a
+   * new leader retries at once.
+   */
+  readonly #retryAtMs = new Map<string, number>();
+  /** Number of attempts that `#start` has begun and that have not ended yet. */
   #running = 0;
-  #isLooking = false;
+  /** True from `wake` until the scheduled scan starts, so that wake-ups are coalesced. */
+  #isPollScheduled = false;
 
   constructor(host: QueueHost) {
     this.#host = host;
     this.#guard = new DamageGuard(host.log);
-    this.#stop = host.time.timers.every(LOOK_MS, () => this.#look());
+    this.#stopPolling = host.time.timers.every(POLL_MS, () => this.#poll());
   }
 
-  /** There is something to do. */
+  /** Schedules a scan for due invocations at the end of the current event-loop turn. */
   wake(): void {
-    if (this.#isLooking) return;
-    this.#isLooking = true;
+    if (this.#isPollScheduled) return;
+    this.#isPollScheduled = true;
     this.#host.time.timers.endOfTurn(() => {
-      this.#isLooking = false;
-      this.#look();
+      this.#isPollScheduled = false;
+      this.#poll();
     });
   }
 
   close(): void {
-    this.#stop();
+    this.#stopPolling();
   }
 
-  #look(): void {
+  #poll(): void {
     for (const collection of this.#host.member.collections) {
       for (const shard of collection.ownShards) {
         const { invocations } = shard;
         if (invocations === undefined || shard.lead.kind !== "here") continue;
         if (shard.standing.kind !== "ready" || collection.spec.disabled) continue;
-        this.#guard.run(() => this.#lookAt(collection, shard, invocations));
+        this.#guard.run(() => this.#pollShard(collection, shard, invocations));
       }
     }
   }
 
-  #lookAt(collection: ServedCollection, shard: Shard, invocations: ShardInvocations): void {
+  #pollShard(collection: ServedCollection, shard: Shard, invocations: ShardInvocations): void {
     const { time } = this.#host;
     if (hasExpired(invocations.reader, time.clock.nowMs())) {
-      // What is not swept now is swept by the next look.
+      // The outcome is ignored: the next scan sweeps any expired records that remain.
       invocations.run({ command: { kind: "sweep" }, place: "" }, () => undefined);
     }
     for (const listed of waitingInvocations(invocations.reader, LISTED_MAX, time.clock.nowMs())) {
       if (this.#running >= RUNNING_MAX) return;
-      this.#carryOut({ collection, shard, id: listed.id }, invocations, listed);
+      this.#start({ collection, shard, id: listed.id }, invocations, listed);
     }
   }
 
-  #carryOut(at: QueuedAt, invocations: ShardInvocations, { atMs }: ListedInvocation): void {
+  #start(at: QueuedAt, invocations: ShardInvocations, { atMs }: ListedInvocation): void {
     const { time, durable } = this.#host;
     const { collection, shard, id } = at;
     const name = `${collection.name}/${shard.partition}/${id}`;
-    if ((this.#again.get(name) ?? 0) > time.clock.monotonicMs()) return;
+    if ((this.#retryAtMs.get(name) ?? 0) > time.clock.monotonicMs()) return;
     const invocation = findInvocation(invocations.reader, id, time.clock.nowMs());
     if (invocation === undefined) return;
-    const call = this.#callOf(at, invocation);
+    const call = this.#prepareCall(at, invocation);
     if (call === undefined) return;
-    const hasBegun = durable.carryOut({ ...call, shard, invocations, id }, atMs, (result) => {
+    const hasStarted = durable.startQueued({ ...call, shard, invocations, id }, atMs, (result) => {
       this.#running -= 1;
-      this.#again.delete(name);
-      if (result instanceof GrpcFailure) this.#failed(name, invocation, result);
+      this.#retryAtMs.delete(name);
+      if (result instanceof GrpcFailure) this.#scheduleRetry(name, invocation, result);
       this.wake();
     });
-    if (hasBegun) this.#running += 1;
+    if (hasStarted) this.#running += 1;
   }
 
-  #callOf(at: QueuedAt, invocation: Invocation) {
+  /**
+   * Returns the call for the next attempt, or undefined if the invocation must wait. When the
+   * attempts have run out, the call carries a `refusal`, which ends the invocation.
+   */
+  #prepareCall(at: QueuedAt, invocation: Invocation) {
     const { id } = at;
     try {
       const call = this.#host.prepare(at, invocation);
@@ -135,15 +149,15 @@ export class InvocationQueue {
       return { ...call, refusal: refuse("FUNCTION_UNAVAILABLE", text) };
     } catch (cause: unknown) {
       const failure = toFailure(cause);
-      // A function or class that is switched off waits until it is on again.
+      // The invocation of a disabled function stays queued until the function is enabled again.
       this.#host.log.warn("an invocation waits", { id, reason: failure.code });
       return undefined;
     }
   }
 
-  #failed(name: string, invocation: Invocation, failure: GrpcFailure): void {
+  #scheduleRetry(name: string, invocation: Invocation, failure: GrpcFailure): void {
     const delay = backoffMs({ baseMs: BACKOFF_MS, maxMs: BACKOFF_MAX_MS }, invocation.attempt);
-    this.#again.set(name, this.#host.time.clock.monotonicMs() + delay);
+    this.#retryAtMs.set(name, this.#host.time.clock.monotonicMs() + delay);
     const isRoutine = isNotDone(failure.code);
     if (!isRoutine) this.#host.log.warn("an invocation has failed", { name, reason: failure.code });
   }

@@ -1,4 +1,5 @@
-// What is said about an invocation that a partition remembers.
+// Builds the responses and status messages of durable invocations, and the request fingerprint that
+// detects a reused idempotency key.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { utf8Encode } from "#api/base/index.ts";
@@ -17,16 +18,22 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 
-/** Number of `invocation_id` in oprc.InvocationResponse. */
-const INVOCATION_ID = 4;
+/** The field number of `invocation_id` in oprc.InvocationResponse. */
+const INVOCATION_ID_FIELD = 4;
 
-/** The answer of the function under our id: of two fields with one number the last counts. */
+/**
+ * Sets `invocation_id` in an encoded response without decoding it. Appending the field is enough,
+ * because the last occurrence of a protobuf field wins.
+ */
 export function withInvocationId(response: Uint8Array, id: string): Uint8Array {
-  return Buffer.concat([response, new WireWriter().bytes(INVOCATION_ID, utf8Encode(id)).finish()]);
+  return Buffer.concat([
+    response,
+    new WireWriter().bytes(INVOCATION_ID_FIELD, utf8Encode(id)).finish(),
+  ]);
 }
 
-/** The response to a retry of a finished call: its stored answer or failure. */
-export function resultAgain(result: InvocationResult): Uint8Array | GrpcFailure {
+/** Converts a stored result into the response or failure that a retry of the call receives. */
+export function replayResult(result: InvocationResult): Uint8Array | GrpcFailure {
   switch (result.kind) {
     case "answered":
       return result.response;
@@ -39,52 +46,55 @@ export function resultAgain(result: InvocationResult): Uint8Array | GrpcFailure 
   }
 }
 
-/** The response to an asynchronous call. */
-export function acceptance(id: string, invocation: Invocation): Uint8Array {
+/** Encodes the immediate response to an asynchronous call: the invocation's id and its state. */
+export function acceptedResponse(id: string, invocation: Invocation): Uint8Array {
   const headers = {
-    [INVOCATION_STATE_HEADER]: stateOf(invocation).toLowerCase(),
+    [INVOCATION_STATE_HEADER]: publicState(invocation).toLowerCase(),
     [FUNCTION_HEADER]: invocation.fn,
   };
   const response = create(InvocationResponseSchema, { invocationId: id, headers });
   return toBinary(InvocationResponseSchema, response);
 }
 
-/** The encoded oaas.InvocationStatus. */
+/** Encodes the oaas.InvocationStatus with which a status query for the invocation is answered. */
 export function statusMessage(id: string, invocation: Invocation): Uint8Array {
   const { fn: fnId, atMs, expiresAtMs = 0, attempt: attempts, result } = invocation;
-  const again = result === undefined ? undefined : resultAgain(result);
+  const replayed = result === undefined ? undefined : replayResult(result);
   const failure =
-    again instanceof GrpcFailure
-      ? { code: again.status, reason: again.code, message: again.message }
+    replayed instanceof GrpcFailure
+      ? { code: replayed.status, reason: replayed.code, message: replayed.message }
       : {};
   const status = create(InvocationStatusSchema, {
     invocationId: id,
     fnId,
-    state: InvocationState[stateOf(invocation)],
+    state: InvocationState[publicState(invocation)],
     acceptedAtMs: BigInt(atMs),
     expiresAtMs: BigInt(expiresAtMs),
     attempts,
-    ...(again instanceof Uint8Array ? { response: again } : failure),
+    ...(replayed instanceof Uint8Array ? { response: replayed } : failure),
   });
   return toBinary(InvocationStatusSchema, status);
 }
 
-function stateOf({
+function publicState({
   state,
   result,
 }: Invocation): Exclude<keyof typeof InvocationState, "UNSPECIFIED"> {
   if (state !== "ended") return state === "queued" ? "QUEUED" : "RUNNING";
-  return result !== undefined && isWell(result) ? "DONE" : "FAILED";
+  return result !== undefined && isSuccess(result) ? "DONE" : "FAILED";
 }
 
-function isWell(result: InvocationResult): boolean {
+function isSuccess(result: InvocationResult): boolean {
   if (result.kind !== "answered") return result.kind === "too-large";
   return fromBinary(InvocationResponseSchema, result.response).status === ResponseStatus.OKAY;
 }
 
-/** Tells calls apart that come under one id: the same for the same call, whatever its partition. */
+/**
+ * Hashes the method, class, function, object and payload of a request, to tell a retry from a
+ * different request with the same id. The partition is left out: it changes when a slot moves.
+ */
 export function invocationFingerprint(method: Method, request: Uint8Array): string {
-  // A request without an object is one of these, too.
+  // The request of a call on the class also decodes with this schema; it has no `objectId`.
   const { clsId, fnId, objectId, payload } = fromBinary(ObjectInvocationRequestSchema, request);
   const head = utf8Encode(JSON.stringify([method, clsId, fnId, objectId ?? null]));
   return Buffer.from(xxh128Text(Buffer.concat([head, payload])), "latin1").toString("hex");

@@ -25,19 +25,26 @@ const WALL_TIME = {
 };
 
 /**
- * What an exclusive call with an id has written to its object, seen by that call alone. When the
- * call ends, the writes are carried out together with the result, all of them or none: a call
- * whose member dies begins again from the object as it was.
+ * Buffers the writes that a durable exclusive call makes to its own object. Only that call sees
+ * them. When it ends, they are committed atomically with its result. If the member crashes first,
+ * they are lost, and the next attempt starts from the unchanged object.
  */
 export class StagedCall implements ObjectView {
   readonly partition: number;
   readonly #layer: RecordLayer;
   readonly #source: ObjectSource;
+  /** The object's version when the call began; 0 if the object did not exist. */
   readonly #baseVersion: number;
+  /** The writes to commit, in order and without their preconditions. `#write` appends to it. */
   readonly #effects: ObjectWrite[] = [];
-  readonly #answered = new Map<string, { fingerprint: string; outcome: WriteOutcome }>();
+  /** The outcomes of the writes that carried a request identity, for replay to their retries. */
+  readonly #outcomes = new Map<string, { fingerprint: string; outcome: WriteOutcome }>();
+  /** Estimated size of `#effects`. `#write` rejects a write that would exceed EFFECT_BYTES_MAX. */
   #bytes = 0;
-  /** The call has made sure of the version that it began with. */
+  /**
+   * Set by `#write` once a write has passed a precondition, and never reset. The commit then
+   * requires the object to be still at `#baseVersion`.
+   */
   #isConditional = false;
 
   constructor(at: {
@@ -63,22 +70,28 @@ export class StagedCall implements ObjectView {
     return listValues(this.#source, id, page);
   }
 
-  /** Takes a write; one that comes again under its identity is answered as it was. */
+  /**
+   * Stages a write. A retry with the same identity gets the first outcome and changes nothing. If
+   * `view` is true, the outcome includes the object as it is after the write.
+   */
   write(write: ObjectWrite, identity: RequestIdentity | undefined, view: boolean): WriteOutcome {
-    const name = identity === undefined ? undefined : nameOf(identity);
+    const name = identity === undefined ? undefined : identityKey(identity);
     const fingerprint = identity?.kind === "key" ? identity.fingerprint : "";
-    const before = name === undefined ? undefined : this.#answered.get(name);
-    if (before !== undefined && before.fingerprint !== fingerprint) {
+    const earlier = name === undefined ? undefined : this.#outcomes.get(name);
+    if (earlier !== undefined && earlier.fingerprint !== fingerprint) {
       const text = "the idempotency key was already used for another request";
       return { kind: "refused", failure: refuse("KEY_REUSED", text) };
     }
-    if (before !== undefined) return before.outcome;
+    if (earlier !== undefined) return earlier.outcome;
     const outcome = this.#write(write, view);
-    if (name !== undefined) this.#answered.set(name, { fingerprint, outcome });
+    if (name !== undefined) this.#outcomes.set(name, { fingerprint, outcome });
     return outcome;
   }
 
-  /** Everything that was written, in order; only the first has a condition. */
+  /**
+   * The staged writes in order. If any of them had a precondition, the first one expects the
+   * object's version from the start of the call. The others are always unconditional.
+   */
   get effects(): readonly ObjectWrite[] {
     const [first, ...rest] = this.#effects;
     if (first === undefined || !this.#isConditional) return this.#effects;
@@ -86,7 +99,7 @@ export class StagedCall implements ObjectView {
   }
 
   #write(write: ObjectWrite, view: boolean): WriteOutcome {
-    const bytes = bytesOf(write);
+    const bytes = estimateBytes(write);
     if (this.#bytes + bytes > EFFECT_BYTES_MAX) {
       const text = `one call writes at most ${EFFECT_BYTES_MAX} bytes to its object`;
       return { kind: "refused", failure: refuse("INVALID_REQUEST", text) };
@@ -94,11 +107,11 @@ export class StagedCall implements ObjectView {
     const plan = planWrite(objectReader(this.#layer), write, this.#source.nowMs);
     if (plan.kind !== "planned") return plan;
     const { expectedVersion, expectedDigest: _, ...plain } = write;
-    this.#isConditional ||= expectedVersion !== undefined || reliesOnWhatIsThere(write);
-    const queues = write.kind === "mutate" && write.terms?.later !== undefined;
-    if (plan.changes.length > 0 || queues) {
+    this.#isConditional ||= expectedVersion !== undefined || dependsOnCurrentState(write);
+    const queuesCalls = write.kind === "mutate" && write.terms?.later !== undefined;
+    if (plan.changes.length > 0 || queuesCalls) {
       for (const change of plan.changes) keepChange(change, this.#layer);
-      this.#effects.push(unconditional(plain));
+      this.#effects.push(withoutConditions(plain));
       this.#bytes += bytes;
     }
     const object = view ? this.get(write.id) : undefined;
@@ -106,26 +119,29 @@ export class StagedCall implements ObjectView {
   }
 }
 
-function reliesOnWhatIsThere(write: ObjectWrite): boolean {
+function dependsOnCurrentState(write: ObjectWrite): boolean {
   if (write.kind === "delete") return false;
   return write.refuseCrdtMerge === true || write.terms?.missing !== undefined;
 }
 
-/** What it relies on was looked at, and the version says that it has not changed. */
-function unconditional(write: ObjectWrite): ObjectWrite {
+/**
+ * Removes the preconditions that were checked when the write was staged. At commit, a single check
+ * of the object's version replaces them.
+ */
+function withoutConditions(write: ObjectWrite): ObjectWrite {
   if (write.kind === "delete") return write;
   const { refuseCrdtMerge: _, terms, ...plain } = write;
   if (terms === undefined) return plain;
-  const { missing: __, ...ends } = terms;
-  return Object.keys(ends).length === 0 ? plain : { ...plain, terms: ends };
+  const { missing: __, ...otherTerms } = terms;
+  return Object.keys(otherTerms).length === 0 ? plain : { ...plain, terms: otherTerms };
 }
 
-function nameOf(identity: RequestIdentity): string {
+function identityKey(identity: RequestIdentity): string {
   if (identity.kind === "key") return identity.key;
   return `${identity.session} ${identity.sequence}`;
 }
 
-function bytesOf(write: ObjectWrite): number {
+function estimateBytes(write: ObjectWrite): number {
   const common = write.id.length + 64;
   if (write.kind === "delete") return common;
   const sets = write.sets.reduce((sum, { key, value }) => sum + key.length + value.length + 8, 0);

@@ -96,7 +96,7 @@ function objectJson({ collection }: InnerHost, cls: string, response: Uint8Array
 
 function ask<T extends DescMessage>(
   { call }: InnerHost,
-  { call: given, bound }: InnerJob,
+  { call: given, timeLimitMs }: InnerJob,
   [method, schema, fields]: readonly [Method, T, MessageInitShape<T>],
   answer: (response: Uint8Array) => unknown,
   done: CallEnded,
@@ -108,7 +108,7 @@ function ask<T extends DescMessage>(
     {
       method,
       request: toBinary(schema, create(schema, fields)),
-      timeoutMs: Math.min(given.timeoutMs, bound),
+      timeoutMs: Math.min(given.timeoutMs, timeLimitMs),
       forwarded: false,
       isFromMember: false,
       isOwn: true,

@@ -129,7 +129,7 @@ class MacroRun {
     this.#progress = progress;
     this.#depth = depth;
     this.#done = done;
-    this.#endsAtMs = this.#nowMs + Math.min(job.call.timeoutMs, job.bound);
+    this.#endsAtMs = this.#nowMs + Math.min(job.call.timeoutMs, job.timeLimitMs);
   }
 
   start(): () => void {
@@ -191,7 +191,7 @@ class MacroRun {
     const { call, untilMs } = attempt;
     const { routes, time } = this.#host;
     const { cls, partition, object, fn, payload = "", key } = call;
-    const invoker = routes.serves(cls) ? routes.here : routes.elsewhere;
+    const invoker = routes.serves(cls) ? routes.local : routes.gateway;
     if (invoker === undefined || key.length > IDEMPOTENCY_KEY_BYTES_MAX) {
       const text =
         invoker === undefined ? `no gateway is known for class ${cls}` : "its key is too long";
@@ -202,7 +202,7 @@ class MacroRun {
     const what = { cls, partition, object, fn, payload: utf8Encode(payload), id: key, timeoutMs };
     const options = { "content-type": "application/json" };
     invoker.invoke({ ...what, options, headers: this.#headers(key) }, (outcome) => {
-      const isAgain = outcome.kind === "failed" && outcome.again;
+      const isAgain = outcome.kind === "failed" && outcome.isTransient;
       const pauseMs = backoffMs(BACKOFF, retries);
       if (isAgain && this.#nowMs + pauseMs < untilMs) {
         time.timers.after(pauseMs, () => this.#try(attempt, retries + 1));

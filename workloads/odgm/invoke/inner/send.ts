@@ -16,7 +16,7 @@ const KEY_OPTION = "oaas-key";
 export function send({ routes, log }: InnerHost, job: InnerJob, done: CallEnded): () => void {
   const { clsId: cls, partitionId: partition, objectId, fnId: fn, payload, options } = job.request;
   const { [KEY_OPTION]: id = crypto.randomUUID(), ...others } = options;
-  const invoker = routes.serves(cls) ? routes.here : routes.elsewhere;
+  const invoker = routes.serves(cls) ? routes.local : routes.gateway;
   const target = { cls, function: fn, object: objectId };
   if (invoker === undefined) {
     log.error("a sent call was dropped: no gateway is known", target);
@@ -26,13 +26,15 @@ export function send({ routes, log }: InnerHost, job: InnerJob, done: CallEnded)
   const credential = routes.credentialOf?.(job.spec.collection);
   const headers = credential === undefined ? {} : { [CALLER_HEADER]: credential };
   const object = objectId === "" ? undefined : objectId;
-  const timeoutMs = Math.min(job.call.timeoutMs, job.bound);
+  const timeoutMs = Math.min(job.call.timeoutMs, job.timeLimitMs);
   const what = { cls, partition, object, fn, payload, options: others, id, timeoutMs, headers };
   invoker.invoke({ ...what, isWanted: job.call.isWanted }, (outcome) => {
     if (outcome.kind === "failed") {
-      const { failure, again } = outcome;
-      if (!again) log.error("a sent call was refused", { ...target, reason: failure.message });
-      done(failure, again ? "undone" : "decided");
+      const { failure, isTransient } = outcome;
+      if (!isTransient) {
+        log.error("a sent call was refused", { ...target, reason: failure.message });
+      }
+      done(failure, isTransient ? "undone" : "decided");
       return;
     }
     const { response } = outcome;

@@ -1,7 +1,7 @@
 import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
 import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import {
-  forgetMoved,
+  deleteMovedInvocation,
   isCurrentAttempt,
   queueLater,
   RecordLayer,
@@ -20,7 +20,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
-import type { InvocationAsk, ShardInvocations } from "../invocations.ts";
+import type { InvocationProposal, ShardInvocations } from "../invocations.ts";
 import { effectsOutdated } from "../invocations.ts";
 
 /** A record that an invocation has changed; `value` undefined removes it. */
@@ -58,7 +58,7 @@ export class BasicInvocations implements ShardInvocations {
     this.#newest = new RecordLayer(reader);
   }
 
-  run(ask: InvocationAsk, done: (outcome: InvocationOutcome | GrpcFailure) => void): void {
+  run(ask: InvocationProposal, done: (outcome: InvocationOutcome | GrpcFailure) => void): void {
     const host = this.#host;
     const written: WrittenRecord[] = [];
     const outcome = this.#run(ask, written);
@@ -96,7 +96,7 @@ export class BasicInvocations implements ShardInvocations {
   }
 
   #run(
-    { command, place, effects }: InvocationAsk,
+    { command, place, effects }: InvocationProposal,
     written: WrittenRecord[],
   ): InvocationOutcome | GrpcFailure {
     const host = this.#host;
@@ -105,7 +105,7 @@ export class BasicInvocations implements ShardInvocations {
     const writer = this.#writer(written);
     const refusal = host.refusalAt(place);
     const isGone = refusal?.code === "WRONG_PARTITION";
-    if (isGone && command.kind === "start") forgetMoved(command, writer);
+    if (isGone && command.kind === "start") deleteMovedInvocation(command, writer);
     if (refusal !== undefined) return refusal;
     if (command.kind === "end" && !isCurrentAttempt(newest, command, nowMs)) {
       return { kind: "superseded" };

@@ -55,8 +55,8 @@ import type { PendingObject } from "./basic-records.ts";
 import { newPending, readCounters, remember } from "./basic-records.ts";
 import { BasicSlots } from "./basic-slots.ts";
 import { ExclusiveTokens } from "./exclusive.ts";
-import type { DecidedOutcome, KeyedIdentity, Remembered } from "./remembered.ts";
-import { RememberedRequests } from "./remembered.ts";
+import type { DecidedOutcome, KeyedIdentity, IdempotencyRecord } from "./idempotency-records.ts";
+import { IdempotencyRecords } from "./idempotency-records.ts";
 
 type PlannedWrite = Extract<WritePlan, { kind: "planned" }>;
 
@@ -78,7 +78,7 @@ export class BasicShard implements Shard, CommitMember {
   /** ... and what will be. */
   readonly #reader: ObjectReader;
   readonly #incarnation: string;
-  readonly #remembered: RememberedRequests;
+  readonly #idempotency: IdempotencyRecords;
   /** False: writes are answered before they are on the disk, and come there with the next sync. */
   isPersistent = true;
   readonly slots: BasicSlots;
@@ -110,7 +110,7 @@ export class BasicShard implements Shard, CommitMember {
     this.#objects = this.#durableObjects = counters.objects;
     this.#term = counters.term;
     this.#tokens = new ExclusiveTokens(counters.term + 1);
-    this.#remembered = new RememberedRequests(options.number, options.store);
+    this.#idempotency = new IdempotencyRecords(options.number, options.store);
     const { number, store } = options;
     let newestMs = 0;
     this.#source = {
@@ -130,7 +130,7 @@ export class BasicShard implements Shard, CommitMember {
       add: (writes) => this.#add(writes),
       whenDurable: (done) => this.#committer.whenDurable(done),
       triggersOf: (id) => this.#newestTriggers(id, this.#newestRecord(id)),
-      isHere: (id) => !this.slots.isOnItsWay(id),
+      mayDeliver: (id) => !this.slots.isOnItsWay(id),
     });
     this.slots = new BasicSlots(this.#source, {
       add: (writes) => this.#add(writes),
@@ -242,7 +242,7 @@ export class BasicShard implements Shard, CommitMember {
       done({ kind: "refused", failure });
       return;
     }
-    const known = identity === undefined ? undefined : this.#remembered.find(identity.key);
+    const known = identity === undefined ? undefined : this.#idempotency.find(identity.key);
     if (identity === undefined || known === undefined) this.#write(write, options, done);
     else this.#answerAgain(identity, known, done);
   }
@@ -282,7 +282,7 @@ export class BasicShard implements Shard, CommitMember {
       if (lastBatch > batch) break;
       this.#pending.delete(id);
     }
-    this.#remembered.batchDurable(batch);
+    this.#idempotency.batchDurable(batch);
     const sealed = this.#sealed.get(batch);
     assert(sealed !== undefined, "a batch is sealed before it is durable");
     this.#sealed.delete(batch);
@@ -326,7 +326,7 @@ export class BasicShard implements Shard, CommitMember {
   /** A request that came before is answered as it was answered then. */
   #answerAgain(
     identity: KeyedIdentity,
-    { fingerprint, outcome }: Remembered,
+    { fingerprint, outcome }: IdempotencyRecord,
     done: (outcome: WriteOutcome) => void,
   ): void {
     if (fingerprint !== identity.fingerprint) {
@@ -341,7 +341,7 @@ export class BasicShard implements Shard, CommitMember {
   #remember(identity: KeyedIdentity, outcome: DecidedOutcome): void {
     const batch = this.#committer.openBatch;
     const at = { batch, index: this.#index, nowMs: systemClock.nowMs() };
-    const record = this.#remembered.add(identity, outcome, at);
+    const record = this.#idempotency.add(identity, outcome, at);
     this.#committer.add(this, [record], { sync: this.isPersistent });
     this.slots.watcher?.recordWritten(record.key);
   }
@@ -376,7 +376,7 @@ export class BasicShard implements Shard, CommitMember {
     const later = write.kind === "mutate" ? write.terms?.later : undefined;
     if (later !== undefined) this.invocations.queue(later, id);
     if (plan.changes.length === 0) return;
-    const events = this.events.written({
+    const events = this.events.recordsForWrite({
       write,
       before: () => entriesBefore(this.#reader, id, this.#source.nowMs),
       hasTriggers: plan.changes.some(hasTriggers),
@@ -384,7 +384,7 @@ export class BasicShard implements Shard, CommitMember {
       index: this.#index + 1,
     });
     this.#keep(id, plan, events);
-    if (events.length > 0) this.events.added();
+    if (events.length > 0) this.events.notifyWhenDurable();
   }
 
   #keep(

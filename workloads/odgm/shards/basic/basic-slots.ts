@@ -19,7 +19,11 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { LocalEvents } from "../local-events.ts";
 import type { ShardSlots, SlotWatcher } from "../slots.ts";
-import { isRememberedKey, REMEMBERED_MS, rememberedSlot } from "./remembered.ts";
+import {
+  isIdempotencyRecord,
+  IDEMPOTENCY_TTL_MS,
+  slotOfIdempotencyRecord,
+} from "./idempotency-records.ts";
 
 /** The shard, as far as its slots need it. */
 export interface BasicSlotHost {
@@ -30,7 +34,7 @@ export interface BasicSlotHost {
   tokenTerm(): number;
   /** So many objects more are served, and tokens have this term at least. Before {@link add}. */
   arrived(objects: number, term: number): void;
-  readonly events: Pick<LocalEvents, "comes" | "moved">;
+  readonly events: Pick<LocalEvents, "noteImported" | "onMoveCommand">;
 }
 
 /**
@@ -67,7 +71,7 @@ export class BasicSlots implements ShardSlots {
   }
 
   readonly slotOfRecord: RecordSlots = (key, value) => {
-    if (isRememberedKey(key)) return rememberedSlot(value);
+    if (isIdempotencyRecord(key)) return slotOfIdempotencyRecord(value);
     if (isWaitingEvent(key)) return slotOfEvent(xxh3, value);
     return isInvocationRecord(key) ? slotOfInvocationRecord(key, value) : undefined;
   };
@@ -126,16 +130,16 @@ export class BasicSlots implements ShardSlots {
     };
     const { outcome, objects } = this.#moves.run(command, writer);
     this.#host.arrived(objects, command.kind === "arrive" ? command.term : 0);
-    this.#host.events.moved(command, writer);
+    this.#host.events.onMoveCommand(command, writer);
     if (this.#staged.length > 0) this.#host.add(this.#staged);
     return outcome;
   }
 
   /** Remembered for a day from now, which is not less than the source would have. */
   #adopt(key: Uint8Array, value: Uint8Array): boolean {
-    if (isWaitingEvent(key)) this.#host.events.comes(key);
-    if (!isRememberedKey(key)) return false;
-    const expiresAtMs = systemClock.nowMs() + REMEMBERED_MS;
+    if (isWaitingEvent(key)) this.#host.events.noteImported(key);
+    if (!isIdempotencyRecord(key)) return false;
+    const expiresAtMs = systemClock.nowMs() + IDEMPOTENCY_TTL_MS;
     this.#staged.push({ key, value, expiresAtMs });
     return true;
   }

@@ -59,7 +59,7 @@ it("serves nothing before it has heard the others, and keeps what it had until t
       since: 0,
     },
     follower: { objectDurable: () => undefined, countersDurable: () => undefined },
-    isHere: () => true,
+    mayDeliver: () => true,
   });
   expect(objects.aside.map(({ id }) => id)).toEqual(["o"]);
   shard.close();

@@ -122,8 +122,8 @@ export class MstObjects implements CommitMember {
     readonly time: MstTime;
     readonly first: MstCounters;
     readonly follower: MstFollower;
-    /** See `ShardEvents.isHere`. */
-    readonly isHere: (id: string) => boolean;
+    /** See `ShardEvents.mayDeliver`. */
+    readonly mayDeliver: (id: string) => boolean;
   }) {
     this.#number = options.number;
     this.#store = options.store;
@@ -147,7 +147,7 @@ export class MstObjects implements CommitMember {
       add: (writes) => this.#add(writes),
       whenDurable: (done) => this.#committer.whenDurable(done),
       triggersOf: (id) => this.#viewOf(id)?.event,
-      isHere: options.isHere,
+      mayDeliver: options.mayDeliver,
     });
   }
 
@@ -215,7 +215,7 @@ export class MstObjects implements CommitMember {
     const writes: StoreWrite[] = [{ key: objectKey(this.#number, id), value, index }];
     for (const event of events) writes.push({ ...event, index });
     this.#committer.add(this, writes, { sync: this.isPersistent });
-    if (events.length > 0) this.events.added();
+    if (events.length > 0) this.events.notifyWhenDurable();
   }
 
   /** What goes with a local write; the object is still as it was before. */
@@ -231,7 +231,7 @@ export class MstObjects implements CommitMember {
       const keys = ((state && storedView(state))?.entries ?? []).map(({ key }) => key);
       return { has: (key) => keys.includes(key), keys: () => keys };
     };
-    return this.events.written({ write, before, hasTriggers, depth, index });
+    return this.events.recordsForWrite({ write, before, hasTriggers, depth, index });
   }
 
   #viewOf(id: string): StoredObject | undefined {

@@ -25,10 +25,10 @@ it("events of slots that leave go to one replica that answers, in order and by n
   const records = new RecordLayer({ number: 0, get: () => undefined, scan: () => [] });
   const outbox = new Outbox();
   for (let order = 1; order <= 1_200; order += 1) {
-    outbox.take(event(order, order % 2 === 0 ? "leaves" : "stays"), records);
+    outbox.importEvent(event(order, order % 2 === 0 ? "leaves" : "stays"), records);
   }
-  outbox.take(event(7, "leaves", "earlier"), records);
-  outbox.take(event(1_201, undefined), records);
+  outbox.importEvent(event(7, "leaves", "earlier"), records);
+  outbox.importEvent(event(1_201, undefined), records);
   const run: LocalEvents["run"] = (command, done) => {
     outbox.run(command, NOW, records, () => undefined);
     done(undefined);

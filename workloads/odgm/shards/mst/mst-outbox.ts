@@ -94,9 +94,9 @@ export class OutgoingEvents {
       }
       const settled = {
         kind: "settle",
-        taken: eventRanges(sent),
+        acknowledged: eventRanges(sent),
         dead: [],
-        forgotten: [],
+        evicted: [],
       } as const;
       this.#host.events.run(settled, () => next(end));
     });

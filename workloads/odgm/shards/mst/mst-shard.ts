@@ -122,7 +122,7 @@ export class MstShard implements Shard {
         objectDurable: (accepted) => this.#objectDurable(accepted),
         countersDurable: (counters, hasLocal) => this.#countersDurable(counters, hasLocal),
       },
-      isHere: (id) => !this.places.isLeaving(id),
+      mayDeliver: (id) => !this.places.isLeaving(id),
     });
     const whenDurable = (done: () => void): void => committer.whenDurable(done);
     this.places = this.#makeSlots(options, whenDurable);
@@ -136,7 +136,7 @@ export class MstShard implements Shard {
       replica: () => this.#replica,
       whenDurable: (done) => this.#remains.whenBack(() => whenDurable(done)),
       whenSynced: (done) => this.#objects.commit({}, done),
-      hasEvents: () => this.#objects.events.isWaiting,
+      hasEvents: () => this.#objects.events.hasWaitingEvents,
       changed: () => options.onChange?.(),
     });
     if (options.isDamaged?.() === true) this.#objects.distrust();
@@ -217,7 +217,7 @@ export class MstShard implements Shard {
     this.#run(this.#replica.setGeneration(generation, group.members));
     this.handover.configure(group);
     this.places.configure(group.slots, { generation, waits: settings.wantsAll });
-    this.#objects.events.placesChanged();
+    this.#objects.events.slotsChanged();
     this.#pulling.rest();
     if (this.#isClosed) return;
     this.#pulling.every(pullIntervalMs(settings));

@@ -146,7 +146,7 @@ export class MstSlots implements SlotPlaces {
     const events = decodeMovedEvents(bytes);
     if (events !== undefined) {
       if (this.#shard.replica() === undefined) throw refuse("SHARD_NOT_READY", "not here yet");
-      this.#shard.events.take(events, () => answer(new Uint8Array(0)));
+      this.#shard.events.importEvents(events, () => answer(new Uint8Array(0)));
       return;
     }
     const message = decodeMstMessage(bytes);

@@ -30,7 +30,7 @@ import type {
   WriteTerms,
 } from "#workloads/core/grid/store/index.ts";
 
-import type { InvocationAsk } from "../invocations.ts";
+import type { InvocationProposal } from "../invocations.ts";
 
 /** A write and what goes with it. */
 export interface WriteCommand {
@@ -43,7 +43,7 @@ export interface WriteCommand {
 /** What is proposed. */
 export type PartitionCommand =
   | WriteCommand
-  | ({ readonly kind: "invocation" } & InvocationAsk)
+  | ({ readonly kind: "invocation" } & InvocationProposal)
   | { readonly kind: "open-session" | "close-session"; readonly session: string }
   /** A new token for an exclusive call of this object. */
   | { readonly kind: "token"; readonly id: string }
@@ -260,7 +260,7 @@ function readLater(reader: ByteReader): readonly LaterCall[] {
   return later;
 }
 
-function encodeAsk(writer: ByteWriter, { command, place, effects }: InvocationAsk): void {
+function encodeAsk(writer: ByteWriter, { command, place, effects }: InvocationProposal): void {
   writer.bytes(encodeInvocationCommand(command));
   writer.text(place);
   writer.byte(effects === undefined ? 0 : 1);
@@ -277,7 +277,7 @@ function encodeAsk(writer: ByteWriter, { command, place, effects }: InvocationAs
   }
 }
 
-function decodeAsk(reader: ByteReader): InvocationAsk {
+function decodeAsk(reader: ByteReader): InvocationProposal {
   const command = decodeInvocationCommand(reader.bytes(reader.remaining));
   const place = readText(reader);
   if (!reader.bool()) return { command, place };

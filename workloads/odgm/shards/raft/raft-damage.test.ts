@@ -55,7 +55,7 @@ class Town {
       onChange: () => undefined,
     });
     this.shards.set(id, shard);
-    shard.events.judgeBy(RULES);
+    shard.events.setRules(RULES);
     const dispatcher = new Dispatcher({
       events: shard.events,
       time,

@@ -71,8 +71,8 @@ class Town {
   }
 
   /** Everybody has learned of a generation with these rules. */
-  judgeBy(rules: string): void {
-    for (const { events } of this.shards.values()) events.judgeBy(rules);
+  setRules(rules: string): void {
+    for (const { events } of this.shards.values()) events.setRules(rules);
   }
 
   kill(id: MemberId): void {
@@ -146,10 +146,10 @@ describe("a write to a Raft partition", () => {
     const town = new Town();
     const first = await town.settled();
     town.kill(first.view().self);
-    town.judgeBy(callsOf("hear"));
+    town.setRules(callsOf("hear"));
 
     const next = await town.led();
-    expect(next.events.isOrigin).toBe(false);
+    expect(next.events.isDeliverer).toBe(false);
     expect(await town.write(next)).toMatchObject({ kind: "done" });
     expect(called(next)).toEqual(["hear"]);
   });
@@ -159,7 +159,7 @@ describe("a write to a Raft partition", () => {
     ["object", rulesText("things", {}), TRIGGERS],
   ])("waits for the level of a new group to fire a trigger of its %s", async (_, rules, own) => {
     const town = new Town();
-    town.judgeBy(rules);
+    town.setRules(rules);
     const first = await town.led();
     expect(first.view().level).toBe(1);
     expect(await town.write(first, own)).toMatchObject({ kind: "done" });
@@ -168,16 +168,16 @@ describe("a write to a Raft partition", () => {
 
   it("is refused if it has triggers and a member of an older release holds the level", async () => {
     const town = new Town(3);
-    town.judgeBy(rulesText("things", {}));
+    town.setRules(rulesText("things", {}));
     const leader = await town.led();
     const refused = { kind: "refused", failure: { code: "SHARD_NOT_READY" } };
     expect(await town.write(leader, TRIGGERS)).toMatchObject(refused);
     expect(leader.get("one")).toBeUndefined();
 
     // Triggers are stored while events are switched off, and count for later writes.
-    town.judgeBy("");
+    town.setRules("");
     expect(await town.write(leader, TRIGGERS)).toMatchObject({ kind: "done" });
-    town.judgeBy(rulesText("things", {}));
+    town.setRules(rulesText("things", {}));
     expect(await town.write(leader)).toMatchObject(refused);
   });
 
@@ -187,16 +187,16 @@ describe("a write to a Raft partition", () => {
     const funcTrigger = { pay: { onComplete: [{ clsId: "things", fnId: "hear" }] } };
     const triggers = toBinary(ObjectEventSchema, create(ObjectEventSchema, { funcTrigger }));
     expect(await town.write(leader, triggers)).toMatchObject({ kind: "done" });
-    expect(leader.events.listens("pay", "one")).toBe(false);
+    expect(leader.events.hasEndTrigger("pay", "one")).toBe(false);
 
-    town.judgeBy(rulesText("things", {}));
-    expect(leader.events.listens("pay", "one")).toBe(true);
-    expect(leader.events.listens("other", "one")).toBe(false);
+    town.setRules(rulesText("things", {}));
+    expect(leader.events.hasEndTrigger("pay", "one")).toBe(true);
+    expect(leader.events.hasEndTrigger("other", "one")).toBe(false);
   });
 
   it("that waits for the level is refused when its shard closes", async () => {
     const town = new Town();
-    town.judgeBy(callsOf("hear"));
+    town.setRules(callsOf("hear"));
     const first = await town.led();
     const outcome = town.write(first);
     first.close();
@@ -205,7 +205,7 @@ describe("a write to a Raft partition", () => {
 
   it("is taken at once if it can call nothing", async () => {
     const town = new Town();
-    town.judgeBy(rulesText("things", {}));
+    town.setRules(rulesText("things", {}));
     expect(await town.write(await town.led())).toMatchObject({ kind: "done" });
   });
 });
@@ -231,7 +231,7 @@ class ScriptedLog {
     this.events = new RaftEvents(group, new MachineEvents(() => true), timers, () => {
       throw new Error("nobody asked");
     });
-    this.events.judgeBy(callsOf("hear"));
+    this.events.setRules(callsOf("hear"));
   }
 
   /** Proposes a write; what it answers fills with the outcome. */

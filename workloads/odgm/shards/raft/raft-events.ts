@@ -1,9 +1,11 @@
-// The outbox of a Raft partition: events are part of the replicated state, decided with the write
-// that they come from. Rules are part of it, too, and come through the log: replicas learn of a
-// generation at different times, and must judge each write alike. Numbers of commands of their own
-// follow at a distance after those of raft-commands.ts:
+// The outbox of a Raft partition. Events are replicated state, created when the write that fires
+// them is applied. The trigger rules go through the log too: replicas learn of a class update at
+// different times, but all must compute the same events for a write.
 //
-//   32 | command of workloads/core/grid/events |        33 | depth varint | command of a write |
+// This file adds two log commands, whose tags leave a gap after those of raft-commands.ts:
+//
+//   32 | outbox command (workloads/core/grid/events/commands.ts) |
+//   33 | event depth varint | command of raft-commands.ts |
 import type { Rope } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import type {
@@ -40,56 +42,65 @@ import { objectReader } from "../objects.ts";
 import type { OnEvents, ShardEvents } from "../shard-events.ts";
 import { damageReportingReader } from "./damage-reports.ts";
 
-const OUTBOX = 32;
-const CAUSED = 33;
-/** The feature level of a group from which these commands may be proposed. */
+const OUTBOX_TAG = 32;
+const DEPTH_TAG = 33;
+/** The feature level that a group must have reached before the two commands may be proposed. */
 const EVENTS_LEVEL = 4;
-/** How long a write waits for that level. A new group reaches it just after its first election. */
+/**
+ * Longest time that a write is held until the group reaches {@link EVENTS_LEVEL}. A new group
+ * reaches the level just after its first election.
+ */
 const LEVEL_WAIT_MS = 2_000;
 
-/** A command without what is said of events. */
-export type OpenedCommand =
+/**
+ * A log command, split by {@link unwrapCommand}: either an outbox command, or a still encoded
+ * command of raft-commands.ts with the depth of the event that caused it (0 for a client's).
+ */
+export type UnwrappedCommand =
   | { readonly kind: "outbox"; readonly command: OutboxCommand }
   | { readonly kind: "other"; readonly depth: number; readonly data: Uint8Array };
 
-/** Takes off what this file has put on. */
-export function openCommand(data: Uint8Array): OpenedCommand {
-  if (data[0] === OUTBOX) {
+/** Decodes the tags 32 and 33. A command with any other tag is returned unchanged, at depth 0. */
+export function unwrapCommand(data: Uint8Array): UnwrappedCommand {
+  if (data[0] === OUTBOX_TAG) {
     const command = decodeOutboxCommand(data.subarray(1));
     assert(command !== undefined, "a command of events that this release knows");
     return { kind: "outbox", command };
   }
-  if (data[0] !== CAUSED) return { kind: "other", depth: 0, data };
+  if (data[0] !== DEPTH_TAG) return { kind: "other", depth: 0, data };
   const reader = new ByteReader(data.subarray(1));
   const depth = reader.varint();
   return { kind: "other", depth, data: data.subarray(data.byteLength - reader.remaining) };
 }
 
-function outboxBytes(command: OutboxCommand): Rope {
-  return [Uint8Array.of(OUTBOX), encodeOutboxCommand(command)];
+function wrapOutboxCommand(command: OutboxCommand): Rope {
+  return [Uint8Array.of(OUTBOX_TAG), encodeOutboxCommand(command)];
 }
 
-function causedBytes(depth: number, command: Rope): Rope {
+function wrapWithDepth(depth: number, command: Rope): Rope {
   const writer = new ByteWriter();
-  writer.byte(CAUSED);
+  writer.byte(DEPTH_TAG);
   writer.varint(depth);
   return [writer.finish(), ...command];
 }
 
-/** Its part of the state machine. */
+/** The part of a Raft partition's state machine that maintains the outbox, on every replica. */
 export class MachineEvents {
   readonly outbox = new Outbox();
-  /** Hears that there are events; they are committed. */
+  /**
+   * The dispatcher's listener, set through `RaftEvents.watch`. Called when a committed command has
+   * added events or moved slots.
+   */
   onEvents: OnEvents | undefined;
-  /** See `ShardEvents.isHere`. */
-  readonly isHere: (object: string) => boolean;
+  /** False while the object's slot is moving; see {@link ShardEvents.mayDeliver}. */
+  readonly mayDeliver: (object: string) => boolean;
 
-  constructor(isHere: (object: string) => boolean) {
-    this.isHere = isHere;
+  constructor(mayDeliver: (object: string) => boolean) {
+    this.mayDeliver = mayDeliver;
   }
 
-  /** A write that is planned and not carried out yet. */
-  written(
+  /** Appends the events that a planned write fires. Call it before the write is applied. */
+  appendForWrite(
     {
       write,
       plan,
@@ -99,54 +110,59 @@ export class MachineEvents {
       readonly write: ObjectWrite;
       readonly plan: Extract<WritePlan, { kind: "planned" }>;
       readonly depth: number;
-      /** What ended up to then is not there. */
+      /** Entries that have expired by this time count as absent before the write. */
       readonly nowMs: number;
     },
     at: OutboxMoment,
     state: GroupWriter,
   ): void {
     const { outbox } = this;
-    if (!outbox.isOn || plan.changes.length === 0) return;
-    const isWatched = plan.changes.some(hasTriggers);
-    if (!isWatched && !outbox.watchesEntries) return;
-    const own = write.kind === "mutate" ? write.event : undefined;
-    const triggers = isWatched ? (own ?? triggersOf(state, write.id)) : undefined;
+    if (!outbox.isEnabled || plan.changes.length === 0) return;
+    const objectHasTriggers = plan.changes.some(hasTriggers);
+    if (!objectHasTriggers && !outbox.watchesEntries) return;
+    const newTriggers = write.kind === "mutate" ? write.event : undefined;
+    const triggers = objectHasTriggers ? (newTriggers ?? readTriggers(state, write.id)) : undefined;
     const before = entriesBefore(objectReader(state), write.id, nowMs);
-    if (outbox.written({ write, before, triggers, depth }, at, state)) this.onEvents?.(false);
+    if (outbox.appendForWrite({ write, before, triggers, depth }, at, state)) {
+      this.onEvents?.(false);
+    }
   }
 
   run(command: OutboxCommand, at: OutboxMoment, state: OutboxWriter): void {
-    const hasNew = this.outbox.run(command, at, state, (id) => triggersOf(state, id));
+    const hasNew = this.outbox.run(command, at, state, (id) => readTriggers(state, id));
     if (hasNew) this.onEvents?.(false);
   }
 
-  /** A command of a move was carried out. */
-  moved(command: MoveCommand, state: OutboxWriter): void {
-    this.outbox.keepBase(state);
+  /**
+   * Called after a slot-move command was applied. Stores the outbox's order base, and notifies the
+   * dispatcher if slots arrived or left.
+   */
+  onMoveCommand(command: MoveCommand, state: OutboxWriter): void {
+    this.outbox.storeOrderBase(state);
     if (changesPlaces(command)) this.onEvents?.(true);
   }
 }
 
-function triggersOf(state: Pick<GroupReader, "number" | "get">, id: string) {
+function readTriggers(state: Pick<GroupReader, "number" | "get">, id: string) {
   return state.get(eventKey(state.number, id))?.value;
 }
 
-/** Rules on their way into the log. */
+/** A `rules` command that this leader has proposed and whose outcome is still pending. */
 interface ProposedRules {
   readonly text: string;
   readonly term: Term;
-  /** Callbacks that wait for them, in their order. */
-  readonly behind: ((outcome: CommandOutcome) => void)[];
+  /** Callbacks of the commands that wait for these rules, in order of arrival. */
+  readonly waiters: ((outcome: CommandOutcome) => void)[];
 }
 
-/** A write that waits for the feature level of events. */
+/** A write that is held back until the group reaches {@link EVENTS_LEVEL}. */
 interface HeldWrite {
   readonly propose: () => void;
   readonly refuse: (reason: "level" | "closed") => void;
   readonly stopTimer: StopTimer;
 }
 
-/** The group, as far as it matters here. */
+/** The part of a Raft group's interface that {@link RaftEvents} uses. */
 export interface EventsGroup extends Pick<
   Group,
   "isLeading" | "level" | "propose" | "state" | "stateDamaged"
@@ -154,96 +170,123 @@ export interface EventsGroup extends Pick<
   view(): Pick<GroupView, "role" | "term">;
 }
 
-/** The events of one Raft replica. Its leader proposes the rules ahead of the writes. */
+/**
+ * The outbox interface of one Raft replica. On the leader, it makes sure that the class's current
+ * trigger rules are in the log before any write that they apply to.
+ */
 export class RaftEvents implements ShardEvents {
   readonly reader: GroupReader;
   private readonly group: EventsGroup;
   private readonly machine: MachineEvents;
-  private readonly refusal: (outcome: Exclude<CommandOutcome, { kind: "applied" }>) => GrpcFailure;
+  private readonly toFailure: (
+    outcome: Exclude<CommandOutcome, { kind: "applied" }>,
+  ) => GrpcFailure;
   private readonly timers: Pick<Timers, "after">;
-  private readonly held = new Set<HeldWrite>();
-  private wanted: string | undefined;
-  /** The class has triggers of entries. */
-  private isCalling = false;
-  /** The text that the state had when it was compared last, and that on its way to it. */
-  private seen: string | undefined;
+  /**
+   * Writes that wait for {@link EVENTS_LEVEL}, in order of arrival. `proposeWrite` adds them;
+   * `releaseHeldWrites`, their timeout or `close` removes them.
+   */
+  private readonly heldWrites = new Set<HeldWrite>();
+  /**
+   * The rules text of the class as this member knows it, set by `setRules`. The replicated rules
+   * differ from it until the leader has logged a `rules` command.
+   */
+  private wantedRules: string | undefined;
+  /** Whether `wantedRules` contains triggers on entry changes. Set by `setRules`. */
+  private hasEntryTriggers = false;
+  /**
+   * The replicated rules text that `ensureRules` last found equal to `wantedRules`. It spares a
+   * comparison of the full text on every write. Cleared by `setRules`.
+   */
+  private confirmedRules: string | undefined;
+  /** The latest pending `rules` proposal. `ensureRules` sets it, and its outcome clears it. */
   private proposed: ProposedRules | undefined;
 
   constructor(
     group: EventsGroup,
     machine: MachineEvents,
     timers: Pick<Timers, "after">,
-    refusal: RaftEvents["refusal"],
+    toFailure: RaftEvents["toFailure"],
   ) {
     this.timers = timers;
     this.reader = damageReportingReader(group);
     this.group = group;
     this.machine = machine;
-    this.refusal = refusal;
+    this.toFailure = toFailure;
   }
 
-  get isOrigin(): boolean {
+  get isDeliverer(): boolean {
     return this.group.isLeading;
   }
 
-  judgeBy(text: string): void {
-    this.wanted = text;
-    this.isCalling = (parseRules(text)?.data.length ?? 0) > 0;
-    this.seen = undefined;
-    this.bringRules();
+  setRules(text: string): void {
+    this.wantedRules = text;
+    this.hasEntryTriggers = (parseRules(text)?.data.length ?? 0) > 0;
+    this.confirmedRules = undefined;
+    this.ensureRules();
   }
 
-  /** Sees to it that the wanted rules are in force; answers those that have yet to get there. */
-  private bringRules(): ProposedRules | undefined {
-    const { wanted, group, machine } = this;
+  /**
+   * Proposes `wantedRules` if the replicated rules differ, and returns the pending proposal.
+   * Returns undefined if the rules are up to date or this replica cannot propose them.
+   */
+  private ensureRules(): ProposedRules | undefined {
+    const { wantedRules, group, machine } = this;
     const { rulesText } = machine.outbox;
-    // The same text object as last time is the usual case, and costs nothing.
-    if (wanted === undefined || (this.seen !== undefined && this.seen === rulesText)) return;
-    if (rulesText === wanted) {
-      this.seen = rulesText;
+    if (wantedRules === undefined) return;
+    // Fast path: `confirmedRules` is usually the same string instance as the replicated text, so
+    // this comparison takes constant time.
+    if (this.confirmedRules !== undefined && this.confirmedRules === rulesText) return;
+    if (rulesText === wantedRules) {
+      this.confirmedRules = rulesText;
       return;
     }
     if (group.level < EVENTS_LEVEL) return;
     const { role, term } = group.view();
-    // A new leader takes writes before anything of its term is committed.
+    // Checks the role rather than `isLeading`: a new leader accepts writes before it has committed
+    // an entry in its term, and the rules must precede those writes.
     if (role !== "leader") return;
-    // What was proposed in an earlier term may never be in the log.
-    if (this.proposed?.text === wanted && this.proposed.term === term) return this.proposed;
-    const proposed: ProposedRules = { text: wanted, term, behind: [] };
+    // Only a proposal of the current term is reused: one from an earlier term may have been lost.
+    if (this.proposed?.text === wantedRules && this.proposed.term === term) return this.proposed;
+    const proposed: ProposedRules = { text: wantedRules, term, waiters: [] };
     this.proposed = proposed;
-    group.propose(outboxBytes({ kind: "rules", text: wanted }), (outcome) => {
+    group.propose(wrapOutboxCommand({ kind: "rules", text: wantedRules }), (outcome) => {
       if (this.proposed === proposed) this.proposed = undefined;
-      for (const told of proposed.behind) told(outcome);
+      for (const waiter of proposed.waiters) waiter(outcome);
     });
     return this.proposed;
   }
 
   /**
-   * Proposes a command of which events may come, on behalf of an event of this depth. It waits for
-   * rules that are on their way: a full log may refuse them and take a smaller command behind them,
-   * which would call nothing. If they do not get there, it is refused.
+   * Proposes a command that may fire events. `depth` is that of the event that caused it, or 0.
+   *
+   * If new rules are pending, the command waits until they are applied, and is refused if they are
+   * not. Otherwise a nearly full log could reject the rules but accept the smaller command, which
+   * would then miss its triggers.
    */
   propose(command: Rope, depth: number, done: (outcome: CommandOutcome) => void): void {
     const { group } = this;
-    const isCaused = depth > 0 && group.level >= EVENTS_LEVEL;
-    const data = isCaused ? causedBytes(depth, command) : command;
-    const rules = this.bringRules();
+    const needsDepth = depth > 0 && group.level >= EVENTS_LEVEL;
+    const data = needsDepth ? wrapWithDepth(depth, command) : command;
+    const rules = this.ensureRules();
     if (rules === undefined) {
       group.propose(data, done);
       return;
     }
-    rules.behind.push((outcome) => {
+    rules.waiters.push((outcome) => {
       if (outcome.kind === "applied") group.propose(data, done);
       else if (outcome.kind === "refused") done(outcome);
-      // The outcome for the rules is unknown, but this was surely not logged.
+      // The outcome of the rules is unknown, but the command itself was never proposed, so the
+      // caller can safely retry it.
       else done({ kind: "refused", reason: "no-leader", leader: undefined });
     });
   }
 
   /**
-   * Like {@link propose}, for the command of this write. Below the feature level of events it would
-   * fire nothing, so a write that may fire a trigger waits for the level, and is refused if the
-   * level does not come. Throws STORE_DAMAGED.
+   * Proposes an object write through {@link propose}. A group below {@link EVENTS_LEVEL} fires no
+   * events, so the leader holds a write that may fire a trigger until the group reaches that level,
+   * and refuses it after {@link LEVEL_WAIT_MS}. Throws STORE_DAMAGED if the object's triggers
+   * cannot be read.
    */
   proposeWrite(
     write: ObjectWrite,
@@ -252,7 +295,7 @@ export class RaftEvents implements ShardEvents {
     done: (outcome: CommandOutcome) => void,
   ): void {
     const { group } = this;
-    this.releaseWrites();
+    this.releaseHeldWrites();
     const propose = (): void => this.propose(command, depth, done);
     if (group.level >= EVENTS_LEVEL || group.view().role !== "leader" || !this.mayFire(write)) {
       propose();
@@ -261,53 +304,57 @@ export class RaftEvents implements ShardEvents {
     const held: HeldWrite = {
       propose,
       refuse: (reason) => {
-        this.held.delete(held);
+        this.heldWrites.delete(held);
         held.stopTimer();
         done({ kind: "refused", reason, leader: undefined });
       },
       stopTimer: this.timers.after(LEVEL_WAIT_MS, () => held.refuse("level")),
     };
-    this.held.add(held);
+    this.heldWrites.add(held);
   }
 
-  /** Proposes the waiting writes, in their order, if the group has reached the level. */
-  releaseWrites(): void {
-    if (this.held.size === 0 || this.group.level < EVENTS_LEVEL) return;
-    for (const held of this.held) {
-      this.held.delete(held);
+  /** Proposes the held writes in order, if the group has reached {@link EVENTS_LEVEL}. */
+  releaseHeldWrites(): void {
+    if (this.heldWrites.size === 0 || this.group.level < EVENTS_LEVEL) return;
+    for (const held of this.heldWrites) {
+      this.heldWrites.delete(held);
       held.stopTimer();
       held.propose();
     }
   }
 
-  /** Refuses the waiting writes. */
+  /** Refuses all held writes. */
   close(): void {
-    for (const held of this.held) held.refuse("closed");
+    for (const held of this.heldWrites) held.refuse("closed");
   }
 
-  /** The class or the object has triggers, and events are not switched off. */
+  /** Whether events are enabled, and the class has entry triggers or the object has triggers. */
   private mayFire(write: ObjectWrite): boolean {
-    if (this.wanted === undefined || this.wanted === "") return false;
-    if (this.isCalling) return true;
-    const own = write.kind === "mutate" ? write.event : undefined;
-    return ((own ?? triggersOf(this.reader, write.id))?.byteLength ?? 0) > 0;
+    if (this.wantedRules === undefined || this.wantedRules === "") return false;
+    if (this.hasEntryTriggers) return true;
+    const newTriggers = write.kind === "mutate" ? write.event : undefined;
+    return ((newTriggers ?? readTriggers(this.reader, write.id))?.byteLength ?? 0) > 0;
   }
 
-  listens(fn: string, object: string | undefined): boolean {
-    const triggers = object === undefined ? undefined : triggersOf(this.reader, object);
+  hasEndTrigger(fn: string, object: string | undefined): boolean {
+    const triggers = object === undefined ? undefined : readTriggers(this.reader, object);
     const { outbox } = this.machine;
-    if (outbox.listens(fn, triggers)) return true;
-    // A new group logs its rules ahead of its first command, and a restore adds objects earlier.
-    const { wanted } = this;
-    if (wanted === undefined || wanted === outbox.rulesText) return false;
-    return outbox.listens(fn, triggers, parseRules(wanted));
+    if (outbox.hasEndTrigger(fn, triggers)) return true;
+    // The wanted rules count too, although they are not replicated yet: they will be logged before
+    // the `ended` command. A restored group can hold objects before it has any rules.
+    const { wantedRules } = this;
+    if (wantedRules === undefined || wantedRules === outbox.rulesText) return false;
+    return outbox.hasEndTrigger(fn, triggers, parseRules(wantedRules));
   }
 
-  isHere(object: string): boolean {
-    return this.machine.isHere(object);
+  mayDeliver(object: string): boolean {
+    return this.machine.mayDeliver(object);
   }
 
-  /** The read that found the damage has already reported it to the group. */
+  /**
+   * Never deletes a damaged record. The read that found the damage has reported it to the group,
+   * which repairs the state from another replica.
+   */
   discard(): boolean {
     return false;
   }
@@ -321,9 +368,10 @@ export class RaftEvents implements ShardEvents {
       done(refuse("SHARD_NOT_READY", "events are rejected until all replicas are upgraded"));
       return;
     }
-    this.propose(outboxBytes(command), 0, (outcome) => {
-      if (outcome.kind !== "applied") done(this.refusal(outcome));
-      // There is a result only of what was not done: the object has gone since the caller looked.
+    this.propose(wrapOutboxCommand(command), 0, (outcome) => {
+      if (outcome.kind !== "applied") done(this.toFailure(outcome));
+      // An outbox command has a result only if it was rejected: the object's slot started to move
+      // after the caller checked it.
       else if (outcome.result.byteLength > 0) done(refuse("SLOT_MOVING", "the object has moved"));
       else done(undefined);
     });

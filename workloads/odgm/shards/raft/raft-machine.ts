@@ -5,7 +5,7 @@ import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
 import { isOlderToken } from "#workloads/core/grid/demand/index.ts";
 import { isWaitingEvent } from "#workloads/core/grid/events/index.ts";
 import {
-  forgetMoved,
+  deleteMovedInvocation,
   isCurrentAttempt,
   queueLater,
   runInvocation,
@@ -26,12 +26,12 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { GroupCommand, GroupMachine, GroupReader, GroupWriter } from "../../raft/group.ts";
 import { dueObjects } from "../expiry.ts";
-import type { InvocationAsk } from "../invocations.ts";
+import type { InvocationProposal } from "../invocations.ts";
 import { keepChange, objectReader } from "../objects.ts";
 import type { SlotWatcher } from "../slots.ts";
 import type { PartitionCommand, PartitionOutcome, WriteCommand } from "./raft-commands.ts";
 import { decodeCommand, decodeOutcome, encodeOutcome, termsOf } from "./raft-commands.ts";
-import { MachineEvents, openCommand } from "./raft-events.ts";
+import { MachineEvents, unwrapCommand } from "./raft-events.ts";
 import {
   answerKey,
   decodeTokenRecord,
@@ -116,20 +116,20 @@ export class RaftMachine implements GroupMachine {
   apply(command: GroupCommand, state: GroupWriter): Uint8Array {
     this.state = state;
     const { timeMs } = command;
-    const opened = openCommand(command.data);
-    if (opened.kind === "outbox") {
-      const { command: event } = opened;
+    const unwrapped = unwrapCommand(command.data);
+    if (unwrapped.kind === "outbox") {
+      const { command: event } = unwrapped;
       const object = event.kind === "ended" ? event.object : undefined;
       const away = object === undefined ? undefined : this.elsewhere(object);
       if (away !== undefined) return encodeOutcome(away);
       this.events.run(event, command, state);
       return DONE;
     }
-    const asked = decodeCommand(opened.data);
+    const asked = decodeCommand(unwrapped.data);
     if (this.timeMs > 0 || isTimed(asked)) this.timeMs = Math.max(this.timeMs, timeMs);
     switch (asked.kind) {
       case "write":
-        return encodeOutcome(this.decide(asked, { ...command, depth: opened.depth }, state));
+        return encodeOutcome(this.decide(asked, { ...command, depth: unwrapped.depth }, state));
       case "open-session":
         this.sessions.register(timeMs, asked.session);
         return DONE;
@@ -174,13 +174,13 @@ export class RaftMachine implements GroupMachine {
   private move(command: MoveCommand, state: GroupWriter): PartitionOutcome {
     const { outcome, objects } = this.moves.run(command, state);
     this.count += objects;
-    this.events.moved(command, state);
+    this.events.onMoveCommand(command, state);
     return { kind: "move", outcome };
   }
 
   /** Sessions and keys that come with a slot join those that are here. */
   private adopt(key: Uint8Array, value: Uint8Array): boolean {
-    if (isWaitingEvent(key)) this.events.outbox.comes(key);
+    if (isWaitingEvent(key)) this.events.outbox.noteImported(key);
     if (!isSessionRecord(key)) return false;
     const source = { number: 0, scan: () => [{ key, value, index: 0 }] };
     this.sessions.take(readSessions(source, this.sessions.timeMs));
@@ -213,7 +213,7 @@ export class RaftMachine implements GroupMachine {
     const plan = planWrite(objectReader(state), write, this.timeMs);
     if (plan.kind !== "planned") return plan;
     this.count += plan.objects;
-    this.events.written({ write, plan, depth: at.depth, nowMs: this.timeMs }, at, state);
+    this.events.appendForWrite({ write, plan, depth: at.depth, nowMs: this.timeMs }, at, state);
     for (const change of plan.changes) keepChange(change, state);
     if (plan.changes.length > 0) this.watcher?.objectWritten(write.id);
     const later = termsOf(write)?.later;
@@ -226,13 +226,13 @@ export class RaftMachine implements GroupMachine {
 
   /** What an exclusive call has written is there with its end, or not at all. */
   private invocation(
-    asked: InvocationAsk,
+    asked: InvocationProposal,
     { index, timeMs }: Pick<GroupCommand, "index" | "timeMs">,
     state: GroupWriter,
   ): PartitionOutcome {
     const { command, place, effects } = asked;
     const away = this.elsewhere(place);
-    if (away?.kind === "moved" && command.kind === "start") forgetMoved(command, state);
+    if (away?.kind === "moved" && command.kind === "start") deleteMovedInvocation(command, state);
     if (away !== undefined) return away;
     if (command.kind === "end" && !isCurrentAttempt(state, command, timeMs)) {
       return { kind: "invocation", outcome: { kind: "superseded" } };

@@ -318,7 +318,7 @@ export class RaftShard implements Shard {
   }
 
   private caughtUp(index: LogIndex): void {
-    this.events.releaseWrites();
+    this.events.releaseHeldWrites();
     for (const behind of this.behind) {
       if (behind.index > index) continue;
       this.behind.delete(behind);

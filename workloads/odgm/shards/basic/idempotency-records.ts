@@ -1,9 +1,13 @@
-// What a Basic shard remembers of requests with an idempotency key: how each ended, in the same
-// commit as its effect, for a day. Raft shards keep theirs in the replicated state
-// (workloads/core/grid/raft/sessions.ts).
+// Deduplication of writes on a Basic shard. The outcome of a request with an idempotency key is
+// stored in the same commit as its effect and kept for a day, so that a retry gets the same answer.
+// Raft shards use workloads/core/grid/raft/sessions.ts instead.
 //
-//   1 fingerprint | 2 slot | 3 version mismatch: expected | 4 actual | 5 version | 6 object there |
-//   7 event | 8 entry { 1 key | 2 value } *
+// A record is a protobuf message with these fields:
+//
+//   1 request fingerprint    2 slot of the object
+//   after a version mismatch:   3 expected version    4 actual version
+//   after success:              5 new version         6 set to 1 if the response has the object
+//   the object, if present:     7 its triggers        8 repeated entry { 1 key, 2 value }
 import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { RequestIdentity } from "#workloads/core/grid/raft/index.ts";
 import type { Entry, Store, StoreWrite } from "#workloads/core/grid/store/index.ts";
@@ -12,84 +16,94 @@ import { RECORD_KIND, rememberedKey } from "#workloads/core/grid/store/index.ts"
 
 import type { StoredObject, WriteOutcome } from "../shard.ts";
 
-/** A request is recognised for this long. */
-export const REMEMBERED_MS = 86_400_000;
+/** How long an idempotency record is kept. A later retry runs as a new request. */
+export const IDEMPOTENCY_TTL_MS = 86_400_000;
 
-/** A request with a key of its own. */
+/** The identity of a request that carries an idempotency key, rather than a session number. */
 export type KeyedIdentity = Extract<RequestIdentity, { kind: "key" }>;
 
-/** Outcomes that are remembered: the request was decided. */
+/** The write outcomes that are stored and replayed to retries: success and version mismatch. */
 export type DecidedOutcome = Extract<WriteOutcome, { kind: "done" | "version-mismatch" }>;
 
-/** How a request with a key ended. */
-export interface Remembered {
+/** The stored outcome of a request with an idempotency key. */
+export interface IdempotencyRecord {
+  /** A hash of the request, which detects the reuse of a key for a different request. */
   readonly fingerprint: string;
   readonly slot: number;
   readonly outcome: DecidedOutcome;
 }
 
-interface Pending {
-  readonly remembered: Remembered;
+interface PendingRecord {
+  readonly record: IdempotencyRecord;
   readonly batch: number;
 }
 
-/** The requests of one shard, those included that are not durable yet. */
-export class RememberedRequests {
+/** The idempotency records of one shard, including those whose commit is still in progress. */
+export class IdempotencyRecords {
   readonly #shard: number;
   readonly #store: Store;
-  readonly #pending = new Map<string, Pending>();
+  /**
+   * Records that are not durable yet, by idempotency key and in batch order. `add` inserts a
+   * record, and `batchDurable` removes it once the store has it.
+   */
+  readonly #pending = new Map<string, PendingRecord>();
 
   constructor(shard: number, store: Store) {
     this.#shard = shard;
     this.#store = store;
   }
 
-  /** How the request with this key ended; undefined if there was none, or too long ago. */
-  find(key: string): Remembered | undefined {
+  /** Returns the record for an idempotency key; undefined if the key is new or has expired. */
+  find(key: string): IdempotencyRecord | undefined {
     const pending = this.#pending.get(key);
-    if (pending !== undefined) return pending.remembered;
+    if (pending !== undefined) return pending.record;
     const stored = this.#store.get(rememberedKey(this.#shard, key));
-    return stored === undefined ? undefined : decodeRemembered(stored.value);
+    return stored === undefined ? undefined : decodeRecord(stored.value);
   }
 
-  /** Remembers it from now on; what is answered goes into this batch, with the effect. */
+  /**
+   * Makes the outcome visible to {@link find} at once, and returns the store write for it. The
+   * caller must commit that write in batch `at.batch`, together with the request's effect.
+   */
   add(
     identity: KeyedIdentity,
     outcome: DecidedOutcome,
     at: { readonly batch: number; readonly index: number; readonly nowMs: number },
   ): StoreWrite {
     const { key, fingerprint, slot } = identity;
-    const remembered = { fingerprint, slot, outcome };
-    this.#pending.set(key, { remembered, batch: at.batch });
+    const record = { fingerprint, slot, outcome };
+    this.#pending.set(key, { record, batch: at.batch });
     return {
       key: rememberedKey(this.#shard, key),
-      value: encodeRemembered(remembered),
+      value: encodeRecord(record),
       index: at.index,
-      expiresAtMs: at.nowMs + REMEMBERED_MS,
+      expiresAtMs: at.nowMs + IDEMPOTENCY_TTL_MS,
     };
   }
 
-  /** Everything of the batch is in the store. */
+  /**
+   * Drops the in-memory copies of the records in this and earlier batches, which are now stored.
+   */
   batchDurable(batch: number): void {
     for (const [key, pending] of this.#pending) {
-      // In the order of the batches.
+      // The map is in batch order, so all remaining records belong to later batches too.
       if (pending.batch > batch) return;
       this.#pending.delete(key);
     }
   }
 }
 
-/** Whether the key, which is one of a shard, is that of a remembered request. */
-export function isRememberedKey(key: Uint8Array): boolean {
+/** Whether a store key of a shard is the key of an idempotency record. */
+export function isIdempotencyRecord(key: Uint8Array): boolean {
   return key[4] === 0 && key[5] === RECORD_KIND.remembered;
 }
 
-/** The slot of what the request was about: the record moves with it. */
-export function rememberedSlot(value: Uint8Array): number {
-  return decodeRemembered(value).slot;
+/** Returns the slot of the object that the request wrote. The record moves with that slot. */
+export function slotOfIdempotencyRecord(value: Uint8Array): number {
+  return decodeRecord(value).slot;
 }
 
-function encodeRemembered({ fingerprint, slot, outcome }: Remembered): Uint8Array {
+function encodeRecord({ fingerprint, slot, outcome }: IdempotencyRecord): Uint8Array {
   const writer = new WireWriter().bytes(1, utf8Encode(fingerprint)).varint(2, slot);
   if (outcome.kind === "version-mismatch") {
     return writer.varint(3, outcome.expected).varint(4, outcome.actual).finish();
@@ -106,18 +120,21 @@ function encodeRemembered({ fingerprint, slot, outcome }: Remembered): Uint8Arra
   return writer.finish();
 }
 
-function decodeRemembered(bytes: Uint8Array): Remembered {
+function decodeRecord(bytes: Uint8Array): IdempotencyRecord {
   let fingerprint: string | undefined;
   const numbers = new Map<number, number>();
   const entries: Entry[] = [];
   let event: Uint8Array | undefined;
-  const whole = scanFields(bytes, (number, varint, value) => {
+  const isWellFormed = scanFields(bytes, (number, varint, value) => {
     if (number === 1) fingerprint = utf8Decode(value);
     else if (number === 7) event = value;
     else if (number === 8) entries.push(decodeEntry(value));
     else numbers.set(number, varint);
   });
-  assert(whole && fingerprint !== undefined, "a stored record is well-formed: it had a checksum");
+  assert(
+    isWellFormed && fingerprint !== undefined,
+    "a stored record is well-formed: it had a checksum",
+  );
   const slot = numbers.get(2) ?? 0;
   const expected = numbers.get(3);
   if (expected !== undefined) {

@@ -1,6 +1,7 @@
-// The end of a function on its way into the outbox of its object's partition. The member that ran
-// the call tells the replica that takes writes, and repeats it until it is on record or the
-// caller's time is over. Told twice it may call its targets twice.
+// Records the end of a function call in the outbox of its object's partition. The member that ran
+// the call sends an `ended` command to the replica that accepts writes, and retries until the
+// command is stored or the caller's timeout expires. The command is not deduplicated: if it is
+// applied twice, the triggers fire twice.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
@@ -16,38 +17,42 @@ import type { Time } from "../base/timers.ts";
 import { forward, toLeader } from "../member/forward.ts";
 import type { Member } from "../member/member.ts";
 
-/** Between two attempts. */
-const AGAIN_MS = 50;
+/** Delay before an `ended` command that was rejected is sent again. */
+const RETRY_DELAY_MS = 50;
 
-/** The end of a function, and where it belongs. */
-export interface End {
+/** An `ended` command, the partition that must store it, and the time allowed for that. */
+export interface EndReport {
   readonly collection: string;
   readonly partition: number;
   readonly command: Extract<OutboxCommand, { kind: "ended" }>;
   readonly timeoutMs: number;
 }
 
-/** What ends are told by. */
+/** The member's request handler and clock, which {@link reportEnd} uses. */
 export interface EndHost {
   readonly call: (call: DataCall, respond: Responder) => Cancel;
   readonly time: Time;
 }
 
-/** Calls back once: when the end is on record, or with the reason why that is uncertain. */
+/**
+ * Sends the `ended` command to its partition. Retries only after failures which guarantee that the
+ * command was not applied. Calls `done` once: with undefined when the command is stored, otherwise
+ * with the last failure.
+ */
 export function reportEnd(
   { call, time }: EndHost,
-  end: End,
+  end: EndReport,
   done: (failure: GrpcFailure | undefined) => void,
 ): void {
-  const endsAtMs = time.clock.monotonicMs() + end.timeoutMs;
+  const deadlineMs = time.clock.monotonicMs() + end.timeoutMs;
   const payload = encodeOutboxCommand(end.command);
-  const tell = (partition: number): void => {
+  const send = (partition: number): void => {
     const message = create(GroupMessageSchema, {
       collection: end.collection,
       partition,
       payload,
     });
-    const timeoutMs = Math.max(1, endsAtMs - time.clock.monotonicMs());
+    const timeoutMs = Math.max(1, deadlineMs - time.clock.monotonicMs());
     const request = toBinary(GroupMessageSchema, message);
     const rest = { timeoutMs, forwarded: false, isFromMember: true, headers: {} };
     call(
@@ -55,17 +60,20 @@ export function reportEnd(
       {
         ok: () => done(undefined),
         fail: (failure) => {
-          const mayTell = isNotDone(failure.code) || failure.code === "WRONG_PARTITION";
-          if (!mayTell || time.clock.monotonicMs() + AGAIN_MS >= endsAtMs) done(failure);
-          else time.timers.after(AGAIN_MS, () => tell(failure.rightPartition ?? partition));
+          const mayRetry = isNotDone(failure.code) || failure.code === "WRONG_PARTITION";
+          if (!mayRetry || time.clock.monotonicMs() + RETRY_DELAY_MS >= deadlineMs) done(failure);
+          else time.timers.after(RETRY_DELAY_MS, () => send(failure.rightPartition ?? partition));
         },
       },
     );
   };
-  tell(end.partition);
+  send(end.partition);
 }
 
-/** Puts the end of a function on record where writes are decided. Throws the refusal. */
+/**
+ * Handles a request from {@link reportEnd}: stores the command if this replica accepts the
+ * partition's writes, and otherwise forwards it. Throws a GrpcFailure if the request is rejected.
+ */
 export function answerEvent(member: Member, call: DataCall, respond: Responder): Cancel {
   if (!call.isFromMember) throw refuse("UNSUPPORTED", "events are accepted over the link only");
   const { collection: name, partition, payload } = decodeMessage(call.request);
@@ -73,17 +81,18 @@ export function answerEvent(member: Member, call: DataCall, respond: Responder):
   if (command?.kind !== "ended") throw refuse("INVALID_REQUEST", "malformed function completion");
   const collection = member.collection(name);
   const { object } = command;
-  const right = object === undefined ? partition : collection.partitionOf(object, partition);
-  const owner = collection.ownerOf(right);
+  const ownerPartition =
+    object === undefined ? partition : collection.partitionOf(object, partition);
+  const owner = collection.ownerOf(ownerPartition);
   if (owner.kind === "remote") return forward(member, { call, collection, owner }, respond);
   const { shard } = owner;
   const { lead, events } = shard;
   if (lead.kind !== "here") {
-    return toLeader(member, { call, collection, partition: right, lead }, respond);
+    return toLeader(member, { call, collection, partition: ownerPartition, lead }, respond);
   }
   if (events === undefined) throw refuse("UNSUPPORTED", `events of ${name} are not served`);
-  const elsewhere = object === undefined ? undefined : collection.refusalAt(shard, object);
-  if (elsewhere !== undefined) throw elsewhere;
+  const refusal = object === undefined ? undefined : collection.refusalAt(shard, object);
+  if (refusal !== undefined) throw refusal;
   events.run(command, (failure) => {
     if (failure === undefined) respond.ok([new Uint8Array(0)]);
     else respond.fail(failure);
