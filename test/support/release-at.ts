@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { copyFile, mkdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 
+import { withProgress } from "#hack/cluster/progress.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { check } from "#hack/cluster/run.ts";
 import type { BuiltImage } from "#hack/images/index.ts";
@@ -12,9 +13,13 @@ const ROOT = join(import.meta.dirname, "..", "..");
 /** Packages of a lock file may have to be installed first. */
 const BUILD_MS = 900_000;
 
-/** The release that tests of upgrades begin with: a revision of this repository. */
-export const UPGRADE_FROM =
-  process.env["OAAS_UPGRADE_FROM"] ?? "c029429ca5fe398d8d01dbb96f6f2963623b31f5";
+/** The commits that count as released, oldest first. */
+export const RELEASES = ["c029429", "f6dca688"] as const;
+/** One of {@link RELEASES}. */
+export type Release = (typeof RELEASES)[number];
+
+/** The revision that the upgrade test begins with: the latest release by default. */
+export const UPGRADE_FROM = process.env["OAAS_UPGRADE_FROM"] ?? ("f6dca688" satisfies Release);
 
 /** Files and images of one commit. */
 export interface ReleaseAt {
@@ -27,7 +32,10 @@ export interface ReleaseAt {
 export async function releaseAt(revision: string): Promise<ReleaseAt> {
   const root = await sourcesAt(revision);
   const build = [process.execPath, "hack/bootstrap.mjs", "hack/images/main.ts", "--json"];
-  const { stdout } = await check(hostRunner, build, { cwd: root, timeoutMs: BUILD_MS });
+  const say = (line: string): void => void process.stderr.write(`${line}\n`);
+  const { stdout } = await withProgress(say, `building the images of ${revision}`, () =>
+    check(hostRunner, build, { cwd: root, timeoutMs: BUILD_MS }),
+  );
   return { root, images: JSON.parse(stdout) as readonly BuiltImage[] };
 }
 

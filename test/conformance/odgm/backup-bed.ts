@@ -14,6 +14,7 @@ import type { GrpcClient } from "#workloads/platform/index.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 
 import { DataClient } from "./data-client.ts";
+import type { MemberProgram } from "./members.ts";
 import { COLLECTION, Grid, MEMBER, options } from "./members.ts";
 import type { Ended } from "./odgm-process.ts";
 import { launch } from "./odgm-process.ts";
@@ -55,15 +56,11 @@ export class BackupBed {
   }
 
   /** New members with certificates of a new authority, which serve an empty collection. */
-  static async start({
-    shardType,
-    members,
-    partitions,
-    replicas = 1,
-    functions = [],
-    ...more
-  }: BedShape): Promise<BackupBed> {
-    const grid = await Grid.make();
+  static async start(
+    { shardType, members, partitions, replicas = 1, functions = [], ...more }: BedShape,
+    program: MemberProgram = {},
+  ): Promise<BackupBed> {
+    const grid = await Grid.make(program);
     await Promise.all(Array.from({ length: members }, (_, ordinal) => grid.start(ordinal)));
     const incarnations = await grid.format();
     const plain = grid.spec(partitions);

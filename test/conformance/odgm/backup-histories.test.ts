@@ -12,6 +12,7 @@ import { runJob } from "#workloads/odgm/archive/job.ts";
 import { createGrpcClient, silentLogger } from "#workloads/platform/index.ts";
 import { ObjectClient } from "#workloads/sdk/index.ts";
 
+import { releaseData } from "../compat/releases/archives.ts";
 import type { BedShape } from "./backup-bed.ts";
 import { BackupBed, OWNER } from "./backup-bed.ts";
 import { values } from "./data-client.ts";
@@ -19,7 +20,7 @@ import { HeldFunction } from "./held-function.ts";
 import { COLLECTION, options } from "./members.ts";
 import { clearAll, scratch } from "./odgm-process.ts";
 
-const FORMAT_1 = join(import.meta.dirname, "testdata", "backup-f6dca688");
+const FORMAT_1 = releaseData("f6dca688", "backup");
 const beds: BackupBed[] = [];
 let held: HeldFunction;
 let basic: BackupBed;

@@ -2,10 +2,10 @@
 // and its own disk have, and nothing that was acknowledged is missing.
 import { join } from "node:path";
 
-import { afterAll, beforeAll, expect, it } from "@jest/globals";
+import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { isNotDone } from "#api/workload/reasons.ts";
-import { sourcesAt, UPGRADE_FROM } from "#test/support/release-at.ts";
+import { RELEASES, sourcesAt } from "#test/support/release-at.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -19,41 +19,6 @@ let former: string;
 let main: string;
 let grid: Grid;
 const written: string[] = [];
-
-beforeAll(async () => {
-  former = join(await sourcesAt(UPGRADE_FROM), "workloads", "odgm", "main.ts");
-  main = former;
-  grid = await Grid.make({
-    get main() {
-      return main;
-    },
-  });
-  for (const ordinal of MEMBERS) await grid.start(ordinal);
-  const incarnations = await grid.format();
-  const { members } = grid.spec(1);
-  const content = {
-    members: members.map((member) => {
-      return { ...member, incarnation: incarnations[member.ordinal] ?? "" };
-    }),
-    shardType: "Raft",
-    resolvedClassJson: JSON.stringify({ consistency: "Strong" }),
-    partitions: [
-      {
-        partition: 0,
-        members: members.map(({ id }) => id),
-        founded: 1n,
-        founders: [...incarnations],
-      },
-    ],
-  };
-  await grid.rollOut(0n, grid.spec(1, content));
-  await write();
-});
-
-afterAll(async () => {
-  grid?.close();
-  await clearAll();
-});
 
 const at = (ordinal: number): DataClient =>
   new DataClient(grid.pod(ordinal).odgm.at("grpc"), COLLECTION);
@@ -90,10 +55,48 @@ async function replaceEach(release: string): Promise<void> {
   }
 }
 
-it.each([
-  ["this release", () => ODGM_MAIN],
-  ["the former one again", () => former],
-])("serves everything on %s", async (_name, release) => {
-  await replaceEach(release());
-  for (const id of written) expect(await at(0).get(id)).toMatchObject({ text: id });
+describe.each(RELEASES)("members that began on %s", (commit) => {
+  beforeAll(async () => {
+    former = join(await sourcesAt(commit), "workloads", "odgm", "main.ts");
+    main = former;
+    written.length = 0;
+    grid = await Grid.make({
+      get main() {
+        return main;
+      },
+    });
+    for (const ordinal of MEMBERS) await grid.start(ordinal);
+    const incarnations = await grid.format();
+    const { members } = grid.spec(1);
+    const content = {
+      members: members.map((member) => {
+        return { ...member, incarnation: incarnations[member.ordinal] ?? "" };
+      }),
+      shardType: "Raft",
+      resolvedClassJson: JSON.stringify({ consistency: "Strong" }),
+      partitions: [
+        {
+          partition: 0,
+          members: members.map(({ id }) => id),
+          founded: 1n,
+          founders: [...incarnations],
+        },
+      ],
+    };
+    await grid.rollOut(0n, grid.spec(1, content));
+    await write();
+  });
+
+  afterAll(async () => {
+    grid?.close();
+    await clearAll();
+  });
+
+  it.each([
+    ["this release", () => ODGM_MAIN],
+    ["the former one again", () => former],
+  ])("serves everything on %s", async (_name, release) => {
+    await replaceEach(release());
+    for (const id of written) expect(await at(0).get(id)).toMatchObject({ text: id });
+  });
 });

@@ -47,6 +47,8 @@ export interface StartOptions {
   readonly noFormat?: boolean;
   /** Command to put in front, for example strace. */
   readonly wrapper?: readonly string[];
+  /** The program of another release. */
+  readonly main?: string;
 }
 
 const started = new Set<ChildProcess>();
@@ -57,7 +59,7 @@ function spawnOst(options: StartOptions): {
   readonly lines: { text: string };
 } {
   const { dataDir, args = [], noFormat = false, wrapper = [] } = options;
-  const command = [...wrapper, process.execPath, OST_MAIN, "--data", dataDir];
+  const command = [...wrapper, process.execPath, options.main ?? OST_MAIN, "--data", dataDir];
   if (!noFormat) command.push("--format");
   command.push("--listen", "127.0.0.1:0", ...args);
   const [program = "", ...rest] = command;

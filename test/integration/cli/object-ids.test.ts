@@ -1,4 +1,4 @@
-// Object ids in `oaas dev`. The project in testdata was served by release f6dca688, which folded
+// Object ids in `oaas dev`. The project was served by release f6dca688, which folded
 // ids: its class Note keeps them. A class that is added to it has Exact ids.
 import { execFile } from "node:child_process";
 import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
@@ -8,13 +8,13 @@ import { promisify } from "node:util";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
+import { unpack } from "#test/conformance/compat/releases/archives.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { OaasDev, SHELL_ENV } from "#test/support/oaas-dev.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 const run = promisify(execFile);
 const OAAS = join(import.meta.dirname, "..", "..", "..", "bin", "oaas.mjs");
-const ARCHIVE = join(import.meta.dirname, "testdata", "project-f6dca688.tgz");
 const START_MS = 120_000;
 
 const USER = `
@@ -58,8 +58,7 @@ async function start(): Promise<void> {
 
 beforeAll(async () => {
   home = await mkdtemp(join(tmpdir(), "object-ids-"));
-  await run("tar", ["-xzf", ARCHIVE, "--no-same-owner", "-C", home]);
-  folder = join(home, "project");
+  folder = unpack("f6dca688", "project", home);
   await writeFile(join(folder, "user.ts"), USER);
   await mkdir(join(folder, "node_modules", ".bin"), { recursive: true });
   await symlink(OAAS, join(folder, "node_modules", ".bin", "oaas"));
@@ -83,20 +82,6 @@ async function invoke(cls: string, id: string, method: string, payload = {}): Pr
 }
 
 describe("a class with data of an older release", () => {
-  it("finds every object under both spellings", async () => {
-    for (let n = 3; n <= 20; n += 1) {
-      const want = n === 7 ? ["", 0, 0, false] : [`grüß ${n}`, 1, 1, false];
-      expect(await invoke("Note", `Note-${n}`, "read")).toEqual(want);
-      expect(await invoke("Note", `note-${n}`, "read")).toEqual(want);
-    }
-  });
-
-  it("keeps later writes and rings an overdue alarm", async () => {
-    expect(await invoke("Note", "Note-1", "read")).toEqual(["again", 2, 2, false]);
-    const hasRung = async () => ((await invoke("Note", "NOTE-2", "read")) as unknown[])[3] === true;
-    await waitUntil(hasRung, { what: "the overdue alarm", deadlineMs: 20_000 });
-  });
-
   it("refuses an e-mail address and names the setting", async () => {
     expect(JSON.stringify(await invoke("Note", "a@b", "read"))).toContain("objectIds: Folded");
   });

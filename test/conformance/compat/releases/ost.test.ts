@@ -1,6 +1,5 @@
-// Disks that released versions wrote: `testdata/format-1.tgz` has three objects of 4 MiB with a
-// block of 4 KiB at every multiple of 64 KiB up to 1 MiB.
-import { execFileSync } from "node:child_process";
+// Disks that released versions wrote: each `ost.tgz` has three objects of 4 MiB with a block of
+// 4 KiB at every multiple of 64 KiB up to 1 MiB.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -10,8 +9,10 @@ import type { ObjectId, VolumeId } from "#workloads/core/rawstor/ost/index.ts";
 import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
 import { connectVolumeTarget, OstClient } from "#workloads/rawstor/index.ts";
 
-import type { OstProcess } from "./ost-process.ts";
-import { keyFile, KEY, Scratch, startOst, stopOst } from "./ost-process.ts";
+import type { OstProcess } from "../../ost/ost-process.ts";
+import { keyFile, KEY, Scratch, startOst, stopOst } from "../../ost/ost-process.ts";
+import { unpack } from "./archives.ts";
+import { connectVolume, VOLUME, VOLUME_WRITE } from "./volume.ts";
 
 const scratch = new Scratch();
 const STEP = 65536;
@@ -45,12 +46,10 @@ async function expectWhole(ost: OstProcess): Promise<void> {
   client.close();
 }
 
-describe("a disk of format 1", () => {
+describe.each(["c029429", "f6dca688"] as const)("a disk of format 1 from %s", (release) => {
   it("opens unchanged, and becomes format 2 with its first volume", async () => {
     const folder = scratch.folder();
-    const archive = join(import.meta.dirname, "testdata", "format-1.tgz");
-    execFileSync("tar", ["xzf", archive, "-C", folder]);
-    const dataDir = join(folder, "ost");
+    const dataDir = unpack(release, "ost", folder);
     const superblock = () => readFileSync(join(dataDir, "superblock"), "utf8");
     const before = superblock();
     const args = ["--key-file", keyFile(folder)];
@@ -69,4 +68,21 @@ describe("a disk of format 1", () => {
     await stopOst(first);
     await expectWhole(await startOst({ dataDir, noFormat: true, args }));
   });
+});
+
+it("a disk of format 2 from f6dca688 has its volume's record, bytes and dirty marks", async () => {
+  const folder = scratch.folder();
+  const dataDir = unpack("f6dca688", "volume", folder);
+  const superblock: unknown = JSON.parse(readFileSync(join(dataDir, "superblock"), "utf8"));
+  expect(superblock).toMatchObject({ rawstorOst: { formatVersion: 2 } });
+  const ost = await startOst({ dataDir, noFormat: true, args: ["--key-file", keyFile(folder)] });
+  const target = await connectVolume(ost.port, VOLUME.epoch);
+  expect(await target.record()).toEqual(VOLUME);
+  const [{ id, sizeBytes }] = VOLUME.objects;
+  const want = Buffer.alloc(sizeBytes);
+  VOLUME_WRITE.bytes.copy(want, VOLUME_WRITE.offset);
+  const object = await target.open(id);
+  expect(Buffer.compare((await object?.read(0, sizeBytes)) ?? new Uint8Array(), want)).toBe(0);
+  expect(await object?.dirtyRegions()).toEqual([0]);
+  target.close();
 });
