@@ -103,7 +103,7 @@ export async function locked(name, body) {
     win32: `\\\\.\\pipe\\oaas-bootstrap-${key}`,
   }[process.platform];
   const path = transient ?? join(tmpdir(), `oaas-bootstrap-${key}.lock`);
-  let told = false;
+  let reportAtMs = 0;
   for (;;) {
     const server = createServer((socket) => socket.destroy());
     const error = await new Promise((done) => {
@@ -119,8 +119,10 @@ export async function locked(name, body) {
     }
     if (error.code !== "EADDRINUSE") throw error;
     if (transient === undefined && (await refuses(path))) rmSync(path, { force: true });
-    if (!told) say("another bootstrap is at work; waiting for it");
-    told = true;
+    if (performance.now() >= reportAtMs) {
+      say(`waiting for another bootstrap that installs ${name}`);
+      reportAtMs = performance.now() + PROGRESS_INTERVAL_MS;
+    }
     await new Promise((done) => setTimeout(done, LOCK_POLL_MS));
   }
 }

@@ -3,6 +3,7 @@
 // the lock file, and then runs the script that it was given under that Node. It does nothing that
 // is already done. Every step writes its mark last, so a run that died half-way is repaired by the
 // next one, and steps run under a lock, so that two of them at once wait for each other.
+// A heavy command also holds the machine lock (machine-lock.mjs) until its script has ended.
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
@@ -11,6 +12,7 @@ import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { caches, ensureNode, fail, locked, NODE_VERSION, runNpm, say } from "../bin/node.mjs";
+import { heavyCommand, takeMachineLock } from "./machine-lock.mjs";
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
 
@@ -74,6 +76,8 @@ if (script === undefined) fail("usage: node hack/bootstrap.mjs SCRIPT [ARGS]");
 if (Number(process.versions.node.split(".")[0]) < 20) {
   fail(`this is Node ${process.versions.node}; Node 20 or newer is needed to begin with`);
 }
+const heavy = heavyCommand(script, args);
+if (heavy !== undefined) await takeMachineLock(heavy, say);
 const node = await ensureNode();
 await ensureDependencies(node);
 runScript(node, script, args);

@@ -9,6 +9,8 @@ export interface KubectlTarget {
   /** Program and fixed leading arguments. */
   readonly command: readonly string[];
   readonly kubeconfigPath: string;
+  /** Added to the environment of kubectl. */
+  readonly env?: Readonly<Record<string, string>>;
 }
 
 /**
@@ -21,7 +23,7 @@ export async function runKubectl(
 ): Promise<CommandResult> {
   const argv = [...target.command, ...args];
   const settings = {
-    env: { KUBECONFIG: target.kubeconfigPath },
+    env: { ...target.env, KUBECONFIG: target.kubeconfigPath },
     ...(options.input === undefined ? {} : { input: options.input }),
     ...(options.timeoutMs === undefined ? {} : { timeoutMs: options.timeoutMs }),
   };
@@ -34,6 +36,6 @@ export async function runKubectlInteractive(
   target: KubectlTarget,
   args: readonly string[],
 ): Promise<number> {
-  const env = { KUBECONFIG: target.kubeconfigPath };
+  const env = { ...target.env, KUBECONFIG: target.kubeconfigPath };
   return (await target.runner.run([...target.command, ...args], { env, inherit: true })).code;
 }

@@ -5,23 +5,29 @@ import { createServer, connect } from "node:net";
 import type { Server } from "node:net";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
+import { PROGRESS_INTERVAL_MS } from "./progress.ts";
 import { waitFor } from "./wait.ts";
 
 const ABSTRACT = process.platform === "linux";
 
-/** Runs `body` while no other process of this machine holds the lock `name`. */
+/**
+ * Runs `body` while no other process of this machine holds the lock `name`. `onWait` is called when
+ * the wait begins, and then at every progress interval.
+ */
 export async function withLock<T>(
   name: string,
   options: { readonly deadlineMs: number; readonly onWait?: () => void },
   body: () => Promise<T>,
 ): Promise<T> {
-  let told = false;
+  let reportAtMs = 0;
   const server = await waitFor(
     async () => {
       const mine = await tryListen(name);
       if (mine !== undefined) return { done: true, value: mine };
-      if (!told) options.onWait?.();
-      told = true;
+      if (performance.now() >= reportAtMs) {
+        options.onWait?.();
+        reportAtMs = performance.now() + PROGRESS_INTERVAL_MS;
+      }
       return { done: false, why: "another process holds it" };
     },
     { what: `the lock "${name}"`, deadlineMs: options.deadlineMs },

@@ -2,12 +2,35 @@
 import { spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { constants } from "node:os";
+import { basename } from "node:path";
+import { withProgress } from "./progress.ts";
 import type { CommandOptions, CommandResult, CommandRunner } from "./run.ts";
 
-/** Starts programs found in PATH; a program that is not there gives code 127. */
-export const hostRunner: CommandRunner = { run };
+/** Programs that download, install or compile, and can take minutes. */
+const SLOW_PROGRAMS = /^(apt-get|docker|go|kind|micromamba|npm|pip3|podman|python3|skopeo)$/;
 
-function run(argv: readonly string[], options: CommandOptions = {}): Promise<CommandResult> {
+/**
+ * Starts programs found in PATH; a program that is not there gives code 127. While a slow program
+ * runs and its output is not shown, progress lines go to stderr.
+ */
+export const hostRunner: CommandRunner = { run: runWithProgress };
+
+function runWithProgress(
+  argv: readonly string[],
+  options: CommandOptions = {},
+): Promise<CommandResult> {
+  const program = basename(argv[0] ?? "");
+  const isShown = options.inherit === true || options.onStderr !== undefined;
+  if (isShown || !SLOW_PROGRAMS.test(program)) return run(argv, options);
+  // Only the subcommand is printed, because other arguments may hold credentials.
+  const subcommand = argv
+    .slice(1)
+    .filter((arg) => /^(build|copy|create|download|install|load|pack|push|update)$/.test(arg));
+  const say = (line: string): void => void process.stderr.write(`${line}\n`);
+  return withProgress(say, [program, ...subcommand].join(" "), () => run(argv, options));
+}
+
+function run(argv: readonly string[], options: CommandOptions): Promise<CommandResult> {
   const [command, ...args] = argv;
   if (command === undefined) return Promise.reject(new TypeError("run: empty command"));
   const inherit = options.inherit === true;

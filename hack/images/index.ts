@@ -3,6 +3,8 @@
 import { mkdir, readdir, rm, stat, utimes } from "node:fs/promises";
 import { join, resolve } from "node:path";
 
+import { withProgress } from "#hack/cluster/progress.ts";
+
 import { writeArchive, type ArchivedImage } from "./archive.ts";
 import { ensureBaseLayer, type StoredLayer } from "./base-layer.ts";
 import { discoverImages, selectImages } from "./discover.ts";
@@ -26,7 +28,7 @@ export interface BuildOptions {
   readonly output?: string;
   /** The program at `/node`; default: the Node that runs this. */
   readonly nodePath?: string;
-  /** One line per finished image. */
+  /** One line per finished image, and progress lines in between. */
   readonly say?: (line: string) => void;
 }
 
@@ -43,6 +45,14 @@ const ARCHIVES_KEPT = 4;
 export async function buildImages(
   names?: readonly string[],
   options: BuildOptions = {},
+): Promise<readonly BuiltImage[]> {
+  const say = (line: string): void => options.say?.(line);
+  return await withProgress(say, "building images", () => build(names, options));
+}
+
+async function build(
+  names: readonly string[] | undefined,
+  options: BuildOptions,
 ): Promise<readonly BuiltImage[]> {
   const root = resolve(options.root ?? REPOSITORY_ROOT);
   const output = resolve(options.output ?? join(root, ".build", "images"));

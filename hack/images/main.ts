@@ -1,10 +1,9 @@
 // `npm run images -- [build] [NAMES...]`: builds images, lists them, hands them to an engine.
 // `npm run images -- push REGISTRY/PREFIX --tag V`: builds them for a registry and uploads them.
-import { spawnSync } from "node:child_process";
-
 import { Command } from "commander";
 
 import { errorMessage } from "#api/base/index.ts";
+import { hostRunner } from "#hack/cluster/run-host.ts";
 
 import { archivesOf, buildImages, discoverImages, ImageError, type BuiltImage } from "./index.ts";
 import { pushCommand } from "./push/command.ts";
@@ -18,11 +17,11 @@ interface Flags {
 /** Engines that read a docker-archive with `load --input`. */
 const ENGINES = ["docker", "podman"];
 
-function loadInto(engine: string, images: readonly BuiltImage[]): void {
+async function loadInto(engine: string, images: readonly BuiltImage[]): Promise<void> {
   for (const archive of archivesOf(images)) {
-    const result = spawnSync(engine, ["load", "--input", archive], { encoding: "utf8" });
-    if (result.status === 0) continue;
-    const reason = result.error?.message ?? result.stderr.trim();
+    const result = await hostRunner.run([engine, "load", "--input", archive]);
+    if (result.code === 0) continue;
+    const reason = result.stderr.trim();
     throw new ImageError("IMAGE_ENGINE", `${engine} did not load ${archive}: ${reason}`);
   }
 }
@@ -39,7 +38,7 @@ async function run(words: readonly string[], flags: Flags): Promise<void> {
   }
   const say = (line: string): void => console.error(line);
   const images = await buildImages(names, flags.json === true ? {} : { say });
-  if (flags.load !== undefined) loadInto(flags.load, images);
+  if (flags.load !== undefined) await loadInto(flags.load, images);
   if (flags.json === true) console.log(JSON.stringify(images, undefined, 2));
 }
 

@@ -1,6 +1,7 @@
 // Compiles a program of sources.ts with the Go toolchain. Used when no ready-built program answers.
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { PROGRESS_INTERVAL_MS } from "../progress.ts";
 import { check, ClusterError } from "../run.ts";
 import type { CommandRunner, Say } from "../run.ts";
 import { GO_VERSION_MIN } from "../versions.ts";
@@ -76,7 +77,7 @@ function compileProgress(say: Say, name: string): { seen(chunk: string): void; s
   const timer = setInterval(() => {
     const seconds = Math.round((performance.now() - startedAt) / 1000);
     say(`compiling ${name}: ${seconds} s, ${packages} packages${last && `, ${last}`}`);
-  }, 15_000);
+  }, PROGRESS_INTERVAL_MS);
   return {
     seen(chunk) {
       const lines = chunk.split("\n").filter((line) => line.trim() !== "");

@@ -3,6 +3,7 @@
 import { copyFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessage } from "#api/base/index.ts";
+import { withProgress } from "../progress.ts";
 import { check, ClusterError, tail } from "../run.ts";
 import type { CommandRunner, Say } from "../run.ts";
 import { download } from "./download.ts";
@@ -53,7 +54,9 @@ export async function fetchReadyBuilt(
   const release = releaseOf(recipe.name, arch);
   for (const { name, fill } of SOURCES) {
     try {
-      await fill(release, folder, ports);
+      await withProgress(say, `fetching ${recipe.name} from ${name}`, () =>
+        fill(release, folder, ports),
+      );
       return name;
     } catch (cause) {
       const why = tail(errorMessage(cause), 3).replaceAll("\n", "; ");

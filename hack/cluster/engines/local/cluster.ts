@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import type { Cluster } from "../../engine.ts";
 import { runKubectl, runKubectlInteractive } from "../../kubectl.ts";
+import { withProgress } from "../../progress.ts";
 import { ClusterError } from "../../run.ts";
 import type { LocalContext } from "./context.ts";
 import { importImages } from "./images.ts";
@@ -29,7 +30,9 @@ export function attach(
       if (layout.nodes.length === 0) {
         throw new ClusterError("CLUSTER_UNSUPPORTED", `cluster ${layout.name} has no nodes`);
       }
-      await importImages(runningNodes(context, layout), archives);
+      await withProgress(context.say, "loading images", () =>
+        importImages(runningNodes(context, layout), archives),
+      );
     },
     node: (name) => nodeControl(context, layout, name),
     logs: (folder) => collectLogs(context, layout, folder),

@@ -7,6 +7,7 @@ import { binaries, cachesFolder, ensureBinaries } from "../../build/binaries.ts"
 import type { Binaries, Say } from "../../build/binaries.ts";
 import type { Cluster, ClusterEngine, ClusterSpec, PartStatus } from "../../engine.ts";
 import { withLock } from "../../lock.ts";
+import { withProgress } from "../../progress.ts";
 import { ClusterError } from "../../run.ts";
 import { together } from "../../wait.ts";
 import type { CommandRunner } from "../../run.ts";
@@ -21,6 +22,7 @@ import {
   writeControlPlaneFiles,
 } from "./control-plane.ts";
 import { DISKS_DEFAULT } from "./disks.ts";
+import { guardSlot } from "./guard-route.ts";
 import { assertHost } from "./host.ts";
 import { assertClusterName, clusterLayout } from "./layout.ts";
 import type { ClusterLayout } from "./layout.ts";
@@ -69,7 +71,8 @@ export function localEngine(options: LocalEngineOptions): ClusterEngine {
     find: async (spec) => {
       const state = readState(base, spec.name);
       if (state?.phase !== "up") return undefined;
-      return await Promise.resolve(attach(context, layoutOf(base, state), downOf(context)));
+      await restoreGuard(context, state);
+      return attach(context, layoutOf(base, state), downOf(context));
     },
     down: (spec) => downOf(context)(spec.name),
     status: (spec) => status(base, spec.name),
@@ -78,7 +81,16 @@ export function localEngine(options: LocalEngineOptions): ClusterEngine {
 
 /** The way down that a handle of a cluster is given. */
 function downOf(context: LocalContext): (name: string) => Promise<void> {
-  return (name) => locked(context, name, () => clear(context, name));
+  return (name) =>
+    locked(context, name, async () => {
+      await restoreGuard(context, readState(context.base, name));
+      await clear(context, name);
+    });
+}
+
+/** A reboot removes the guard route, but leaves the cluster's state and kubeconfig. */
+async function restoreGuard(context: LocalContext, state: ClusterState | undefined): Promise<void> {
+  if (state !== undefined && state.nodeCount > 0) await guardSlot(context, state.slot);
 }
 
 function locked<T>(context: LocalContext, name: string, body: () => Promise<T>): Promise<T> {
@@ -93,6 +105,7 @@ async function up(context: LocalContext, spec: ClusterSpec): Promise<Cluster> {
   const { base, say } = context;
   const nodeCount = spec.controlPlaneOnly === true ? 0 : (spec.nodes ?? 2);
   const found = readState(base, spec.name);
+  await restoreGuard(context, found);
   if (found !== undefined && spec.fresh !== true && (await isServing(base, found))) {
     if (found.nodeCount !== nodeCount && (spec.nodes !== undefined || nodeCount === 0)) {
       throw new ClusterError(
@@ -128,7 +141,9 @@ async function up(context: LocalContext, spec: ClusterSpec): Promise<Cluster> {
   };
   writeState(base, state);
   try {
-    await start(context, state, programs, dnsProgram);
+    await withProgress(say, `starting cluster ${spec.name}`, () =>
+      start(context, state, programs, dnsProgram),
+    );
   } catch (cause) {
     // Nobody gets a handle to a cluster that never was up, so nobody could take it down.
     const logs = join(cachesFolder(), "failed", spec.name);

@@ -4,11 +4,14 @@
 import { existsSync } from "node:fs";
 import { check } from "../../run.ts";
 import type { CommandRunner } from "../../run.ts";
+import type { LocalContext } from "./context.ts";
+import { guardSlot } from "./guard-route.ts";
 import type { ClusterLayout, NodeLayout } from "./layout.ts";
 
-/** Makes the bridge with the host's address on it. */
-export async function createBridge(runner: CommandRunner, layout: ClusterLayout): Promise<void> {
-  await ipBatch(runner, [
+/** Adds the guard route, then makes the bridge with the host's address on it. */
+export async function createBridge(context: LocalContext, layout: ClusterLayout): Promise<void> {
+  await guardSlot(context, layout.slot);
+  await ipBatch(context.runner, [
     // Without an address of its own a bridge takes that of a port, and loses it with the port:
     // every other node would go on talking to the old one until its neighbour table times out.
     `link add ${layout.bridge} address ${macAddress(layout.slot, 1)} type bridge`,
@@ -89,7 +92,7 @@ export async function routeServices(
   await check(runner, ["ip", "route", "replace", layout.serviceCidr, ...hops]);
 }
 
-/** Removes the one route that does not vanish with the bridge. */
+/** Removes the unreachable route to Services, which does not vanish with the bridge. */
 export async function removeServiceRoute(
   runner: CommandRunner,
   layout: ClusterLayout,

@@ -47,7 +47,7 @@ export function prepareNodes(
   state: ClusterState,
   programs: Binaries,
 ): PreparedNodes {
-  const network = createBridge(context.runner, layout);
+  const network = createBridge(context, layout);
   const nodes = (async (): Promise<void> => {
     const archive = await baseImages(context.runner);
     await network;
@@ -79,11 +79,7 @@ export async function bringUpNodes(
   await together(contexts.map(startAgents));
   const disks = nodeDisks(state.disks);
   const objects = [...baseObjects(), ...layout.nodes.flatMap((node) => nodeVolumes(node, disks))];
-  const target = {
-    runner: context.runner,
-    command: [programs.path("kubectl")],
-    kubeconfigPath: layout.kubeconfigPath,
-  };
+  const target = kubectlTarget(context, layout);
   await together([
     runKubectl(target, ["apply", "--server-side", "-f", "-"], { input: objectList(objects) }),
     dnsProgram.then(() => startDns(layout, programs)),
@@ -246,8 +242,12 @@ export function kubectlTarget(
   readonly runner: LocalContext["runner"];
   readonly command: readonly string[];
   readonly kubeconfigPath: string;
+  readonly env: Readonly<Record<string, string>>;
 } {
+  // A proxy of the environment would carry requests for the API server off this machine.
+  const direct = [process.env["NO_PROXY"] || process.env["no_proxy"], layout.bridgeAddress];
   return {
+    env: { NO_PROXY: direct.filter(Boolean).join(",") },
     runner: context.runner,
     command: [binaries().path("kubectl")],
     kubeconfigPath: layout.kubeconfigPath,
