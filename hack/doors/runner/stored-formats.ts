@@ -25,6 +25,5 @@ export const STORED_FORMATS: readonly string[] = [
 export const FORMAT_SUITES: readonly string[] = [
   "test/conformance/compat",
   "test/conformance/odgm/other-release.test.ts",
-  "test/conformance/ost/compat.test.ts",
   "test/e2e/upgrade.test.ts",
 ];

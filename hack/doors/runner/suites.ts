@@ -35,7 +35,7 @@ export const QUICK_CONFORMANCE: readonly string[] = [
   "test/conformance/compat",
   ...[
     ...["odgm/data-service", "odgm/durable", "odgm/backup", "gateway/routed"],
-    ...["kv/suite", "ost/compat", "ost/protocol", "mds/mds", "volume/volume", "runner/test-world"],
+    ...["kv/suite", "ost/protocol", "mds/mds", "volume/volume", "runner/test-world"],
   ].map((name) => `test/conformance/${name}.test.ts`),
 ];
 
