@@ -74,6 +74,17 @@ it("a new class is the one in the guide, and its types check", async () => {
   expect(await shell(`node ${join(ROOT, "node_modules/typescript/bin/tsc")} -p .`)).toBe("");
 }, 120_000);
 
+it("the examples of the REST reference print what it says", async () => {
+  const text = await readFile(join(ROOT, "docs/rest.md"), "utf8");
+  const steps = stepsOf(readBlocks(text.replaceAll("localhost:8080", `localhost:${port}`)));
+  expect(steps).not.toHaveLength(0);
+  // One shell runs all blocks, because the later ones use a variable of the first.
+  const said = await shell(steps.map(({ block }) => block.text).join("echo; echo ---\n"));
+  expect(said.split("---").map((part) => part.trim())).toEqual(
+    steps.map(({ prints }) => prints?.trim()),
+  );
+});
+
 describe("oaas dev", () => {
   const edit = async (from: string, to: string): Promise<void> => {
     const path = join(folder, "cart.ts");
