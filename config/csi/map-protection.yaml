@@ -20,6 +20,13 @@ spec:
         resources: [rawstormaps]
         operations: [DELETE]
         scope: "*"
+      # Kubernetes deletes the objects of a deleted CRD without admission.
+      - apiGroups: [apiextensions.k8s.io]
+        apiVersions: ["*"]
+        resources: [customresourcedefinitions]
+        resourceNames: [rawstormaps.rawstor.io]
+        operations: [DELETE]
+        scope: "*"
   matchConditions:
     # DeleteVolume, and the deletionPolicy of a RawstorVolume that was not provisioned.
     - name: not-rawstor
@@ -30,10 +37,12 @@ spec:
   validations:
     - expression: >-
         params.spec.?csi.?driver.orValue('') != 'csi.rawstor.io' ||
-        params.spec.csi.?volumeAttributes.?volumeId.orValue('') != oldObject.metadata.name
+        (request.resource.resource == 'rawstormaps' &&
+        params.spec.csi.?volumeAttributes.?volumeId.orValue('') != oldObject.metadata.name)
       messageExpression: >-
-        'this map holds the data of PersistentVolume ' + params.metadata.name +
-        '. To delete the data, delete its claim; if the PersistentVolume stays, delete it too, and then the map'
+        (request.resource.resource == 'rawstormaps' ? 'this map' : 'a map of this CRD') +
+        ' holds the data of PersistentVolume ' + params.metadata.name +
+        '. To delete the data, delete its claim; if the PersistentVolume stays, delete it too, and try again'
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

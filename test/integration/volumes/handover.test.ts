@@ -141,6 +141,8 @@ it("a map that a PersistentVolume names cannot be deleted, and another map can",
   await expect(kubectl("delete", "rmap", id)).rejects.toThrow(refusal);
   const all = `/apis/${RAWSTOR}/rawstormaps`;
   await expect(kubectl("delete", "--raw", all)).rejects.toThrow(refusal);
+  await expect(kubectl("delete", "crd", "rawstormaps.rawstor.io")).rejects.toThrow(refusal);
+  await kubectl("delete", "crd", "osttargets.rawstor.io", "--dry-run=server");
   const { volume: _, attachment: __, ...spec } = (await map())?.spec ?? {};
   const name = "0190aaaa-bbbb-7ccc-8ddd-000000000001";
   const local = { accessModes: ["ReadWriteOnce"], capacity: { storage: "1Gi" } };
