@@ -1,7 +1,7 @@
 // What function authors import.
 export { FunctionError, ObjectError } from "./errors.ts";
 export type { FunctionErrorCode, ObjectErrorCode } from "./errors.ts";
-export { handedOn } from "./handed-on.ts";
+export { handedOn } from "./call-context.ts";
 export { ObjectClient } from "./object-client.ts";
 export type {
   Batch,

@@ -21,7 +21,7 @@ import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts
 
 import type { ObjectErrorCode } from "./errors.ts";
 import { ObjectError } from "./errors.ts";
-import { handedOn } from "./handed-on.ts";
+import { handedOn } from "./call-context.ts";
 
 /** Which object. */
 export interface ObjectRef {

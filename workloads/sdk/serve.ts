@@ -15,7 +15,7 @@ import type { ServerContext } from "#workloads/platform/grpc/index.ts";
 import { addService, startGrpcServer } from "#workloads/platform/grpc/index.ts";
 
 import { FunctionError, isUndecided } from "./errors.ts";
-import { runFor } from "./handed-on.ts";
+import { runFor } from "./call-context.ts";
 
 /** One call of a function. */
 export interface Invocation {

@@ -1,18 +1,13 @@
 // Time as everything here sees it, so that a simulation can have its own; and the time of this
 // process, whose timers do not keep it alive.
-import type { Clock } from "#api/base/index.ts";
+import type { CancelTimer, Clock, Scheduler } from "#api/base/index.ts";
 import type { Now } from "#workloads/core/grid/mst/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 
-/** Ends a timer; may be called again. */
-export type StopTimer = () => void;
-
 /** Time that passes. Callbacks never run inside the call that asked for them. */
-export interface Timers {
+export interface Timers extends Scheduler {
   /** About every `ms`. */
-  every(ms: number, run: () => void): StopTimer;
-  /** Once, in about `ms`. */
-  after(ms: number, run: () => void): StopTimer;
+  every(ms: number, run: () => void): CancelTimer;
   /** Once, when the turn that is going on has taken in all that had arrived. */
   endOfTurn(run: () => void): void;
 }
@@ -29,7 +24,7 @@ export const nodeTimers: Timers = {
     const timer = setInterval(run, ms).unref();
     return () => clearInterval(timer);
   },
-  after: (ms, run) => {
+  schedule: (ms, run) => {
     const timer = setTimeout(run, ms).unref();
     return () => clearTimeout(timer);
   },

@@ -1,4 +1,4 @@
-import type { Logger } from "#api/base/index.ts";
+import type { CancelTimer, Logger } from "#api/base/index.ts";
 import type { EffectiveEvents } from "#api/oaas/v1alpha1/index.ts";
 import type {
   DeadEvent,
@@ -18,7 +18,7 @@ import {
 } from "#workloads/core/grid/events/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
-import type { StopTimer, Time } from "../base/timers.ts";
+import type { Time } from "../base/timers.ts";
 import type { ShardEvents } from "../shards/shard-events.ts";
 import { DamageGuard } from "../storage/damage-guard.ts";
 
@@ -117,7 +117,7 @@ export class Dispatcher {
   #isPollScheduled = false;
   #isClosed = false;
   /** Cancels the timer for the next due retry. `#dispatch` replaces the timer on every run. */
-  #stopRetryTimer: StopTimer | undefined;
+  #stopRetryTimer: CancelTimer | undefined;
   /**
    * Events that their target has acknowledged and that await a `settle` command. `#attempt`
    * appends; `#settle` removes a batch and puts it back if the command fails. Cleared with the
@@ -245,7 +245,7 @@ export class Dispatcher {
     // every finished attempt schedules a poll.
     const isLater = nextMs !== undefined && nextMs > nowMs;
     this.#stopRetryTimer = isLater
-      ? time.timers.after(nextMs - nowMs, () => this.poll())
+      ? time.timers.schedule(nextMs - nowMs, () => this.poll())
       : undefined;
   }
 
@@ -318,7 +318,7 @@ export class Dispatcher {
       }
       log.warn("results of events are not recorded yet", { why: failure.message });
       requeue();
-      time.timers.after(SETTLE_RETRY_MS, () => this.#schedulePoll());
+      time.timers.schedule(SETTLE_RETRY_MS, () => this.#schedulePoll());
     };
     this.#isSettling = true;
     try {

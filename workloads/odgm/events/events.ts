@@ -1,4 +1,4 @@
-import type { Logger } from "#api/base/index.ts";
+import type { CancelTimer, Logger } from "#api/base/index.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { FunctionEnd } from "#workloads/core/grid/events/index.ts";
 import { eventDepth } from "#workloads/core/grid/events/index.ts";
@@ -7,7 +7,7 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
-import type { StopTimer, Time } from "../base/timers.ts";
+import type { Time } from "../base/timers.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import type { EventDefaults } from "../shards/class-events.ts";
 import { classEvents, eventSource } from "../shards/class-events.ts";
@@ -67,7 +67,7 @@ export class Events {
   readonly #dispatchers = new Map<Shard, Dispatcher>();
   /** The timers of each class, keyed by the shard of its partition 0. Created on first use. */
   readonly #classTimers = new WeakMap<Shard, ClassTimers>();
-  readonly #stopPolling: StopTimer;
+  readonly #stopPolling: CancelTimer;
 
   constructor(host: EventHost) {
     this.#host = host;

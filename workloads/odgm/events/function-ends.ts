@@ -62,7 +62,8 @@ export function reportEnd(
         fail: (failure) => {
           const mayRetry = isNotDone(failure.code) || failure.code === "WRONG_PARTITION";
           if (!mayRetry || time.clock.monotonicMs() + RETRY_DELAY_MS >= deadlineMs) done(failure);
-          else time.timers.after(RETRY_DELAY_MS, () => send(failure.rightPartition ?? partition));
+          else
+            time.timers.schedule(RETRY_DELAY_MS, () => send(failure.rightPartition ?? partition));
         },
       },
     );

@@ -240,7 +240,7 @@ export class MetaGroup implements MetaLog {
         resolve(found);
       };
       this.#waiting.add(look);
-      stop = world.timers.after(LEADING_MS, () => end(undefined));
+      stop = world.timers.schedule(LEADING_MS, () => end(undefined));
       look();
     });
   }

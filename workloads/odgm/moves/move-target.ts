@@ -1,6 +1,7 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { backoffMs, errorMessage } from "#api/base/index.ts";
+import type { Scheduler } from "#api/base/index.ts";
 import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
 import { GroupMessageSchema, Method } from "#api/gen/oaas-stream_pb.ts";
 import type { MoveCommand, MoveOutcome } from "#workloads/core/grid/moves/index.ts";
@@ -15,7 +16,6 @@ import { GrpcFailure, replyFailure } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
-import type { Timers } from "../base/timers.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { toLeader } from "../member/forward.ts";
 import type { Member } from "../member/member.ts";
@@ -39,7 +39,7 @@ export type MoveCollection = Pick<ServedCollection, "name" | "shards" | "spec">;
 /** The target partition of a move, and the means to reach its replicas. */
 export interface MoveTargetOptions {
   readonly member: MoveTargetHost;
-  readonly timers: Pick<Timers, "after">;
+  readonly timers: Scheduler;
   readonly collection: MoveCollection;
   readonly partition: number;
   /** Called before every try. It throws to stop the retries once the source must abort the move. */
@@ -75,7 +75,7 @@ export class MoveTarget {
       this.#leader = undefined;
       this.#replicaCursor += 1;
       const waitMs = backoffMs(BACKOFF, attempt);
-      await new Promise<void>((resolve) => void this.#options.timers.after(waitMs, resolve));
+      await new Promise<void>((resolve) => void this.#options.timers.schedule(waitMs, resolve));
     }
   }
 

@@ -84,7 +84,7 @@ class Listener {
       deliver: ({ stored }, _policy, done) => {
         const { isAway } = this;
         if (!isAway) this.hear(partition, stored);
-        time.timers.after(LINK_MS, () => done(isAway ? "unreached" : "taken", "away"));
+        time.timers.schedule(LINK_MS, () => done(isAway ? "unreached" : "taken", "away"));
       },
       observer: { eventTried: () => undefined, eventDead: () => assert(false, "given up") },
     });

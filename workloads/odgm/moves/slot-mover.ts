@@ -1,4 +1,4 @@
-import type { Logger } from "#api/base/index.ts";
+import type { CancelTimer, Logger } from "#api/base/index.ts";
 import { assertNever, errorReasons } from "#api/base/index.ts";
 import type { SlotMove } from "#api/gen/oaas-admin_pb.ts";
 import { SlotMoveProgress, SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
@@ -16,7 +16,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";
-import type { StopTimer, Timers } from "../base/timers.ts";
+import type { Timers } from "../base/timers.ts";
 import { MstShard } from "../shards/mst/mst-shard.ts";
 import type { ShardEvents } from "../shards/shard-events.ts";
 import type { Shard } from "../shards/shard.ts";
@@ -96,7 +96,7 @@ export class SlotMover {
   /** The running attempt of each source shard. Added by `#startIfDue`; removed when it ends. */
   readonly #running = new Map<Shard, MoveAttempt>();
   readonly #unwatch: () => void;
-  #stopPolling: StopTimer | undefined;
+  #stopPolling: CancelTimer | undefined;
   #isClosed = false;
 
   constructor(member: MoverHost, log: Logger, timers: Timers) {
@@ -122,7 +122,7 @@ export class SlotMover {
     );
     for (const { collection, move } of moves) this.#startIfDue(collection, move);
     if (moves.length === 0) return;
-    this.#stopPolling ??= this.#timers.after(POLL_MS, () => {
+    this.#stopPolling ??= this.#timers.schedule(POLL_MS, () => {
       this.#stopPolling = undefined;
       this.#startDueMoves();
     });
@@ -361,7 +361,7 @@ class MoveAttempt {
   }
 
   #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.#context.timers.after(ms, resolve));
+    return new Promise((resolve) => void this.#context.timers.schedule(ms, resolve));
   }
 
   #yieldTurn(): Promise<void> {

@@ -1,4 +1,5 @@
 import { assert, joined, ropeBytes } from "#api/base/index.ts";
+import type { CancelTimer } from "#api/base/index.ts";
 import type {
   GroupId,
   GroupMessage,
@@ -18,7 +19,6 @@ import {
 } from "#workloads/core/grid/raft/index.ts";
 import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
 
-import type { StopTimer } from "../base/timers.ts";
 import type { DiskRoom } from "../storage/disk-guard.ts";
 import { FailureDetector } from "./failure-detector.ts";
 import type { HostMessage, PeerNote } from "./frames.ts";
@@ -99,7 +99,7 @@ export class GroupHost implements ReplicaHost<Replica> {
   private readonly sweeper: Sweeper;
   private readonly sender: SnapshotSender;
   private readonly receiver: SnapshotReceiver;
-  private readonly stopTicking: StopTimer;
+  private readonly stopTicking: CancelTimer;
   private lastRequest: RequestId = 0;
   private isTurnScheduled = false;
   private isApplyScheduled = false;

@@ -1,8 +1,8 @@
 // Clears up after objects and entries that have ended by themselves. Readers do not see them any
 // more by then: what this decides is only when their room is free again.
-import type { Logger } from "#api/base/index.ts";
+import type { CancelTimer, Logger } from "#api/base/index.ts";
 
-import type { StopTimer, Time } from "../base/timers.ts";
+import type { Time } from "../base/timers.ts";
 import { DamageGuard } from "../storage/damage-guard.ts";
 import type { Shard } from "./shard.ts";
 
@@ -18,12 +18,12 @@ export function sweepExpired(
   log: Logger,
 ): () => void {
   const guard = new DamageGuard(log);
-  let stop: StopTimer;
+  let stop: CancelTimer;
   const look = (): void => {
     const shards = member.collections.flatMap((collection) => collection.shards);
     const busy = shards.filter((shard) => guard.run(() => shard.sweep(clock.nowMs())) === true);
-    stop = timers.after(busy.length > 0 ? AGAIN_MS : LOOK_MS, look);
+    stop = timers.schedule(busy.length > 0 ? AGAIN_MS : LOOK_MS, look);
   };
-  stop = timers.after(LOOK_MS, look);
+  stop = timers.schedule(LOOK_MS, look);
   return () => stop();
 }

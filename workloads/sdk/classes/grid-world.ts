@@ -20,7 +20,7 @@ import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { ObjectError } from "../errors.ts";
-import { handedOn, nextKey, timeLeftMs } from "../handed-on.ts";
+import { handedOn, nextKey, timeLeftMs } from "../call-context.ts";
 import { ObjectClient } from "../object-client.ts";
 import type { Batch, CallOptions, ObjectState } from "../object-client.ts";
 import { OaaSError } from "./errors.ts";

@@ -10,7 +10,7 @@ import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { ObjectError } from "../errors.ts";
-import { handedOn, timeLeftMs } from "../handed-on.ts";
+import { handedOn, timeLeftMs } from "../call-context.ts";
 import type { CallOptions } from "../object-client.ts";
 import type { ObjectRef } from "./object-ref.ts";
 

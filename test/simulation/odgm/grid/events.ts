@@ -66,7 +66,7 @@ export class EventWatch {
       deliver: ({ stored }, _policy, done) => {
         const isAway = this.rng.next() < AWAY_SHARE;
         if (!isAway) this.hear(group, stored);
-        loop.after(this.rng.next() * ANSWER_MS, () => {
+        loop.schedule(this.rng.next() * ANSWER_MS, () => {
           if (isAway) done("unreached", "away");
           else done("taken", "");
         });

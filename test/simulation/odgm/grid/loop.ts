@@ -1,5 +1,5 @@
-import type { Clock, Rng } from "#api/base/index.ts";
-import type { StopTimer, Timers } from "#workloads/odgm/base/timers.ts";
+import type { CancelTimer, Clock, Rng } from "#api/base/index.ts";
+import type { Timers } from "#workloads/odgm/base/timers.ts";
 import type { Timers as StoreTimers } from "#workloads/core/grid/store/index.ts";
 
 import type { World } from "./world.ts";
@@ -87,17 +87,17 @@ export class Loop implements Timers, Clock {
     run();
   }
 
-  every(ms: number, run: () => void): StopTimer {
-    let stop: StopTimer = () => undefined;
+  every(ms: number, run: () => void): CancelTimer {
+    let stop: CancelTimer = () => undefined;
     const again = (): void => {
-      stop = this.after(ms, again);
+      stop = this.schedule(ms, again);
       run();
     };
-    stop = this.after(ms, again);
+    stop = this.schedule(ms, again);
     return () => stop();
   }
 
-  after(ms: number, run: () => void): StopTimer {
+  schedule(ms: number, run: () => void): CancelTimer {
     const waitMs = ms / this.clock.rate + this.rng.next() * TIMER_LATE_MS;
     return this.world.at(this.atMs + waitMs, () => this.arrive(run));
   }
@@ -130,7 +130,7 @@ export class Loop implements Timers, Clock {
           run();
         }),
       schedule: (ms, run) =>
-        this.after(ms, () => {
+        this.schedule(ms, () => {
           this.world.isStirred = true;
           run();
         }),

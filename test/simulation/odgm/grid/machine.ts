@@ -175,7 +175,7 @@ export class Machine {
           world.isStirred = true;
           answered(answer);
         };
-        const stop = loop.after(timeoutMs, () => end(undefined));
+        const stop = loop.schedule(timeoutMs, () => end(undefined));
         const bytes = joined(payload).slice();
         network.carry({ from: this.member, to }, loop.atMs, () => {
           const peer = this.around.machine(to);

@@ -283,7 +283,7 @@ export class MstMachine {
       isOver = true;
       answered(answer);
     };
-    const stop = loop.after(ANSWER_MS, () => end(undefined));
+    const stop = loop.schedule(ANSWER_MS, () => end(undefined));
     const back = (atMs: number, answer: Uint8Array | undefined): void =>
       network.carry({ from: to, to: this.node }, atMs, () =>
         loop.arrive(() => {

@@ -134,7 +134,7 @@ class MacroRun {
 
   start(): () => void {
     const leftMs = this.#endsAtMs - this.#nowMs;
-    this.#stopTimer = this.#host.time.timers.after(leftMs, () => this.#late());
+    this.#stopTimer = this.#host.time.timers.schedule(leftMs, () => this.#late());
     this.#goOn();
     return () => this.#end(undefined);
   }
@@ -177,12 +177,12 @@ class MacroRun {
         // What is called runs on for its own time, so that a repetition finds the result.
         const message = `DEADLINE_EXCEEDED: no answer within ${stepMs} ms`;
         const late = (): void => this.#ended(attempt, { ok: false, message });
-        attempt.stopTimer = this.#host.time.timers.after(stepMs, late);
+        attempt.stopTimer = this.#host.time.timers.schedule(stepMs, late);
       }
       this.#try(attempt, 0);
     };
     if (call.delayMs === 0) begin();
-    else this.#host.time.timers.after(call.delayMs, begin);
+    else this.#host.time.timers.schedule(call.delayMs, begin);
   }
 
   /** Calls until it is known what has come of it: under one key it happens once. */
@@ -205,7 +205,7 @@ class MacroRun {
       const isAgain = outcome.kind === "failed" && outcome.isTransient;
       const pauseMs = backoffMs(BACKOFF, retries);
       if (isAgain && this.#nowMs + pauseMs < untilMs) {
-        time.timers.after(pauseMs, () => this.#try(attempt, retries + 1));
+        time.timers.schedule(pauseMs, () => this.#try(attempt, retries + 1));
       } else {
         this.#ended(attempt, endOf(outcome));
       }

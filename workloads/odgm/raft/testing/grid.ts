@@ -1,5 +1,5 @@
 import { assert, joined } from "#api/base/index.ts";
-import type { Logger, Rng } from "#api/base/index.ts";
+import type { CancelTimer, Logger, Rng } from "#api/base/index.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import type {
   StoreItem,
@@ -9,7 +9,7 @@ import type {
 } from "#workloads/core/grid/store/index.ts";
 import { StoreError } from "#workloads/core/grid/store/index.ts";
 
-import type { StopTimer, Timers } from "../../base/timers.ts";
+import type { Timers } from "../../base/timers.ts";
 import { GroupHost } from "../host.ts";
 import { keyBytes, keyText } from "../keys.ts";
 import type { GroupCommitMember, GroupCommitter, GroupObserver, GroupWorld } from "../ports.ts";
@@ -34,7 +34,7 @@ export class VirtualTime {
   private events: Event[] = [];
   private order = 0;
 
-  at(ms: number, run: () => void): StopTimer {
+  at(ms: number, run: () => void): CancelTimer {
     this.order += 1;
     const event = { atMs: this.nowMs + ms, order: this.order, run };
     this.events.push(event);
@@ -274,7 +274,7 @@ export class TestGrid {
     };
     const timers: Timers = {
       every: (ms, run) => {
-        let stop: StopTimer = () => undefined;
+        let stop: CancelTimer = () => undefined;
         const again = (): void => {
           stop = time.at(ms, again);
           alive(run)();
@@ -282,7 +282,7 @@ export class TestGrid {
         stop = time.at(ms, again);
         return () => stop();
       },
-      after: (ms, run) => time.at(ms, alive(run)),
+      schedule: (ms, run) => time.at(ms, alive(run)),
       endOfTurn: (run) => void time.at(0, alive(run)),
     };
     return {

@@ -1,4 +1,4 @@
-import type { Logger } from "#api/base/index.ts";
+import type { CancelTimer, Logger } from "#api/base/index.ts";
 import type { HostPort } from "#api/workload/gateway.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GRPC_MESSAGE_BYTES_MAX } from "#workloads/platform/index.ts";
@@ -7,7 +7,6 @@ import { ZenohClient } from "#workloads/platform/zenoh/index.ts";
 
 import type { DataCall } from "../../base/call.ts";
 import { refuse, toFailure } from "../../base/errors.ts";
-import type { StopTimer } from "../../base/timers.ts";
 import { nodeTimers } from "../../base/timers.ts";
 import { findActive } from "../../invoke/standby.ts";
 import type { Member } from "../../member/member.ts";
@@ -43,7 +42,7 @@ type Asked = Pick<DataCall, "method" | "request" | "timeoutMs"> & Partial<DataCa
 export class ZenohServing {
   readonly #host: ZenohHost;
   readonly #client: ZenohClient;
-  readonly #stopLooking: StopTimer;
+  readonly #stopLooking: CancelTimer;
 
   constructor(host: ZenohHost) {
     this.#host = host;

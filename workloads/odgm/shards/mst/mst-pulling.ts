@@ -1,4 +1,6 @@
-import type { StopTimer, Timers } from "../../base/timers.ts";
+import type { CancelTimer } from "#api/base/index.ts";
+
+import type { Timers } from "../../base/timers.ts";
 
 /** After a write or a hint the others are asked this soon. */
 const HINT_MS = 20;
@@ -15,12 +17,12 @@ interface AskingShard {
 
 /** When a replica of an Mst partition asks the others: at its interval, and soon after a change. */
 export class MstPulling {
-  readonly #timers: Pick<Timers, "after" | "every">;
+  readonly #timers: Pick<Timers, "schedule" | "every">;
   readonly #shard: AskingShard;
-  #stopTicks: StopTimer | undefined;
-  #stopHint: StopTimer | undefined;
+  #stopTicks: CancelTimer | undefined;
+  #stopHint: CancelTimer | undefined;
 
-  constructor(timers: Pick<Timers, "after" | "every">, shard: AskingShard) {
+  constructor(timers: Pick<Timers, "schedule" | "every">, shard: AskingShard) {
     this.#timers = timers;
     this.#shard = shard;
   }
@@ -37,7 +39,7 @@ export class MstPulling {
 
   /** Schedules one pull for all requests until then. */
   soon(): void {
-    this.#stopHint ??= this.#timers.after(HINT_MS, () => {
+    this.#stopHint ??= this.#timers.schedule(HINT_MS, () => {
       this.#stopHint = undefined;
       if (this.#shard.isReady()) this.#shard.pull();
     });

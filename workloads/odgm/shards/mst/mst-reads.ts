@@ -64,7 +64,7 @@ export class MstReads {
       else end(missing?.failure);
     };
     const late = (): void => end(this.#missingFor(wish)?.failure);
-    const stop = this.#time.timers.after(Math.min(wish.waitMs, WAIT_MS), late);
+    const stop = this.#time.timers.schedule(Math.min(wish.waitMs, WAIT_MS), late);
     this.#waiting.add(look);
     this.#pullSoon();
   }

@@ -1,3 +1,4 @@
+import type { CancelTimer } from "#api/base/index.ts";
 import type { SlotMoveProgress } from "#api/gen/oaas-admin_pb.ts";
 import type { SlotMark } from "#workloads/core/grid/moves/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
@@ -7,7 +8,6 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
-import type { StopTimer } from "../../base/timers.ts";
 import type { SlotPlaces } from "../slots.ts";
 import { refusalOfMark } from "../slots.ts";
 import type { MoveShard } from "./mst-move.ts";
@@ -32,7 +32,7 @@ export class MstSlots implements SlotPlaces {
   #slots: GroupSlots | undefined;
   #waits = false;
   #moves: readonly MstMove[] = [];
-  #stop: StopTimer | undefined;
+  #stop: CancelTimer | undefined;
 
   constructor(partition: number, shard: MoveShard) {
     this.#partition = partition;

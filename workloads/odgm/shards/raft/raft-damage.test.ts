@@ -63,7 +63,7 @@ class Town {
       policy: () => effectiveEvents({ logging: false }),
       deliver: ({ stored }, _policy, done) => {
         if (!this.isAway) this.heard.add(stored.event.object ?? "");
-        time.timers.after(1, () => done(this.isAway ? "unreached" : "taken", "away"));
+        time.timers.schedule(1, () => done(this.isAway ? "unreached" : "taken", "away"));
       },
       observer: { eventTried: () => undefined, eventDead: () => assert(false, "given up") },
     });

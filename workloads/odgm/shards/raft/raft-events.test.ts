@@ -227,7 +227,7 @@ class ScriptedLog {
       view: () => ({ role: "leader", term: this.term }),
       propose: (_data, done) => void this.proposed.push(done),
     };
-    const timers = { after: () => () => undefined };
+    const timers = { schedule: () => () => undefined };
     this.events = new RaftEvents(group, new MachineEvents(() => true), timers, () => {
       throw new Error("nobody asked");
     });

@@ -6,7 +6,7 @@
 //
 //   32 | outbox command (workloads/core/grid/events/commands.ts) |
 //   33 | event depth varint | command of raft-commands.ts |
-import type { Rope } from "#api/base/index.ts";
+import type { CancelTimer, Rope, Scheduler } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import type {
   OutboxCommand,
@@ -30,7 +30,6 @@ import { eventKey } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
-import type { StopTimer, Timers } from "../../base/timers.ts";
 import type {
   CommandOutcome,
   Group,
@@ -159,7 +158,7 @@ interface ProposedRules {
 interface HeldWrite {
   readonly propose: () => void;
   readonly refuse: (reason: "level" | "closed") => void;
-  readonly stopTimer: StopTimer;
+  readonly stopTimer: CancelTimer;
 }
 
 /** The part of a Raft group's interface that {@link RaftEvents} uses. */
@@ -181,7 +180,7 @@ export class RaftEvents implements ShardEvents {
   private readonly toFailure: (
     outcome: Exclude<CommandOutcome, { kind: "applied" }>,
   ) => GrpcFailure;
-  private readonly timers: Pick<Timers, "after">;
+  private readonly timers: Scheduler;
   /**
    * Writes that wait for {@link EVENTS_LEVEL}, in order of arrival. `proposeWrite` adds them;
    * `releaseHeldWrites`, their timeout or `close` removes them.
@@ -205,7 +204,7 @@ export class RaftEvents implements ShardEvents {
   constructor(
     group: EventsGroup,
     machine: MachineEvents,
-    timers: Pick<Timers, "after">,
+    timers: Scheduler,
     toFailure: RaftEvents["toFailure"],
   ) {
     this.timers = timers;
@@ -308,7 +307,7 @@ export class RaftEvents implements ShardEvents {
         held.stopTimer();
         done({ kind: "refused", reason, leader: undefined });
       },
-      stopTimer: this.timers.after(LEVEL_WAIT_MS, () => held.refuse("level")),
+      stopTimer: this.timers.schedule(LEVEL_WAIT_MS, () => held.refuse("level")),
     };
     this.heldWrites.add(held);
   }

@@ -1,13 +1,13 @@
 // A Raft shard: one partition, the same on several members. Writes go through the log of its group
 // and are decided when they are applied; reads look at the applied state once they may.
 import { assertNever, utf8Encode } from "#api/base/index.ts";
+import type { Scheduler } from "#api/base/index.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
 import type { LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { ObjectItem, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
-import type { Timers } from "../../base/timers.ts";
 import type {
   CommandOutcome,
   Group,
@@ -63,7 +63,7 @@ export interface RaftShardOptions {
   /** Names the history of the partition, the same on all replicas. */
   readonly history: string;
   readonly settings: RaftShardSettings;
-  readonly timers: Pick<Timers, "after">;
+  readonly timers: Scheduler;
   /** Opens the group for this machine. */
   readonly open: (
     parts: Pick<GroupOptions, "machine" | "onApplied" | "onChange" | "wanted">,
@@ -308,7 +308,7 @@ export class RaftShard implements Shard {
     const behind: Behind = {
       index,
       done,
-      stop: this.options.timers.after(wish.waitMs, () => {
+      stop: this.options.timers.schedule(wish.waitMs, () => {
         this.behind.delete(behind);
         const text = `partition ${this.partition}: this replica has not reached entry ${index}`;
         done(refuse("REPLICA_BEHIND", text));

@@ -1,6 +1,6 @@
-// What a function was given beside its request and hands on with everything that it calls: the
-// trace, the token of an exclusive call, and the credential that says whose function calls. It goes
-// with whatever the handler starts, so that authors need not know of it.
+// The context of a running call, which the SDK passes on with every nested call: the trace, the
+// token of an exclusive call, and the credential of the calling function. AsyncLocalStorage carries
+// it through all work that the handler starts, so that authors need not pass it themselves.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { createHash, randomUUID } from "node:crypto";
 
