@@ -114,7 +114,7 @@ class Lone {
         this.heard.push(object);
         time.at(this.answerMs, () => done(this.verdictOf(object), "why"));
       },
-      time: { clock, timers: { after, every: after, endOfTurn } },
+      time: { clock, timers: { schedule: after, every: after, endOfTurn } },
       log: { ...silentLogger, error: (text) => this.told.push(text) },
       observer: { eventTried: () => undefined, eventDead: () => (this.dead += 1) },
     });

@@ -104,7 +104,8 @@ export type ReadReady =
 /** The desired membership of a group. */
 export interface WantedGroup {
   /**
-   * Increases with each change, and is reported as {@link GroupView.reachedGeneration} once met.
+   * Numbers the desired memberships in ascending order. Once the group has this membership, its
+   * leader reports the number as {@link GroupView.reachedGeneration}.
    */
   readonly generation: bigint;
   /** The desired voters. The first one is the preferred leader. */

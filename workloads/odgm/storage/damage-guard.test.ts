@@ -37,7 +37,11 @@ describe("work that nobody waits for", () => {
     const sound = { sweep: () => (swept += 1) < 0 };
     const clock = { nowMs: () => time.nowMs, monotonicMs: () => time.nowMs };
     const after = (ms: number, run: () => void) => time.at(ms, run);
-    const timers = { after, every: after, endOfTurn: (run: () => void) => void time.at(0, run) };
+    const timers = {
+      schedule: after,
+      every: after,
+      endOfTurn: (run: () => void) => void time.at(0, run),
+    };
     const collections = [{ shards: [{ sweep: rotten }, sound] }];
     const stop = sweepExpired({ collections }, { clock, timers }, silentLogger);
     await time.pass(2_500);

@@ -100,7 +100,10 @@ export class BlockRepair {
     return members.flatMap(({ target, state }) => (state === "Current" ? [target] : []));
   }
 
-  /** The next target to poll. There is none with a single current replica, which has no source. */
+  /**
+   * The next target to poll for damaged blocks. Undefined while the volume has only one current
+   * replica, because there is then no other replica to repair from.
+   */
   #dueTarget(): string | undefined {
     const nowMs = this.#parts.membership.options.time.nowMs();
     const current = this.#currentTargets();

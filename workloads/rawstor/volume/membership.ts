@@ -226,7 +226,8 @@ export class Membership {
 
   /**
    * Sends a change to mds until mds accepts or refuses it. On the way it reacquires a lease that
-   * mds has ended, and corrects a map that was restored from a backup.
+   * mds has ended, and updates the volume's map if mds holds an older one, such as one that was
+   * restored from a backup.
    */
   async #commit(change: HolderChange, onFailed: OnFailed): Promise<ChangeAnswer> {
     const { maps, time } = this.options;

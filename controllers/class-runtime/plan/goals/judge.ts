@@ -38,7 +38,7 @@ export const CALLS_MIN = 20;
 const FAILURES_MIN = 3;
 /**
  * With more calls in flight per pod than this, calls are assumed to be queueing. Low throughput
- * misses its goal only then; otherwise there is just little demand.
+ * counts as a missed goal only while calls queue; otherwise it just reflects low demand.
  */
 const WAITING_PER_POD = 2;
 

@@ -116,8 +116,8 @@ const FUTILE_TTL_MS = 60 * 60_000;
 /** How long the capacity estimate in `ReplicaMemory.limit` is used. */
 const LIMIT_TTL_MS = 6 * 60 * 60_000;
 /**
- * Headroom when scaling down: each remaining pod gets at most this share of its estimated capacity.
- * Without an estimate, the p95 latency must be within this share of its goal.
+ * After a scale-down, each remaining pod may use at most this share of its estimated capacity.
+ * Without an estimate, a scale-down requires a p95 latency of at most this share of the goal.
  */
 const UTILIZATION_MAX = 0.7;
 /**

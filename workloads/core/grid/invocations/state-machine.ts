@@ -129,7 +129,7 @@ export function isInvocationRecord(key: Uint8Array): boolean {
   return key[4] === 0 && kind >= INVOCATION && kind <= WAITING;
 }
 
-/** Returns the slot that an invocation record or an index entry moves with. */
+/** Returns the slot to which an invocation record or an index entry belongs. */
 export function slotOfInvocationRecord(key: Uint8Array, value: Uint8Array): number {
   return key[5] === INVOCATION ? slotOfInvocation(value) : new ByteReader(value).varint();
 }

@@ -154,7 +154,10 @@ interface ProposedRules {
   readonly waiters: ((outcome: CommandOutcome) => void)[];
 }
 
-/** A write that is held back until the group reaches {@link EVENTS_LEVEL}. */
+/**
+ * A write that may fire a trigger. It is held back until all replicas are known to run a release
+ * that supports events, which the group records as feature level {@link EVENTS_LEVEL}.
+ */
 interface HeldWrite {
   readonly propose: () => void;
   readonly refuse: (reason: "level" | "closed") => void;
