@@ -9,14 +9,11 @@ import { hostRunner } from "#hack/cluster/run-host.ts";
 import { check } from "#hack/cluster/run.ts";
 import type { BuiltImage } from "#hack/images/index.ts";
 
+import type { Release } from "./releases.ts";
+
 const ROOT = join(import.meta.dirname, "..", "..");
 /** Packages of a lock file may have to be installed first. */
 const BUILD_MS = 900_000;
-
-/** The commits that count as released, oldest first. */
-export const RELEASES = ["c029429", "f6dca688"] as const;
-/** One of {@link RELEASES}. */
-export type Release = (typeof RELEASES)[number];
 
 /** The revision that the upgrade test begins with: the latest release by default. */
 export const UPGRADE_FROM = process.env["OAAS_UPGRADE_FROM"] ?? ("f6dca688" satisfies Release);

@@ -136,6 +136,10 @@ describe("a machine that lacks something", () => {
     expect(skipped({ chromium: "" })).toEqual([]);
   });
 
+  it("runs every quick suite without the git history", () => {
+    expect(withoutUnmet(select("quick").selected, { history: "" }, graph).skips).toEqual([]);
+  });
+
   it("fails only in CI, and not for its platform", () => {
     expect(failuresOfUnmet({ cluster: "", go: "" }, true)).toHaveLength(2);
     expect(failuresOfUnmet({ cluster: "", go: "" }, false)).toEqual([]);

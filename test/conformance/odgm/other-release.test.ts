@@ -5,7 +5,8 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { isNotDone } from "#api/workload/reasons.ts";
-import { RELEASES, sourcesAt } from "#test/support/release-at.ts";
+import { sourcesAt } from "#test/support/release-at.ts";
+import { RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 

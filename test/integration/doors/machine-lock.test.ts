@@ -113,6 +113,7 @@ it("only heavy uses of the scripts in package.json need the lock", () => {
     .concat(["sim operators", "sim operators --seeds=500"]);
   const light = ["help", "down", "cluster up", "workload odgm", "unit hack", "golden api"]
     .concat(["integration test/conformance/ost", "test --help", "images --list", "bench"])
+    .concat(["test --changed --list", "check --list"])
     .concat(["mutants --list", "sim operators --seed 7", "sim operators --seeds 5"]);
   const source = `
     import { heavyCommand } from ${MODULE};

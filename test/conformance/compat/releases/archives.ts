@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 
-import type { Release } from "#test/support/release-at.ts";
+import type { Release } from "#test/support/releases.ts";
 
 /** Path of a file or folder that this release wrote. */
 export function releaseData(release: Release, name: string): string {

@@ -4,8 +4,9 @@ import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-import type { Release } from "#test/support/release-at.ts";
-import { RELEASES, sourcesAt } from "#test/support/release-at.ts";
+import { sourcesAt } from "#test/support/release-at.ts";
+import type { Release } from "#test/support/releases.ts";
+import { RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { BackupBed } from "../../odgm/backup-bed.ts";

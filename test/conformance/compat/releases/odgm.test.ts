@@ -1,7 +1,7 @@
 // Stores and a backup that released versions wrote, opened by today's odgm program.
 import { afterEach, describe, expect, it } from "@jest/globals";
 
-import { RELEASES } from "#test/support/release-at.ts";
+import { RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { BackupBed } from "../../odgm/backup-bed.ts";
