@@ -1,7 +1,9 @@
 // What goes wrong, one fault at a time. A loss of power, a lost disk and a failed sync strike only
 // while another copy has everything: data that all copies lose at once cannot be kept.
+import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
+import type { StoredMap } from "#workloads/rawstor/volume/membership.ts";
 
 import type { SimTarget } from "./sim-target.ts";
 import type { VolumeWorld } from "./world.ts";
@@ -27,14 +29,41 @@ function isQuiet({ targets, time: { nowMs } }: VolumeWorld): boolean {
   );
 }
 
+/**
+ * The targets whose copies are current both in the map and in the newest record on a target. The map
+ * alone does not tell, because it may have been restored from a backup.
+ */
+function currentTargets({ maps, targets }: VolumeWorld): readonly string[] {
+  const records = targets.map(({ disk }) => disk).filter(({ map }) => "copies" in map);
+  const newest = records.toSorted((a, b) => a.epoch - b.epoch).at(-1);
+  const { copies = maps.spec.copies } = (newest?.map ?? {}) as Partial<StoredMap>;
+  return copiesIn(maps.spec, "Current")
+    .map(({ target }) => target)
+    .filter((name) => copies.some(({ target, state }) => target === name && state === "Current"));
+}
+
+/**
+ * Whether a client that starts from this old map finds the current copies. It follows the records of
+ * the targets that the map names, so the trail can end at a disk that was emptied since.
+ */
+function leadsToCurrent(world: VolumeWorld, old: RawstorMapSpec): boolean {
+  const current = currentTargets(world);
+  const named = world.targets.filter(({ name }) =>
+    old.copies.some(({ target }) => target === name),
+  );
+  return (
+    named.some(({ name }) => current.includes(name)) ||
+    named.every(({ disk }) => "copies" in disk.map)
+  );
+}
+
 /** A target whose unflushed data others have, too, and can be asked for. */
 function spare(world: VolumeWorld, dice: Dice): SimTarget | undefined {
-  const { copies } = world.maps.spec;
-  const current = copies.filter(({ state }) => state === "Current");
+  const current = currentTargets(world);
   if (current.length < 2 || !isQuiet(world) || world.time.nowMs < world.fragileUntilMs)
     return undefined;
   world.fragileUntilMs = world.time.nowMs + 60_000;
-  const name = dice.pick(current).target;
+  const name = dice.pick(current);
   return world.targets.find((one) => one.name === name);
 }
 
@@ -116,7 +145,7 @@ export const FAULTS: readonly Fault[] = [
     strike(world, dice) {
       const target = spare(world, dice);
       // A copy that is about to be left out is current in the map, but may lack the block.
-      const current = copiesIn(world.maps.spec, "Current").map((copy) => copy.target);
+      const current = currentTargets(world);
       const others = world.targets.filter((one) => one !== target && current.includes(one.name));
       const disks = others.map(({ disk }) => disk);
       return target?.disk.rot(dice, disks) ?? false;
@@ -139,11 +168,11 @@ export const FAULTS: readonly Fault[] = [
     },
   },
   {
-    // While all targets serve, until the next client has asked them: one that is away may be the
-    // only one that knows the newest epoch. docs/runbooks/lost-maps.md has the way for that.
+    // Only while a client can learn the newest epoch: all targets serve until it has asked them, and
+    // the old map leads to one that knows. Other cases need docs/runbooks/lost-maps.md.
     name: "old-map",
     strike(world, dice) {
-      if (!isQuiet(world) || !world.maps.restore()) return false;
+      if (!isQuiet(world) || !world.maps.restore((old) => leadsToCurrent(world, old))) return false;
       world.calmUntilMs = world.time.nowMs + 3_000;
       void world.open(`node-${dice.pick(["a", "b", "c", "x"])}`);
       return true;

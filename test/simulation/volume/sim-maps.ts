@@ -47,10 +47,10 @@ export class SimMaps {
     return outcome;
   }
 
-  /** The cluster's store is restored from a backup; false if there is none. */
-  restore(): boolean {
+  /** The cluster's store is restored from a backup; false if the drawn one is new or not usable. */
+  restore(isUsable: (old: RawstorMapSpec) => boolean = () => true): boolean {
     const old = this.#dice.pick([...this.#past.slice(-8), this.spec]);
-    if (old === this.spec) return false;
+    if (old === this.spec || !isUsable(old)) return false;
     this.spec = old;
     return true;
   }
