@@ -73,6 +73,13 @@ describe("a change of one file", () => {
     expect(names(skips)).toEqual(expect.arrayContaining(spares));
   });
 
+  it("in a stored format runs the upgrade suite whatever the budget", () => {
+    const { selected } = select("changed", ["workloads/core/grid/store/record.ts"]);
+    const run = names(forecast(selected, 60).run);
+    expect(run).toContain("e2e/upgrade");
+    expect(run).not.toContain("e2e/grid");
+  });
+
   it("in an e2e test selects only that test", () => {
     const { selected } = select("changed", ["test/e2e/goals.test.ts"]);
     expect(names(selected.filter(({ isRequired }) => !isRequired))).toEqual(["e2e/goals"]);

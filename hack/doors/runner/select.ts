@@ -50,9 +50,10 @@ export function selectSuites(
     else if (form === "quick") skip("not a quick suite; use --changed or --all");
     else if (form === "steps" && tier === "regular") want("--only", true);
     else {
-      const change = findChange(suite, changed, graph);
+      const format = findFormatChange(suite, changed);
+      const change = format ?? findChange(suite, changed, graph);
       if (change === undefined) skip("its code has not changed");
-      else want(change, false);
+      else want(change, format !== undefined);
     }
   }
   return { selected, skips };
@@ -64,14 +65,18 @@ export function testCodeOf({ command }: Suite, graph: Graph): ReadonlySet<string
   return graph.reach([command.file], (file) => /^(test|docs|config\/samples)\//.test(file));
 }
 
+/** Names a changed stored format, if the suite opens the data of another release. */
+function findFormatChange({ command }: Suite, changed: Changes["files"]): string | undefined {
+  if (changed === "everything" || command.kind !== "jest") return undefined;
+  if (!isWithin(command.file ?? "", FORMAT_SUITES)) return undefined;
+  const format = changed.find((file) => isWithin(file, STORED_FORMATS));
+  return format === undefined ? undefined : `the stored format ${format} changed`;
+}
+
 /** Names one change that concerns the suite. */
 function findChange(suite: Suite, changed: Changes["files"], graph: Graph): string | undefined {
   if (changed === "everything") return "every file counts as changed";
-  const { command, about, harness = [] } = suite;
-  if (command.kind === "jest" && isWithin(command.file ?? "", FORMAT_SUITES)) {
-    const format = changed.find((file) => isWithin(file, STORED_FORMATS));
-    if (format !== undefined) return `the stored format ${format} changed`;
-  }
+  const { about, harness = [] } = suite;
   const [used, own] = [graph.reach(about), testCodeOf(suite, graph)];
   const isHarness = (file: string): boolean => isWithin(file, harness) && !file.endsWith(".md");
   const file = changed.find(
