@@ -393,12 +393,11 @@ export class NodeVolumes {
       for (const [volumeId, known] of all) {
         const health = await this.health(volumeId, mounts);
         if (this.#volumes.get(volumeId) !== known) continue;
-        if (health?.kind === "failed") {
-          await this.#records.report(known.held, `${health.reason}; ${UNSYNCED}`);
-          if (known.kind === "served") await this.#remind();
-        } else if (known.kind === "served" && this.#isServed(known)) {
-          await this.#reportDeadMounts(known.held);
-        }
+        const hasFailed = health?.kind === "failed";
+        if (hasFailed) await this.#records.report(known.held, `${health.reason}; ${UNSYNCED}`);
+        if (known.kind !== "served") continue;
+        if (hasFailed) await this.#remind();
+        else if (this.#isServed(known)) await this.#reportDeadMounts(known.held);
       }
     } catch (cause: unknown) {
       this.#options.log.warn("cannot check the mounts", { error: errorMessage(cause) });

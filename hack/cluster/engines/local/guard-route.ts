@@ -30,9 +30,9 @@ export async function guardSlot(
       const exists = routes.some(
         (route) => route.startsWith(`unreachable ${cidr} `) && route.includes(`metric ${METRIC}`),
       );
-      if (wider.some((network) => cidrsOverlap(network, cidr))) {
-        if (exists) await check(runner, ["ip", "route", "del", ...guard]);
-      } else if (each === slot && !exists) {
+      const isInsideWider = wider.some((network) => cidrsOverlap(network, cidr));
+      if (isInsideWider && exists) await check(runner, ["ip", "route", "del", ...guard]);
+      if (!isInsideWider && !exists && each === slot) {
         await check(runner, ["ip", "route", "replace", ...guard]);
       }
     }
