@@ -26,9 +26,9 @@ export interface FoundObject {
 }
 
 /**
- * What a replica finds when it comes back to a disk: what it has promised, and the state to which
- * its log leads. With arguments a program: prints that of the folder as JSON, so that a store which
- * the disk has lied to ends nobody else.
+ * The Raft state that a replica finds on its disk after a restart: its promises, and the state to
+ * which its log leads. Run as a program, this file prints the state of a folder as JSON, so that a
+ * crash on a damaged store ends only that process.
  */
 export interface FoundReplica {
   readonly term: Term;

@@ -1,4 +1,4 @@
-// Events of a replica whose records nobody else has, when records rot or a restore replaces them.
+// Events of a partition with one replica, when its records are damaged or a restore replaces them.
 import { describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";

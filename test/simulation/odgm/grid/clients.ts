@@ -80,10 +80,9 @@ const RETRY_MS = 60;
 const WISH: ReadWish = { strong: true, boundMs: undefined, marks: [], waitMs: 300 };
 
 /**
- * Clients of a simulated grid. Each does one thing at a time: it writes, deletes, writes if the
- * version is still the one it saw, and reads; it asks who is said to lead, gives up waiting, and asks
- * again under the same identity where that is safe. What it was told goes into a history that must
- * have an order.
+ * Clients of a simulated grid. Each runs one operation at a time: a write, a delete, a conditional
+ * write or a read. It follows leader hints, times out, and retries under the same identity where
+ * that is safe. The answers go into a history that must be linearizable.
  */
 export class Clients {
   private readonly around: ClientWorld;
