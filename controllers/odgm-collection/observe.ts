@@ -62,7 +62,9 @@ export async function observe(
   const certificate = secret === undefined ? undefined : observeCertificate(secret);
   const isShort = set !== undefined && pods.length < (set.spec?.replicas ?? 1);
   // Unlike a Deployment, a StatefulSet has no condition for it.
-  const refusal = isShort ? await port.podRefusal({ ...key, uid: set.metadata.uid }) : undefined;
+  const refusal = isShort
+    ? await port.podRefusal({ ...key, uid: set.metadata.uid }, reader.signal)
+    : undefined;
   return {
     collection,
     ...(set === undefined ? {} : { set: observeSet(set, collection) }),

@@ -71,10 +71,13 @@ export interface CollectionPort {
   /** Undefined until the CA is known. */
   trust(): Trust | undefined;
   /** What the API server last refused to make for this StatefulSet, if anything is known of it. */
-  podRefusal(set: {
-    readonly namespace: string;
-    readonly uid: string;
-  }): Promise<PodRefusal | undefined>;
+  podRefusal(
+    set: {
+      readonly namespace: string;
+      readonly uid: string;
+    },
+    signal: AbortSignal,
+  ): Promise<PodRefusal | undefined>;
   /** Wakes collections when a member or the CA changes. */
   start(wake: (key: CollectionKey) => void): () => void;
 

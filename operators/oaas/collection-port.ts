@@ -82,15 +82,18 @@ export class OperatorCollectionPort implements CollectionPort {
     return this.#keeper.trust;
   }
 
-  async podRefusal({
-    namespace,
-    uid,
-  }: {
-    readonly namespace: string;
-    readonly uid: string;
-  }): Promise<PodRefusal | undefined> {
+  async podRefusal(
+    {
+      namespace,
+      uid,
+    }: {
+      readonly namespace: string;
+      readonly uid: string;
+    },
+    signal: AbortSignal,
+  ): Promise<PodRefusal | undefined> {
     const fieldSelector = `regarding.uid=${uid}`;
-    const events = await this.#client.list(KINDS.Event, { namespace, fieldSelector });
+    const events = await this.#client.list(KINDS.Event, { namespace, fieldSelector, signal });
     return lastRefusal(events);
   }
 
