@@ -41,7 +41,8 @@ export interface MapStore {
   targets(): readonly OstTarget[];
   /**
    * Calls `listener` with the volume id whenever a map is added, changed or deleted, or a target
-   * reports damage in that volume. Returns a function that ends the watch.
+   * of that volume reports damage, changes its readiness or is deleted. Returns a function that
+   * ends the watch.
    */
   watch(listener: (id: string) => void): () => void;
   /**
@@ -72,6 +73,8 @@ export class KubeMaps implements MapStore {
   readonly #log: Logger;
   /** The resource kinds whose initial list has succeeded. `open` waits until both are present. */
   readonly #listedKinds = new Set<string>();
+  /** The last seen status of each target's Ready condition, by name. */
+  readonly #readiness = new Map<string, string | undefined>();
   #stopped = false;
 
   private constructor(config: KubeConfig, log: Logger) {
@@ -84,10 +87,22 @@ export class KubeMaps implements MapStore {
     };
     for (const verb of ["add", "update", "delete"] as const) this.#maps.on(verb, notify);
     for (const verb of ["add", "update"] as const) {
-      this.#targets.on(verb, ({ status }) => {
+      this.#targets.on(verb, ({ metadata: { name = "" }, status }) => {
         for (const { id } of status?.damage ?? []) notify({ metadata: { name: id } });
+        const ready = status?.conditions?.find(({ type }) => type === "Ready")?.status;
+        if (this.#readiness.get(name) === ready) return;
+        this.#readiness.set(name, ready);
+        this.#mapsOn(name).forEach(notify);
       });
     }
+    this.#targets.on("delete", ({ metadata: { name = "" } }) => {
+      this.#readiness.delete(name);
+      this.#mapsOn(name).forEach(notify);
+    });
+  }
+
+  #mapsOn(target: string): readonly KubernetesObject[] {
+    return this.#maps.list().filter(({ spec }) => spec.copies.some((one) => one.target === target));
   }
 
   /** Starts the watches, and resolves once all maps and targets have been listed. */

@@ -112,3 +112,52 @@ it("makes the object of a new map, gives a lease, and releases both in the end",
   await cluster.kubectl(["delete", "rawstormap", ID, "--timeout=60s"]);
   expect(await target.spec(id)).toBeUndefined();
 });
+
+it.each(["returns", "is-deleted"])("removes a retired copy when its target %s", async (name) => {
+  const head = { apiVersion: "rawstor.io/v1alpha1" };
+  const disk = { nodeName: "node-2", path: `/var/lib/rawstor/disks/${name}` };
+  await apply({ ...head, kind: "OstTarget", metadata: { name }, spec: disk });
+  const address = `127.0.0.1:${ost.port}`;
+  const policy = { copies: 1, minCopies: 1, failureDomain: "Host" } as const;
+  const made = newMap({ sizeBytes: SIZE_BYTES, policy, copies: [{ target: "kept", address }] });
+  const client = new MdsClient({ address: `127.0.0.1:${mds.port}`, volumeId: ID, holder: "h" });
+  const store = async (retiring: boolean): Promise<void> => {
+    const copies = [...made.copies, { target: name, address, state: "Out", retiring }];
+    // A lease keeps mds from rebuilding the copy.
+    const lease = { holder: "h", node: "node-1", epoch: 2 };
+    const spec = { ...made, epoch: 2, lease, copies };
+    await apply({ ...head, kind: "RawstorMap", metadata: { name: ID }, spec });
+    const isSeen = async (): Promise<boolean> => {
+      const view = await client.get();
+      return (
+        view?.nodes[name] === disk.nodeName && (view.spec.copies[1]?.retiring ?? false) === retiring
+      );
+    };
+    await waitUntil(isSeen, { what: "mds to know the map and the target", deadlineMs: 30_000 });
+  };
+  await store(false);
+  await store(true);
+  client.close();
+  expect((await mapNow())?.spec.copies).toHaveLength(2);
+
+  const lastTransitionTime = "2026-01-01T00:00:00Z";
+  const ready = {
+    type: "Ready",
+    status: "True",
+    reason: "Available",
+    message: "",
+    lastTransitionTime,
+  };
+  const patch = [
+    "--subresource=status",
+    "--type=merge",
+    "-p",
+    JSON.stringify({ status: { conditions: [ready] } }),
+  ];
+  await cluster.kubectl(
+    name === "returns" ? ["patch", "osttarget", name, ...patch] : ["delete", "osttarget", name],
+  );
+  const isRemoved = async (): Promise<boolean> => (await mapNow())?.spec.copies.length === 1;
+  await waitUntil(isRemoved, { what: "the copy to be removed", deadlineMs: 15_000 });
+  await cluster.kubectl(["delete", "rawstormap", ID]);
+});
