@@ -40,7 +40,7 @@ export interface OwnInvocation {
 export type OwnOutcome =
   /** The function has answered; whether it liked the request is in the status of its answer. */
   | { readonly kind: "answered"; readonly response: InvocationResponse }
-  /** `again`: the same call may well succeed later, and is safe under its id. */
+  /** `isTransient`: a retry may succeed, and is safe under the same id. */
   | { readonly kind: "failed"; readonly failure: GrpcFailure; readonly isTransient: boolean };
 
 /** Makes such calls. */

@@ -23,6 +23,6 @@ it("a call that waits for its target's slot is not retried once it is withdrawn"
     invoker.invoke({ ...call, isWanted: () => tries < 2 }, resolve);
   });
   waits.close();
-  expect(outcome).toMatchObject({ kind: "failed", again: true });
+  expect(outcome).toMatchObject({ kind: "failed", isTransient: true });
   expect(tries).toBe(2);
 });
