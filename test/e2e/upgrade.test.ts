@@ -32,6 +32,7 @@ import type { World } from "./support/world.ts";
 import { openWorld } from "./support/world.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
+const FORMER_VERSION = "1.2.3";
 const VERSION = "1.2.4";
 const MINUTES_8 = 480_000;
 /** One class of each shard type. */
@@ -52,10 +53,22 @@ const say = (line: string): void => void process.stderr.write(`upgrade: ${line}\
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "upgrade-"));
-  former = await releaseAt(UPGRADE_FROM);
+  const { root, images } = await releaseAt(UPGRADE_FROM);
   cluster = await openOwnCluster("upgrade", 3);
-  await cluster.loadImages(archivesOf(former.images));
+  await loadAsVersion(images, FORMER_VERSION);
+  former = { root, images: images.map((image) => ({ ...image, tag: FORMER_VERSION })) };
 }, 1_200_000);
+
+/** The images of a release share one tag: an operator derives the other images from its own. */
+async function loadAsVersion(images: readonly BuiltImage[], version: string): Promise<void> {
+  await cluster.loadImages(archivesOf(images));
+  for (const node of cluster.nodes) {
+    for (const { repository, tag } of images) {
+      const names = [`${repository}:${tag}`, `${repository}:${version}`];
+      await onNode({ cluster }, node, "ctr", "-n", "k8s.io", "images", "tag", ...names);
+    }
+  }
+}
 
 afterAll(async () => {
   await stopLoad();
@@ -209,13 +222,7 @@ it("the former release is installed, filled and put under load", async () => {
 it("this release goes over it by the commands of the guide", async () => {
   await orLogs(cluster, async () => {
     const images = await buildImages();
-    await cluster.loadImages(archivesOf(images));
-    for (const node of cluster.nodes) {
-      for (const { repository, tag } of images) {
-        const names = [`${repository}:${tag}`, `${repository}:${VERSION}`];
-        await onNode(world, node, "ctr", "-n", "k8s.io", "images", "tag", ...names);
-      }
-    }
+    await loadAsVersion(images, VERSION);
     const out = join(folder, "release");
     await writeRelease(ROOT, { version: VERSION, registry: REPOSITORY_HOST, out });
     await (await openGuide("upgrade", cluster, folder)).run("kubectl apply");

@@ -47,7 +47,7 @@ function named(list: readonly AnyObject[], name: string): AnyObject {
 
 /** Runs a program on a node; throws with its words if it fails. */
 export async function onNode(
-  world: World,
+  world: Pick<World, "cluster">,
   node: string,
   ...argv: readonly string[]
 ): Promise<string> {
