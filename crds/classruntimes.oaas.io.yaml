@@ -2402,6 +2402,27 @@ spec:
                   description: The class, including everything that it inherits.
                   type: object
                   properties:
+                    allow:
+                      description: "Who may call the class from outside its package. If one class of a package has rules,
+                        all need them. Default: the class is open to everyone who reaches the
+                        gateway."
+                      type: object
+                      properties:
+                        call:
+                          description: Who may call the functions and fetch their results. A binding's `allow` replaces it.
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                        read:
+                          description: Who may read state without a function, and list objects (`object.id` is then empty).
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                        write:
+                          description: Who may write or delete state without a function.
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
                     ancestors:
                       description: Wire ids of the classes that it inherits from, in the order of resolution, nearest
                         first.
@@ -2413,6 +2434,72 @@ spec:
                         maxLength: 192
                       maxItems: 64
                       x-kubernetes-list-type: atomic
+                    callers:
+                      description: Origins, API keys, rate limit and audit level of its package.
+                      type: object
+                      properties:
+                        apiKeys:
+                          description: API keys that identify callers as "key:NAME". `oaas key create` makes one. Needs rules.
+                          type: array
+                          items:
+                            description: An API key. The package holds only its hash.
+                            type: object
+                            properties:
+                              name:
+                                description: Name, unique in the package.
+                                type: string
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                minLength: 1
+                                maxLength: 63
+                              sha256:
+                                description: SHA-256 of the key's text, in lower-case hexadecimal.
+                                type: string
+                                pattern: ^[0-9a-f]{64}$
+                                maxLength: 64
+                            required:
+                              - name
+                              - sha256
+                          maxItems: 64
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
+                        audit:
+                          description: "What gateways write to their audit log. Default: refusals and writes of raw state. All
+                            adds every other call. Needs rules."
+                          type: string
+                          enum:
+                            - Default
+                            - All
+                        origins:
+                          description: Origins of web pages that may call from a browser, in addition to those of the gateway.
+                          type: array
+                          items:
+                            description: "An origin as browsers send it, such as https://shop.example: lower case and without a
+                              path."
+                            type: string
+                            pattern: ^https?://([a-z0-9._-]+|\[[0-9a-f:.]+\])(:[0-9]{1,5})?$
+                            maxLength: 270
+                          maxItems: 32
+                          x-kubernetes-list-type: set
+                        rateLimit:
+                          description: "Limit for each caller of the package, counted by each gateway pod. Callers without a
+                            credential share one limit. Default: no limit."
+                          type: object
+                          properties:
+                            burst:
+                              description: "Calls that may arrive at once. Default: perSecond."
+                              type: integer
+                              format: int32
+                              minimum: 1
+                              maximum: 1000000
+                            perSecond:
+                              description: Sustained calls per second.
+                              type: integer
+                              format: int32
+                              minimum: 1
+                              maximum: 1000000
+                          required:
+                            - perSecond
                     consistency:
                       description: Guarantee for readers. Default None.
                       type: string
@@ -2473,6 +2560,12 @@ spec:
                               - Public
                               - Internal
                               - Private
+                          allow:
+                            description: Who may call this function; replaces the class's `allow.call`. Needs `allow` on the
+                              class.
+                            type: string
+                            minLength: 1
+                            maxLength: 1024
                           concurrency:
                             description: "How calls on one object run. Shared: concurrently. Exclusive: one at a time.
                               Reentrant: like Exclusive, but a call may call its own object again.

@@ -13,7 +13,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file oprc-route.proto.
  */
 export const file_oprc_route: GenFile = /*@__PURE__*/
-  fileDesc("ChBvcHJjLXJvdXRlLnByb3RvEgRvcHJjIhMKEUNsc1JvdXRpbmdSZXF1ZXN0IjEKD0Nsc1JvdXRpbmdUYWJsZRIeCgRjbHNzGAEgAygLMhAub3ByYy5DbHNSb3V0aW5nIsYDCgpDbHNSb3V0aW5nEgwKBG5hbWUYASABKAkSEgoKcGFydGl0aW9ucxgCIAEoBRInCgdyb3V0aW5nGAMgAygLMhYub3ByYy5QYXJ0aXRpb25Sb3V0aW5nEhMKCmdlbmVyYXRpb24Y6AcgASgEEikKDHBhcnRpdGlvbmluZxjpByABKA4yEi5vcHJjLlBhcnRpdGlvbmluZxIfCgVzbG90cxjqByADKAsyDy5vcHJjLlNsb3RSYW5nZRInCglmdW5jdGlvbnMY6wcgAygLMhMub3ByYy5GdW5jdGlvblJvdXRlEhUKDGxpbmtfYWRkcmVzcxjsByABKAkSFgoNbGlua19pZGVudGl0eRjtByABKAkSEQoIZGlzYWJsZWQY7gcgASgIEhAKB3JlbW92ZWQY7wcgASgIEhUKDHNuYXBzaG90X2VuZBjwByABKAgSEAoHcGFja2FnZRjxByABKAkSEwoKc2hhcmRfdHlwZRjyByABKAkSEgoJbmFtZXNwYWNlGPMHIAEoCRIZChBvdGhlcl9uYW1lc3BhY2VzGPQHIAMoCRIiCglleGFjdF9pZHMY9QcgASgLMg4ub3ByYy5FeGFjdElkcyIcCghFeGFjdElkcxIQCghkaXNhYmxlZBgBIAEoCCI7CglTbG90UmFuZ2USDQoFZmlyc3QYASABKA0SDAoEbGFzdBgCIAEoDRIRCglwYXJ0aXRpb24YAyABKA0i2wEKEFBhcnRpdGlvblJvdXRpbmcSHwoEZGF0YRgBIAEoCzIRLm9wcmMuRGF0YVJvdXRpbmcSOAoJZnVuY3Rpb25zGAMgAygLMiUub3ByYy5QYXJ0aXRpb25Sb3V0aW5nLkZ1bmN0aW9uc0VudHJ5EicKCHJlcGxpY2FzGOgHIAMoCzIULm9wcmMuUmVwbGljYVJvdXRpbmcaQwoORnVuY3Rpb25zRW50cnkSCwoDa2V5GAEgASgJEiAKBXZhbHVlGAIgASgLMhEub3ByYy5GdW5jUm91dGluZzoCOAEiNgoOUmVwbGljYVJvdXRpbmcSDgoGbWVtYmVyGAEgASgEEhQKDGxpbmtfYWRkcmVzcxgCIAEoCSIxCgtEYXRhUm91dGluZxILCgN1cmwYASABKAkSFQoMbGlua19hZGRyZXNzGOgHIAEoCSIaCgtGdW5jUm91dGluZxILCgN1cmwYASABKAkikwMKDUZ1bmN0aW9uUm91dGUSDAoEbmFtZRgBIAEoCRILCgN1cmwYAiABKAkSEQoJc3RhdGVsZXNzGAMgASgIEiQKBmFjY2VzcxgEIAEoDjIULm9wcmMuQWNjZXNzTW9kaWZpZXISEAoIZGlzYWJsZWQYBSABKAgSEgoKdGltZW91dF9tcxgGIAEoDRIRCglpbW11dGFibGUYByABKAgSFQoNZGVmYXVsdF9yb3V0ZRgIIAEoCBI6CgxkZWZhdWx0X2FyZ3MYCSADKAsyJC5vcHJjLkZ1bmN0aW9uUm91dGUuRGVmYXVsdEFyZ3NFbnRyeRIXCg9tYXhfY29uY3VycmVuY3kYCiABKA0SEQoJY29uZGl0aW9uGAsgASgJEhAKCHByb3RvY29sGAwgASgJEhcKD2xhdGVuY3lfZ29hbF9tcxgNIAEoDRIXCg93YWtlX3RpbWVvdXRfbXMYDiABKA0aMgoQRGVmYXVsdEFyZ3NFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBKmAKDFBhcnRpdGlvbmluZxIcChhQQVJUSVRJT05JTkdfVU5TUEVDSUZJRUQQABIXChNQQVJUSVRJT05JTkdfSEFTSEVEEAESGQoVUEFSVElUSU9OSU5HX0VYUExJQ0lUEAIqiAEKDkFjY2Vzc01vZGlmaWVyEh8KG0FDQ0VTU19NT0RJRklFUl9VTlNQRUNJRklFRBAAEhoKFkFDQ0VTU19NT0RJRklFUl9QVUJMSUMQARIcChhBQ0NFU1NfTU9ESUZJRVJfSU5URVJOQUwQAhIbChdBQ0NFU1NfTU9ESUZJRVJfUFJJVkFURRADMpEBCg5Sb3V0aW5nU2VydmljZRI/Cg1HZXRDbHNSb3V0aW5nEhcub3ByYy5DbHNSb3V0aW5nUmVxdWVzdBoVLm9wcmMuQ2xzUm91dGluZ1RhYmxlEj4KD1dhdGNoQ2xzUm91dGluZxIXLm9wcmMuQ2xzUm91dGluZ1JlcXVlc3QaEC5vcHJjLkNsc1JvdXRpbmcwAWIGcHJvdG8z");
+  fileDesc("ChBvcHJjLXJvdXRlLnByb3RvEgRvcHJjIhMKEUNsc1JvdXRpbmdSZXF1ZXN0IlYKD0Nsc1JvdXRpbmdUYWJsZRIeCgRjbHNzGAEgAygLMhAub3ByYy5DbHNSb3V0aW5nEiMKB2lzc3VlcnMY6AcgAygLMhEub3ByYy5Jc3N1ZXJSb3V0ZSLKBAoKQ2xzUm91dGluZxIMCgRuYW1lGAEgASgJEhIKCnBhcnRpdGlvbnMYAiABKAUSJwoHcm91dGluZxgDIAMoCzIWLm9wcmMuUGFydGl0aW9uUm91dGluZxITCgpnZW5lcmF0aW9uGOgHIAEoBBIpCgxwYXJ0aXRpb25pbmcY6QcgASgOMhIub3ByYy5QYXJ0aXRpb25pbmcSHwoFc2xvdHMY6gcgAygLMg8ub3ByYy5TbG90UmFuZ2USJwoJZnVuY3Rpb25zGOsHIAMoCzITLm9wcmMuRnVuY3Rpb25Sb3V0ZRIVCgxsaW5rX2FkZHJlc3MY7AcgASgJEhYKDWxpbmtfaWRlbnRpdHkY7QcgASgJEhEKCGRpc2FibGVkGO4HIAEoCBIQCgdyZW1vdmVkGO8HIAEoCBIVCgxzbmFwc2hvdF9lbmQY8AcgASgIEhAKB3BhY2thZ2UY8QcgASgJEhMKCnNoYXJkX3R5cGUY8gcgASgJEhIKCW5hbWVzcGFjZRjzByABKAkSGQoQb3RoZXJfbmFtZXNwYWNlcxj0ByADKAkSIgoJZXhhY3RfaWRzGPUHIAEoCzIOLm9wcmMuRXhhY3RJZHMSJQoKcHJvdGVjdGlvbhj2ByABKAsyEC5vcHJjLlByb3RlY3Rpb24SEAoHb3JpZ2lucxj3ByADKAkSJAoKcmF0ZV9saW1pdBj4ByABKAsyDy5vcHJjLlJhdGVMaW1pdBIjCgdpc3N1ZXJzGPkHIAMoCzIRLm9wcmMuSXNzdWVyUm91dGUifAoKUHJvdGVjdGlvbhIQCghkaXNhYmxlZBgBIAEoCBIMCgRjYWxsGAIgASgJEgwKBHJlYWQYAyABKAkSDQoFd3JpdGUYBCABKAkSHgoIYXBpX2tleXMYBSADKAsyDC5vcHJjLkFwaUtleRIRCglhdWRpdF9hbGwYBiABKAgiJgoGQXBpS2V5EgwKBG5hbWUYASABKAkSDgoGc2hhMjU2GAIgASgJIi4KCVJhdGVMaW1pdBISCgpwZXJfc2Vjb25kGAEgASgNEg0KBWJ1cnN0GAIgASgNInUKC0lzc3VlclJvdXRlEgwKBG5hbWUYASABKAkSCwoDdXJsGAIgASgJEhEKCWF1ZGllbmNlcxgDIAMoCRISCgpuYW1lc3BhY2VzGAQgAygJEhEKCWNhX2J1bmRsZRgFIAEoCRIRCglqd2tzX2pzb24YBiABKAkiHAoIRXhhY3RJZHMSEAoIZGlzYWJsZWQYASABKAgiOwoJU2xvdFJhbmdlEg0KBWZpcnN0GAEgASgNEgwKBGxhc3QYAiABKA0SEQoJcGFydGl0aW9uGAMgASgNItsBChBQYXJ0aXRpb25Sb3V0aW5nEh8KBGRhdGEYASABKAsyES5vcHJjLkRhdGFSb3V0aW5nEjgKCWZ1bmN0aW9ucxgDIAMoCzIlLm9wcmMuUGFydGl0aW9uUm91dGluZy5GdW5jdGlvbnNFbnRyeRInCghyZXBsaWNhcxjoByADKAsyFC5vcHJjLlJlcGxpY2FSb3V0aW5nGkMKDkZ1bmN0aW9uc0VudHJ5EgsKA2tleRgBIAEoCRIgCgV2YWx1ZRgCIAEoCzIRLm9wcmMuRnVuY1JvdXRpbmc6AjgBIjYKDlJlcGxpY2FSb3V0aW5nEg4KBm1lbWJlchgBIAEoBBIUCgxsaW5rX2FkZHJlc3MYAiABKAkiMQoLRGF0YVJvdXRpbmcSCwoDdXJsGAEgASgJEhUKDGxpbmtfYWRkcmVzcxjoByABKAkiGgoLRnVuY1JvdXRpbmcSCwoDdXJsGAEgASgJIqIDCg1GdW5jdGlvblJvdXRlEgwKBG5hbWUYASABKAkSCwoDdXJsGAIgASgJEhEKCXN0YXRlbGVzcxgDIAEoCBIkCgZhY2Nlc3MYBCABKA4yFC5vcHJjLkFjY2Vzc01vZGlmaWVyEhAKCGRpc2FibGVkGAUgASgIEhIKCnRpbWVvdXRfbXMYBiABKA0SEQoJaW1tdXRhYmxlGAcgASgIEhUKDWRlZmF1bHRfcm91dGUYCCABKAgSOgoMZGVmYXVsdF9hcmdzGAkgAygLMiQub3ByYy5GdW5jdGlvblJvdXRlLkRlZmF1bHRBcmdzRW50cnkSFwoPbWF4X2NvbmN1cnJlbmN5GAogASgNEhEKCWNvbmRpdGlvbhgLIAEoCRIQCghwcm90b2NvbBgMIAEoCRIXCg9sYXRlbmN5X2dvYWxfbXMYDSABKA0SFwoPd2FrZV90aW1lb3V0X21zGA4gASgNEg0KBWFsbG93GA8gASgJGjIKEERlZmF1bHRBcmdzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASpgCgxQYXJ0aXRpb25pbmcSHAoYUEFSVElUSU9OSU5HX1VOU1BFQ0lGSUVEEAASFwoTUEFSVElUSU9OSU5HX0hBU0hFRBABEhkKFVBBUlRJVElPTklOR19FWFBMSUNJVBACKogBCg5BY2Nlc3NNb2RpZmllchIfChtBQ0NFU1NfTU9ESUZJRVJfVU5TUEVDSUZJRUQQABIaChZBQ0NFU1NfTU9ESUZJRVJfUFVCTElDEAESHAoYQUNDRVNTX01PRElGSUVSX0lOVEVSTkFMEAISGwoXQUNDRVNTX01PRElGSUVSX1BSSVZBVEUQAzKRAQoOUm91dGluZ1NlcnZpY2USPwoNR2V0Q2xzUm91dGluZxIXLm9wcmMuQ2xzUm91dGluZ1JlcXVlc3QaFS5vcHJjLkNsc1JvdXRpbmdUYWJsZRI+Cg9XYXRjaENsc1JvdXRpbmcSFy5vcHJjLkNsc1JvdXRpbmdSZXF1ZXN0GhAub3ByYy5DbHNSb3V0aW5nMAFiBnByb3RvMw");
 
 /**
  * @generated from message oprc.ClsRoutingRequest
@@ -36,6 +36,11 @@ export type ClsRoutingTable = Message<"oprc.ClsRoutingTable"> & {
    * @generated from field: repeated oprc.ClsRouting clss = 1;
    */
   clss: ClsRouting[];
+
+  /**
+   * @generated from field: repeated oprc.IssuerRoute issuers = 1000;
+   */
+  issuers: IssuerRoute[];
 };
 
 /**
@@ -160,6 +165,35 @@ export type ClsRouting = Message<"oprc.ClsRouting"> & {
    * @generated from field: oprc.ExactIds exact_ids = 1013;
    */
   exactIds?: ExactIds | undefined;
+
+  /**
+   * Present if the class has rules. `disabled` and `exact_ids.disabled` are then always true, so
+   * that gateways which would ignore the rules answer 503.
+   *
+   * @generated from field: oprc.Protection protection = 1014;
+   */
+  protection?: Protection | undefined;
+
+  /**
+   * Origins of web pages that may call the class, in addition to those of the gateway.
+   *
+   * @generated from field: repeated string origins = 1015;
+   */
+  origins: string[];
+
+  /**
+   * Absent: no limit.
+   *
+   * @generated from field: oprc.RateLimit rate_limit = 1016;
+   */
+  rateLimit?: RateLimit | undefined;
+
+  /**
+   * With `snapshot_end` only: all issuers.
+   *
+   * @generated from field: repeated oprc.IssuerRoute issuers = 1017;
+   */
+  issuers: IssuerRoute[];
 };
 
 /**
@@ -168,6 +202,158 @@ export type ClsRouting = Message<"oprc.ClsRouting"> & {
  */
 export const ClsRoutingSchema: GenMessage<ClsRouting> = /*@__PURE__*/
   messageDesc(file_oprc_route, 2);
+
+/**
+ * The rules of a class, in CEL (api/workload/rules.ts). An empty rule refuses.
+ *
+ * @generated from message oprc.Protection
+ */
+export type Protection = Message<"oprc.Protection"> & {
+  /**
+   * Replaces ClsRouting.disabled and ExactIds.disabled.
+   *
+   * @generated from field: bool disabled = 1;
+   */
+  disabled: boolean;
+
+  /**
+   * @generated from field: string call = 2;
+   */
+  call: string;
+
+  /**
+   * @generated from field: string read = 3;
+   */
+  read: string;
+
+  /**
+   * @generated from field: string write = 4;
+   */
+  write: string;
+
+  /**
+   * @generated from field: repeated oprc.ApiKey api_keys = 5;
+   */
+  apiKeys: ApiKey[];
+
+  /**
+   * The audit log records every call, not only refusals and writes of raw state.
+   *
+   * @generated from field: bool audit_all = 6;
+   */
+  auditAll: boolean;
+};
+
+/**
+ * Describes the message oprc.Protection.
+ * Use `create(ProtectionSchema)` to create a new message.
+ */
+export const ProtectionSchema: GenMessage<Protection> = /*@__PURE__*/
+  messageDesc(file_oprc_route, 3);
+
+/**
+ * @generated from message oprc.ApiKey
+ */
+export type ApiKey = Message<"oprc.ApiKey"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * SHA-256 of the key's text, in lower-case hexadecimal.
+   *
+   * @generated from field: string sha256 = 2;
+   */
+  sha256: string;
+};
+
+/**
+ * Describes the message oprc.ApiKey.
+ * Use `create(ApiKeySchema)` to create a new message.
+ */
+export const ApiKeySchema: GenMessage<ApiKey> = /*@__PURE__*/
+  messageDesc(file_oprc_route, 4);
+
+/**
+ * A token bucket per caller and package.
+ *
+ * @generated from message oprc.RateLimit
+ */
+export type RateLimit = Message<"oprc.RateLimit"> & {
+  /**
+   * @generated from field: uint32 per_second = 1;
+   */
+  perSecond: number;
+
+  /**
+   * @generated from field: uint32 burst = 2;
+   */
+  burst: number;
+};
+
+/**
+ * Describes the message oprc.RateLimit.
+ * Use `create(RateLimitSchema)` to create a new message.
+ */
+export const RateLimitSchema: GenMessage<RateLimit> = /*@__PURE__*/
+  messageDesc(file_oprc_route, 5);
+
+/**
+ * A source of signed tokens that gateways accept.
+ *
+ * @generated from message oprc.IssuerRoute
+ */
+export type IssuerRoute = Message<"oprc.IssuerRoute"> & {
+  /**
+   * The first part of the ids of its callers. "kubernetes" is this cluster's API server.
+   *
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * The `iss` claim of its tokens, and the base of its OIDC discovery document.
+   *
+   * @generated from field: string url = 2;
+   */
+  url: string;
+
+  /**
+   * A token must name one of these.
+   *
+   * @generated from field: repeated string audiences = 3;
+   */
+  audiences: string[];
+
+  /**
+   * Namespaces whose classes accept its tokens; "*" stands for all.
+   *
+   * @generated from field: repeated string namespaces = 4;
+   */
+  namespaces: string[];
+
+  /**
+   * PEM of the authorities that sign its server certificate; empty: the system's.
+   *
+   * @generated from field: string ca_bundle = 5;
+   */
+  caBundle: string;
+
+  /**
+   * Its public keys as a JSON Web Key Set. If set, gateways fetch nothing.
+   *
+   * @generated from field: string jwks_json = 6;
+   */
+  jwksJson: string;
+};
+
+/**
+ * Describes the message oprc.IssuerRoute.
+ * Use `create(IssuerRouteSchema)` to create a new message.
+ */
+export const IssuerRouteSchema: GenMessage<IssuerRoute> = /*@__PURE__*/
+  messageDesc(file_oprc_route, 6);
 
 /**
  * @generated from message oprc.ExactIds
@@ -186,7 +372,7 @@ export type ExactIds = Message<"oprc.ExactIds"> & {
  * Use `create(ExactIdsSchema)` to create a new message.
  */
 export const ExactIdsSchema: GenMessage<ExactIds> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 3);
+  messageDesc(file_oprc_route, 7);
 
 /**
  * Slots first..last, both included.
@@ -215,7 +401,7 @@ export type SlotRange = Message<"oprc.SlotRange"> & {
  * Use `create(SlotRangeSchema)` to create a new message.
  */
 export const SlotRangeSchema: GenMessage<SlotRange> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 4);
+  messageDesc(file_oprc_route, 8);
 
 /**
  * @generated from message oprc.PartitionRouting
@@ -244,7 +430,7 @@ export type PartitionRouting = Message<"oprc.PartitionRouting"> & {
  * Use `create(PartitionRoutingSchema)` to create a new message.
  */
 export const PartitionRoutingSchema: GenMessage<PartitionRouting> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 5);
+  messageDesc(file_oprc_route, 9);
 
 /**
  * @generated from message oprc.ReplicaRouting
@@ -270,7 +456,7 @@ export type ReplicaRouting = Message<"oprc.ReplicaRouting"> & {
  * Use `create(ReplicaRoutingSchema)` to create a new message.
  */
 export const ReplicaRoutingSchema: GenMessage<ReplicaRouting> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 6);
+  messageDesc(file_oprc_route, 10);
 
 /**
  * @generated from message oprc.DataRouting
@@ -296,7 +482,7 @@ export type DataRouting = Message<"oprc.DataRouting"> & {
  * Use `create(DataRoutingSchema)` to create a new message.
  */
 export const DataRoutingSchema: GenMessage<DataRouting> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 7);
+  messageDesc(file_oprc_route, 11);
 
 /**
  * @generated from message oprc.FuncRouting
@@ -313,7 +499,7 @@ export type FuncRouting = Message<"oprc.FuncRouting"> & {
  * Use `create(FuncRoutingSchema)` to create a new message.
  */
 export const FuncRoutingSchema: GenMessage<FuncRouting> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 8);
+  messageDesc(file_oprc_route, 12);
 
 /**
  * One binding of the class as the gateway must treat it.
@@ -404,6 +590,13 @@ export type FunctionRoute = Message<"oprc.FunctionRoute"> & {
    * @generated from field: uint32 wake_timeout_ms = 14;
    */
   wakeTimeoutMs: number;
+
+  /**
+   * The rule that replaces Protection.call for this function; empty = none.
+   *
+   * @generated from field: string allow = 15;
+   */
+  allow: string;
 };
 
 /**
@@ -411,7 +604,7 @@ export type FunctionRoute = Message<"oprc.FunctionRoute"> & {
  * Use `create(FunctionRouteSchema)` to create a new message.
  */
 export const FunctionRouteSchema: GenMessage<FunctionRoute> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 9);
+  messageDesc(file_oprc_route, 13);
 
 /**
  * @generated from enum oprc.Partitioning
@@ -497,6 +690,7 @@ export const RoutingService: GenService<{
   /**
    * Every class once, then an entry whenever one changes. A class that went away arrives with
    * `removed`. The entry with `snapshot_end` closes the first pass: classes not sent before it are gone.
+   * That entry also lists the issuers, and is sent again whenever they change.
    *
    * @generated from rpc oprc.RoutingService.WatchClsRouting
    */

@@ -13,6 +13,10 @@ export const FUNCTION_ENV = {
   odgmEnabled: "ODGM_ENABLED",
   class: "OAAS_CLASS",
   callTimeoutMs: "OAAS_CALL_TIMEOUT_MS",
+  // The next three are set only for classes with rules.
+  namespace: "OAAS_NAMESPACE",
+  callerCaFile: "OAAS_CALLER_CA_FILE",
+  callerSigners: "OAAS_CALLER_SIGNERS",
 } as const;
 
 /** Calls under way are given their time when a pod ends; so long after its end it is not called. */
@@ -42,6 +46,18 @@ export interface FunctionConfig {
   readonly class?: string;
   /** Longest time of one call, in milliseconds: after SIGTERM those under way have as long. */
   readonly callTimeoutMs?: number;
+  /** Present if the class has rules: the function must then verify the credential of each call. */
+  readonly trust?: CallerTrust;
+}
+
+/** Which credentials (`x-oprc-caller`) a function of a protected class accepts. */
+export interface CallerTrust {
+  /** Namespace of the class. */
+  readonly namespace: string;
+  /** File with the PEM of the operator's authorities. It changes when they are renewed. */
+  readonly caFile: string;
+  /** URI names of the certificates that may sign: the gateway's and that of the class's members. */
+  readonly signers: readonly string[];
 }
 
 /** Result of {@link parseFunctionEnv}. */
@@ -60,6 +76,13 @@ export function renderFunctionEnv(config: FunctionConfig): Readonly<Record<strin
     ...(config.class === undefined ? {} : { [FUNCTION_ENV.class]: config.class }),
     [FUNCTION_ENV.odgmEnabled]: config.odgmService === undefined ? "false" : "true",
     ...(config.odgmService === undefined ? {} : { [FUNCTION_ENV.odgmService]: config.odgmService }),
+    ...(config.trust === undefined
+      ? {}
+      : {
+          [FUNCTION_ENV.namespace]: config.trust.namespace,
+          [FUNCTION_ENV.callerCaFile]: config.trust.caFile,
+          [FUNCTION_ENV.callerSigners]: config.trust.signers.join(","),
+        }),
   };
 }
 
@@ -82,6 +105,7 @@ export function parseFunctionEnv(
   if (timeout !== undefined && !/^[1-9]\d{0,6}$/.test(timeout)) {
     problems.push(`${FUNCTION_ENV.callTimeoutMs}: "${timeout}" is not 1 to 9999999 milliseconds`);
   }
+  const trust = readTrust(env, problems);
   if (problems.length > 0) return { kind: "invalid", problems };
   const cls = env[FUNCTION_ENV.class];
   const host = env[FUNCTION_ENV.host];
@@ -93,6 +117,21 @@ export function parseFunctionEnv(
       ...(enabled && service !== undefined && service !== "" ? { odgmService: service } : {}),
       ...(cls === undefined || cls === "" ? {} : { class: cls }),
       ...(timeout === undefined ? {} : { callTimeoutMs: Number(timeout) }),
+      ...(trust === undefined ? {} : { trust }),
     },
   };
+}
+
+/** An incomplete set of variables is a problem, because the function would run unprotected. */
+function readTrust(
+  env: Readonly<Record<string, string | undefined>>,
+  problems: string[],
+): CallerTrust | undefined {
+  const { namespace, callerCaFile, callerSigners } = FUNCTION_ENV;
+  if (!env[callerCaFile] && !env[callerSigners]) return undefined;
+  for (const name of [namespace, callerCaFile, callerSigners, FUNCTION_ENV.class]) {
+    if (!env[name]) problems.push(`${name}: must be set, because the class has rules`);
+  }
+  const signers = (env[callerSigners] ?? "").split(",");
+  return { namespace: env[namespace] ?? "", caFile: env[callerCaFile] ?? "", signers };
 }

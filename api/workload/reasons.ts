@@ -71,6 +71,14 @@ export const REASON_ROWS = {
   OBJECT_REQUIRED: { code: invalidArgument, http: 400 },
   CALL_ID: { code: GrpcCode.alreadyExists, http: 409 },
   ACCESS_DENIED: { code: permissionDenied, http: 403 },
+  /** The class has rules, and the call has no credential or an invalid one. */
+  UNAUTHENTICATED: { code: GrpcCode.unauthenticated, http: 401 },
+  /** The gateway has no keys of the token's issuer, so it cannot verify the token. */
+  ISSUER_UNAVAILABLE: { code: unavailable, http: 503, later: true },
+  /** The caller has exceeded the `rateLimit` of the package. */
+  RATE_LIMITED: { code: resourceExhausted, http: 429, later: true },
+  /** A gateway or member has not yet received the rules of a protected class. */
+  RULES_PENDING: { code: unavailable, http: 503, later: true },
 
   // What it asks for is not there, or not served.
   NO_CLASS: { code: notFound, http: 404 },

@@ -4,6 +4,7 @@
 
 import type { DnsLabel, Int32, NamedValue, Quantity } from "../../meta/index.ts";
 
+import type { CallerSettings, ClassRules, Rule } from "./callers.ts";
 import type { ClassRef } from "./function-spec.ts";
 
 /** Fields of a class of a package and of a resolved class. */
@@ -97,6 +98,11 @@ export interface ClassBody {
   readonly timers?: readonly Timer[];
   /** Limits of triggers. */
   readonly events?: EventPolicy;
+  /**
+   * Who may call the class from outside its package. If one class of a package has rules, all need
+   * them. Default: the class is open to everyone who reaches the gateway.
+   */
+  readonly allow?: ClassRules;
 }
 
 /** Type of the objects of a class. */
@@ -254,6 +260,8 @@ export interface FunctionBinding {
    * @maxLength 1024
    */
   readonly condition?: string;
+  /** Who may call this function; replaces the class's `allow.call`. Needs `allow` on the class. */
+  readonly allow?: Rule;
 }
 
 /** Concurrency of calls on one object. */
@@ -444,4 +452,6 @@ export interface ResolvedClass extends ClassBody {
    * @x-kubernetes-list-type atomic
    */
   readonly ancestors?: readonly ClassRef[];
+  /** Origins, API keys, rate limit and audit level of its package. */
+  readonly callers?: CallerSettings;
 }

@@ -1,4 +1,5 @@
 // Public face of the kinds of oaas.io/v1alpha1: types, identities, and what unset fields mean.
+export type * from "./callers.ts";
 export type * from "./class-runtime.ts";
 export type * from "./class-spec.ts";
 export type * from "./collection-spec.ts";

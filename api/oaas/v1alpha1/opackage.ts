@@ -10,6 +10,7 @@ import type {
   StatusBase,
 } from "../../meta/index.ts";
 
+import type { CallerSettings } from "./callers.ts";
 import type { ClassBody, KeyName } from "./class-spec.ts";
 import type { ShardAssignment, ShardType } from "./collection-spec.ts";
 import type { ClassRef, FunctionName, FunctionSpec } from "./function-spec.ts";
@@ -59,7 +60,7 @@ export interface OPackage extends KubeResource<OPackageSpec, OPackageStatus> {
 }
 
 /** Classes, functions, deployments. */
-export interface OPackageSpec {
+export interface OPackageSpec extends CallerSettings {
   /**
    * Version of the package, opaque.
    *

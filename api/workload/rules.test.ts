@@ -1,0 +1,36 @@
+import { expect, test } from "@jest/globals";
+
+import { classPrincipal, principalOf } from "./principal.ts";
+import { compileRule, ruleProblem } from "./rules.ts";
+
+const alice = principalOf("login", "alice", {
+  claims: { groups: ["admins"], verified: true, level: 3, org: { id: "a" }, name: "true" },
+});
+
+test.each([
+  ["caller.id == object.id", alice, "login:alice", undefined],
+  ["caller.id == object.id", alice, "login:bob", "it is false"],
+  ["caller.id == object.id", undefined, "", "it needs a credential"],
+  ["1 == 1", undefined, "", "it needs a credential"],
+  [" true\n", undefined, "", undefined],
+  ["", alice, "", "it is not set"],
+  ["'admins' in caller.claims.groups", alice, "", undefined],
+  ["caller.claims.verified", alice, "", undefined],
+  ["caller.claims.name", alice, "", "it is false"],
+  ["caller.claims.level >= 3 && caller.claims.org.id == 'a'", alice, "", undefined],
+  ["caller.claims.missing != 'x'", alice, "", expect.stringContaining("it failed")],
+  ["has(caller.claims.constructor)", alice, "", "it is false"],
+  ["caller.namespace == object.namespace", alice, "", "it is false"],
+  ["caller.namespace == object.namespace", classPrincipal("prod", "a.B"), "", undefined],
+  ["request.function == 'add'", alice, "", undefined],
+  ["caller.name == 'x'", alice, "", expect.stringContaining("it is invalid")],
+])("rule %j, caller %#", (text, caller, id, want) => {
+  const facts = { caller, object: { id, namespace: "prod" }, request: { function: "add" } };
+  expect(compileRule(text)(facts)).toEqual(want);
+});
+
+test("a rule must be a well-typed condition", () => {
+  expect(ruleProblem("caller.id")).toBe("its type is string, not bool");
+  expect(ruleProblem("caller.id ==")).toBeDefined();
+  expect(ruleProblem("caller.id.startsWith('key:')")).toBeUndefined();
+});

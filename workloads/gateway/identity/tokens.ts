@@ -1,0 +1,31 @@
+// The interface between the gateway's authorization and its verification of signed tokens.
+import type { Principal } from "#api/workload/principal.ts";
+
+/** A token that is valid for the namespace that it was presented to. */
+export interface VerifiedToken {
+  readonly kind: "verified";
+  readonly principal: Principal;
+  /** The principal as the value of its header, encoded once per token. */
+  readonly header: string;
+  /** The token's `exp`, in the time of `Date.now()`. */
+  readonly expiresAtMs: number;
+}
+
+/** A token that identifies nobody. The message holds no part of the token and no namespace. */
+export interface RefusedToken {
+  readonly kind: "refused";
+  readonly reason: "UNAUTHENTICATED" | "ISSUER_UNAVAILABLE" | "OVERLOADED";
+  readonly message: string;
+}
+
+/** Result of a verification. */
+export type TokenVerdict = VerifiedToken | RefusedToken;
+
+/** Verifies JSON Web Tokens of OIDC providers and of service accounts. */
+export interface TokenVerifier {
+  /**
+   * Verifies a bearer token for a class in `namespace`. The result is synchronous if it needs no
+   * signature check, as for a cached token. The promise never rejects.
+   */
+  verify(token: string, namespace: string): TokenVerdict | Promise<TokenVerdict>;
+}
