@@ -35,6 +35,8 @@ export interface CallingHost {
 
 /** Who calls, as credentials say it. */
 export interface Callers {
+  /** Namespace of the classes that this member serves. */
+  readonly namespace: string;
   /** What functions of this class are given. */
   issue(cls: string): string;
   /** The class that a credential vouches for; undefined: it is worth nothing here. */

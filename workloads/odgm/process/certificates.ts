@@ -32,6 +32,7 @@ export function callersOf({ folder, linkIdentities }: MemberTls, member: Member)
   const credentials = new CallerCredentials(folder, systemClock);
   const [own = "", ...gateways] = linkIdentities;
   return {
+    namespace: namespaceOfMember(own),
     issue: (cls) => credentials.issue(cls),
     callerOf: (text) => {
       const said = credentials.read(text);

@@ -116,6 +116,7 @@ export function statusOf(member: Member, version: string): MemberStatus {
     resigned: member.isResigned,
     objectIds: collection?.objectIds ?? "Folded",
     wantedObjectIds: collection?.wantedObjectIds ?? "",
+    enforcesRules: true,
     ...(member.committed === undefined ? {} : { committed: member.committed }),
     ...(member.metaStatus === undefined ? {} : { meta: member.metaStatus }),
   });

@@ -28,6 +28,7 @@ it.each([
 ])("keeps the list of alarms to its class (%#)", (resolvedClassJson, declared) => {
   const spec = create(CollectionSpecSchema, { collection: "shop.Cart", resolvedClassJson });
   const callers = {
+    namespace: "prod",
     issue: (cls: string) => cls,
     callerOf: (credential: string) => (credential === "expired" ? undefined : credential),
   };
