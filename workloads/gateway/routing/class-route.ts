@@ -1,12 +1,13 @@
 // One class of the routing table, checked and indexed once, so that a call costs a few look-ups.
 import type { ClsRouting, FunctionRoute } from "#api/gen/oprc-route_pb.ts";
 import { AccessModifier, Partitioning } from "#api/gen/oprc-route_pb.ts";
-import { namespaceOfMember } from "#api/workload/class-address.ts";
 import type { Condition } from "#api/workload/condition.ts";
-import type { ObjectIds } from "#api/workload/object-ids.ts";
 import { conditionOf, encodeDefaultArgs } from "#workloads/core/net/rest/index.ts";
 import type { SlotTable } from "#workloads/core/grid/slots/index.ts";
 import { makeSlotTable } from "#workloads/core/grid/slots/index.ts";
+
+import type { ClassPolicy } from "../access/policy.ts";
+import { policyOf } from "../access/policy.ts";
 
 /** Who may call a function. */
 export type FunctionAccess = "Public" | "Internal" | "Private";
@@ -45,13 +46,9 @@ export interface ReplicaLink {
 }
 
 /** One class as it is served. */
-export interface ClassRoute {
+export interface ClassRoute extends ClassPolicy {
   /** As the table names it: with its namespace before it unless it has the short address. */
   readonly name: string;
-  /** As requests name it. */
-  readonly cls: string;
-  /** Empty where the table does not say it. */
-  readonly namespace: string;
   /** Functions there mean their own class of this name, whether it is there now or not. */
   readonly otherNamespaces: ReadonlySet<string>;
   readonly generation: bigint;
@@ -69,10 +66,9 @@ export interface ClassRoute {
   /** URI SAN of the members. */
   readonly linkIdentity: string;
   readonly disabled: boolean;
-  readonly objectIds: ObjectIds;
   readonly functions: ReadonlyMap<string, FunctionTarget>;
-  /** Name of the function that answers calls which name none; empty if there is none. */
-  readonly defaultFunction: string;
+  /** Origins of web pages that may call the class, in addition to those of the gateway. */
+  readonly origins: readonly string[];
 }
 
 /** Result of {@link indexClass}. */
@@ -108,8 +104,7 @@ export function indexClass(entry: ClsRouting): IndexResult {
     kind: "ok",
     route: {
       name: entry.name,
-      cls: entry.name.slice(entry.name.indexOf("/") + 1),
-      namespace: entry.namespace === "" ? namespaceOfMember(entry.linkIdentity) : entry.namespace,
+      ...policyOf(entry),
       otherNamespaces: new Set(entry.otherNamespaces),
       generation: entry.generation,
       partitionCount,
@@ -120,9 +115,8 @@ export function indexClass(entry: ClsRouting): IndexResult {
       anyLink: entry.linkAddress,
       linkIdentity: entry.linkIdentity,
       disabled: entry.exactIds?.disabled ?? entry.disabled,
-      objectIds: entry.exactIds === undefined ? "Folded" : "Exact",
       functions: new Map(entry.functions.map((fn) => [fn.name, indexFunction(fn)])),
-      defaultFunction: entry.functions.find((fn) => fn.defaultRoute)?.name ?? "",
+      origins: entry.origins,
     },
   };
 }

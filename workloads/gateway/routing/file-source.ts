@@ -8,7 +8,7 @@ import { fromJson } from "@bufbuild/protobuf";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import type { ClsRouting } from "#api/gen/oprc-route_pb.ts";
+import type { ClsRouting, ClsRoutingTable } from "#api/gen/oprc-route_pb.ts";
 import { ClsRoutingTableSchema } from "#api/gen/oprc-route_pb.ts";
 
 import type { RouteTable } from "./table.ts";
@@ -17,9 +17,13 @@ const POLL_MS = 2000;
 
 /** The classes of a routes.json (proto3-JSON of oprc.ClsRoutingTable). Throws if it is none. */
 export function parseRoutes(text: string): readonly ClsRouting[] {
+  return parseTable(text).clss;
+}
+
+function parseTable(text: string): ClsRoutingTable {
   // JSON.parse answers exactly the JSON values.
   const json = JSON.parse(text) as JsonValue;
-  return fromJson(ClsRoutingTableSchema, json, { ignoreUnknownFields: true }).clss;
+  return fromJson(ClsRoutingTableSchema, json, { ignoreUnknownFields: true });
 }
 
 /** Keeps a table in step with a file. */
@@ -54,10 +58,10 @@ export class FileSource {
     try {
       const text = await readFile(this.#path, "utf8");
       if (text === this.#text) return;
-      const entries = parseRoutes(text);
+      const { clss: entries, issuers } = parseTable(text);
       this.#text = text;
       this.#complaint = undefined;
-      this.#table.loadFile(entries);
+      this.#table.loadFile(entries, issuers);
       this.#log.info("routes were read", { path: this.#path, classes: entries.length });
     } catch (cause: unknown) {
       const complaint = errorMessage(cause);

@@ -1,4 +1,7 @@
-import type { ClsRouting } from "#api/gen/oprc-route_pb.ts";
+import { equals } from "@bufbuild/protobuf";
+
+import type { ClsRouting, IssuerRoute } from "#api/gen/oprc-route_pb.ts";
+import { IssuerRouteSchema } from "#api/gen/oprc-route_pb.ts";
 import type { Logger } from "#api/base/index.ts";
 import { packageOf } from "#workloads/core/grid/demand/index.ts";
 
@@ -20,7 +23,8 @@ export interface Routes {
 
 /**
  * The routing table of a gateway: what the operator says, and what the file at start says. The
- * newer generation of a class wins. What the operator said is kept while it is away; a class that
+ * newer generation of a class wins, but the file never opens a class that the operator has
+ * protected. What the operator said is kept while it is away; a class that
  * its complete snapshot does not name is gone, unless it is away and the file is all that is left
  * to ask.
  */
@@ -35,6 +39,8 @@ export class RouteTable implements Routes {
   #loaded = false;
   /** Of the classes of each package; computed when it is asked for. */
   #namespaces: ReadonlyMap<string, ReadonlySet<string>> | undefined;
+  #issuers: readonly IssuerRoute[] = [];
+  readonly #issuerListeners: ((issuers: readonly IssuerRoute[]) => void)[] = [];
 
   constructor(log: Logger) {
     this.#log = log;
@@ -42,6 +48,16 @@ export class RouteTable implements Routes {
 
   get loaded(): boolean {
     return this.#loaded;
+  }
+
+  /** The issuers whose tokens count: the operator's list, or the file's until that arrives. */
+  get issuers(): readonly IssuerRoute[] {
+    return this.#issuers;
+  }
+
+  /** Calls the listener with the new list whenever {@link issuers} changes. */
+  onIssuers(listener: (issuers: readonly IssuerRoute[]) => void): void {
+    this.#issuerListeners.push(listener);
   }
 
   /** Number of classes that can be found. */
@@ -71,7 +87,11 @@ export class RouteTable implements Routes {
     if (written === undefined || !this.#fileCounts()) return told;
     // Generations of two namespaces say nothing about each other.
     if (written.namespace !== told.namespace) return told;
-    return written.generation > told.generation ? written : told;
+    if ((told.rules === undefined) === (written.rules === undefined)) {
+      return written.generation > told.generation ? written : told;
+    }
+    // A stale file may have the higher generation: a class that is created again restarts at 1.
+    return told.rules === undefined && written.generation >= told.generation ? written : told;
   }
 
   *all(): Iterable<ClassRoute> {
@@ -82,7 +102,7 @@ export class RouteTable implements Routes {
   }
 
   /** Replaces what the file says. An invalid entry keeps the one before it. */
-  loadFile(entries: readonly ClsRouting[]): void {
+  loadFile(entries: readonly ClsRouting[], issuers: readonly IssuerRoute[] = []): void {
     const next = new Map<string, ClassRoute>();
     for (const entry of entries) {
       const route = this.#index(entry, "file") ?? this.#file.get(entry.name);
@@ -91,6 +111,7 @@ export class RouteTable implements Routes {
     this.#file = next;
     this.#namespaces = undefined;
     this.#loaded = true;
+    if (!this.#snapshotComplete) this.#setIssuers(issuers);
   }
 
   /** A watch began: the operator will name every class, then close the snapshot. */
@@ -109,6 +130,7 @@ export class RouteTable implements Routes {
       this.#snapshotComplete = true;
       this.#operatorPresent = true;
       this.#loaded = true;
+      this.#setIssuers(entry.issuers);
       return;
     }
     this.#naming?.add(entry.name);
@@ -126,6 +148,16 @@ export class RouteTable implements Routes {
   watchEnded(): void {
     this.#naming = undefined;
     this.#operatorPresent = false;
+  }
+
+  #setIssuers(issuers: readonly IssuerRoute[]): void {
+    const isKept = (issuer: IssuerRoute, at: number): boolean => {
+      const known = this.#issuers[at];
+      return known !== undefined && equals(IssuerRouteSchema, known, issuer);
+    };
+    if (issuers.length === this.#issuers.length && issuers.every(isKept)) return;
+    this.#issuers = issuers;
+    for (const listener of this.#issuerListeners) listener(issuers);
   }
 
   /** Beside a present operator with a complete snapshot the file has nothing to add. */
