@@ -932,6 +932,11 @@ spec:
                       disabled:
                         description: It is not served. Default false.
                         type: boolean
+                      external:
+                        description: The address is not a workload of the class. If the class has rules, the function is
+                          told who calls, but gets no credential with which it could call as the
+                          class. Default false.
+                        type: boolean
                       latencyGoalMs:
                         description: "Time within which 95 of 100 calls shall end. Gateways count the calls that take
                           longer; none is ended for it. Default: no goal."

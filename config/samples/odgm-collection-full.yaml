@@ -56,6 +56,7 @@ spec:
       maxConcurrency: 64
       latencyGoalMs: 100
       wakeTimeoutMs: 120000
+      external: false
     - name: cancel
       disabled: true
     - name: read

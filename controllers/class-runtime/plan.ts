@@ -273,6 +273,11 @@ export function concurrencyOf(
   return set.length === 0 ? 0 : Math.min(...set);
 }
 
+/** Whether the function must get no credential. Open classes give one to every function. */
+export function isExternal({ spec }: ClassRuntime, fn: FunctionSpec | undefined): boolean {
+  return spec.resolvedClass?.allow !== undefined && fn?.provision?.staticUrl !== undefined;
+}
+
 /** The shorter one of the function's own goal and that of its runtime; undefined: no goal. */
 export function latencyGoalOf(
   fn: FunctionSpec | undefined,

@@ -20,6 +20,7 @@ export const served: readonly string[] = [
   "routes[].asyncResultTtlSeconds",
   "routes[].builtin",
   "routes[].disabled",
+  "routes[].external",
   "routes[].latencyGoalMs",
   "routes[].macro",
   "routes[].maxConcurrency",

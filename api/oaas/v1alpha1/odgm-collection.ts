@@ -208,6 +208,11 @@ export interface FunctionRoute {
   readonly builtin?: BuiltinFunction;
   /** Protocol at that address. Default Grpc. */
   readonly protocol?: FunctionProtocol;
+  /**
+   * The address is not a workload of the class. If the class has rules, the function is told who
+   * calls, but gets no credential with which it could call as the class. Default false.
+   */
+  readonly external?: boolean;
   /** It needs no object. Default false. */
   readonly stateless?: boolean;
   /**

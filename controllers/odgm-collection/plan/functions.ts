@@ -18,6 +18,8 @@ export interface RoutedFunction {
   readonly builtin: string;
   /** "Http"; empty for gRPC, as in generations without it. */
   readonly protocol: string;
+  /** It never gets the credential of a protected class. */
+  readonly external: boolean;
   /** The gateway calls it by itself. */
   readonly stateless: boolean;
   /** One replica of a partition calls it at a time. */
@@ -68,6 +70,7 @@ export function routedFunctions({
       macro,
       builtin,
       protocol: routedProtocol(route.protocol),
+      external: given.external ?? false,
       stateless: stateless && !isHeard && !standby && !isInner,
       standby,
       activeOrdinals: standby ? (given.activeGroup ?? []).map((number) => number - 1) : [],

@@ -120,6 +120,7 @@ spec:
       maxConcurrency: 20
       latencyGoalMs: 200
       wakeTimeoutMs: 60000
+      external: true
       standby: true
       activeGroup: [1]
       asyncResultTtlSeconds: 600
