@@ -18,6 +18,7 @@ import type { LinkSecurity } from "./calls/member-pool.ts";
 import { MemberPool } from "./calls/member-pool.ts";
 import type { Targets } from "./calls/options.ts";
 import { callersOf } from "./callers.ts";
+import { openTokenVerifier } from "./identity/open.ts";
 import { GatewayMetrics } from "./metrics.ts";
 import { FileSource } from "./routing/file-source.ts";
 import { findClass } from "./routing/find-class.ts";
@@ -158,6 +159,7 @@ export async function startGateway(config: GatewayConfig, log: Logger): Promise<
       : undefined;
   if (folder !== undefined) exposeExpiry(metrics.registry, folder);
   const sources = openSources(config, folder, { metrics, log });
+  const tokens = openTokenVerifier(sources.table, metrics.registry, log);
   const members = new MemberPool(securityOf(config, folder), log);
   const functions = new FunctionPool();
   const dispatcher = new Dispatcher({
@@ -210,6 +212,7 @@ export async function startGateway(config: GatewayConfig, log: Logger): Promise<
       ending = true;
       await front.close(graceMs);
       await sources.stop();
+      tokens.close();
       members.close();
       functions.close();
       folder?.close();

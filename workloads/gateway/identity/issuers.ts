@@ -1,0 +1,95 @@
+// The issuers of the routing table with their keys, and the choice of the issuer for a token.
+import type { IssuerRoute } from "#api/gen/oprc-route_pb.ts";
+import { BUILT_IN_ISSUERS } from "#api/workload/principal.ts";
+
+import type { IssuerKeysOptions } from "./issuer-keys.ts";
+import { IssuerKeys } from "./issuer-keys.ts";
+import type { Jwt } from "./jwt.ts";
+import { unauthenticated } from "./jwt.ts";
+import type { RefusedToken } from "./tokens.ts";
+
+/** An issuer as the routing table describes it. */
+export type IssuerSpec = Omit<IssuerRoute, "$typeName" | "$unknown">;
+
+/** An issuer with its keys. */
+export interface Issuer {
+  readonly kind: "issuer";
+  readonly spec: IssuerSpec;
+  readonly keys: IssuerKeys;
+}
+
+/** Also the answer if the issuer serves only other namespaces, which a caller must not learn. */
+const UNKNOWN_ISSUER = unauthenticated(
+  'the token has an unknown issuer: no Issuer for this namespace has its "iss" as url',
+);
+const WRONG_AUDIENCE = unauthenticated(
+  'the token has the wrong audience: its "aud" names none of the audiences of its issuer',
+);
+
+/** The issuers that a gateway accepts. */
+export class Issuers {
+  readonly #options: IssuerKeysOptions;
+  #all: readonly Issuer[] = [];
+  /** The specs of `#all` as text, to recognize a table without changes. */
+  #text = "[]";
+  #keysBySource = new Map<string, IssuerKeys>();
+
+  constructor(options: IssuerKeysOptions) {
+    this.#options = options;
+  }
+
+  /** In order of precedence. The array is replaced only when an issuer changes. */
+  get all(): readonly Issuer[] {
+    return this.#all;
+  }
+
+  /** Replaces all issuers. Keys are kept as long as their source is the same. */
+  set(specs: readonly IssuerSpec[]): void {
+    const sorted = specs.toSorted(byPrecedence);
+    const text = JSON.stringify(sorted);
+    if (text === this.#text) return;
+    this.#text = text;
+    const previous = this.#keysBySource;
+    const next = new Map<string, IssuerKeys>();
+    this.#all = sorted
+      .filter((spec) => this.#hasValidName(spec))
+      .map((spec) => {
+        const source = JSON.stringify([spec.url, spec.caBundle, spec.jwksJson]);
+        const keys =
+          next.get(source) ?? previous.get(source) ?? new IssuerKeys(spec, this.#options);
+        next.set(source, keys);
+        return { kind: "issuer", spec, keys };
+      });
+    this.#keysBySource = next;
+    for (const [source, keys] of previous) if (!next.has(source)) keys.close();
+  }
+
+  /** The first issuer that has the token's URL and one of its audiences, and serves `namespace`. */
+  find(jwt: Jwt, namespace: string): Issuer | RefusedToken {
+    let refusal = UNKNOWN_ISSUER;
+    for (const issuer of this.#all) {
+      const { url, namespaces, audiences } = issuer.spec;
+      if (url !== jwt.issuerUrl) continue;
+      if (!namespaces.includes("*") && !namespaces.includes(namespace)) continue;
+      if (audiences.some((audience) => jwt.audiences.includes(audience))) return issuer;
+      refusal = WRONG_AUDIENCE;
+    }
+    return refusal;
+  }
+
+  /** The callers of an issuer with an invalid name could have the ids of other callers. */
+  #hasValidName({ name }: IssuerSpec): boolean {
+    const isReserved = name === BUILT_IN_ISSUERS.key || name === BUILT_IN_ISSUERS.class;
+    if (name !== "" && !name.includes(":") && !isReserved) return true;
+    this.#options.log.warn("an issuer with a reserved or invalid name is ignored", {
+      issuer: name,
+    });
+    return false;
+  }
+}
+
+/** "kubernetes" first, then by name, so that all gateways give a token the same caller id. */
+function byPrecedence(a: IssuerSpec, b: IssuerSpec): number {
+  const rank = ({ name }: IssuerSpec): string => (name === BUILT_IN_ISSUERS.kubernetes ? "" : name);
+  return Number(rank(a) > rank(b)) - Number(rank(a) < rank(b));
+}
