@@ -78,7 +78,7 @@ export const REASON_ROWS = {
   /** The caller has exceeded the `rateLimit` of the package. */
   RATE_LIMITED: { code: resourceExhausted, http: 429, later: true },
   /** A gateway or member has not yet received the rules of a protected class. */
-  RULES_PENDING: { code: unavailable, http: 503, later: true },
+  RULES_PENDING: { code: unavailable, http: 503, later: true, notDone: true },
 
   // What it asks for is not there, or not served.
   NO_CLASS: { code: notFound, http: 404 },

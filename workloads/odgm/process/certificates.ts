@@ -9,6 +9,7 @@ import { CallerCredentials, openTlsFolder } from "#workloads/platform/index.ts";
 
 import type { Callers } from "../invoke/function-call.ts";
 import type { Member } from "../member/member.ts";
+import { isProtected } from "../meta/protection.ts";
 
 /** What a member shows to others, and which identities it admits. */
 export interface MemberTls {
@@ -31,18 +32,21 @@ export async function openTls(role: OdgmRole, log: Logger): Promise<MemberTls | 
 export function callersOf({ folder, linkIdentities }: MemberTls, member: Member): Callers {
   const credentials = new CallerCredentials(folder, systemClock);
   const [own = "", ...gateways] = linkIdentities;
+  const ownNamespace = namespaceOfMember(own);
   return {
-    namespace: namespaceOfMember(own),
+    namespace: ownNamespace,
     issue: (cls) => credentials.issue(cls),
     callerOf: (text) => {
       const said = credentials.read(text);
       if (said === undefined) return undefined;
       const [cls = "", namespace] = said.cls.split("/").reverse();
-      // Of a package that is in several namespaces gateways say which one calls.
-      if (namespace !== undefined && namespace !== namespaceOfMember(own)) return undefined;
-      const isOurs = cls === member.owner.collection && said.signers.includes(own);
-      const isVouchedFor = isOurs || gateways.some((name) => said.signers.includes(name));
-      return isVouchedFor ? cls : undefined;
+      if (namespace !== undefined && namespace !== ownNamespace) return undefined;
+      if (cls === member.owner.collection && said.signers.includes(own)) return cls;
+      if (!gateways.some((name) => said.signers.includes(name))) return undefined;
+      // A gateway omits the namespace for an open package that exists in only one. Such a
+      // credential may have been issued to a class of the same name in another namespace.
+      const needsNamespace = member.collections.some(({ spec }) => isProtected(spec));
+      return needsNamespace && namespace === undefined ? undefined : cls;
     },
   };
 }

@@ -38,6 +38,8 @@ export interface OdgmOptions {
   readonly config: OdgmConfig;
   readonly log: Logger;
   readonly version: string;
+  /** Issues and verifies credentials instead of the certificates, as in `oaas dev`. */
+  readonly callers?: Callers;
   /** A commit or sync failed: end the process at once, nothing more may be answered. */
   readonly onStoreFailure: (cause: unknown) => void;
 }
@@ -92,7 +94,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   const mover = new SlotMover(member, log, nodeTimers);
   const stopSweeping = sweepExpired(member, nodeTime, log);
   const functions = new FunctionPool();
-  const callers = tls && callersOf(tls, member);
+  const callers = options.callers ?? (tls && callersOf(tls, member));
   const parts = { member, metrics, functions, callers };
   const routes = routesOf(config, parts, () => context.calls);
   const events = startEvents(options, { ...parts, routes }, () => context.calls);

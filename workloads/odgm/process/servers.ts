@@ -8,7 +8,7 @@ import { DataService, file_oprc_data } from "#api/gen/oprc-data_pb.ts";
 import { file_oprc_invoke, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import type { UseReporter } from "#api/workload/function-use.ts";
 import type { OdgmConfig } from "#api/workload/odgm.ts";
-import type { GrpcServer } from "#workloads/platform/index.ts";
+import type { GrpcServer, GrpcServices } from "#workloads/platform/index.ts";
 import {
   addHealthService,
   addReflection,
@@ -66,10 +66,7 @@ export async function startServers(
     role.kind === "member"
       ? await startGrpcServer(
           { listen: role.linkListen, ...admit(tls?.linkIdentities ?? []) },
-          (server) => {
-            addLink(server, context);
-            addBackup(server, member);
-          },
+          (server) => addLinkPort(server, member, context),
         )
       : undefined;
   const unread = {
@@ -77,25 +74,41 @@ export async function startServers(
     log: options.log,
     onCut: () => context.metrics.connectionCut(),
   };
-  const grpc = await startGrpcServer({ listen: config.listen, unread }, (server) => {
-    addDataServices(server, context);
-    addHealthService(server, {
-      services: [DataService, OprcFunction, Invocations, DataStream].map(
-        (service) => service.typeName,
-      ),
-      isServing: () => member.collections.length > 0,
-    });
-    if (!config.reflection) return;
-    addReflection(server, [
-      file_oprc_data,
-      file_oprc_invoke,
-      file_oaas_events,
-      file_oaas_invocation,
-      file_oaas_stream,
-      file_grpc_health,
-    ]);
-  });
+  const grpc = await startGrpcServer({ listen: config.listen, unread }, (server) =>
+    addDataPort(server, member, context, config),
+  );
   return { grpc, link, admin };
+}
+
+/** Registers every service of port 8081. */
+export function addLinkPort(server: GrpcServices, member: Member, context: ServiceContext): void {
+  addLink(server, context);
+  addBackup(server, member);
+}
+
+/** Registers every service of port 8080. */
+export function addDataPort(
+  server: GrpcServices,
+  member: Member,
+  context: ServiceContext,
+  { reflection }: Pick<OdgmConfig, "reflection">,
+): void {
+  addDataServices(server, context);
+  addHealthService(server, {
+    services: [DataService, OprcFunction, Invocations, DataStream].map(
+      (service) => service.typeName,
+    ),
+    isServing: () => member.collections.length > 0,
+  });
+  if (!reflection) return;
+  addReflection(server, [
+    file_oprc_data,
+    file_oprc_invoke,
+    file_oaas_events,
+    file_oaas_invocation,
+    file_oaas_stream,
+    file_grpc_health,
+  ]);
 }
 
 /** Health and metrics; undefined if they are switched off. */

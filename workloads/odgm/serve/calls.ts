@@ -30,6 +30,7 @@ import { answerRead, answerWrite, forCaller } from "./answers.ts";
 import { withClassRules, hiddenFromCaller } from "./class-state.ts";
 import type { DecodeSettings, ObjectRead } from "./decode.ts";
 import { decodeObjectList, decodeRead, decodeWrite } from "./decode.ts";
+import { admit, checkOutsideWrite } from "./door.ts";
 import { answerLookup } from "./invocation-lookup.ts";
 import { answerEverywhere } from "./list-everywhere.ts";
 import { answerObjectList, answerStats } from "./listings.ts";
@@ -88,9 +89,14 @@ export class Calls {
   }
 
   #withRetries(call: DataCall, respond: Responder, run: Parameters<typeof withRetries>[3]): Cancel {
-    return withRetries(this.#waits, call, respond, run);
+    return withRetries(this.#waits, call, respond, (now, answer) => run(this.#admit(now), answer));
   }
 
+  #admit(call: DataCall): DataCall {
+    return admit(this.#member.collections, this.#callers, call);
+  }
+
+  /** Every case passes the door, either here or once per attempt in `#withRetries`. */
   #handle(call: DataCall, respond: Responder): Cancel {
     switch (call.method) {
       case Method.GET:
@@ -107,8 +113,9 @@ export class Calls {
       case Method.LIST_OBJECTS:
         return this.#withRetries(call, respond, this.#listObjects);
       case Method.STATS:
-        return answerStats(this.#member, call, respond);
+        return answerStats(this.#member, this.#admit(call), respond);
       case Method.CAPABILITIES:
+        this.#admit(call);
         respond.ok([
           encodeCapabilities({ stringEntryKeys: this.#settings.entryKeys, events: true }),
         ]);
@@ -124,16 +131,16 @@ export class Calls {
         );
       case Method.OPEN_SESSION:
       case Method.CLOSE_SESSION:
-        return this.#session(call, respond);
+        return this.#session(this.#admit(call), respond);
       case Method.GROUP:
-        answerGroup(this.#member, call, respond);
+        answerGroup(this.#member, this.#admit(call), respond);
         return undefined;
       case Method.MOVE_SLOTS:
-        return answerMove(this.#member, call, respond);
+        return answerMove(this.#member, this.#admit(call), respond);
       case Method.LIST_DEAD_LETTERS:
-        return answerDeadLetters(this.#member, call, respond);
+        return answerDeadLetters(this.#member, this.#admit(call), respond);
       case Method.EVENT:
-        return answerEvent(this.#member, call, respond);
+        return answerEvent(this.#member, this.#admit(call), respond);
       case Method.UNSPECIFIED:
       case Method.CANCEL:
       default:
@@ -165,6 +172,7 @@ export class Calls {
     const decoded = decodeWrite(call.method, call.request, this.#decoding);
     const { request, view } = decoded;
     const { collection, owner } = this.#locate(call, request, decoded.write.id);
+    checkOutsideWrite(collection, this.#callers, call, decoded.write);
     if (owner.kind === "remote") return forward(this.#member, { call, collection, owner }, given);
     const respond = view ? forCaller(request, given) : given;
     const { shard } = owner;

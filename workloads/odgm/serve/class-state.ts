@@ -18,6 +18,7 @@ import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import type { Callers } from "../invoke/function-call.ts";
 import { callerIn } from "../invoke/function-call.ts";
+import { isProtected } from "../meta/protection.ts";
 
 const states = new WeakMap<CollectionSpec, { readonly state: ClassState | undefined }>();
 
@@ -34,21 +35,24 @@ export function classState(spec: CollectionSpec): ClassState | undefined {
 
 /**
  * The entries that the caller may neither read nor write. Without certificates callers cannot be
- * identified, and nothing is hidden.
+ * identified: an open class then hides nothing, and a protected one treats all as outside callers.
  */
 export function hiddenFromCaller(
   spec: CollectionSpec,
   callers: Callers | undefined,
   { headers }: Pick<DataCall, "headers">,
 ): HiddenEntries {
-  if (callers === undefined) return NOTHING_HIDDEN;
+  const isOpen = !isProtected(spec);
+  if (callers === undefined && isOpen) return NOTHING_HIDDEN;
   const state = classState(spec);
-  const caller = callerIn(callers, headers);
+  const caller = callers && callerIn(callers, headers);
   const hasClosed = state !== undefined && state.access.size > 0;
   const declared = hasClosed ? hiddenFrom(state, caller) : NOTHING_HIDDEN;
   // A runner that cannot see the list of alarms skips them, so an expired credential still sees it.
-  // Gateways pass on only credentials that they have verified.
-  const mayBeOwn = caller === undefined ? CALLER_HEADER in headers : caller === spec.collection;
+  // Gateways pass on only credentials that they have verified. A protected class refuses calls with
+  // an expired credential instead (`door.ts`).
+  const mayBeOwn =
+    caller === undefined ? isOpen && CALLER_HEADER in headers : caller === spec.collection;
   if (mayBeOwn) return declared;
   return declared.size === 0 ? SYSTEM_HIDDEN : new Map([...declared, ...SYSTEM_HIDDEN]);
 }

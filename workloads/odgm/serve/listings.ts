@@ -1,5 +1,6 @@
 // Pages of ListObjects (of all partitions of a hashed collection: list-everywhere.ts), and Stats.
 // If a member cannot be asked the answer is a failure, never a part.
+import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectItem } from "#workloads/core/grid/store/index.ts";
 import {
@@ -14,6 +15,7 @@ import type { Cancel, DataCall } from "../base/call.ts";
 import { toFailure } from "../base/errors.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import type { Member } from "../member/member.ts";
+import { isProtected } from "../meta/protection.ts";
 import type { ReadWish, Shard } from "../shards/shard.ts";
 import { stillMoving } from "../shards/slots.ts";
 import type { Page } from "./decode.ts";
@@ -60,10 +62,17 @@ function refusalWhileFilling(
   return isFilling ? stillMoving(shard.partition) : undefined;
 }
 
-/** Objects per partition: of this member, and of all members unless the call came from one. */
+/**
+ * Objects per partition: of this member, and of all members unless the call came from one.
+ * Protected classes are left out unless the call has a principal.
+ */
 export function answerStats(member: Member, call: DataCall, respond: Responder): Cancel {
-  const local = encodeStats(member.stats());
-  const peers = call.forwarded ? [] : member.collections.flatMap((collection) => collection.peers);
+  const isAuthorized = call.headers[PRINCIPAL_HEADER] !== undefined;
+  const shown = member.collections.filter(({ spec }) => isAuthorized || !isProtected(spec));
+  const local = encodeStats(
+    member.stats().filter(({ collection }) => shown.some(({ name }) => name === collection)),
+  );
+  const peers = call.forwarded ? [] : shown.flatMap((collection) => collection.peers);
   if (peers.length === 0) {
     respond.ok([local]);
     return undefined;

@@ -115,5 +115,6 @@ function mayComeAgain({ isOwn, respondAsync, identity }: DataCall, reason: strin
   if (isOwn === true) return reason === "SLOT_MOVING";
   // Without a key of its caller each attempt would be accepted as another invocation.
   if (reason === "LINK_LOST") return respondAsync !== true || identity !== undefined;
-  return isPassing(reason);
+  // Another member has rules that this one is about to receive.
+  return isPassing(reason) || reason === "RULES_PENDING";
 }

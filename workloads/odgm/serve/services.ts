@@ -8,6 +8,7 @@ import { Invocations } from "#api/gen/oaas-invocation_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { DataService } from "#api/gen/oprc-data_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
+import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import {
   CALLER_HEADER,
   encodeSessionToken,
@@ -93,8 +94,9 @@ export function addLink(services: GrpcServices, context: ServiceContext): void {
 function exchange({ calls, metrics }: ServiceContext, isFromMember: boolean): StreamHandler {
   return (call, respond) => {
     const timeoutMs = call.deadlineMs === 0 ? DEFAULT_TIMEOUT_MS : call.deadlineMs;
+    const forwarded = isFromMember && call.forwarded;
     return calls.handle(
-      { ...call, isFromMember, timeoutMs: Math.min(timeoutMs, TIMEOUT_MS_MAX) },
+      { ...call, isFromMember, forwarded, timeoutMs: Math.min(timeoutMs, TIMEOUT_MS_MAX) },
       new CountedCall(respond, metrics, call.method),
     );
   };
@@ -144,7 +146,12 @@ function dataCall(request: Buffer, call: ServerCall, method: Method): Read {
   if (read.kind === "invalid") return refuse(read.reason, read.message);
   const timeoutMs = Math.max(1, Math.min(leftMs, TIMEOUT_MS_MAX));
   const { idempotencyKey: key, demand, session, token, respondAsync, caller, trace } = read.headers;
-  const headers = caller === undefined ? { ...trace } : { ...trace, [CALLER_HEADER]: caller };
+  const headers: Record<string, string> = { ...trace };
+  if (caller !== undefined) {
+    headers[CALLER_HEADER] = caller;
+    const principal = call.header(PRINCIPAL_HEADER);
+    if (principal !== undefined) headers[PRINCIPAL_HEADER] = principal;
+  }
   return {
     method,
     request,

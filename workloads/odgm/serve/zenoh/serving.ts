@@ -10,6 +10,7 @@ import { refuse, toFailure } from "../../base/errors.ts";
 import { nodeTimers } from "../../base/timers.ts";
 import { findActive } from "../../invoke/standby.ts";
 import type { Member } from "../../member/member.ts";
+import { isProtected } from "../../meta/protection.ts";
 import type { Shard } from "../../shards/shard.ts";
 import type { ServiceContext } from "../services.ts";
 import { CountedCall } from "../services.ts";
@@ -66,7 +67,10 @@ export class ZenohServing {
   }
 
   #declare(): void {
-    const served = this.#host.member.collections.filter(({ spec }) => !spec.disabled);
+    // Zenoh carries no identity. Until the keys of a class that has just received rules are
+    // withdrawn, the door refuses its calls.
+    const { collections } = this.#host.member;
+    const served = collections.filter(({ spec }) => !spec.disabled && !isProtected(spec));
     this.#client.declare(
       served.flatMap(({ name, ownShards }) =>
         ownShards.filter(isUpToDate).flatMap(({ partition }) => declarationsOf(name, partition)),

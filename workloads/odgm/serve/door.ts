@@ -1,0 +1,189 @@
+// Admits calls to protected classes. Gateways evaluate the rules; a member only ensures that a call
+// has passed a gateway or comes from the class itself.
+//
+// An admitted call to a protected class has a trustworthy principal header. A call to an open class
+// loses that header, so a member with an outdated generation cannot forward a forged one.
+import { fromBinary } from "@bufbuild/protobuf";
+
+import { ListDeadLettersRequestSchema } from "#api/gen/oaas-events_pb.ts";
+import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import {
+  classPrincipal,
+  encodePrincipal,
+  parsePrincipal,
+  PRINCIPAL_HEADER,
+} from "#api/workload/principal.ts";
+import { CALLER_HEADER, packageOf } from "#workloads/core/grid/demand/index.ts";
+import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
+import { WireReader } from "#workloads/core/net/protobuf/index.ts";
+
+import type { DataCall } from "../base/call.ts";
+import { refuse } from "../base/errors.ts";
+import type { Callers } from "../invoke/function-call.ts";
+import { callerIn } from "../invoke/function-call.ts";
+import type { ServedCollection } from "../member/collection.ts";
+import { isProtected } from "../meta/protection.ts";
+
+/**
+ * What a method needs on the link if the class is protected. On port 8080 every method needs a
+ * credential of the class.
+ *
+ * - `principal`: the principal header, which shows that the call was authorized.
+ * - `filtered`: nothing, but without that header the answer leaves out protected classes.
+ * - `certificate`: nothing beyond mutual TLS. Gateways relay no such request of a client, or the
+ *   answer says nothing about the class.
+ */
+export type LinkRequirement = "principal" | "filtered" | "certificate";
+
+/** The requirement of every method. Numbers that this program does not know need `principal`. */
+export const LINK_REQUIREMENTS: Readonly<Record<Method, LinkRequirement>> = {
+  [Method.UNSPECIFIED]: "principal",
+  [Method.GET]: "principal",
+  [Method.GET_VALUE]: "principal",
+  [Method.LIST_VALUES]: "principal",
+  [Method.LIST_OBJECTS]: "principal",
+  [Method.SET]: "principal",
+  [Method.MERGE]: "principal",
+  [Method.DELETE]: "principal",
+  [Method.SET_VALUE]: "principal",
+  [Method.DELETE_VALUE]: "principal",
+  [Method.BATCH_SET_VALUES]: "principal",
+  [Method.INVOKE_FN]: "principal",
+  [Method.INVOKE_OBJ]: "principal",
+  [Method.GET_INVOCATION]: "principal",
+  [Method.LIST_DEAD_LETTERS]: "principal",
+  [Method.STATS]: "filtered",
+  [Method.CAPABILITIES]: "certificate",
+  [Method.CANCEL]: "certificate",
+  [Method.OPEN_SESSION]: "certificate",
+  [Method.CLOSE_SESSION]: "certificate",
+  [Method.GROUP]: "certificate",
+  [Method.MOVE_SLOTS]: "certificate",
+  [Method.EVENT]: "certificate",
+};
+
+type Collection = Pick<ServedCollection, "name" | "spec">;
+
+/**
+ * Returns the call with the principal header that it runs with. Throws UNAUTHENTICATED or
+ * RULES_PENDING. Must be applied to each attempt, because a call may wait for a new generation.
+ */
+export function admit(
+  collections: readonly Collection[],
+  callers: Callers | undefined,
+  call: DataCall,
+): DataCall {
+  const requirement = call.isFromMember ? LINK_REQUIREMENTS[call.method] : undefined;
+  if (requirement === "certificate") return call;
+  const target = protectedTarget(collections, call);
+  if (target === undefined) return withoutPrincipal(call);
+  if (requirement === "filtered") return call;
+  const { name } = target;
+  if (call.isFromMember) {
+    checkLinkCall(name, callers, call);
+    return call;
+  }
+  const caller = callers && callerIn(callers, call.headers);
+  if (call.isOwn !== true && caller !== name) {
+    throw refuse("UNAUTHENTICATED", `class ${name} has rules: ${whyRefused(callers, call)}`);
+  }
+  const given = call.headers[PRINCIPAL_HEADER];
+  const parsed = given === undefined ? undefined : parsePrincipal(given);
+  const principal =
+    parsed?.kind === "ok"
+      ? parsed.principal
+      : classPrincipal(callers?.namespace ?? "", caller ?? name);
+  const { headers } = withoutPrincipal(call);
+  return { ...call, headers: { ...headers, [PRINCIPAL_HEADER]: encodePrincipal(principal) } };
+}
+
+/**
+ * Throws ACCESS_DENIED if a caller from outside the package sets triggers or queues calls in a
+ * protected class. Both would run with the credential of the class, which skips the rules.
+ */
+export function checkOutsideWrite(
+  { name, spec }: Collection,
+  callers: Callers | undefined,
+  { headers }: Pick<DataCall, "headers">,
+  write: ObjectWrite,
+): void {
+  if (write.kind !== "mutate" || !isProtected(spec)) return;
+  const hasTriggers = write.event !== undefined;
+  if (!hasTriggers && write.terms?.later === undefined) return;
+  const caller = callers && callerIn(callers, headers);
+  if (caller !== undefined && packageOf(caller) === packageOf(name)) return;
+  const field = hasTriggers ? '"event" (triggers)' : '"later" (queued calls and alarms)';
+  const text = `a write from outside its package must not have the field ${field}`;
+  throw refuse("ACCESS_DENIED", `class ${name} has rules: ${text}`);
+}
+
+function checkLinkCall(cls: string, callers: Callers | undefined, { headers }: DataCall): void {
+  if (headers[PRINCIPAL_HEADER] === undefined) {
+    const text = "the gateway or member that passed this call on has not received them yet";
+    throw refuse("RULES_PENDING", `class ${cls} has rules, but ${text}`);
+  }
+  // Served as an outside call, a function would miss its private entries and alarms unnoticed.
+  if (callers === undefined || headers[CALLER_HEADER] === undefined) return;
+  if (callerIn(callers, headers) !== undefined) return;
+  throw refuse("UNAUTHENTICATED", `class ${cls} has rules: ${CALLER_HEADER} is invalid or expired`);
+}
+
+function whyRefused(callers: Callers | undefined, { headers }: DataCall): string {
+  const advice = "call it through the gateway";
+  if (callers === undefined) {
+    return `${advice}; this member has no certificates and cannot verify credentials`;
+  }
+  if (headers[CALLER_HEADER] === undefined) return advice;
+  return `${advice}; ${CALLER_HEADER} is invalid, expired or belongs to another class`;
+}
+
+/**
+ * The protected collection whose requirements apply; undefined if the call is for an open one.
+ * A call that names no served collection counts as a call to the first protected one.
+ */
+function protectedTarget(
+  collections: readonly Collection[],
+  call: DataCall,
+): Collection | undefined {
+  const first = collections.find(({ spec }) => isProtected(spec));
+  // Only a standalone program has several collections.
+  if (first === undefined || collections.length === 1) return first;
+  const cls = classOf(call);
+  const named = collections.find(({ name }) => name === cls) ?? first;
+  return isProtected(named.spec) ? named : undefined;
+}
+
+/** The class that a request names, decoded in the same way as by the method's handler. */
+function classOf({ method, request }: DataCall): string | undefined {
+  if (method === Method.STATS || method === Method.CAPABILITIES) return undefined;
+  if (method === Method.INVOKE_FN || method === Method.INVOKE_OBJ) {
+    return decodeInvokeRequest(request)?.cls;
+  }
+  if (method === Method.GET_INVOCATION || method === Method.LIST_DEAD_LETTERS) {
+    const schema =
+      method === Method.GET_INVOCATION ? GetInvocationRequestSchema : ListDeadLettersRequestSchema;
+    try {
+      return fromBinary(schema, request).clsId;
+    } catch {
+      // The handler reports the malformed request if the call is admitted.
+      return undefined;
+    }
+  }
+  const fields = new WireReader(request);
+  let cls: string | undefined;
+  while (fields.next()) if (fields.number === 1) cls = fields.text();
+  return cls;
+}
+
+/** Header names on a stream keep their case, but a function would receive them in lower case. */
+function withoutPrincipal(call: DataCall): DataCall {
+  if (!Object.keys(call.headers).some(isPrincipalHeader)) return call;
+  const others = Object.entries(call.headers).filter(([name]) => !isPrincipalHeader(name));
+  return { ...call, headers: Object.fromEntries(others) };
+}
+
+function isPrincipalHeader(name: string): boolean {
+  return name.length === PRINCIPAL_HEADER.length && name.toLowerCase() === PRINCIPAL_HEADER;
+}
