@@ -2,6 +2,7 @@
 import { errorMessage } from "#api/base/index.ts";
 import { callTimeoutOf } from "#api/workload/code.ts";
 import { RUNNER_ENV } from "#api/workload/runner.ts";
+import { withOwnAlarmsOnly } from "#workloads/sdk/classes/alarms.ts";
 import { callableMethods, timeoutOf } from "#workloads/sdk/classes/decorators.ts";
 import { classHandlers } from "#workloads/sdk/classes/host.ts";
 import { GridWorld } from "#workloads/sdk/classes/grid-world.ts";
@@ -32,7 +33,7 @@ export async function serveClass(
   const longestCallMs = Math.max(0, ...timeouts);
   const namespace = env[RUNNER_ENV.namespace];
   await runFunctions("class", { env, args: [], longestCallMs }, ({ config }) => {
-    const { odgmService, class: cls } = config;
+    const { odgmService, class: cls, trust } = config;
     if (odgmService === undefined || cls === undefined) {
       throw new Error("ODGM_SERVICE and OAAS_CLASS must be set: a class needs its objects");
     }
@@ -43,6 +44,7 @@ export async function serveClass(
       ...(namespace === undefined ? {} : { headers: { [NAMESPACE_HEADER]: namespace } }),
       log,
     });
-    return withOrigin(classHandlers(target, world));
+    const handlers = withOrigin(classHandlers(target, world));
+    return trust === undefined ? handlers : withOwnAlarmsOnly(handlers, trust.namespace, cls);
   });
 }

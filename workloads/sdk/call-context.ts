@@ -1,13 +1,18 @@
 // The context of a running call, which the SDK passes on with every nested call: the trace, the
-// token of an exclusive call, and the credential of the calling function. AsyncLocalStorage carries
-// it through all work that the handler starts, so that authors need not pass it themselves.
+// token of an exclusive call, the credential of the calling function, and the principal.
+// AsyncLocalStorage carries it through all work that the handler starts, so that authors need not
+// pass it themselves.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { createHash, randomUUID } from "node:crypto";
 
+import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import { CALLER_HEADER, chainOf, EXCLUSIVE_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 
+import type { Caller } from "./caller.ts";
+
 const HANDED_ON = ["traceparent", "tracestate", EXCLUSIVE_HEADER, CALLER_HEADER] as const;
+const HANDED_ON_WITH_RULES = [...HANDED_ON, PRINCIPAL_HEADER] as const;
 
 /** What a running handler was given, and what it has made of it. */
 interface Given {
@@ -16,6 +21,7 @@ interface Given {
   readonly id: string | undefined;
   /** As of Date.now(); infinite without one. */
   readonly deadlineAtMs: number;
+  readonly caller: Caller | undefined;
   calls: number;
 }
 
@@ -28,15 +34,31 @@ export interface CallContext {
 const current = new AsyncLocalStorage<Given>();
 const ID_LENGTH_MAX = 100;
 
-/** Runs the handler of a call. */
-export function runFor<T>(call: CallContext, run: () => T): T {
-  const given = HANDED_ON.flatMap((name) => {
+/**
+ * Runs the handler of a call. `admitted` is given only for a protected class, after the credential
+ * was verified; without it the principal header is ignored.
+ */
+export function runFor<T>(
+  call: CallContext,
+  run: () => T,
+  admitted?: { readonly caller: Caller | undefined },
+): T {
+  const given = (admitted === undefined ? HANDED_ON : HANDED_ON_WITH_RULES).flatMap((name) => {
     const value = call.header(name);
     return value === undefined ? [] : [[name, value] as const];
   });
   const headers = Object.fromEntries(given);
   const id = call.header(INVOCATION_HEADER) ?? heldId(headers);
-  return current.run({ headers, id, deadlineAtMs: call.deadlineAtMs, calls: 0 }, run);
+  const { deadlineAtMs } = call;
+  return current.run({ headers, id, deadlineAtMs, caller: admitted?.caller, calls: 0 }, run);
+}
+
+/**
+ * The caller of the running call, for code without `this`, such as a static method. Undefined for
+ * an anonymous caller, in a class without rules, and outside a call.
+ */
+export function currentCaller(): Caller | undefined {
+  return current.getStore()?.caller;
 }
 
 /** Milliseconds until the caller of the running function has its answer; undefined: no end. */

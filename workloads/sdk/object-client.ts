@@ -15,6 +15,7 @@ import {
 } from "#api/gen/oprc-data_pb.ts";
 import type { LaterCallSchema } from "#api/gen/oprc-data_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
@@ -113,7 +114,16 @@ function bytesOf(value: Uint8Array | string): Uint8Array {
 
 function wrap(cause: unknown): never {
   if (!(cause instanceof GrpcFailure)) throw cause;
-  throw new ObjectError(codeOf(cause), cause.message, { retry: cause.retry, cause });
+  const message = `${cause.message}${credentialAdvice(cause)}`;
+  throw new ObjectError(codeOf(cause), message, { retry: cause.retry, cause });
+}
+
+/** Explains the refusal of code that runs before any call, or long after its own. */
+function credentialAdvice(failure: GrpcFailure): string {
+  if ((failure.status as number) !== GrpcCode.unauthenticated) return "";
+  return CALLER_HEADER in handedOn()
+    ? " (the credential of a call expires about an hour after the call began)"
+    : " (a function has a credential only while it handles a call)";
 }
 
 function codeOf(failure: GrpcFailure): ObjectErrorCode {

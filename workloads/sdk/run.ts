@@ -60,7 +60,9 @@ export async function runFunctions(
     const { port, host, callTimeoutMs = GRACE_MS } = config;
     const graceMs = Math.max(callTimeoutMs, about.longestCallMs ?? 0);
     const listen = { port, ...(host === undefined ? {} : { host }) };
-    const starting = serveFunctions(handlersOf({ config, objects }), { ...listen, log });
+    // parseFunctionEnv gives no trust without a class.
+    const trust = config.trust && { ...config.trust, class: config.class ?? "" };
+    const starting = serveFunctions(handlersOf({ config, objects }), { ...listen, log, trust });
     exitOnSignal({
       steps: starting.then((server) => [
         { name: "server", run: () => server.close(graceMs) },

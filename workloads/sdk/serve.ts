@@ -14,6 +14,9 @@ import { InvocationResponseSchema, OprcFunction, ResponseStatus } from "#api/gen
 import type { ServerContext } from "#workloads/platform/grpc/index.ts";
 import { addService, startGrpcServer } from "#workloads/platform/grpc/index.ts";
 
+import type { ClassTrust } from "./admission.ts";
+import { Admission } from "./admission.ts";
+import type { Caller } from "./caller.ts";
 import { FunctionError, isUndecided } from "./errors.ts";
 import { runFor } from "./call-context.ts";
 
@@ -25,6 +28,8 @@ export interface Invocation {
   readonly partition: number;
   /** Id of the object that it was called on; undefined for a call of the class. */
   readonly object: string | undefined;
+  /** On whose behalf it runs; undefined for an anonymous caller and in a class without rules. */
+  readonly caller?: Caller | undefined;
   /** Options of the call: `accept`, `content-type`, the trace, what the caller added. */
   readonly options: Readonly<Record<string, string>>;
   readonly payload: Uint8Array;
@@ -58,6 +63,8 @@ export interface ServeOptions {
   readonly log: Logger;
   /** Largest request; 16 MiB by default. */
   readonly maxMessageBytes?: number;
+  /** For a class with rules: calls without its credential and a principal are refused. */
+  readonly trust?: ClassTrust | undefined;
 }
 
 /** Functions that are served. */
@@ -137,6 +144,7 @@ function invocationOf(
   request: InvocationRequest | ObjectInvocationRequest,
   object: string | undefined,
   context: ServerContext,
+  caller: Caller | undefined,
 ): Invocation {
   const left = context.deadlineAtMs - Date.now();
   return {
@@ -144,6 +152,7 @@ function invocationOf(
     function: request.fnId,
     partition: request.partitionId,
     object: object === "" ? undefined : object,
+    caller,
     options: request.options,
     payload: request.payload,
     signal: context.signal,
@@ -161,6 +170,16 @@ export function serveFunctions(
     host: options.host ?? ANY_HOST,
     port: options.port ?? FUNCTION_PORTS.container,
   };
+  const admission = options.trust && new Admission(options.trust, log);
+  const serve = async (
+    request: InvocationRequest | ObjectInvocationRequest,
+    object: string | undefined,
+    context: ServerContext,
+  ): Promise<InvocationResponse> => {
+    const admitted = admission && { caller: admission.admit(context) };
+    const call = invocationOf(request, object, context, admitted?.caller);
+    return await runFor(context, () => invoke(handlers, call, log), admitted);
+  };
   return startGrpcServer(
     {
       listen,
@@ -170,12 +189,8 @@ export function serveFunctions(
     },
     (server) =>
       addService(server, OprcFunction, {
-        invokeFn: (request, context) =>
-          runFor(context, () => invoke(handlers, invocationOf(request, undefined, context), log)),
-        invokeObj: (request, context) =>
-          runFor(context, () =>
-            invoke(handlers, invocationOf(request, request.objectId, context), log),
-          ),
+        invokeFn: (request, context) => serve(request, undefined, context),
+        invokeObj: (request, context) => serve(request, request.objectId, context),
       }),
   );
 }

@@ -16,9 +16,9 @@ const clock = { at: Date.now(), nowMs: (): number => clock.at };
 let ours: { current(): TlsMaterial };
 let theirs: { current(): TlsMaterial };
 
-async function folderOf(name: string): Promise<{ current(): TlsMaterial }> {
+async function folderOf(name: string, validMs = 3_600_000): Promise<{ current(): TlsMaterial }> {
   const folder = join(home, name);
-  await writeLeaf(folder, { uri: URI, by: await makeAuthority(name) });
+  await writeLeaf(folder, { uri: URI, by: await makeAuthority(name), validMs });
   const material = {
     ca: readFileSync(join(folder, "ca.crt")),
     certificate: readFileSync(join(folder, "tls.crt")),
@@ -50,6 +50,46 @@ it("is worth nothing if another authority has signed, or anything was changed", 
   for (const wrong of [forged, said, `${said}.x.y`, "", "a.b.c.d"]) {
     expect(reader.read(wrong)).toBeUndefined();
   }
+});
+
+it("ends with its certificate, also in the cache", async () => {
+  const time = { at: Date.now(), nowMs: (): number => time.at };
+  const credentials = new CallerCredentials(await folderOf("short", 600_000), time);
+  const text = credentials.issue("shop.Cart");
+  expect(credentials.read(text)).toBeDefined();
+  time.at += 900_000;
+  expect(credentials.read(text)).toBeUndefined();
+});
+
+it("ends when its authority is removed, and is issued anew with the new certificate", () => {
+  let folder = ours;
+  const credentials = new CallerCredentials({ current: () => folder.current() }, clock);
+  const text = credentials.issue("shop.Cart");
+  expect(credentials.read(text)).toBeDefined();
+  folder = theirs;
+  expect(credentials.read(text)).toBeUndefined();
+  expect(credentials.read(credentials.issue("shop.Cart"))).toBeDefined();
+});
+
+it("stays cached while forged and respelled credentials arrive", () => {
+  const credentials = new CallerCredentials(ours, clock);
+  const text = credentials.issue("shop.Cart");
+  const cached = credentials.read(text);
+  for (let count = 1; count <= 1_100; count += 1) {
+    expect(credentials.read(text + "!".repeat(count))).toBeUndefined();
+    expect(credentials.read(`${count}${text}`)).toBeUndefined();
+  }
+  expect(credentials.read(text)).toBe(cached);
+});
+
+it("lasts through a call of 58 minutes, whenever that begins", () => {
+  const time = { at: Date.now() - 1_500_000, nowMs: (): number => time.at };
+  const credentials = new CallerCredentials(ours, time);
+  credentials.issue("shop.Cart");
+  time.at += 1_500_000;
+  const text = credentials.issue("shop.Cart");
+  time.at += 58 * 60_000;
+  expect(credentials.read(text)).toBeDefined();
 });
 
 it("ends after an hour, and is made anew in time", () => {

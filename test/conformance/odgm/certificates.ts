@@ -45,6 +45,8 @@ export async function writeLeaf(
     readonly trusted?: readonly Authority[];
     /** An IP address, for clients that go by it. */
     readonly address?: string;
+    /** Lifetime from now; an hour by default. */
+    readonly validMs?: number;
   },
 ): Promise<void> {
   const keys = await webcrypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
@@ -54,7 +56,7 @@ export async function writeLeaf(
     signingKey: leaf.by.keys.privateKey,
     publicKey: keys.publicKey,
     signingAlgorithm: algorithm,
-    notAfter: new Date(Date.now() + 3_600_000),
+    notAfter: new Date(Date.now() + (leaf.validMs ?? 3_600_000)),
     extensions: [
       new x509.SubjectAlternativeNameExtension([
         { type: "url", value: leaf.uri },

@@ -1,6 +1,7 @@
 // Public face of mutual TLS between our own programs.
 export { CallerCredentials } from "./caller.ts";
-export type { SaidCaller } from "./caller.ts";
+export { CredentialReader, parseAuthorities } from "./caller-reader.ts";
+export type { SaidCaller } from "./caller-reader.ts";
 export { exposeExpiry } from "./expiry.ts";
 export { isAdmitted, uriNames } from "./identity.ts";
 export { openTlsFolder, serverCheck, TlsError, TlsFolder } from "./folder.ts";

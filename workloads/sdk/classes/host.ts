@@ -102,7 +102,7 @@ async function callStateless(what: MethodCall): Promise<Answer> {
     const stored = await world.read(ref, { newest: true });
     if (isCancelledAlarm(what, alarmsOf(stored))) return encodeResult(null, name, warn);
   }
-  const object = open(target, { ref, world, later: undefined });
+  const object = open(target, { ref, world, later: undefined, caller: call.caller });
   copyInitialValues(object);
   return encodeResult(await run(what, object, argument), name, warn);
 }
@@ -137,7 +137,7 @@ async function attempt(what: MethodCall, seen: Seen): Promise<Answer> {
   if (isAlarm) alarms.delete(name);
   const later = new Later(ref, world, alarms);
   const own: Own = { stored, later };
-  const object = open(target, { ref, world: watched(what, own, seen), later });
+  const object = open(target, { ref, world: watched(what, own, seen), later, caller: call.caller });
   const fields = new Fields(object, stored);
   const result = await run(what, object, argument).finally(() => {
     later.close();

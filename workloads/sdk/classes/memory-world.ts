@@ -6,11 +6,18 @@ import { DEFAULT_FUNCTION_TIMEOUT_MS } from "#api/oaas/v1alpha1/function-spec.fu
 import { callTimeoutOf } from "#api/workload/code.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
 import { parseId } from "#api/workload/object-ids.ts";
+import { classPrincipal, principalOf } from "#api/workload/principal.ts";
 import { EFFECT_BYTES_MAX, LATER_MAX } from "#api/workload/write-limits.ts";
+import { packageOf } from "#workloads/core/grid/demand/index.ts";
 
+import type { CallContext } from "../call-context.ts";
+import { runFor } from "../call-context.ts";
+import type { Caller } from "../caller.ts";
+import { frozenCaller } from "../caller.ts";
 import { FunctionError, ObjectError } from "../errors.ts";
 import type { Batch, LaterCall, ObjectState, TargetCall } from "../object-client.ts";
 import type { FunctionHandlers, Invocation } from "../serve.ts";
+import { ALARM_OPTION } from "./alarms.ts";
 import { callableMethods, timeoutOf } from "./decorators.ts";
 import { OaaSError } from "./errors.ts";
 import { classHandlers } from "./host.ts";
@@ -26,6 +33,17 @@ import type { LogLevel, World } from "./world.ts";
 /** Objects whose calls wait for the one that runs. */
 const holding = new AsyncLocalStorage<ReadonlySet<string>>();
 
+/** Who makes calls now: a method of `cls`, or without it the test. */
+const acting = new AsyncLocalStorage<{
+  readonly cls?: string;
+  readonly caller: Caller | undefined;
+}>();
+
+const NO_HEADERS: CallContext = { deadlineAtMs: Number.POSITIVE_INFINITY, header: () => undefined };
+
+/** A caller in a test: an id such as "login:alice", alone or with a namespace and claims. */
+export type TestCaller = string | (Pick<Caller, "id"> & Partial<Caller>);
+
 /** One line that a method has logged. */
 export interface LoggedLine {
   readonly level: LogLevel;
@@ -37,6 +55,8 @@ export interface LoggedLine {
 export interface TestWorldOptions {
   /** The id rule of all its classes. Default Exact, as for a new class. */
   readonly objectIds?: ObjectIds;
+  /** The namespace of its classes, which shows when a class is the caller. Default "default". */
+  readonly namespace?: string;
 }
 
 interface TestClass {
@@ -45,7 +65,12 @@ interface TestClass {
   readonly warnings: readonly string[];
 }
 
-type Argument = Pick<TargetCall, "payload" | "options">;
+type Argument = Pick<TargetCall, "payload" | "options"> & Pick<Invocation, "caller">;
+
+interface Queued {
+  readonly atMs: number;
+  readonly call: TargetCall & Argument;
+}
 
 /** Classes by wire id, with objects that live as long as this. */
 export class TestWorld implements World {
@@ -53,11 +78,12 @@ export class TestWorld implements World {
   readonly lines: LoggedLine[] = [];
   readonly #classes = new Map<string, TestClass>();
   readonly #objectIds: ObjectIds;
+  readonly #namespace: string;
   readonly #objects = new Map<string, ObjectState>();
   /** Last version of deleted objects, from which their next life counts on. */
   readonly #tombstones = new Map<string, bigint>();
   /** Calls that wait for their time, by object and name. */
-  readonly #later = new Map<string, { readonly atMs: number; readonly call: TargetCall }>();
+  readonly #later = new Map<string, Queued>();
   readonly #warnings = new Warnings();
   #passedMs = 0;
   /** The end of the last call in each line. */
@@ -65,6 +91,7 @@ export class TestWorld implements World {
 
   constructor(classes: Readonly<Record<string, ObjectClass>>, options: TestWorldOptions = {}) {
     this.#objectIds = options.objectIds ?? "Exact";
+    this.#namespace = options.namespace ?? "default";
     for (const [name, target] of Object.entries(classes)) {
       const handlers = classHandlers(target, this);
       this.#classes.set(name, { target, handlers, warnings: classWarnings(target) });
@@ -74,6 +101,22 @@ export class TestWorld implements World {
   /** An object of one of the classes, to read, write and call it. */
   object(cls: string, id: string): ObjectProxy {
     return new ObjectProxy(ObjectRef.from(cls, 0, id), this);
+  }
+
+  /** The same objects, called as this caller; undefined is anonymous. No rules are evaluated. */
+  as(who: TestCaller | undefined): Pick<TestWorld, "object"> {
+    const actor = { caller: who === undefined ? undefined : parseTestCaller(who) };
+    const world: World = {
+      read: (ref) => this.read(ref),
+      write: (ref, batch) => this.write(ref, batch),
+      delete: (ref) => this.delete(ref),
+      invoke: (ref, method, payload) => acting.run(actor, () => this.invoke(ref, method, payload)),
+      send: (ref, method, payload) => acting.run(actor, () => this.send(ref, method, payload)),
+      refusalOf: (ref, method) => this.refusalOf(ref, method),
+      log: (level, message, ref) => this.log(level, message, ref),
+      warn: (message, ref) => this.warn(message, ref),
+    };
+    return { object: (cls, id) => new ObjectProxy(ObjectRef.from(cls, 0, id), world) };
   }
 
   async read(ref: ObjectRef): Promise<ObjectState | undefined> {
@@ -137,7 +180,7 @@ export class TestWorld implements World {
 
   async invoke(ref: ObjectRef, method: string, payload: unknown): Promise<unknown> {
     const argument = encodeArgument(payload, method, (message) => this.warn(message, ref));
-    return await this.#inTurn(ref, method, argument);
+    return await this.#inTurn(ref, method, { ...argument, caller: this.#callerFor(ref.cls) });
   }
 
   log(level: LogLevel, message: string, ref: ObjectRef): void {
@@ -169,8 +212,22 @@ export class TestWorld implements World {
     for (const { name, afterMs, call } of calls) {
       const place = `${this.#keyOf(ref)}\0${name}`;
       this.#later.delete(place);
-      if (call !== undefined) this.#later.set(place, { atMs: this.#passedMs + afterMs, call });
+      if (call === undefined) continue;
+      const isAlarm = call.options?.[ALARM_OPTION] !== undefined;
+      const caller = isAlarm ? this.#classCaller(ref.cls) : this.#callerFor(call.ref.class);
+      this.#later.set(place, { atMs: this.#passedMs + afterMs, call: { ...call, caller } });
     }
+  }
+
+  /** A call within a package keeps its caller; another package sees the calling class. */
+  #callerFor(target: string): Caller | undefined {
+    const { cls, caller } = acting.getStore() ?? {};
+    const isKept = cls === undefined || packageOf(cls) === packageOf(target);
+    return isKept ? caller : this.#classCaller(cls);
+  }
+
+  #classCaller(cls: string): Caller {
+    return frozenCaller(classPrincipal(this.#namespace, cls));
   }
 
   async #inTurn(ref: ObjectRef, method: string, argument: Argument): Promise<unknown> {
@@ -193,7 +250,7 @@ export class TestWorld implements World {
   async #call(
     ref: ObjectRef,
     method: string,
-    { payload, options = {} }: Argument,
+    { payload, options = {}, caller }: Argument,
   ): Promise<unknown> {
     const known = this.#classes.get(ref.cls);
     const handler = known?.handlers[method];
@@ -206,15 +263,17 @@ export class TestWorld implements World {
       function: method,
       partition: ref.partition,
       object: ref.id,
+      caller,
       options,
       payload,
       signal: new AbortController().signal,
       remainingMs: callTimeoutOf(timeoutMs, DEFAULT_FUNCTION_TIMEOUT_MS),
     };
+    const run = async () => await runFor(NO_HEADERS, () => handler(call), { caller });
     try {
       const answer = await withShiftedDate(
         () => this.#passedMs,
-        async () => await handler(call),
+        () => acting.run({ cls: ref.cls, caller }, run),
       );
       return decodePayload(String(answer.payload), answer.headers);
     } catch (cause: unknown) {
@@ -222,6 +281,17 @@ export class TestWorld implements World {
       throw isOurs ? new OaaSError(cause.message, { cause }) : cause;
     }
   }
+}
+
+function parseTestCaller(who: TestCaller): Caller {
+  const { id, namespace = "", claims = {} } = typeof who === "string" ? { id: who } : who;
+  const [, issuer, subject] = /^([^:]+):(.+)$/s.exec(id) ?? [];
+  if (issuer === undefined || subject === undefined) {
+    throw new Error(
+      `caller ${JSON.stringify(id)}: an id is "ISSUER:SUBJECT", such as "login:alice"`,
+    );
+  }
+  return frozenCaller(principalOf(issuer, subject, { namespace, claims: structuredClone(claims) }));
 }
 
 function changed(found: ObjectState | undefined, batch: Batch): Omit<ObjectState, "version"> {

@@ -1,6 +1,7 @@
 // Base class of what authors write, and the proxy through which one object reaches another.
 import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 
+import type { Caller } from "../caller.ts";
 import type { Later, When } from "./later.ts";
 import { ObjectRef } from "./object-ref.ts";
 import { parseEntry, setOf } from "./state.ts";
@@ -11,6 +12,7 @@ import type { LogLevel, World } from "./world.ts";
 export interface Binding {
   readonly ref: ObjectRef;
   readonly world: World;
+  readonly caller: Caller | undefined;
   /** What is written with the state; undefined where there is none. */
   readonly later: Later | undefined;
 }
@@ -36,11 +38,39 @@ function laterOf(object: object, action: string): Later {
   throw new Error(`${action} is written with the state, and a stateless method has none`);
 }
 
+/** The name "caller" as a pattern, because an index signature takes no literal. */
+type CallerKey = `caller${string}` & `${string}caller`;
+
 /**
  * An object whose own fields are its durable state. A field is declared with its initial value and
  * is one entry of the object. It holds JSON, Date, Map, Set, bigint or Uint8Array, at any depth.
  */
 export class OaaSObject {
+  /**
+   * `this.caller`: on whose behalf the method runs. Undefined for an anonymous caller, in a class
+   * without rules, and in the constructor.
+   *
+   * @NOTE A subclass may have its own `caller`, of any kind and type. A declared member would
+   * forbid that, so this is an index signature. Its type is `any` where members are checked against
+   * it, and `Caller | undefined` inside methods, where the condition on `this` stays unresolved.
+   */
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- see the note
+  readonly [name: CallerKey]: keyof this extends PropertyKey ? any : Caller | undefined;
+
+  static {
+    Object.defineProperty(this.prototype, "caller", {
+      configurable: true,
+      get(this: object): Caller | undefined {
+        return bindings.get(this)?.caller;
+      },
+      // A constructor that assigns `this.caller` makes a field. In a method this throws.
+      set(this: object, value: unknown): void {
+        const field = { value, writable: true, enumerable: true, configurable: true };
+        Object.defineProperty(this, "caller", field);
+      },
+    });
+  }
+
   /** The name of this object. */
   get ref(): ObjectRef {
     return bindingOf(this).ref;
