@@ -7,6 +7,7 @@ import { callableMethods, timeoutOf } from "#workloads/sdk/classes/decorators.ts
 import { classHandlers } from "#workloads/sdk/classes/host.ts";
 import { GridWorld } from "#workloads/sdk/classes/grid-world.ts";
 import { classWarnings } from "#workloads/sdk/classes/warnings.ts";
+import type { Admit } from "#workloads/sdk/index.ts";
 import { runFunctions } from "#workloads/sdk/index.ts";
 
 import { loadClass } from "./load.ts";
@@ -16,10 +17,11 @@ const GATEWAY = "gateway.oaas-system.svc:8080";
 /** Says whose classes an address without a namespace means. */
 const NAMESPACE_HEADER = "x-oprc-namespace";
 
-/** Serves the class of the module until a signal. */
+/** Serves the class of the module until a signal. `admit` is for a run without certificates. */
 export async function serveClass(
   path: string,
   env: Readonly<Record<string, string | undefined>>,
+  admit?: Admit,
 ): Promise<void> {
   const target = await loadClass(path).catch((cause: unknown) => {
     process.stderr.write(`the class cannot be loaded: ${errorMessage(cause)}\n`);
@@ -32,7 +34,7 @@ export async function serveClass(
   );
   const longestCallMs = Math.max(0, ...timeouts);
   const namespace = env[RUNNER_ENV.namespace];
-  await runFunctions("class", { env, args: [], longestCallMs }, ({ config }) => {
+  await runFunctions("class", { env, args: [], longestCallMs, admit }, ({ config }) => {
     const { odgmService, class: cls, trust } = config;
     if (odgmService === undefined || cls === undefined) {
       throw new Error("ODGM_SERVICE and OAAS_CLASS must be set: a class needs its objects");

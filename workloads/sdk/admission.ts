@@ -30,6 +30,11 @@ export interface ClassTrust extends CallerTrust {
   readonly class: string;
 }
 
+/** Finds the caller of a call, or throws to refuse it. Undefined: the class has no rules. */
+export type Admit = (
+  call: Pick<CallContext, "header">,
+) => { readonly caller: Caller | undefined } | undefined;
+
 /** Checks the headers of calls. */
 export class Admission {
   readonly #trust: ClassTrust;

@@ -1,7 +1,7 @@
 // What function authors import.
 export { FunctionError, ObjectError } from "./errors.ts";
 export type { FunctionErrorCode, ObjectErrorCode } from "./errors.ts";
-export type { ClassTrust } from "./admission.ts";
+export type { Admit, ClassTrust } from "./admission.ts";
 export { currentCaller, handedOn } from "./call-context.ts";
 export type { Caller } from "./caller.ts";
 export { ObjectClient } from "./object-client.ts";

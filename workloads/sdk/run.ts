@@ -5,6 +5,7 @@ import { FUNCTION_ENV, parseFunctionEnv } from "#api/workload/function.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
+import type { Admit } from "./admission.ts";
 import { ObjectClient } from "./object-client.ts";
 import type { FunctionHandlers } from "./serve.ts";
 import { serveFunctions } from "./serve.ts";
@@ -31,6 +32,8 @@ export async function runFunctions(
     readonly args: readonly string[];
     /** Longest call, if it may exceed what the environment says; shutdown waits for it. */
     readonly longestCallMs?: number;
+    /** Admits calls if the environment names no authorities. */
+    readonly admit?: Admit | undefined;
   },
   handlersOf: (context: ProgramContext) => FunctionHandlers,
 ): Promise<void> {
@@ -62,7 +65,8 @@ export async function runFunctions(
     const listen = { port, ...(host === undefined ? {} : { host }) };
     // parseFunctionEnv gives no trust without a class.
     const trust = config.trust && { ...config.trust, class: config.class ?? "" };
-    const starting = serveFunctions(handlersOf({ config, objects }), { ...listen, log, trust });
+    const options = { ...listen, log, trust, admit: about.admit };
+    const starting = serveFunctions(handlersOf({ config, objects }), options);
     exitOnSignal({
       steps: starting.then((server) => [
         { name: "server", run: () => server.close(graceMs) },

@@ -14,7 +14,7 @@ import { InvocationResponseSchema, OprcFunction, ResponseStatus } from "#api/gen
 import type { ServerContext } from "#workloads/platform/grpc/index.ts";
 import { addService, startGrpcServer } from "#workloads/platform/grpc/index.ts";
 
-import type { ClassTrust } from "./admission.ts";
+import type { Admit, ClassTrust } from "./admission.ts";
 import { Admission } from "./admission.ts";
 import type { Caller } from "./caller.ts";
 import { FunctionError, isUndecided } from "./errors.ts";
@@ -65,6 +65,8 @@ export interface ServeOptions {
   readonly maxMessageBytes?: number;
   /** For a class with rules: calls without its credential and a principal are refused. */
   readonly trust?: ClassTrust | undefined;
+  /** Admits calls where there is no `trust`, as on a developer's machine. */
+  readonly admit?: Admit | undefined;
 }
 
 /** Functions that are served. */
@@ -176,7 +178,7 @@ export function serveFunctions(
     object: string | undefined,
     context: ServerContext,
   ): Promise<InvocationResponse> => {
-    const admitted = admission && { caller: admission.admit(context) };
+    const admitted = admission ? { caller: admission.admit(context) } : options.admit?.(context);
     const call = invocationOf(request, object, context, admitted?.caller);
     return await runFor(context, () => invoke(handlers, call, log), admitted);
   };

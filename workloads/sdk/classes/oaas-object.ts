@@ -55,7 +55,7 @@ export class OaaSObject {
    * it, and `Caller | undefined` inside methods, where the condition on `this` stays unresolved.
    */
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- see the note
-  readonly [name: CallerKey]: keyof this extends PropertyKey ? any : Caller | undefined;
+  readonly [name: CallerKey]: [this] extends [unknown] ? any : Caller | undefined;
 
   static {
     Object.defineProperty(this.prototype, "caller", {
