@@ -13,6 +13,8 @@ import {
 const full: OstConfig = {
   listen: { host: "0.0.0.0", port: 7777 },
   healthListen: { host: "0.0.0.0", port: 9090 },
+  tlsDir: "/tls",
+  adminListen: { host: "::", port: 9443 },
   dataDir: "/disk",
   format: "IfBlank",
   cluster: "c-1",
@@ -46,6 +48,7 @@ describe("ost settings", () => {
       kind: "ok",
       config: {
         listen: { host: "127.0.0.1", port: 7777 },
+        adminListen: { host: "127.0.0.1", port: 9443 },
         dataDir: "/data",
         format: "Never",
         writeBacklogBytes: 256 * 2 ** 20,

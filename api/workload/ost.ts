@@ -6,8 +6,30 @@ import { ANY_HOST, assertNever } from "#api/base/index.ts";
 import { parseQuantity } from "../meta/quantity.ts";
 import { formatHostPort } from "./gateway.ts";
 
-/** Rawstor protocol, and HTTP for health, status and metrics. */
-export const ostPorts = { protocol: 7777, health: 9090 } as const;
+/** Rawstor protocol; HTTP for health, status and metrics; mutual TLS for `/closed`. */
+export const ostPorts = { protocol: 7777, health: 9090, admin: 9443 } as const;
+
+/**
+ * Secrets with the certificates of the targets and of the operator: ca.crt, tls.crt and tls.key.
+ * That of the targets also has the entry `peer`, with the only identity that they admit.
+ */
+export const ostTls = {
+  serverSecret: "rawstor-ost-tls",
+  clientSecret: "rawstor-operator-tls",
+  peer: "peer-identity",
+  /** Where the Secret of the targets is mounted. */
+  folder: "/tls",
+} as const;
+
+/** URI SAN of all targets. */
+export function ostIdentity(clusterUid: string): string {
+  return `spiffe://${clusterUid}/ns/rawstor-system/ost`;
+}
+
+/** URI SAN of the Rawstor operator. */
+export function rawstorOperatorIdentity(clusterUid: string): string {
+  return `spiffe://${clusterUid}/ns/rawstor-system/operator`;
+}
 
 /** Where the disk is mounted, and the only path that the program writes to. */
 export const ostDataDir = "/data";
@@ -19,7 +41,8 @@ export const ostKeyDir = "/key";
  * the reason while recovering, after a failed sync, and at the end. A full disk is told with 200:
  * objects can still be read and released. `/status`: {@link OstStatus}.
  * `/closed`: `PUT ?for=X` refuses new objects durably, `DELETE ?for=X` takes them again unless they
- * are refused for another X (409); 204 once it is so.
+ * are refused for another X (409); 204 once it is so. A program with `tlsDir` serves it only on
+ * its admin port, and answers 403 on the health port.
  */
 export const ostHealthPaths = {
   live: "/healthz",
@@ -109,6 +132,10 @@ export interface OstConfig {
   readonly listen: OstEndpoint;
   /** Absent: no HTTP. */
   readonly healthListen?: OstEndpoint;
+  /** Folder with the files of {@link ostTls}. Absent: `/closed` is open on the health port. */
+  readonly tlsDir?: string;
+  /** Used only with `tlsDir`. */
+  readonly adminListen: OstEndpoint;
   readonly dataDir: string;
   readonly format: OstFormatPolicy;
   /** Identity that the superblock must name, and gets at format. Absent: any; drawn at format. */
@@ -167,6 +194,21 @@ export const ostOptions: readonly OstOption[] = [
     flag: "--health-listen",
     kind: "endpoint",
     description: "HOST:PORT of /healthz, /readyz, /status and /metrics; unset = none",
+  },
+  {
+    key: "tlsDir",
+    env: "OST_TLS_DIR",
+    flag: "--tls-dir",
+    kind: "text",
+    description: "folder with ca.crt, tls.crt, tls.key and peer-identity; unset = no mutual TLS",
+  },
+  {
+    key: "adminListen",
+    env: "OST_ADMIN_LISTEN",
+    flag: "--admin-listen",
+    kind: "endpoint",
+    description: "HOST:PORT of /closed over mutual TLS; used only with --tls-dir",
+    fallback: "127.0.0.1:9443",
   },
   {
     key: "dataDir",
@@ -403,6 +445,8 @@ export interface OstStatus {
    * falls. Absent: they are taken.
    */
   readonly closedFor?: string;
+  /** Port that serves `/closed` over mutual TLS. Absent: the health port serves it. */
+  readonly adminPort?: number;
   /** Newest first, at most 10. */
   readonly lastErrors: readonly OstDiskError[];
   /** End of the last whole scrub, RFC 3339. */

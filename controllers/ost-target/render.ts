@@ -4,6 +4,7 @@ import type {
   Affinity,
   PersistentVolume,
   PersistentVolumeClaim,
+  Volume,
 } from "kubernetes-types/core/v1.js";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 
@@ -17,6 +18,7 @@ import {
   ostPorts,
   ostProbes,
   ostTerminationGraceSeconds,
+  ostTls,
   renderOstEnv,
 } from "#api/workload/ost.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
@@ -55,6 +57,11 @@ export type RenderedTarget =
 export const COMPONENT = "ost";
 /** Size of a local volume in name only: its file system and `spec.capacity` are the limits. */
 const NOMINAL_SIZE = "1Ti";
+const CONTAINER_PORTS = [
+  { name: "rawstor", containerPort: ostPorts.protocol },
+  { name: "health", containerPort: ostPorts.health },
+  { name: "admin", containerPort: ostPorts.admin },
+];
 
 /** Names of the children of a target. */
 export function targetNames(name: string): {
@@ -262,6 +269,8 @@ function renderStatefulSet(context: Context): Rendered {
             present({
               listen: { host: ANY_HOST, port: ostPorts.protocol },
               healthListen: { host: ANY_HOST, port: ostPorts.health },
+              adminListen: { host: ANY_HOST, port: ostPorts.admin },
+              tlsDir: ostTls.folder,
               dataDir: ostDataDir,
               keyFile: `${ostKeyDir}/${rawstorKeySecret.entry}`,
               cluster: defaults.clusterUid,
@@ -271,14 +280,12 @@ function renderStatefulSet(context: Context): Rendered {
               ...scrubSettings(spec),
             }),
           ),
-          ports: [
-            { name: "rawstor", containerPort: ostPorts.protocol },
-            { name: "health", containerPort: ostPorts.health },
-          ],
+          ports: CONTAINER_PORTS,
           resources: resources(spec.resources),
           volumeMounts: [
             { name: "data", mountPath: ostDataDir },
             { name: "key", mountPath: ostKeyDir, readOnly: true },
+            { name: "tls", mountPath: ostTls.folder, readOnly: true },
           ],
           livenessProbe: probe(
             { kind: "http", path: ostProbes.liveness.path, port: "health" },
@@ -297,10 +304,7 @@ function renderStatefulSet(context: Context): Rendered {
       tolerations: [{ operator: "Exists", effect: "NoSchedule" }],
       terminationGracePeriodSeconds: ostTerminationGraceSeconds,
       ownsVolumes: true,
-      volumes: [
-        { name: "data", persistentVolumeClaim: { claimName: names.claim } },
-        { name: "key", secret: { secretName: rawstorKeySecret.name, defaultMode: 0o440 } },
-      ],
+      volumes: podVolumes(names.claim),
     });
   const template = sha256Hex(utf8Encode(JSON.stringify(build("Never", {})))).slice(0, 16);
   return statefulSet({
@@ -315,6 +319,16 @@ function renderStatefulSet(context: Context): Rendered {
     whenDeleted: "Retain",
     template: build(plan.format, { [TEMPLATE_ANNOTATION]: template }),
   });
+}
+
+function podVolumes(claimName: string): Volume[] {
+  const defaultMode = 0o440;
+  return [
+    { name: "data", persistentVolumeClaim: { claimName } },
+    { name: "key", secret: { secretName: rawstorKeySecret.name, defaultMode } },
+    // Optional, because a target must start and serve data without its certificate.
+    { name: "tls", secret: { secretName: ostTls.serverSecret, defaultMode, optional: true } },
+  ];
 }
 
 function scrubSettings({ scrub }: Observed["target"]["spec"]) {

@@ -1,4 +1,6 @@
-// Certificates of mds and its clients over an API server in the process.
+// Certificates of the Rawstor CA over an API server in the process.
+import { X509Certificate } from "node:crypto";
+
 import { expect, it } from "@jest/globals";
 import type { Secret } from "kubernetes-types/core/v1.js";
 
@@ -25,11 +27,11 @@ it("makes a CA and certificates that name the other side", async () => {
   });
   const stop = new AbortController();
   const options = { namespace: "rawstor-system" } as OperatorOptions;
-  addCertificates({ manager, options, clusterUid: "u", log, signal: stop.signal });
+  const own = addCertificates({ manager, options, clusterUid: "u", log, signal: stop.signal });
   const running = manager.run(stop.signal);
   const found = (): readonly Secret[] => server.readAll(KINDS.Secret);
   // Keys are made by the system in its own time.
-  for (let look = 0; look < 500 && found().length < 3; look += 1) {
+  for (let look = 0; look < 500 && (found().length < 5 || own() === undefined); look += 1) {
     await clock.advance(1_000);
     await new Promise((resolve) => setTimeout(resolve, 10));
   }
@@ -43,5 +45,9 @@ it("makes a CA and certificates that name the other side", async () => {
     "rawstor-ca": "",
     "rawstor-mds-tls": "spiffe://u/ns/rawstor-csi/client",
     "rawstor-mds-client-tls": "spiffe://u/ns/rawstor-system/mds",
+    "rawstor-ost-tls": "spiffe://u/ns/rawstor-system/operator",
+    "rawstor-operator-tls": "",
   });
+  const { subjectAltName } = new X509Certificate(own()?.certificatePem ?? "");
+  expect(subjectAltName).toBe("URI:spiffe://u/ns/rawstor-system/operator");
 }, 60_000);

@@ -1,5 +1,6 @@
 // What the rawstor operator runs: the list of its controllers and their ports.
 import { assert } from "#api/base/index.ts";
+import { ostIdentity } from "#api/workload/ost.ts";
 import type { TargetPort } from "#controllers/ost-target/port.ts";
 import { ostTargetController } from "#controllers/ost-target/reconcile.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
@@ -20,7 +21,7 @@ import type { OperatorOptions } from "./options.ts";
 import { ensureKey } from "./key.ts";
 import { OperatorVolumePort } from "./map-port.ts";
 import { keepRetainedVolumes } from "./retained-volumes.ts";
-import { OperatorTargetPort } from "./target-port.ts";
+import { OperatorTargetPort, realTargetWorld } from "./target-port.ts";
 
 /** What the controllers need of the options, with the image found. */
 export interface ControllerSettings extends Pick<
@@ -63,14 +64,14 @@ async function ostImageOf({ manager, options }: OperatorParts<OperatorOptions>):
 export async function start(parts: OperatorParts<OperatorOptions>): Promise<void> {
   const { manager, options, log, signal } = parts;
   const clusterUid = options.disksOfCluster ?? parts.clusterUid;
-  const ports = {
-    target: new OperatorTargetPort(manager.client, log),
-    volume: new OperatorVolumePort(manager.client),
-  };
   const settings = { ...options, ostImage: await ostImageOf(parts) };
   log.info("images", { ost: settings.ostImage });
   await ensureKey(manager.client, options.namespace);
-  addCertificates(parts);
+  const tls = { ownLeaf: addCertificates(parts), targetIdentity: ostIdentity(parts.clusterUid) };
+  const ports = {
+    target: new OperatorTargetPort(manager.client, log, realTargetWorld(tls)),
+    volume: new OperatorVolumePort(manager.client),
+  };
   for (const controller of controllersOf(settings, clusterUid, ports)) {
     manager.add(withUserIds(controller, options.userIds));
   }

@@ -18,9 +18,15 @@ export const ownPermissions: readonly {
   {
     apiGroups: [""],
     resources: ["secrets"],
-    resourceNames: ["rawstor-ca", "rawstor-mds-client-tls", "rawstor-mds-tls"],
+    resourceNames: [
+      "rawstor-ca",
+      "rawstor-mds-client-tls",
+      "rawstor-mds-tls",
+      "rawstor-operator-tls",
+      "rawstor-ost-tls",
+    ],
     verbs: ["list", "patch", "watch"],
-    reason: "the CA and the certificates of mds and its clients",
+    reason: "the CA and the certificates of mds, its clients, the targets and the operator",
   },
   {
     apiGroups: [""],

@@ -1,8 +1,6 @@
 import type { Clock, Logger } from "#api/base/index.ts";
-import { errorMessage, PlatformError } from "#api/base/index.ts";
 import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import type { OstStatus } from "#api/workload/ost.ts";
-import { ostHealthPaths } from "#api/workload/ost.ts";
 import type {
   CloseDisk,
   OpenDisk,
@@ -21,8 +19,10 @@ import {
   systemTimers,
 } from "#controllers/runtime/index.ts";
 
+import type { TargetTls } from "./target-http.ts";
+import { askTarget, OstOrderError, REQUEST_TIMEOUT_MS, tellTarget } from "./target-http.ts";
+
 const POLL_MS = 2_000;
-const REQUEST_TIMEOUT_MS = 3_000;
 /**
  * How long the first answer of a program is waited for: until it has come or failed. A new leader
  * would otherwise report targets as away that it has not heard yet.
@@ -47,12 +47,6 @@ interface Polled {
   cancel: CancelTimer;
 }
 
-/** The program did not do what it was told. */
-class OstOrderError extends PlatformError {
-  override readonly name = "OstOrderError";
-  override readonly code = "OST_ORDER";
-}
-
 /** Where time and the programs' answers come from. */
 export interface TargetWorld {
   readonly clock: Clock;
@@ -63,7 +57,11 @@ export interface TargetWorld {
   readonly tell: (url: string, order: CloseDisk | OpenDisk) => Promise<void>;
 }
 
-const REAL_WORLD: TargetWorld = { clock: systemClock, timers: systemTimers, ask, tell };
+/** The system's time, and the programs over HTTP. */
+export function realTargetWorld(tls: TargetTls): TargetWorld {
+  const tell: TargetWorld["tell"] = (url, order) => tellTarget(url, order, tls);
+  return { clock: systemClock, timers: systemTimers, ask: askTarget, tell };
+}
 
 /**
  * The OstTarget controller's port to the world: asks every target's program for its status, tells
@@ -79,7 +77,7 @@ export class OperatorTargetPort implements TargetPort {
   readonly #restarted = new Map<string, { readonly uid: string; readonly atMs: number }>();
   #wake: ((name: string) => void) | undefined;
 
-  constructor(client: Client, log: Logger, world: TargetWorld = REAL_WORLD) {
+  constructor(client: Client, log: Logger, world: TargetWorld) {
     this.#client = client;
     this.#log = log;
     this.#world = world;
@@ -208,31 +206,6 @@ async function firstOf(timers: Timers, answer: Promise<void>, limitMs: number): 
   const waited = sleep(timers, limitMs, signal);
   await Promise.race([answer, waited]);
   limit.abort();
-}
-
-async function ask(url: string): Promise<OstSeen> {
-  try {
-    const response = await fetch(url, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) });
-    if (!response.ok) {
-      return { kind: "unreachable", message: `${url}: HTTP ${response.status}` };
-    }
-    return { kind: "known", status: (await response.json()) as OstStatus };
-  } catch (cause) {
-    return { kind: "unreachable", message: `${url}: ${errorMessage(cause)}` };
-  }
-}
-
-async function tell(url: string, { kind, holder }: CloseDisk | OpenDisk): Promise<void> {
-  const path = `${ostHealthPaths.closed}?for=${encodeURIComponent(holder)}`;
-  const method = kind === "close-disk" ? "PUT" : "DELETE";
-  const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
-  const response = await fetch(new URL(path, url), { method, signal });
-  // A disk that was closed for another holder meanwhile says so in its status.
-  if (response.ok || (kind === "open-disk" && response.status === 409)) return;
-  const said = (await response.text()).trim();
-  // Programs from before this request answer so.
-  const why = response.status === 405 ? "its image is too old for this request" : said;
-  throw new OstOrderError(`${method} ${response.url}: HTTP ${response.status}: ${why}`);
 }
 
 /** Free space below this share of the capacity is no news: others may use the file system too. */

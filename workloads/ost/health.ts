@@ -1,4 +1,5 @@
-// HTTP for the kubelet, the operator and Prometheus: /healthz, /readyz, /status, /metrics, /closed.
+// HTTP for the kubelet, the operator and Prometheus: /healthz, /readyz, /status, /metrics.
+// A target without certificates also serves /closed here; one with them does so in admin.ts.
 import type { IncomingMessage } from "node:http";
 
 import type { Logger } from "#api/base/index.ts";
@@ -23,6 +24,8 @@ export interface HealthOptions {
   readonly status: () => Promise<OstStatus | undefined>;
   /** Undefined unless the disk is open. */
   readonly allocationGate: () => AllocationGate | undefined;
+  /** Present if `/closed` needs mutual TLS on this port. */
+  readonly adminPort?: number | undefined;
 }
 
 /** Listens; throws what the system says if it cannot. */
@@ -36,7 +39,11 @@ const text = (status: number, line: string): Page => textPage(status, `${line}\n
 async function pageOf(options: HealthOptions, request: IncomingMessage): Promise<Page> {
   const { method = "", url = "" } = request;
   const [path = "", query = ""] = url.split("?", 2);
-  if (path === ostHealthPaths.closed) return closed(options, method, new URLSearchParams(query));
+  if (path === ostHealthPaths.closed) {
+    const { adminPort } = options;
+    if (adminPort !== undefined) return text(403, `${path} needs mutual TLS on port ${adminPort}`);
+    return closedPage(options, method, new URLSearchParams(query));
+  }
   if (method === "GET" || method === "HEAD") return page(options, path);
   return text(405, "method not allowed");
 }
@@ -45,8 +52,8 @@ async function pageOf(options: HealthOptions, request: IncomingMessage): Promise
 const HOLDER = /^[\w:.@-]{1,100}$/;
 
 /** See {@link ostHealthPaths}. */
-async function closed(
-  { allocationGate: find, logger }: HealthOptions,
+export async function closedPage(
+  { allocationGate: find, logger }: Pick<HealthOptions, "allocationGate" | "logger">,
   method: string,
   query: URLSearchParams,
 ): Promise<Page> {
@@ -80,7 +87,8 @@ async function page(options: HealthOptions, path: string): Promise<Page> {
     case ostHealthPaths.status: {
       const status = await options.status();
       if (status === undefined) return text(503, "the disk is not open yet");
-      return { status: 200, type: "application/json", body: `${JSON.stringify(status)}\n` };
+      const body = JSON.stringify({ ...status, adminPort: options.adminPort });
+      return { status: 200, type: "application/json", body: `${body}\n` };
     }
     case ostHealthPaths.metrics:
       return metricsPage(options.metrics.registry);

@@ -1,12 +1,13 @@
 // The target put together: disk, store, recovery, server, in this order; the other way round at the
 // end.
 import type { Logger } from "#api/base/index.ts";
-import type { OstConfig, OstStatus } from "#api/workload/ost.ts";
+import type { OstConfig } from "#api/workload/ost.ts";
 import type { HealthServer } from "#workloads/platform/http/index.ts";
 
+import { startAdmin } from "./admin.ts";
 import { BufferPool } from "./buffers.ts";
+import type { HealthOptions } from "./health.ts";
 import { startHealth } from "./health.ts";
-import type { AllocationGate } from "./allocation-gate.ts";
 import { OstMetrics } from "./metrics.ts";
 import { OstServer } from "./server.ts";
 import { OstStore } from "./store.ts";
@@ -36,7 +37,7 @@ export async function startOst(config: OstConfig, logger: Logger): Promise<Runni
   const buffers = new BufferPool();
   let store: OstStore | undefined;
   let server: OstServer | undefined;
-  const health = await startHealthIfAsked(config, {
+  const health = await startHttp(config, {
     metrics,
     logger,
     notReady: () => (server === undefined ? "starting" : store?.problem()),
@@ -96,21 +97,24 @@ function serverOptions(config: OstConfig) {
   return { listen, connectionsMax, spinMicroseconds, limits };
 }
 
-async function startHealthIfAsked(
-  config: OstConfig,
-  options: {
-    readonly metrics: OstMetrics;
-    readonly logger: Logger;
-    readonly notReady: () => string | undefined;
-    readonly notice: () => string | undefined;
-    readonly status: () => Promise<OstStatus | undefined>;
-    readonly allocationGate: () => AllocationGate | undefined;
-  },
-): Promise<HealthServer | undefined> {
-  if (config.healthListen === undefined) return undefined;
-  const health = await startHealth({ ...options, listen: config.healthListen });
-  options.logger.info("serving health", { port: health.port });
-  return health;
+/** The health and admin ports, as far as they are configured. */
+async function startHttp(
+  { tlsDir, adminListen, healthListen }: OstConfig,
+  options: Omit<HealthOptions, "listen" | "adminPort">,
+): Promise<Pick<HealthServer, "close"> | undefined> {
+  const admin =
+    tlsDir === undefined
+      ? undefined
+      : await startAdmin({ ...options, tlsDir, listen: adminListen });
+  if (healthListen === undefined) return admin;
+  try {
+    const health = await startHealth({ ...options, listen: healthListen, adminPort: admin?.port });
+    options.logger.info("serving health", { port: health.port });
+    return { close: async () => void (await Promise.all([health.close(), admin?.close()])) };
+  } catch (cause: unknown) {
+    await admin?.close();
+    throw cause;
+  }
 }
 
 async function close(
@@ -118,7 +122,7 @@ async function close(
     readonly disk: OpenDisk;
     readonly store: OstStore;
     readonly server: OstServer;
-    readonly health: HealthServer | undefined;
+    readonly health: Pick<HealthServer, "close"> | undefined;
   },
   stopped: () => void,
 ): Promise<void> {

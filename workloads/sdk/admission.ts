@@ -99,7 +99,7 @@ export class Admission {
   }
 }
 
-/** A gateway signs for all namespaces, so it must name one. A member's certificate names its own. */
+/** A gateway signs for all namespaces, so it must name one. A member's name has its own. */
 function isOwnCredential(said: SaidCaller, trust: ClassTrust): boolean {
   const signers = said.signers.filter((name) => trust.signers.includes(name));
   if (said.cls === `${trust.namespace}/${trust.class}`) return signers.length > 0;

@@ -12,3 +12,4 @@ spec:
     - ports:
         - port: 7777
         - port: 9090
+        - port: 9443

@@ -181,6 +181,8 @@ rules:
       - rawstor-ca
       - rawstor-mds-client-tls
       - rawstor-mds-tls
+      - rawstor-operator-tls
+      - rawstor-ost-tls
     verbs:
       - list
       - patch

@@ -118,7 +118,7 @@ object:
           app.kubernetes.io/part-of: oaas-operator
           rawstor.io/target: disk-b
         annotations:
-          rawstor.io/template: 4dcf18a13472817c
+          rawstor.io/template: 1652441c68ae86f1
       spec:
         affinity:
           nodeAffinity:
@@ -135,6 +135,8 @@ object:
             image: oaas-operator.local/ost:dev
             imagePullPolicy: IfNotPresent
             env:
+              - name: OST_ADMIN_LISTEN
+                value: "[::]:9443"
               - name: OST_CLUSTER
                 value: cluster-uid
               - name: OST_HEALTH_LISTEN
@@ -145,11 +147,15 @@ object:
                 value: "[::]:7777"
               - name: OST_TARGET
                 value: 11111111-1111-4111-8111-111111111111
+              - name: OST_TLS_DIR
+                value: /tls
             ports:
               - name: rawstor
                 containerPort: 7777
               - name: health
                 containerPort: 9090
+              - name: admin
+                containerPort: 9443
             resources:
               limits:
                 memory: 512Mi
@@ -167,6 +173,9 @@ object:
                 mountPath: /data
               - name: key
                 mountPath: /key
+                readOnly: true
+              - name: tls
+                mountPath: /tls
                 readOnly: true
             livenessProbe:
               httpGet:
@@ -209,6 +218,11 @@ object:
             secret:
               secretName: rawstor-key
               defaultMode: 288
+          - name: tls
+            secret:
+              secretName: rawstor-ost-tls
+              defaultMode: 288
+              optional: true
     updateStrategy:
       type: OnDelete
 ownership: Label

@@ -155,7 +155,7 @@ object:
           app.kubernetes.io/part-of: oaas-operator
           rawstor.io/target: disk-a
         annotations:
-          rawstor.io/template: 9c22b84fd36345e5
+          rawstor.io/template: 7bfbf0c2ab75743e
       spec:
         affinity:
           nodeAffinity:
@@ -172,6 +172,8 @@ object:
             image: example.com/ost:2
             imagePullPolicy: IfNotPresent
             env:
+              - name: OST_ADMIN_LISTEN
+                value: "[::]:9443"
               - name: OST_CAPACITY
                 value: "10737418240"
               - name: OST_CLUSTER
@@ -188,11 +190,15 @@ object:
                 value: "8388608"
               - name: OST_TARGET
                 value: 11111111-1111-4111-8111-111111111111
+              - name: OST_TLS_DIR
+                value: /tls
             ports:
               - name: rawstor
                 containerPort: 7777
               - name: health
                 containerPort: 9090
+              - name: admin
+                containerPort: 9443
             resources:
               limits:
                 memory: 1Gi
@@ -210,6 +216,9 @@ object:
                 mountPath: /data
               - name: key
                 mountPath: /key
+                readOnly: true
+              - name: tls
+                mountPath: /tls
                 readOnly: true
             livenessProbe:
               httpGet:
@@ -252,6 +261,11 @@ object:
             secret:
               secretName: rawstor-key
               defaultMode: 288
+          - name: tls
+            secret:
+              secretName: rawstor-ost-tls
+              defaultMode: 288
+              optional: true
     updateStrategy:
       type: OnDelete
 ownership: Label

@@ -1,6 +1,7 @@
 // The health and metrics port of every workload: /healthz, /readyz, /metrics over plain HTTP.
-import type { IncomingMessage } from "node:http";
+import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { createServer } from "node:http";
+import type { Server as TlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 
 import type { Registry } from "prom-client";
@@ -42,14 +43,15 @@ export function textPage(status: number, body: string): Page {
 }
 
 /**
- * Serves small pages over plain HTTP. Listens, or throws the system's error (EADDRINUSE and so on).
- * Port 0 picks a free one.
+ * Serves small pages, over plain HTTP unless a server is given. Listens, or throws the system's
+ * error (EADDRINUSE and so on). Port 0 picks a free one.
  */
 export async function servePages(
   { listen, log }: Pick<HealthServerOptions, "listen" | "log">,
   pageOf: (request: IncomingMessage) => Promise<Page>,
+  server: Server | TlsServer = createServer(),
 ): Promise<HealthServer> {
-  const server = createServer((request, response) => {
+  server.on("request", (request: IncomingMessage, response: ServerResponse) => {
     const answer = async (): Promise<void> => {
       const { status, type, body } = await pageOf(request);
       response.writeHead(status, { "content-type": type }).end(body);

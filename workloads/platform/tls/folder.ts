@@ -102,7 +102,8 @@ export async function openTlsFolder(path: string, options: TlsFolderOptions): Pr
   return new TlsFolder(path, await readMaterial(path), options);
 }
 
-async function readMaterial(path: string): Promise<TlsMaterial> {
+/** Reads the folder once. Throws {@link TlsError}. */
+export async function readMaterial(path: string): Promise<TlsMaterial> {
   try {
     const [ca, certificate, privateKey] = await Promise.all([
       readFile(join(path, "ca.crt")),
@@ -120,7 +121,8 @@ async function readMaterial(path: string): Promise<TlsMaterial> {
   }
 }
 
-function sameMaterial(a: TlsMaterial, b: TlsMaterial): boolean {
+/** Whether both sets have the same content. */
+export function sameMaterial(a: TlsMaterial, b: TlsMaterial): boolean {
   return (
     a.ca.equals(b.ca) && a.certificate.equals(b.certificate) && a.privateKey.equals(b.privateKey)
   );

@@ -4,5 +4,12 @@ export { CredentialReader, parseAuthorities } from "./caller-reader.ts";
 export type { SaidCaller } from "./caller-reader.ts";
 export { exposeExpiry } from "./expiry.ts";
 export { isAdmitted, uriNames } from "./identity.ts";
-export { openTlsFolder, serverCheck, TlsError, TlsFolder } from "./folder.ts";
+export {
+  openTlsFolder,
+  readMaterial,
+  sameMaterial,
+  serverCheck,
+  TlsError,
+  TlsFolder,
+} from "./folder.ts";
 export type { TlsFolderOptions, TlsMaterial } from "./folder.ts";

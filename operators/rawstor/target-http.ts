@@ -1,0 +1,102 @@
+// The operator's requests to the program of a target.
+//
+// The status of a program says where it takes orders: on its admin port over mutual TLS, or, for an
+// older pod or image, on its health port. An order that fails over TLS is never sent in plain text.
+import type { IncomingMessage } from "node:http";
+import { request } from "node:https";
+import { text } from "node:stream/consumers";
+
+import { errorMessage, PlatformError } from "#api/base/index.ts";
+import type { OstStatus } from "#api/workload/ost.ts";
+import { ostHealthPaths, ostTls } from "#api/workload/ost.ts";
+import { uriNames } from "#controllers/certificates/peer-names.ts";
+import type { LeafFiles } from "#controllers/certificates/secret-data.ts";
+import type { CloseDisk, OpenDisk, OstSeen } from "#controllers/ost-target/plan/plan.ts";
+
+/** Limit of each request. */
+export const REQUEST_TIMEOUT_MS = 3_000;
+
+/** The program did not do what it was told. */
+export class OstOrderError extends PlatformError {
+  override readonly name = "OstOrderError";
+  override readonly code = "OST_ORDER";
+}
+
+/** Both sides of mutual TLS. */
+export interface TargetTls {
+  /** The operator's certificate; undefined until it is issued. */
+  readonly ownLeaf: () => LeafFiles | undefined;
+  readonly targetIdentity: string;
+}
+
+interface Reply {
+  readonly status: number;
+  readonly body: string;
+}
+
+/** Asks a program for its status; never rejects. */
+export async function askTarget(url: string): Promise<OstSeen> {
+  try {
+    const response = await fetch(url, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) });
+    if (!response.ok) {
+      return { kind: "unreachable", message: `${url}: HTTP ${response.status}` };
+    }
+    return { kind: "known", status: (await response.json()) as OstStatus };
+  } catch (cause) {
+    return { kind: "unreachable", message: `${url}: ${errorMessage(cause)}` };
+  }
+}
+
+/** Has the program behind a status address close or open its disk. Throws OST_ORDER. */
+export async function tellTarget(
+  statusUrl: string,
+  { kind, holder }: CloseDisk | OpenDisk,
+  tls: TargetTls,
+): Promise<void> {
+  const seen = await askTarget(statusUrl);
+  if (seen.kind !== "known") {
+    throw new OstOrderError(seen.kind === "unreachable" ? seen.message : `${statusUrl} is absent`);
+  }
+  const { adminPort } = seen.status;
+  const url = new URL(`${ostHealthPaths.closed}?for=${encodeURIComponent(holder)}`, statusUrl);
+  if (adminPort !== undefined) {
+    url.protocol = "https:";
+    url.port = String(adminPort);
+  }
+  const method = kind === "close-disk" ? "PUT" : "DELETE";
+  const sent = adminPort === undefined ? sendPlain(url, method) : sendOverTls(url, method, tls);
+  const { status, body } = await sent.catch((cause: unknown) => {
+    throw new OstOrderError(`${method} ${url.href}: ${errorMessage(cause)}`, { cause });
+  });
+  // A disk that was closed for another holder meanwhile says so in its status.
+  if (status === 204 || (kind === "open-disk" && status === 409)) return;
+  const why = status === 405 ? "its image is too old for this request" : body.trim();
+  throw new OstOrderError(`${method} ${url.href}: HTTP ${status}: ${why}`);
+}
+
+async function sendPlain(url: URL, method: string): Promise<Reply> {
+  const response = await fetch(url, { method, signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) });
+  return { status: response.status, body: await response.text() };
+}
+
+async function sendOverTls(url: URL, method: string, tls: TargetTls): Promise<Reply> {
+  const { targetIdentity } = tls;
+  const leaf = tls.ownLeaf();
+  if (leaf === undefined) throw new Error(`Secret ${ostTls.clientSecret} has no certificate yet`);
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    const sent = request(url, {
+      method,
+      agent: false,
+      ca: leaf.caPem,
+      cert: leaf.certificatePem,
+      key: leaf.privateKeyPem,
+      checkServerIdentity: (_host, { subjectaltname = "" }) =>
+        uriNames(subjectaltname).includes(targetIdentity)
+          ? undefined
+          : new Error(`the server is not ${targetIdentity} but ${subjectaltname}`),
+      signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
+    });
+    sent.on("response", resolve).on("error", reject).end();
+  });
+  return { status: response.statusCode ?? 0, body: await text(response) };
+}
