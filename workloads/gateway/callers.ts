@@ -1,7 +1,7 @@
 // Callers from inside. A class is vouched for by its own members, or by a gateway that called its
 // function; without certificates no caller is believed. Credentials of gateways name the namespace,
-// "NAMESPACE/package.Class", only where a package is in several ones: members that know no
-// namespaces read the others.
+// "NAMESPACE/package.Class", where the class is protected or its package is in several namespaces:
+// members that know no namespaces read the others.
 import { namespaceOfMember } from "#api/workload/class-address.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { packageOf } from "#workloads/core/grid/demand/index.ts";
@@ -19,15 +19,26 @@ export function callersOf(
 ): Pick<DispatcherOptions, "callerOf" | "credentialOf"> {
   if (folder === undefined || table === undefined) return {};
   const credentials = new CallerCredentials(folder, systemClock);
+  // Parsing the certificate costs more than the rest of a call.
+  let own = { certificate: folder.current().certificate, names: credentials.names };
+  const ownNames = (): readonly string[] => {
+    const { certificate } = folder.current();
+    if (certificate !== own.certificate) own = { certificate, names: credentials.names };
+    return own.names;
+  };
   return {
-    credentialOf: (cls, namespace) => {
+    credentialOf: (cls, namespace, isForProtected) => {
+      if (isForProtected) return credentials.issue(`${namespace}/${cls}`);
+      // An open class could replay the credential of a protected one.
+      const route = table.find(cls, namespace === "" ? undefined : namespace);
+      if (route?.rules !== undefined) return undefined;
       const isAlone = table.isInOneNamespace(packageOf(cls));
       const isPlain = namespace === "" || (isAlone && table.find(cls)?.namespace === namespace);
       return credentials.issue(isPlain ? cls : `${namespace}/${cls}`);
     },
     callerOf: (text) => {
       const said = credentials.read(text);
-      return said && callerIn(said, table, credentials.names);
+      return said && callerIn(said, table, ownNames());
     },
   };
 }
@@ -40,8 +51,10 @@ export function callerIn(
 ): Caller {
   const [cls = "", given] = said.cls.split("/").reverse();
   if (gateways.some((name) => said.signers.includes(name))) {
-    const namespace = given ?? table.find(cls)?.namespace ?? "";
-    return { cls, namespace, isTrusted: true };
+    if (given !== undefined) return { cls, namespace: given, isTrusted: true };
+    const short = table.find(cls);
+    const isTrusted = short?.rules === undefined;
+    return { cls, namespace: short?.namespace ?? "", isTrusted, isUnscoped: true };
   }
   const namespace = said.signers.map(namespaceOfMember).find((name) => name !== "") ?? "";
   const own = table.find(cls, namespace === "" ? undefined : namespace);

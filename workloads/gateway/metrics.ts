@@ -35,6 +35,8 @@ export class GatewayMetrics {
   /** By the limit that a client has met; see `FrontOptions`. */
   readonly cuts: Counter;
   readonly operatorPresent: Gauge;
+  /** Calls that the guard refused, by class of the routing table and reason. */
+  readonly refusals: Counter<"namespace" | "class" | "reason">;
   readonly #errors: Counter;
   /** By path template and method. */
   readonly #requests: LazyMap<string, LazyMap<string, Ending>>;
@@ -63,6 +65,7 @@ export class GatewayMetrics {
       labelNames: ["reason"],
       registers,
     });
+    this.refusals = refusals(this.registry);
     this.operatorPresent = new Gauge({
       name: "oaas_gateway_operator_present",
       help: "1 while the operator's routes are watched and complete",
@@ -129,7 +132,7 @@ export class GatewayMetrics {
     const running = route && this.#functions.begin(route, call);
     return {
       answered: (fault, response, seconds) => {
-        this.#ended(call, route?.namespace ?? "", fault, seconds);
+        this.#ended(call, route, fault, seconds);
         running?.answered(fault, response, seconds);
       },
       left: (seconds) => running?.left(seconds),
@@ -138,16 +141,28 @@ export class GatewayMetrics {
 
   #ended(
     { cls, fn, method }: CallSubject,
-    namespace: string,
+    route: ClassRoute | undefined,
     fault: CallFault | undefined,
     seconds: number,
   ): void {
     const reason = fault?.reason ?? "";
     const known = reason !== "NO_CLASS" && reason !== "NO_ROUTES";
-    const ofClass = this.#calls.get(known ? namespace : "").get(known ? cls : "unknown");
-    const ofFunction = ofClass.get(known && reason !== "NO_FUNCTION" ? fn : "unknown");
+    const ofClass = this.#calls
+      .get(known ? (route?.namespace ?? "") : "")
+      .get(known ? cls : "unknown");
+    const isListed = fn === "" || route?.functions.has(fn) !== false;
+    const ofFunction = ofClass.get(known && isListed && reason !== "NO_FUNCTION" ? fn : "unknown");
     ofFunction.get(method).add(fault?.code ?? GrpcCode.ok, seconds);
   }
+}
+
+function refusals(registry: Registry): GatewayMetrics["refusals"] {
+  return new Counter({
+    name: "oaas_gateway_refusals_total",
+    help: "Calls refused for their credential, by a rule or by a rate limit",
+    labelNames: ["namespace", "class", "reason"],
+    registers: [registry],
+  });
 }
 
 function restRequests(registry: Registry): Endings {

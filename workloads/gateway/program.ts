@@ -16,7 +16,7 @@ import { exposeExpiry, openTlsFolder } from "#workloads/platform/tls/index.ts";
 import { Dispatcher } from "./calls/dispatcher.ts";
 import type { LinkSecurity } from "./calls/member-pool.ts";
 import { MemberPool } from "./calls/member-pool.ts";
-import type { Targets } from "./calls/options.ts";
+import type { DispatcherOptions, Targets } from "./calls/options.ts";
 import { callersOf } from "./callers.ts";
 import { openTokenVerifier } from "./identity/open.ts";
 import { GatewayMetrics } from "./metrics.ts";
@@ -149,6 +149,25 @@ function edges(
   };
 }
 
+/** The dispatcher's limits, and the metrics that it updates. */
+function callSettings(
+  config: GatewayConfig,
+  metrics: GatewayMetrics,
+  table: RouteTable | undefined,
+): Omit<DispatcherOptions, "targets" | "members" | "functions" | "log"> {
+  return {
+    hash: xxh3,
+    requestTimeoutMs: config.requestTimeoutMs,
+    retryAttempts: config.retryAttempts,
+    retryBackoffMs: config.retryBackoffMs,
+    waiting: new ByteBudget(WAITING_BYTES_MAX),
+    onRefusal: ({ namespace, cls }, reason) =>
+      metrics.refusals.inc({ namespace, class: cls, reason }),
+    onRetry: () => metrics.retries.inc(),
+    onCall: (call) => metrics.begin(call, table && findClass(table, call)),
+  };
+}
+
 /** Starts a gateway. Throws if an address cannot be bound or the certificates cannot be read. */
 export async function startGateway(config: GatewayConfig, log: Logger): Promise<Gateway> {
   const metrics = new GatewayMetrics();
@@ -166,13 +185,9 @@ export async function startGateway(config: GatewayConfig, log: Logger): Promise<
     targets: sources.targets,
     members,
     functions,
-    hash: xxh3,
-    requestTimeoutMs: config.requestTimeoutMs,
-    retryAttempts: config.retryAttempts,
-    retryBackoffMs: config.retryBackoffMs,
-    waiting: new ByteBudget(WAITING_BYTES_MAX),
-    onRetry: () => metrics.retries.inc(),
-    onCall: (call) => metrics.begin(call, sources.table && findClass(sources.table, call)),
+    tokens,
+    log,
+    ...callSettings(config, metrics, sources.table),
     ...callersOf(folder, sources.table),
   });
   let ending = false;

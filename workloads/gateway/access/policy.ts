@@ -2,8 +2,18 @@
 import type { ClsRouting, Protection } from "#api/gen/oprc-route_pb.ts";
 import { namespaceOfMember } from "#api/workload/class-address.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
+import type { Principal } from "#api/workload/principal.ts";
+import { BUILT_IN_ISSUERS, encodePrincipal, principalOf } from "#api/workload/principal.ts";
 import type { RuleCheck } from "#api/workload/rules.ts";
 import { compileRule } from "#api/workload/rules.ts";
+
+/** The caller who presents an API key. */
+export interface KeyHolder {
+  readonly kind: "verified";
+  readonly principal: Principal;
+  /** The principal as the value of its header. */
+  readonly header: string;
+}
 
 /** The compiled `allow` of a protected class. */
 export interface ClassRules {
@@ -12,10 +22,12 @@ export interface ClassRules {
   readonly write: RuleCheck;
   /** The rules that replace `call`, by function name. */
   readonly functions: ReadonlyMap<string, RuleCheck>;
-  /** Names of the package's API keys, by their SHA-256 in hexadecimal. */
-  readonly apiKeys: ReadonlyMap<string, string>;
+  /** Holders of the package's API keys, by the SHA-256 of the key in hexadecimal. */
+  readonly apiKeys: ReadonlyMap<string, KeyHolder>;
   /** The audit log records every call. */
   readonly auditAll: boolean;
+  /** Equal for two entries only if they are of one class and admit the same calls. */
+  readonly fingerprint: string;
 }
 
 /** A token bucket: it holds `burst` calls and gains `perSecond` calls each second. */
@@ -39,27 +51,41 @@ export interface ClassPolicy {
   readonly rateLimit: Rate | undefined;
 }
 
+/** The facts of a class that decide what its rules see of a call. */
+type Subject = Omit<ClassPolicy, "rules" | "rateLimit">;
+
 /** Compiles the policy of an entry. An invalid rule refuses every call. */
 export function policyOf(entry: ClsRouting): ClassPolicy {
   const { perSecond = 0, burst = 0 } = entry.rateLimit ?? {};
-  return {
+  const subject: Subject = {
     cls: entry.name.slice(entry.name.indexOf("/") + 1),
     namespace: entry.namespace === "" ? namespaceOfMember(entry.linkIdentity) : entry.namespace,
     objectIds: entry.exactIds === undefined ? "Folded" : "Exact",
     defaultFunction: entry.functions.find((fn) => fn.defaultRoute)?.name ?? "",
-    rules: entry.protection && rulesOf(entry, entry.protection),
+  };
+  return {
+    ...subject,
+    rules: entry.protection && rulesOf(subject, entry, entry.protection),
     rateLimit: perSecond === 0 ? undefined : { perSecond, burst: burst === 0 ? perSecond : burst },
   };
 }
 
-function rulesOf({ functions }: ClsRouting, protection: Protection): ClassRules {
+function rulesOf(subject: Subject, { functions }: ClsRouting, protection: Protection): ClassRules {
   const withRule = functions.filter(({ allow }) => allow !== "");
+  const { call, read, write, apiKeys } = protection;
+  const ownRules = withRule.map(({ name, allow }) => [name, allow]);
   return {
-    call: compileRule(protection.call),
-    read: compileRule(protection.read),
-    write: compileRule(protection.write),
+    call: compileRule(call),
+    read: compileRule(read),
+    write: compileRule(write),
     functions: new Map(withRule.map(({ name, allow }) => [name, compileRule(allow)])),
-    apiKeys: new Map(protection.apiKeys.map(({ name, sha256 }) => [sha256, name])),
+    apiKeys: new Map(apiKeys.map(({ name, sha256 }) => [sha256, holderOf(name)])),
     auditAll: protection.auditAll,
+    fingerprint: JSON.stringify([subject, call, read, write, ownRules, apiKeys]),
   };
+}
+
+function holderOf(name: string): KeyHolder {
+  const principal = principalOf(BUILT_IN_ISSUERS.key, name);
+  return { kind: "verified", principal, header: encodePrincipal(principal) };
 }

@@ -3,6 +3,7 @@ import type { ObjectIds } from "#api/workload/object-ids.ts";
 import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 
+import type { Admission, Intent } from "../access/guard.ts";
 import type { ClassSubject } from "../routing/find-class.ts";
 import type { CallSubject } from "../routing/resolve.ts";
 
@@ -31,8 +32,20 @@ export interface CallSink {
   fail(fault: CallFault): void;
 }
 
+/** A client's request as far as it is known before its body is read. */
+export interface CallHead extends Intent {
+  readonly cls: string;
+  readonly namespace: string | undefined;
+  /** The value of `x-oprc-caller`. */
+  readonly credential: string | undefined;
+  /** A header of the request, by its lower-case name. */
+  readonly header: (name: string) => string | undefined;
+}
+
 /** Whatever carries calls out. */
 export interface Caller {
+  /** Asks the guard. A call of a protected class needs the pass that this returns. */
+  admit(head: CallHead): Admission | Promise<Admission>;
   /** Starts a call; answers how to cancel it (the sink hears nothing after that). */
   call(call: GatewayCall, sink: CallSink): () => void;
   /** The id rule of the class that a caller with this credential means. */

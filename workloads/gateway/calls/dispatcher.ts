@@ -9,11 +9,17 @@ import { GrpcCode, withFunction } from "#workloads/core/net/rest/index.ts";
 import type { StreamCall, WireReply } from "#workloads/platform/stream/index.ts";
 import { failedReply } from "#workloads/platform/stream/index.ts";
 
-import type { ClassSubject } from "../routing/find-class.ts";
+import type { Admission } from "../access/guard.ts";
+import { Guard } from "../access/guard.ts";
+import { isInvocation } from "../access/operations.ts";
+import { startOutside } from "../access/outside-call.ts";
+import { mayReach, RULES_CHANGED } from "../access/pass.ts";
+import type { ClassPolicy } from "../access/policy.ts";
+import type { Caller as CallingClass, ClassSubject } from "../routing/find-class.ts";
 import { findClass } from "../routing/find-class.ts";
 import type { CallSubject, Destination } from "../routing/resolve.ts";
 import { resolveCall, resolveStandalone } from "../routing/resolve.ts";
-import type { Caller, CallSink, GatewayCall } from "./call.ts";
+import type { Caller, CallHead, CallSink, GatewayCall } from "./call.ts";
 import { Leaders } from "./leaders.ts";
 import { MEMBER_CALLS_MAX } from "./member-pool.ts";
 import type { DispatcherOptions, MemberAddress } from "./options.ts";
@@ -30,36 +36,59 @@ export class Dispatcher implements Caller {
   readonly options: DispatcherOptions;
   readonly leaders = new Leaders();
   readonly sessions = new ClientSessions((at, session, done) => this.#open(at, session, done));
+  readonly #guard: Guard;
 
   constructor(options: DispatcherOptions) {
     this.options = options;
+    this.#guard = new Guard(options);
+  }
+
+  admit(head: CallHead): Admission | Promise<Admission> {
+    const { cls, namespace, header } = head;
+    const caller = this.#callerOf(head.credential);
+    return this.#guard.admit(this.policyOf({ cls, namespace, caller }), head, { caller, header });
+  }
+
+  /** The policy of the class that a call means now; undefined if there is none. */
+  policyOf(subject: ClassSubject): ClassPolicy | undefined {
+    const { targets } = this.options;
+    if (targets.kind === "routed") return findClass(targets.routes, subject);
+    return targets.policyOf?.(subject.cls);
   }
 
   /** Where a call would go now. */
   resolve(subject: CallSubject): Destination {
     const { targets, hash } = this.options;
-    return targets.kind === "routed"
-      ? resolveCall(targets.routes, subject, hash)
-      : resolveStandalone(targets, subject);
+    if (targets.kind === "routed") return resolveCall(targets.routes, subject, hash);
+    if (mayReach(subject.pass, this.policyOf(subject))) return resolveStandalone(targets, subject);
+    return { kind: "fault", fault: RULES_CHANGED };
   }
 
   /** Starts a call; answers how to cancel it (the sink hears nothing after that). */
   call(call: GatewayCall, sink: CallSink): () => void {
-    return this.#run(call, sink, this.options.onCall);
+    const { callerOf, onCall } = this.options;
+    const whole = this.#withFunction(named(call, callerOf));
+    if (call.pass?.outside === undefined) return this.#run(whole, sink, onCall);
+    return startOutside(whole, sink, this.#guard.audit, (confined, filtered) =>
+      this.#run(confined, filtered, onCall),
+    );
   }
 
   /** An unknown class counts as Exact: its ids stay unchanged, and the call fails as NO_CLASS. */
   objectIdsOf(subject: ClassSubject, credential: string | undefined): ObjectIds {
-    const { targets, callerOf } = this.options;
+    const { targets } = this.options;
     if (targets.kind === "standalone") return targets.objectIdsOf?.(subject.cls) ?? "Folded";
-    const caller =
-      credential === undefined ? undefined : callerOf && (callerOf(credential) ?? STRANGER);
+    const caller = this.#callerOf(credential);
     return findClass(targets.routes, { ...subject, caller })?.objectIds ?? "Exact";
   }
 
+  #callerOf(credential: string | undefined): CallingClass | undefined {
+    const { callerOf } = this.options;
+    return credential === undefined ? undefined : callerOf && (callerOf(credential) ?? STRANGER);
+  }
+
   #run(call: GatewayCall, sink: CallSink, onCall: DispatcherOptions["onCall"]): () => void {
-    const whole = this.#withFunction(named(call, this.options.callerOf));
-    const run = new CallRun(this, whole, sink, onCall?.(whole));
+    const run = new CallRun(this, call, sink, onCall?.(call));
     run.start();
     return () => run.cancel();
   }
@@ -67,7 +96,7 @@ export class Dispatcher implements Caller {
   /** A call that names no function is one of the default of its class. */
   #withFunction(call: GatewayCall): GatewayCall {
     const { targets } = this.options;
-    if (call.fn !== "" || !isInvocation(call) || targets.kind !== "routed") return call;
+    if (call.fn !== "" || !isInvocation(call.method) || targets.kind !== "routed") return call;
     const fn = findClass(targets.routes, call)?.defaultFunction ?? "";
     return fn === "" ? call : { ...call, fn, request: withFunction(call.request, fn) };
   }
@@ -105,12 +134,13 @@ export class Dispatcher implements Caller {
     this.#run(call, { reply: () => done(undefined), fail: done }, undefined);
   }
 
-  /** Every member that owns something, once. */
-  members(): readonly MemberAddress[] {
+  /** Every member that owns something, once; with `open`, only those of open classes. */
+  members(of: "open" | "all"): readonly MemberAddress[] {
     const { targets } = this.options;
     if (targets.kind === "standalone") return [{ address: targets.address, identity: "" }];
     const found = new Map<string, MemberAddress>();
     for (const route of targets.routes.all()) {
+      if (of === "open" && route.rules !== undefined) continue;
       for (const address of route.links) {
         if (address === "") continue;
         const { linkIdentity: identity, namespace } = route;
@@ -134,13 +164,9 @@ function named(anyCall: GatewayCall, callerOf: DispatcherOptions["callerOf"]): G
   const { respondAsync, idempotencyKey, caller } = headers;
   const isTold = caller !== undefined && callerOf !== undefined;
   const call = isTold ? { ...anyCall, caller: callerOf(caller) ?? STRANGER } : anyCall;
-  if (!isInvocation(call)) return call;
+  if (!isInvocation(call.method)) return call;
   if (idempotencyKey !== undefined) return { ...call, invocation: idempotencyKey };
   if (!respondAsync) return call;
   const invocation = randomUUID();
   return { ...call, invocation, headers: { ...headers, idempotencyKey: invocation } };
-}
-
-function isInvocation({ method }: GatewayCall): boolean {
-  return method === Method.INVOKE_FN || method === Method.INVOKE_OBJ;
 }

@@ -4,6 +4,8 @@ import type { ObjectIds } from "#api/workload/object-ids.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import type { FunctionPool } from "#workloads/platform/functions/index.ts";
 
+import type { GuardOptions } from "../access/guard.ts";
+import type { ClassPolicy } from "../access/policy.ts";
 import type { Caller } from "../routing/find-class.ts";
 import type { CallSubject } from "../routing/resolve.ts";
 import type { Routes } from "../routing/table.ts";
@@ -28,6 +30,8 @@ export type Targets =
       readonly findsPartitions: boolean;
       /** The id rule of a class. Default Folded. */
       readonly objectIdsOf?: ((cls: string) => ObjectIds) | undefined;
+      /** The rules and rate limit of a class. Default: every class is open. */
+      readonly policyOf?: ((cls: string) => ClassPolicy | undefined) | undefined;
     };
 
 /** Hears of the end of one call, by one of the two. */
@@ -39,7 +43,7 @@ export interface CallWatch {
 }
 
 /** What the dispatcher works with. */
-export interface DispatcherOptions extends RetryOptions {
+export interface DispatcherOptions extends RetryOptions, GuardOptions {
   readonly targets: Targets;
   readonly members: MemberPool;
   readonly functions: FunctionPool;
@@ -48,8 +52,15 @@ export interface DispatcherOptions extends RetryOptions {
   readonly requestTimeoutMs: number;
   /** The caller that a credential names; undefined: it is worth nothing here. */
   readonly callerOf?: (credential: string) => Caller | undefined;
-  /** What says that functions of this class call. */
-  readonly credentialOf?: (cls: string, namespace: string) => string;
+  /**
+   * The credential that says that functions of this class call. `isForProtected`: its recipient is
+   * of the same protected package. Other recipients get none for a protected class.
+   */
+  readonly credentialOf?: (
+    cls: string,
+    namespace: string,
+    isForProtected: boolean,
+  ) => string | undefined;
   /** Told of every call of an edge as it begins. */
   readonly onCall?: (call: CallSubject) => CallWatch;
 }

@@ -87,8 +87,6 @@ function play(options: {
       moved === undefined
         ? destination
         : { ...destination, partition: moved, address: options.newOwner ?? "", replicas: [] },
-    call: () => () => undefined,
-    objectIdsOf: () => "Folded",
     isAway: (address) => away.includes(address),
     send: (member, call: StreamCall, onReply) => {
       sent.push({ address: member.address, identity: call.identity });

@@ -1,6 +1,7 @@
 import type { Rope } from "#api/base/index.ts";
 import { assert, joined } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import { isNotDone, isPassing } from "#api/workload/reasons.ts";
 import type { CallIdentity, ReadDemand } from "#workloads/core/grid/demand/index.ts";
 import {
@@ -22,7 +23,7 @@ import type { StreamCall, WireReply } from "#workloads/platform/stream/index.ts"
 import type { FunctionTarget } from "../routing/class-route.ts";
 import type { CallSubject, Destination, MemberDestination } from "../routing/resolve.ts";
 import { callerWithin, isFromElsewhere } from "../routing/resolve.ts";
-import type { Caller, CallSink, GatewayCall } from "./call.ts";
+import type { CallSink, GatewayCall } from "./call.ts";
 import type { CallWatch, DispatcherOptions, MemberAddress } from "./options.ts";
 import type { Leaders } from "./leaders.ts";
 import { Retries } from "./retries.ts";
@@ -30,7 +31,7 @@ import type { ClientSessions, Turn } from "./sessions.ts";
 import { isVerdict, unknownOutcome } from "./write-outcome.ts";
 
 /** What a call runs on. */
-export interface RunHost extends Caller {
+export interface RunHost {
   readonly options: DispatcherOptions;
   readonly leaders: Leaders;
   readonly sessions: ClientSessions;
@@ -181,7 +182,7 @@ export class CallRun {
       this.#fail({ code: GrpcCode.failedPrecondition, reason: "CONDITION_FALSE", message });
       return;
     }
-    const headers = this.#headersFor(this.#call.cls, namespace);
+    const headers = this.#headersFor(fn.external ? undefined : this.#call.cls, namespace);
     const limits = { timeoutMs: this.#remainingMs(fn), concurrencyMax: fn.maxConcurrency };
     this.#cancelAttempt = this.#host.options.functions.call(
       { url: fn.url, protocol: fn.protocol, route: fn, method, request, headers, ...limits },
@@ -200,15 +201,24 @@ export class CallRun {
   }
 
   /**
-   * The trace, and what says that functions of this class call: members do not know those of other
-   * classes.
+   * The trace, the principal of a protected class's call, and a credential that names `cls`. The
+   * gateway signs that itself, because members do not know the members of other classes.
    */
   #headersFor(cls: string | undefined, namespace: string): Readonly<Record<string, string>> {
-    const trace = this.#call.headers?.trace;
-    const credential =
-      cls === undefined ? undefined : this.#host.options.credentialOf?.(cls, namespace);
-    if (credential === undefined) return trace ?? NO_HEADERS;
-    return { ...trace, [CALLER_HEADER]: credential };
+    const { pass, headers: given } = this.#call;
+    const trace = given?.trace;
+    const headers = pass === undefined ? trace : { ...trace, [PRINCIPAL_HEADER]: pass.header };
+    if (cls === undefined) return headers ?? NO_HEADERS;
+    const { credentialOf } = this.#host.options;
+    const credential = credentialOf?.(cls, pass?.policy.namespace ?? namespace, pass !== undefined);
+    if (credential === undefined) return headers ?? NO_HEADERS;
+    return { ...headers, [CALLER_HEADER]: credential };
+  }
+
+  /** The calling class as members are told it. Those of a protected class learn only their own. */
+  #callingClass(namespace: string): string | undefined {
+    const { pass, caller } = this.#call;
+    return pass?.outside === undefined ? callerWithin(caller, namespace) : undefined;
   }
 
   /** With a leader a write gets a number in a session first, unless the caller sent a key. */
@@ -313,7 +323,7 @@ export class CallRun {
       demand: READS.has(method) ? this.#demand(destination) : undefined,
       wantsHint: destination.hasLeader,
       exactIds: destination.exactIds,
-      headers: this.#headersFor(callerWithin(this.#call.caller, namespace), namespace),
+      headers: this.#headersFor(this.#callingClass(namespace), namespace),
       // An object of the same name in another namespace is another one.
       token: isFromElsewhere(this.#call.caller, namespace) ? undefined : headers?.token,
       respondAsync: headers?.respondAsync,

@@ -20,6 +20,8 @@ export interface FunctionTarget {
   /** "Http", or empty for gRPC. */
   readonly protocol: string;
   readonly stateless: boolean;
+  /** Runs at a `staticUrl` of a protected package, and so receives no credential. */
+  readonly external: boolean;
   readonly access: FunctionAccess;
   readonly disabled: boolean;
   /** Longest time of a call; 0 = the gateway's own default. */
@@ -114,7 +116,7 @@ export function indexClass(entry: ClsRouting): IndexResult {
       hasLeaders: entry.shardType === "Raft",
       anyLink: entry.linkAddress,
       linkIdentity: entry.linkIdentity,
-      disabled: entry.exactIds?.disabled ?? entry.disabled,
+      disabled: entry.protection?.disabled ?? entry.exactIds?.disabled ?? entry.disabled,
       functions: new Map(entry.functions.map((fn) => [fn.name, indexFunction(fn)])),
       origins: entry.origins,
     },
@@ -127,6 +129,7 @@ function indexFunction(fn: FunctionRoute): FunctionTarget {
     url: fn.url,
     protocol: fn.protocol,
     stateless: fn.stateless,
+    external: fn.external,
     access: accessOf(fn.access),
     disabled: fn.disabled,
     timeoutMs: fn.timeoutMs,

@@ -98,7 +98,12 @@ describe("the caller", () => {
   it.each<[string, string, string, Caller]>([
     ["a member's own class", "shop.Cart", memberOf("prod"), from("prod")],
     ["a gateway's word", "prod/shop.Cart", GATEWAY, from("prod")],
-    ["a gateway's word without a namespace", "shop.Only", GATEWAY, from("staging", "shop.Only")],
+    [
+      "a gateway's word without a namespace",
+      "shop.Only",
+      GATEWAY,
+      { ...from("staging", "shop.Only"), isUnscoped: true },
+    ],
     [
       "a member for another class, not believed",
       "shop.Cart",

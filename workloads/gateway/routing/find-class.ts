@@ -14,6 +14,8 @@ export interface Caller {
   readonly namespace: string;
   /** Its class is vouched for, so that Internal and Private are open to it as they should be. */
   readonly isTrusted: boolean;
+  /** A gateway signed the credential without a namespace; `namespace` is that of the table. */
+  readonly isUnscoped?: true;
 }
 
 /** A class as a call names it. */
@@ -49,13 +51,16 @@ export function findClass(routes: Routes, subject: ClassSubject): ClassRoute | u
   return isOwn ? undefined : short;
 }
 
-/** The answer to a call for a class that {@link findClass} does not find. */
+/**
+ * The answer to a call for a class that {@link findClass} does not find. It names the
+ * addresses of open classes only.
+ */
 export function noClass(routes: Routes, subject: ClassSubject): CallFault {
   const { cls, namespace, caller } = subject;
   const reason = "NO_CLASS";
   const code = GrpcCode.notFound;
   const addresses = [...routes.all()]
-    .filter((route) => route.cls === cls && route.namespace !== "")
+    .filter((route) => route.cls === cls && route.namespace !== "" && route.rules === undefined)
     .map((route) => classPath(cls, route.namespace))
     .sort();
   const from = namespace ?? (caller?.namespace === "" ? undefined : caller?.namespace);

@@ -8,6 +8,8 @@ import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 
+import type { Pass } from "../access/pass.ts";
+import { mayReach, RULES_CHANGED } from "../access/pass.ts";
 import type { ClassRoute, FunctionTarget, ReplicaLink } from "./class-route.ts";
 import type { Caller, ClassSubject } from "./find-class.ts";
 import { findClass, noClass } from "./find-class.ts";
@@ -27,6 +29,8 @@ export interface CallSubject extends ClassSubject {
   readonly fn: string;
   /** Under which the partition remembers it, or is asked for it; its place if it has no object. */
   readonly invocation?: string | undefined;
+  /** The guard's permission; without one the call reaches no protected class. */
+  readonly pass?: Pass | undefined;
 }
 
 /** A call that goes to the owner of a partition. */
@@ -113,6 +117,10 @@ export function resolveCall(routes: Routes, subject: CallSubject, hash: Hasher):
       return refuse(GrpcCode.unavailable, "NO_ROUTES", "no routing table was loaded yet");
     }
     return { kind: "fault", fault: noClass(routes, subject) };
+  }
+  // The gateway opens sessions for itself; no edge serves that method.
+  if (!mayReach(subject.pass, route) && subject.method !== Method.OPEN_SESSION) {
+    return { kind: "fault", fault: RULES_CHANGED };
   }
   if (route.disabled) {
     return refuse(GrpcCode.unavailable, "CLASS_DISABLED", `class "${route.name}" is disabled`);

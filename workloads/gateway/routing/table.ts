@@ -70,7 +70,8 @@ export class RouteTable implements Routes {
   find(cls: string, namespace?: string): ClassRoute | undefined {
     const short = this.#named(cls);
     // A name with a namespace before it is ours, and no class of a caller's.
-    if (namespace === undefined) return short?.cls === cls ? short : undefined;
+    if (short !== undefined && short.cls !== cls) return undefined;
+    if (namespace === undefined) return short;
     return short?.namespace === namespace ? short : this.#named(`${namespace}/${cls}`);
   }
 

@@ -11,9 +11,11 @@ import { file_grpc_health } from "#api/gen/grpc-health_pb.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode, scanTarget } from "#workloads/core/net/rest/index.ts";
 import type { GrpcServices } from "#workloads/platform/grpc/index.ts";
-import { addHealthService, addReflection, methodPath } from "#workloads/platform/grpc/index.ts";
+import { addHealthService, addReflection } from "#workloads/platform/grpc/index.ts";
 import type { WireReply } from "#workloads/platform/stream/index.ts";
 
+import type { Admission } from "../access/guard.ts";
+import { GRPC_OPERATIONS, isStreaming } from "../access/operations.ts";
 import type { Dispatcher } from "../calls/dispatcher.ts";
 import type { MemberAddress } from "../calls/options.ts";
 import type { EdgeCall } from "./grpc.ts";
@@ -27,31 +29,13 @@ export interface GrpcServicesOptions {
   readonly ready: () => string | undefined;
 }
 
-const ROUTED: readonly (readonly [string, Method])[] = [
-  [methodPath(DataService.method.get), Method.GET],
-  [methodPath(DataService.method.delete), Method.DELETE],
-  [methodPath(DataService.method.set), Method.SET],
-  [methodPath(DataService.method.merge), Method.MERGE],
-  [methodPath(DataService.method.listObjects), Method.LIST_OBJECTS],
-  [methodPath(DataService.method.getValue), Method.GET_VALUE],
-  [methodPath(DataService.method.setValue), Method.SET_VALUE],
-  [methodPath(DataService.method.deleteValue), Method.DELETE_VALUE],
-  [methodPath(DataService.method.batchSetValues), Method.BATCH_SET_VALUES],
-  [methodPath(DataService.method.listValues), Method.LIST_VALUES],
-  [methodPath(OprcFunction.method.invokeFn), Method.INVOKE_FN],
-  [methodPath(OprcFunction.method.invokeObj), Method.INVOKE_OBJ],
-];
-
-const STREAMING: ReadonlySet<Method> = new Set([Method.LIST_OBJECTS, Method.LIST_VALUES]);
-
 type Serve = (request: Buffer, call: EdgeCall) => (() => void) | undefined;
 
 /** Adds everything that the gateway serves over gRPC. */
 export function addServices(services: GrpcServices, options: GrpcServicesOptions): void {
-  const { stats, capabilities } = DataService.method;
-  for (const [path, method] of ROUTED) services.add(path, edgeMethod(routed(options, method)));
-  services.add(methodPath(stats), edgeMethod(statsOf(options)));
-  services.add(methodPath(capabilities), edgeMethod(capabilitiesOf(options)));
+  for (const [path, operation] of GRPC_OPERATIONS) {
+    if (operation !== "public") services.add(path, edgeMethod(serverOf(options, operation)));
+  }
   addHealthService(services, {
     services: [DataService.typeName, OprcFunction.typeName],
     isServing: () => options.ready() === undefined,
@@ -59,8 +43,13 @@ export function addServices(services: GrpcServices, options: GrpcServicesOptions
   addReflection(services, [file_oprc_data, file_oprc_invoke, file_grpc_health]);
 }
 
+function serverOf(options: GrpcServicesOptions, method: Method): Serve {
+  if (method === Method.STATS) return statsOf(options);
+  return method === Method.CAPABILITIES ? capabilitiesOf(options) : routed(options, method);
+}
+
 function routed(options: GrpcServicesOptions, method: Method): Serve {
-  const streaming = STREAMING.has(method);
+  const streaming = isStreaming(method);
   return (request, call) => {
     const target = scanTarget(method, request);
     if (target === undefined) {
@@ -74,18 +63,41 @@ function routed(options: GrpcServicesOptions, method: Method): Serve {
       call.fail({ code: GrpcCode.invalidArgument, reason, message });
       return undefined;
     }
-    return options.dispatcher.call(
-      {
-        method,
-        ...target,
-        zeroIsNone: true,
-        request,
-        timeoutMs: call.timeoutMs,
-        headers: said.headers,
-        namespace: said.headers.namespace,
-      },
-      streaming ? new StreamSink(call) : call,
-    );
+    const { dispatcher } = options;
+    const { headers } = said;
+    const { namespace, caller: credential } = headers;
+    const start = (admission: Admission): (() => void) | undefined => {
+      if (admission.kind === "refused") {
+        call.fail(admission.fault);
+        return undefined;
+      }
+      const pass = admission.kind === "passed" ? admission : undefined;
+      const { timeoutMs } = call;
+      return dispatcher.call(
+        { method, ...target, zeroIsNone: true, request, timeoutMs, headers, namespace, pass },
+        streaming ? new StreamSink(call) : call,
+      );
+    };
+    const { cls, object, fn } = target;
+    const header = (name: string): string | undefined => call.header(name);
+    const admission = dispatcher.admit({ method, cls, namespace, object, fn, credential, header });
+    return "then" in admission ? startWhenDecided(admission, start) : start(admission);
+  };
+}
+
+/** Starts the call when its token is verified, unless the caller has gone by then. */
+function startWhenDecided(
+  admission: Promise<Admission>,
+  start: (admission: Admission) => (() => void) | undefined,
+): () => void {
+  let isGone = false;
+  let cancel: (() => void) | undefined;
+  void admission.then((decided) => {
+    if (!isGone) cancel = start(decided);
+  });
+  return () => {
+    isGone = true;
+    cancel?.();
   };
 }
 
@@ -126,8 +138,8 @@ function faultOf(reply: WireReply): CallFault {
 }
 
 /**
- * The shards of every member, or of those of the namespace that the caller names, sorted; one
- * member that does not answer fails the call.
+ * The shards of every open class, or of those in the namespace that the caller names, sorted; one
+ * member that does not answer fails the call. Protected classes are left out.
  */
 function statsOf(options: GrpcServicesOptions): Serve {
   return (_request, call) => {
@@ -140,7 +152,7 @@ function statsOf(options: GrpcServicesOptions): Serve {
     }
     const { namespace } = said.headers;
     const members = options.dispatcher
-      .members()
+      .members("open")
       .filter((member) => namespace === undefined || member.namespace === namespace);
     const asked = members.map((member) =>
       askMember(options, member, { method: Method.STATS, timeoutMs }),
@@ -155,7 +167,7 @@ function statsOf(options: GrpcServicesOptions): Serve {
         const shards = replies.flatMap((reply, at) => {
           const { shards: own } = fromBinary(StatsResponseSchema, reply.response);
           for (const shard of own) shard.namespace = members[at]?.namespace ?? "";
-          return own;
+          return own.filter((shard) => !isProtected(options, shard));
         });
         shards.sort(byCollection);
         const response = create(StatsResponseSchema, { shards });
@@ -166,6 +178,11 @@ function statsOf(options: GrpcServicesOptions): Serve {
     });
     return undefined;
   };
+}
+
+function isProtected({ dispatcher }: GrpcServicesOptions, shard: ShardStats): boolean {
+  const namespace = shard.namespace === "" ? undefined : shard.namespace;
+  return dispatcher.policyOf({ cls: shard.collection, namespace })?.rules !== undefined;
 }
 
 function byCollection(a: ShardStats, b: ShardStats): number {
@@ -187,13 +204,14 @@ function capabilitiesOf(options: GrpcServicesOptions): Serve {
         reason: "NO_ROUTES",
         message: "there is no member to ask",
       };
-      for (const member of options.dispatcher.members()) {
+      for (const member of options.dispatcher.members("all")) {
         const reply = await askMember(options, member, about);
         if (reply.code === GrpcCode.ok) {
           call.reply(reply.response, false);
           return;
         }
-        fault = faultOf(reply);
+        // The member's own message can name its address, and with it a namespace.
+        fault = { ...faultOf(reply), message: "no data pod has answered" };
       }
       call.fail(fault);
     };

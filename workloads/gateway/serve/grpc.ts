@@ -24,6 +24,11 @@ export class EdgeCall implements CallSink {
     this.#call = call;
   }
 
+  /** A header of the call, by its lower-case name. */
+  header(name: string): string | undefined {
+    return this.#call.header(name);
+  }
+
   reply(response: Uint8Array, more: boolean, about?: ReplyAbout): void {
     this.#call.write(response);
     if (!more) this.finish(about);

@@ -68,7 +68,10 @@ const readNothing = (): undefined => undefined;
 /** Serves every route of a class and its objects. */
 export function serveApi(call: RestCall, matched: ApiRoute): void {
   const route = withCheckedId(call, matched);
-  if (route === undefined) return;
+  if (route !== undefined) call.admit(route, () => serveAdmitted(call, route));
+}
+
+function serveAdmitted(call: RestCall, route: ApiRoute): void {
   switch (route.kind) {
     case "list-objects":
       listObjects(call, route);

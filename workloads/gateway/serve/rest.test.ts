@@ -30,6 +30,7 @@ function serve(
   };
   const options = {
     caller: {
+      admit: () => ({ kind: "open" as const }),
       objectIdsOf: () => "Folded" as const,
       call: (_call: unknown, sink: CallSink) => {
         later.push(() => answer(sink));

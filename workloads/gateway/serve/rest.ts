@@ -28,6 +28,9 @@ import {
 } from "#workloads/core/net/rest/index.ts";
 import { GrpcFailure, inflateInTurn } from "#workloads/platform/grpc/index.ts";
 
+import type { Admission } from "../access/guard.ts";
+import { restOperation } from "../access/operations.ts";
+import type { Pass } from "../access/pass.ts";
 import type { Caller, ReplyAbout } from "../calls/call.ts";
 import type { Exchange } from "./exchange.ts";
 
@@ -58,6 +61,8 @@ type Headers = Readonly<Record<string, string>>;
 const TEXT = { "content-type": "text/plain; charset=utf-8" };
 const JSON_TYPE = { "content-type": "application/json" };
 const NO_HEADERS: Headers = {};
+/** No cache may give the answer of a protected class to another caller. */
+const UNCACHED = { "cache-control": "no-store" };
 
 /** An encoded message. */
 export function encoded<In extends DescMessage>(
@@ -125,6 +130,8 @@ export class RestCall {
   readonly #startedMs = performance.now();
   #about: ReplyAbout | undefined;
   #isAnswered = false;
+  /** Set by {@link RestCall.admit} for a protected class. */
+  #pass: Pass | undefined;
 
   constructor(
     exchange: Exchange,
@@ -147,7 +154,8 @@ export class RestCall {
     if (this.#isAnswered) return;
     this.#isAnswered = true;
     const about = this.#about;
-    const own = about === undefined ? headers : { ...headers, ...aboutHeaders(about) };
+    const told = about === undefined ? headers : { ...headers, ...aboutHeaders(about) };
+    const own = this.#pass === undefined ? told : { ...told, ...UNCACHED };
     const { cors } = this.options;
     const isForPage =
       this.exchange.headers["origin"] !== undefined && !("access-control-allow-origin" in headers);
@@ -182,12 +190,45 @@ export class RestCall {
   fault(fault: RestFault): void {
     const headers = {
       ...JSON_TYPE,
+      ...(fault.status === 401 ? { "www-authenticate": challengeOf(this.exchange) } : {}),
       ...(fault.allow === undefined ? {} : { allow: fault.allow }),
       ...(fault.retryAfterSeconds === undefined
         ? {}
         : { "retry-after": String(fault.retryAfterSeconds) }),
     };
     this.respond(fault.status, headers, renderFault(fault));
+  }
+
+  /** Asks the guard before the body is read. Answers a refusal itself, else calls `serve`. */
+  admit(route: ApiRoute, serve: () => void): void {
+    const operation = restOperation(route);
+    const admission = this.options.caller.admit({
+      method: typeof operation === "number" ? operation : Method.UNSPECIFIED,
+      cls: route.scope.cls,
+      namespace: route.scope.namespace,
+      object: "object" in route ? route.object : "",
+      fn: "fn" in route ? route.fn : "",
+      credential: this.headers?.caller,
+      header: (name) => headerOf(this.exchange, name),
+    });
+    if (!("then" in admission)) {
+      this.#proceed(admission, serve);
+      return;
+    }
+    let isGone = false;
+    this.exchange.onGone(() => (isGone = true));
+    void admission.then((decided) => {
+      if (!isGone) this.run(() => this.#proceed(decided, serve));
+    });
+  }
+
+  #proceed(admission: Admission, serve: () => void): void {
+    if (admission.kind === "refused") {
+      this.fault(restFromCall(admission.fault));
+      return;
+    }
+    if (admission.kind === "passed") this.#pass = admission;
+    serve();
   }
 
   /** Reads the body, inflated if it was compressed; answers 413 and 415 itself. */
@@ -248,6 +289,7 @@ export class RestCall {
       timeoutMs: this.timeoutMs,
       headers: what.headers ?? this.headers,
       invocation: "id" in route ? route.id : undefined,
+      pass: this.#pass,
     };
     let cancel = (): void => undefined;
     cancel = this.options.caller.call(call, {
@@ -334,6 +376,12 @@ function answerPreflight(call: RestCall): void {
   const headers = preflightHeaders(call.options.cors, call.exchange.headers);
   if (headers !== undefined) call.respond(204, headers);
   else call.fault(restFault(403, "ORIGIN_NOT_ALLOWED", "--cors-origins does not list this origin"));
+}
+
+/** RFC 6750, section 3: an error code only if the request had a credential. */
+function challengeOf(exchange: Exchange): string {
+  const hasToken = exchange.headers["authorization"] !== undefined;
+  return hasToken ? 'Bearer realm="oaas", error="invalid_token"' : 'Bearer realm="oaas"';
 }
 
 function aboutHeaders({ sessionToken, repeated }: ReplyAbout): Headers {

@@ -48,6 +48,7 @@ export type { ObjectPlace } from "./place.ts";
 export { matchRoute, UNKNOWN_TEMPLATE } from "./routes.ts";
 export type { RestRoute, RestScope, RestVerb, RouteMatch } from "./routes.ts";
 export {
+  hasOneTarget,
   partitionField,
   responseStatus,
   scanTarget,

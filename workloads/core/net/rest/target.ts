@@ -4,6 +4,7 @@
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 
 import { joined, utf8Decode, utf8Encode } from "#api/base/index.ts";
+import { WireReader } from "#workloads/core/net/protobuf/index.ts";
 
 /** What routing needs to know of a request. Absent strings are empty. */
 export interface CallTarget {
@@ -122,6 +123,28 @@ export function scanTarget(method: number, request: Uint8Array): CallTarget | un
     found[name] = text;
   }
   return found.object === "" && objectNumber !== "" ? { ...found, object: objectNumber } : found;
+}
+
+/**
+ * Whether a member reads exactly this class and object from a request of the data service. It does
+ * not if a field has another wire type or an overlong tag, or if two numbers name the object.
+ */
+export function hasOneTarget(
+  method: number,
+  request: Uint8Array,
+  target: Pick<CallTarget, "cls" | "object">,
+): boolean {
+  const layout = LAYOUTS[method];
+  if (layout === undefined) return false;
+  let cls = "";
+  let object: string | undefined;
+  const fields = new WireReader(request);
+  while (fields.next()) {
+    if (fields.number === layout.cls) cls = fields.text();
+    else if (fields.number === layout.object) object = fields.text();
+    else if (fields.number === layout.objectNumber) object ??= fields.digits();
+  }
+  return fields.isWhole && cls === target.cls && (object ?? "") === target.object;
 }
 
 function nameOf(layout: Layout, number: number): "cls" | "object" | "fn" | undefined {

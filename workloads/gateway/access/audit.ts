@@ -1,0 +1,98 @@
+// The audit log, written through the gateway's logger. Anyone can cause refusals and errors, so
+// their lines are limited, and the number of dropped lines is logged. No line holds a credential.
+import type { LogFields, Logger } from "#api/base/index.ts";
+import { cutText } from "#api/base/index.ts";
+import type { Method } from "#api/gen/oaas-stream_pb.ts";
+import { MethodSchema } from "#api/gen/oaas-stream_pb.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
+
+import type { ClassPolicy } from "./policy.ts";
+
+/** The call that a line is about. */
+export interface AuditedCall {
+  readonly policy: ClassPolicy;
+  readonly method: Method;
+  readonly object: string;
+  readonly fn: string;
+  /** Empty if the caller is anonymous or was not identified. */
+  readonly callerId: string;
+}
+
+/** Limited lines of one kind per window. */
+export const LINES_MAX = 20;
+const WINDOW_MS = 1000;
+const NAME_LENGTH_MAX = 256;
+const TEXT_LENGTH_MAX = 2048;
+
+/** Writes at most {@link LINES_MAX} lines per window, and at its end how many were dropped. */
+class LimitedLines {
+  readonly #log: Logger;
+  readonly #message: string;
+  /** Lines since the window began, dropped ones included. The window's timer resets it. */
+  #count = 0;
+
+  constructor(log: Logger, message: string) {
+    this.#log = log;
+    this.#message = message;
+  }
+
+  write(fields: () => LogFields): void {
+    if (this.#count === 0) setTimeout(() => this.#endWindow(), WINDOW_MS).unref();
+    this.#count += 1;
+    if (this.#count <= LINES_MAX) this.#log.warn(this.#message, fields());
+  }
+
+  #endWindow(): void {
+    const dropped = this.#count - LINES_MAX;
+    this.#count = 0;
+    if (dropped > 0) this.#log.warn("audit: lines dropped", { of: this.#message, dropped });
+  }
+}
+
+/** The audit log of one gateway. */
+export class Audit {
+  readonly #log: Logger;
+  readonly #refusals: LimitedLines;
+  readonly #errors: LimitedLines;
+
+  constructor(log: Logger) {
+    this.#log = log;
+    this.#refusals = new LimitedLines(log, "audit: call refused");
+    this.#errors = new LimitedLines(log, "audit: system error hidden from the caller");
+  }
+
+  /** A call was let through. `via` is the class that made an inside call. Never dropped. */
+  allowed(call: AuditedCall, via: string | undefined): void {
+    const fields = fieldsOf(call);
+    this.#log.info("audit: call allowed", via === undefined ? fields : { ...fields, via });
+  }
+
+  /** A call was refused. */
+  refused(call: AuditedCall, { reason, message }: CallFault): void {
+    this.#refusals.write(() => ({
+      ...fieldsOf(call),
+      reason,
+      why: cutText(message, TEXT_LENGTH_MAX),
+    }));
+  }
+
+  /** The text of a system error, which its caller does not get. */
+  hidden(call: AuditedCall, reason: string, text: string): void {
+    this.#errors.write(() => ({
+      ...fieldsOf(call),
+      reason,
+      error: cutText(text, TEXT_LENGTH_MAX),
+    }));
+  }
+}
+
+function fieldsOf({ policy, method, object, fn, callerId }: AuditedCall): LogFields {
+  return {
+    namespace: policy.namespace,
+    class: policy.cls,
+    method: MethodSchema.value[method]?.localName,
+    object: cutText(object, NAME_LENGTH_MAX),
+    function: cutText(fn, NAME_LENGTH_MAX),
+    caller: cutText(callerId, NAME_LENGTH_MAX),
+  };
+}

@@ -1,0 +1,144 @@
+// The one place that decides whether a call may proceed: it identifies the caller, evaluates the
+// rule, applies the rate limit and writes the audit log. It sees a class only as a `ClassPolicy`.
+import type { Logger } from "#api/base/index.ts";
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { parseId } from "#api/workload/object-ids.ts";
+import { ANONYMOUS } from "#api/workload/principal.ts";
+import type { Reason } from "#api/workload/reasons.ts";
+import { REASON_ROWS } from "#api/workload/reasons.ts";
+import { packageOf } from "#workloads/core/grid/demand/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
+
+import type { TokenVerifier } from "../identity/tokens.ts";
+import type { AuditedCall } from "./audit.ts";
+import { Audit } from "./audit.ts";
+import type { Authenticated, Identity, Presented } from "./authenticate.ts";
+import { authenticate, isFromPackage } from "./authenticate.ts";
+import { isInvocation, METHOD_RULES } from "./operations.ts";
+import type { Pass } from "./pass.ts";
+import type { ClassPolicy, ClassRules } from "./policy.ts";
+import { RateLimits } from "./rate-limits.ts";
+
+/** What a client wants of a class. */
+export interface Intent {
+  readonly method: Method;
+  /** As the request names it; empty if it names none. */
+  readonly object: string;
+  /** As the request names it; empty for raw state and for the default function. */
+  readonly fn: string;
+}
+
+/** The guard's decision. `open`: the class has no rules, or does not exist. */
+export type Admission =
+  { readonly kind: "open" } | Pass | { readonly kind: "refused"; readonly fault: CallFault };
+
+/** What the guard works with. */
+export interface GuardOptions {
+  readonly log: Logger;
+  /** Without one, only API keys and classes are identified. */
+  readonly tokens?: TokenVerifier | undefined;
+  /** Told of every refusal. */
+  readonly onRefusal?: (policy: ClassPolicy, reason: Reason) => void;
+}
+
+const OPEN: Admission = { kind: "open" };
+
+/** Decides on the calls of one gateway. */
+export class Guard {
+  readonly audit: Audit;
+  readonly #options: GuardOptions;
+  readonly #limits = new RateLimits();
+
+  constructor(options: GuardOptions) {
+    this.#options = options;
+    this.audit = new Audit(options.log);
+  }
+
+  /** Decides on one call. Synchronous unless a token's signature must be checked. */
+  admit(
+    policy: ClassPolicy | undefined,
+    intent: Intent,
+    presented: Presented,
+  ): Admission | Promise<Admission> {
+    if (policy === undefined) return OPEN;
+    const { rules } = policy;
+    if (rules === undefined) {
+      if (policy.rateLimit === undefined || isFromPackage(policy, presented.caller)) return OPEN;
+      return this.#overLimit({ ...intent, policy, callerId: "" }) ?? OPEN;
+    }
+    const decide = (who: Authenticated): Admission => {
+      const { method, object } = intent;
+      const fn = intent.fn === "" && isInvocation(method) ? policy.defaultFunction : intent.fn;
+      const callerId = who.kind === "refused" ? "" : (who.principal?.id ?? "");
+      const call = { policy, method, object, fn, callerId };
+      if (who.kind === "refused") return this.#refuse(call, who.reason, who.message);
+      if (who.kind !== "inside") return this.#admitOutside(rules, call, who);
+      if (rules.auditAll) this.audit.allowed(call, presented.caller?.cls);
+      return { kind: "passed", policy, header: who.header };
+    };
+    const who = authenticate(policy, presented, this.#options.tokens);
+    return "then" in who ? who.then(decide) : decide(who);
+  }
+
+  #admitOutside(rules: ClassRules, named: AuditedCall, who: Identity): Admission {
+    const { policy, method, fn, callerId } = named;
+    const id = named.object === "" ? undefined : parseId(policy.objectIds, named.object);
+    // Not audited: runners send an invalid id to learn whether the target of a send exists.
+    if (id?.kind === "invalid") return refusal("INVALID_OBJECT_ID", id.message);
+    const object = id?.id ?? "";
+    const call = object === named.object ? named : { ...named, object };
+    const rule = METHOD_RULES[method] ?? "never";
+    if (rule === "never" || rule === "public") {
+      return this.#refuse(call, "ACCESS_DENIED", "no rule of a class admits this operation");
+    }
+    const facts = {
+      caller: who.principal,
+      object: { id: object, namespace: policy.namespace },
+      request: { function: fn },
+    };
+    const own = rule === "call" ? rules.functions.get(fn) : undefined;
+    const problem = (own ?? rules[rule])(facts);
+    if (problem !== undefined) {
+      const name = own === undefined ? `allow.${rule}` : `allow of function "${fn}"`;
+      const whom = callerId === "" ? "an anonymous caller" : `caller "${callerId}"`;
+      const message = `${name} of class "${policy.cls}" refuses ${whom}: ${problem}`;
+      return this.#refuse(call, callerId === "" ? "UNAUTHENTICATED" : "ACCESS_DENIED", message);
+    }
+    // Only admitted calls take a token, so refused ones cannot drain the anonymous bucket.
+    const limited = this.#overLimit(call);
+    if (limited !== undefined) return limited;
+    if (rules.auditAll || rule === "write") this.audit.allowed(call, undefined);
+    const maySeeState = method !== Method.MERGE || rules.read(facts) === undefined;
+    const { expiresAtMs = Infinity } = who;
+    const isClass = who.kind === "class";
+    return {
+      kind: "passed",
+      policy,
+      // Raw state runs no function, so its frames need not carry the claims.
+      header: rule === "call" ? who.header : ANONYMOUS,
+      outside: { callerId, isClass, rule, object, fn, maySeeState, expiresAtMs },
+    };
+  }
+
+  /** Takes a token from the caller's bucket; the refusal if it is empty. */
+  #overLimit(call: AuditedCall): Admission | undefined {
+    const { rateLimit, namespace, cls } = call.policy;
+    if (rateLimit === undefined) return undefined;
+    const name = packageOf(cls);
+    const key = `${namespace}/${name} ${call.callerId}`;
+    if (this.#limits.take(key, rateLimit, performance.now())) return undefined;
+    const limit = `${rateLimit.perSecond} calls per second, ${rateLimit.burst} at once`;
+    return this.#refuse(call, "RATE_LIMITED", `rateLimit of package "${name}" allows ${limit}`);
+  }
+
+  #refuse(call: AuditedCall, reason: Reason, message: string): Admission {
+    const refused = refusal(reason, message);
+    this.audit.refused(call, refused.fault);
+    this.#options.onRefusal?.(call.policy, reason);
+    return refused;
+  }
+}
+
+function refusal(reason: Reason, message: string): Extract<Admission, { kind: "refused" }> {
+  return { kind: "refused", fault: { code: REASON_ROWS[reason].code, reason, message } };
+}

@@ -1,0 +1,95 @@
+// The rule that each route and method of the gateway needs on a protected class. Both edges name
+// their operations by `Method`, so a REST route and its gRPC counterpart cannot differ.
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { DataService } from "#api/gen/oprc-data_pb.ts";
+import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
+import type { RestRoute, RestVerb } from "#workloads/core/net/rest/index.ts";
+import { methodPath } from "#workloads/platform/grpc/index.ts";
+
+/**
+ * `call`, `read` and `write` are the fields of `allow`. `public` reveals nothing about a class.
+ * `never` is not served to clients for a protected class.
+ */
+export type RuleName = "call" | "read" | "write" | "public" | "never";
+
+/** A new method does not compile until it has a rule here. */
+export const METHOD_RULES: Readonly<Record<Method, RuleName>> = {
+  [Method.INVOKE_FN]: "call",
+  [Method.INVOKE_OBJ]: "call",
+  [Method.GET_INVOCATION]: "call",
+  [Method.GET]: "read",
+  [Method.GET_VALUE]: "read",
+  [Method.LIST_VALUES]: "read",
+  [Method.LIST_OBJECTS]: "read",
+  [Method.SET]: "write",
+  [Method.MERGE]: "write",
+  [Method.DELETE]: "write",
+  [Method.SET_VALUE]: "write",
+  [Method.DELETE_VALUE]: "write",
+  [Method.BATCH_SET_VALUES]: "write",
+  [Method.CAPABILITIES]: "public",
+  [Method.STATS]: "never",
+  [Method.UNSPECIFIED]: "never",
+  [Method.CANCEL]: "never",
+  [Method.GROUP]: "never",
+  [Method.OPEN_SESSION]: "never",
+  [Method.CLOSE_SESSION]: "never",
+  [Method.MOVE_SLOTS]: "never",
+  [Method.EVENT]: "never",
+  [Method.LIST_DEAD_LETTERS]: "never",
+};
+
+/** What a route or gRPC method does; `public` ones are answered by the gateway itself. */
+export type Operation = Method | "public";
+
+const REST_OPERATIONS: Readonly<
+  Record<RestRoute["kind"], Readonly<Partial<Record<RestVerb, Operation>>>>
+> = {
+  health: { get: "public" },
+  ready: { get: "public" },
+  "list-objects": { get: Method.LIST_OBJECTS },
+  object: { get: Method.GET, put: Method.SET, delete: Method.DELETE },
+  entries: { get: Method.LIST_VALUES },
+  entry: { get: Method.GET_VALUE, put: Method.SET_VALUE, delete: Method.DELETE_VALUE },
+  "batch-set": { post: Method.BATCH_SET_VALUES },
+  "invoke-class": { post: Method.INVOKE_FN, put: Method.INVOKE_FN },
+  "invoke-object": { post: Method.INVOKE_OBJ, put: Method.INVOKE_OBJ },
+  result: { get: Method.GET_INVOCATION },
+};
+
+/** The operation of a REST route; undefined if it has none, which the guard refuses. */
+export function restOperation({ kind, verb }: RestRoute): Operation | undefined {
+  return REST_OPERATIONS[kind][verb];
+}
+
+/** The operation of every gRPC method that the gateway serves, by path. */
+export const GRPC_OPERATIONS: ReadonlyMap<string, Operation> = new Map<string, Operation>([
+  [methodPath(DataService.method.get), Method.GET],
+  [methodPath(DataService.method.delete), Method.DELETE],
+  [methodPath(DataService.method.set), Method.SET],
+  [methodPath(DataService.method.merge), Method.MERGE],
+  [methodPath(DataService.method.listObjects), Method.LIST_OBJECTS],
+  [methodPath(DataService.method.getValue), Method.GET_VALUE],
+  [methodPath(DataService.method.setValue), Method.SET_VALUE],
+  [methodPath(DataService.method.deleteValue), Method.DELETE_VALUE],
+  [methodPath(DataService.method.batchSetValues), Method.BATCH_SET_VALUES],
+  [methodPath(DataService.method.listValues), Method.LIST_VALUES],
+  [methodPath(DataService.method.stats), Method.STATS],
+  [methodPath(DataService.method.capabilities), Method.CAPABILITIES],
+  [methodPath(OprcFunction.method.invokeFn), Method.INVOKE_FN],
+  [methodPath(OprcFunction.method.invokeObj), Method.INVOKE_OBJ],
+  ["/grpc.health.v1.Health/Check", "public"],
+  ["/grpc.health.v1.Health/Watch", "public"],
+  ["/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", "public"],
+  ["/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", "public"],
+]);
+
+/** Whether the method runs a function. */
+export function isInvocation(method: Method): boolean {
+  return method === Method.INVOKE_FN || method === Method.INVOKE_OBJ;
+}
+
+/** Whether the method answers with a stream of messages. */
+export function isStreaming(method: Method): boolean {
+  return method === Method.LIST_OBJECTS || method === Method.LIST_VALUES;
+}

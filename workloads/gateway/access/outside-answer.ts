@@ -1,0 +1,104 @@
+// What an outside caller of a protected class is answered: its own invocation id instead of the
+// stored one, no state that it may not read, and no text of a system error, which can hold stack
+// traces and addresses. The audit log gets that text.
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+
+import { errorMessage, joined } from "#api/base/index.ts";
+import { InvocationStatusSchema } from "#api/gen/oaas-invocation_pb.ts";
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode, responseStatus } from "#workloads/core/net/rest/index.ts";
+
+import type { CallSink, ReplyAbout } from "../calls/call.ts";
+import { outcomeOfFault } from "../outcome.ts";
+import type { Audit, AuditedCall } from "./audit.ts";
+import { isInvocation } from "./operations.ts";
+
+/** The call whose answers are filtered. */
+export interface AnsweredCall extends AuditedCall {
+  readonly maySeeState: boolean;
+  /** The invocation id that the caller knows, and the one that the partition stores. */
+  readonly ids: { readonly known: string; readonly stored: string } | undefined;
+}
+
+/** `invocation_id` in oprc.InvocationResponse. Of several occurrences the last counts. */
+const INVOCATION_ID = 4;
+const NOTHING = new Uint8Array(0);
+const HIDDEN = "the call has failed; the gateway's log has the details";
+const OWN_STATUSES: ReadonlySet<number | undefined> = new Set([
+  ResponseStatus.OKAY,
+  ResponseStatus.INVALID_REQUEST,
+  ResponseStatus.APP_ERROR,
+]);
+
+/** Filters the answers of one call on their way to the edge. */
+export class OutsideSink implements CallSink {
+  readonly #sink: CallSink;
+  readonly #call: AnsweredCall;
+  readonly #audit: Audit;
+
+  constructor(sink: CallSink, call: AnsweredCall, audit: Audit) {
+    this.#sink = sink;
+    this.#call = call;
+    this.#audit = audit;
+  }
+
+  reply(response: Uint8Array, more: boolean, about?: ReplyAbout): void {
+    let filtered: Uint8Array;
+    try {
+      filtered = this.#filtered(response);
+    } catch (cause: unknown) {
+      const message = `the answer cannot be read: ${errorMessage(cause)}`;
+      this.fail({ code: GrpcCode.internal, reason: "INTERNAL", message });
+      return;
+    }
+    this.#sink.reply(filtered, more, about);
+  }
+
+  fail(fault: CallFault): void {
+    this.#sink.fail({ code: fault.code, reason: fault.reason, message: this.#messageOf(fault) });
+  }
+
+  #filtered(response: Uint8Array): Uint8Array {
+    const { method, maySeeState } = this.#call;
+    if (isInvocation(method)) return this.#functionAnswer(response);
+    if (method === Method.GET_INVOCATION) return this.#status(response);
+    return maySeeState ? response : NOTHING;
+  }
+
+  #functionAnswer(response: Uint8Array): Uint8Array {
+    const isOwn = OWN_STATUSES.has(responseStatus(response));
+    const answer = isOwn ? response : this.#withoutSystemError(response);
+    const { ids } = this.#call;
+    if (ids === undefined) return answer;
+    return joined([answer, new WireWriter().text(INVOCATION_ID, ids.known).finish()]);
+  }
+
+  #withoutSystemError(response: Uint8Array): Uint8Array {
+    const { status, payload, invocationId } = fromBinary(InvocationResponseSchema, response);
+    if (OWN_STATUSES.has(status)) return response;
+    this.#audit.hidden(this.#call, "SYSTEM_ERROR", Buffer.from(payload ?? NOTHING).toString());
+    const bare = create(InvocationResponseSchema, { status, invocationId });
+    return toBinary(InvocationResponseSchema, bare);
+  }
+
+  #status(response: Uint8Array): Uint8Array {
+    const status = fromBinary(InvocationStatusSchema, response);
+    status.invocationId = this.#call.ids?.known ?? "";
+    if (status.code === GrpcCode.ok) status.response = this.#functionAnswer(status.response);
+    else status.message = this.#messageOf(status);
+    return toBinary(InvocationStatusSchema, status);
+  }
+
+  #messageOf(fault: CallFault): string {
+    const { reason, message } = fault;
+    if (reason !== "RULES_PENDING" && outcomeOfFault(fault) === "system_error") {
+      this.#audit.hidden(this.#call, reason, message);
+      return HIDDEN;
+    }
+    const { ids } = this.#call;
+    return ids === undefined ? message : message.replaceAll(ids.stored, () => ids.known);
+  }
+}

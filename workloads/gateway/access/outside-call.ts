@@ -1,0 +1,76 @@
+// Runs an admitted outside call of a protected class: its request confined to what the rule saw,
+// its answers filtered, and a stream no longer than the caller's token is valid.
+import { assert } from "#api/base/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode, TIMEOUT_MS_MAX } from "#workloads/core/net/rest/index.ts";
+
+import type { CallSink, GatewayCall } from "../calls/call.ts";
+import type { Audit } from "./audit.ts";
+import { isStreaming, METHOD_RULES } from "./operations.ts";
+import { OutsideSink } from "./outside-answer.ts";
+import { confined } from "./outside-request.ts";
+
+/** Starts a call; returns how to cancel it. */
+type Start = (call: GatewayCall, sink: CallSink) => () => void;
+
+const AMBIGUOUS: CallFault = {
+  code: GrpcCode.invalidArgument,
+  reason: "MALFORMED_REQUEST",
+  message: "the request is malformed, or names more than one class or object",
+};
+const EXPIRED: CallFault = {
+  code: GrpcCode.unauthenticated,
+  reason: "UNAUTHENTICATED",
+  message: "the token has expired",
+};
+
+/** Starts a call whose pass has `outside`; returns how to cancel it. */
+export function startOutside(
+  call: GatewayCall,
+  sink: CallSink,
+  audit: Audit,
+  start: Start,
+): () => void {
+  const { method, pass, invocation: known } = call;
+  assert(pass?.outside !== undefined, "an outside call has a pass");
+  const { policy, outside } = pass;
+  assert(outside.rule === METHOD_RULES[method], "a pass is used under its own rule");
+  const inner = confined(call, outside);
+  if (inner === undefined) {
+    sink.fail(AMBIGUOUS);
+    return () => undefined;
+  }
+  const { object, fn, callerId, maySeeState, expiresAtMs } = outside;
+  const ids = known === undefined ? undefined : { known, stored: inner.invocation ?? known };
+  const answered = { policy, method, object, fn, callerId, maySeeState, ids };
+  const filtered = new OutsideSink(sink, answered, audit);
+  const leftMs = isStreaming(method) ? expiresAtMs - Date.now() : Infinity;
+  if (leftMs > TIMEOUT_MS_MAX) return start(inner, filtered);
+  return untilExpiry(leftMs, filtered, (limited) => start(inner, limited));
+}
+
+function untilExpiry(
+  leftMs: number,
+  sink: CallSink,
+  start: (sink: CallSink) => () => void,
+): () => void {
+  const expire = (): void => {
+    cancel();
+    sink.fail(EXPIRED);
+  };
+  const timer = setTimeout(expire, Math.max(0, leftMs));
+  const cancel = start({
+    reply: (response, more, about) => {
+      if (!more) clearTimeout(timer);
+      sink.reply(response, more, about);
+    },
+    fail: (fault) => {
+      clearTimeout(timer);
+      sink.fail(fault);
+    },
+  });
+  return () => {
+    clearTimeout(timer);
+    cancel();
+  };
+}

@@ -1,0 +1,106 @@
+// Reduces an admitted outside call to what its rule saw. Protobuf decoders disagree about repeated
+// and malformed fields, and some headers and options are instructions between our own programs.
+import { hash } from "node:crypto";
+
+import { create, toBinary } from "@bufbuild/protobuf";
+
+import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { TYPE_NOTE } from "#api/workload/code.ts";
+import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
+import { WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
+import { hasOneTarget } from "#workloads/core/net/rest/index.ts";
+
+import type { GatewayCall } from "../calls/call.ts";
+import { isInvocation } from "./operations.ts";
+import type { OutsideCall } from "./pass.ts";
+
+/** Fields of oprc.InvocationRequest and oprc.ObjectInvocationRequest. */
+const [PARTITION, CLASS, FUNCTION, OPTIONS, PAYLOAD, OBJECT] = [1, 3, 4, 5, 6, 7];
+/** Room for the tags and lengths of the fields above. */
+const FIELDS_BYTES = 64;
+/** Options by which members and the SDK mark alarms, sends and runs of macros. */
+const RESERVED_OPTION = /^(oaas|x-oprc)-/i;
+/** Members of `tracestate` that name object locks, a chain of locked calls, or an event's depth. */
+const OWN_TRACE_MEMBER = /^\s*oaas(-[^=]*)?=/;
+const DEPTH_TRACE_MEMBER = /^\s*oaas=/;
+
+/** The call as members and functions may see it; undefined if its request is malformed. */
+export function confined(call: GatewayCall, outside: OutsideCall): GatewayCall | undefined {
+  const invocation = call.invocation && scopedKey(outside, call.invocation);
+  const request = confinedRequest(call, outside, invocation);
+  if (request === undefined) return undefined;
+  const headers = call.headers && confinedHeaders(call.headers, outside);
+  return { ...call, object: outside.object, request, headers, invocation };
+}
+
+/**
+ * The key under which a partition stores a caller's write or call. Partitions find records by key
+ * alone, and a caller cannot choose the hash, so it reaches no record of another caller or a class.
+ */
+function scopedKey({ callerId }: OutsideCall, key: string): string {
+  return hash("sha256", JSON.stringify([callerId, key]), "base64url");
+}
+
+function confinedHeaders(headers: CallHeaders, outside: OutsideCall): CallHeaders {
+  const { idempotencyKey: key, trace, token } = headers;
+  if ((key ?? token ?? trace?.["tracestate"]) === undefined) return headers;
+  const { tracestate = "", ...parent } = trace ?? {};
+  const kept = foreignTraceState(tracestate, outside);
+  return {
+    ...headers,
+    idempotencyKey: key && scopedKey(outside, key),
+    token: undefined,
+    trace: kept === "" ? parent : { ...parent, tracestate: kept },
+  };
+}
+
+/** Another class keeps the depth, so that a loop of triggers through two packages still ends. */
+function foreignTraceState(state: string, { isClass }: OutsideCall): string {
+  const isKept = (member: string): boolean =>
+    !OWN_TRACE_MEMBER.test(member) || (isClass && DEPTH_TRACE_MEMBER.test(member));
+  return state.split(",").filter(isKept).join(",");
+}
+
+function confinedRequest(
+  call: GatewayCall,
+  outside: OutsideCall,
+  invocationId: string | undefined,
+): Uint8Array | undefined {
+  const { method, cls, partition = 0, request } = call;
+  if (isInvocation(method)) return rebuiltInvocation(call, outside);
+  if (method !== Method.GET_INVOCATION) {
+    return hasOneTarget(method, request, call) ? request : undefined;
+  }
+  const place = { clsId: cls, partitionId: partition, objectId: outside.object };
+  const lookup = create(GetInvocationRequestSchema, { ...place, invocationId: invocationId ?? "" });
+  return toBinary(GetInvocationRequestSchema, lookup);
+}
+
+/** Functions decode with libraries of their own, so they get a request that the gateway wrote. */
+function rebuiltInvocation(call: GatewayCall, outside: OutsideCall): Uint8Array | undefined {
+  const { cls, partition = 0, request } = call;
+  const to = new WireWriter(request.byteLength + outside.fn.length + FIELDS_BYTES);
+  to.varint(PARTITION, partition).text(CLASS, cls).text(FUNCTION, outside.fn);
+  if (outside.object !== "") to.text(OBJECT, outside.object);
+  let payload: Uint8Array | undefined;
+  const fields = new WireReader(request);
+  while (fields.next()) {
+    if (fields.number === PAYLOAD) payload = fields.bytes();
+    else if (fields.number === OPTIONS) copyOption(fields.message(), to, outside);
+  }
+  if (payload !== undefined) to.bytes(PAYLOAD, payload);
+  return fields.isWhole ? to.finish() : undefined;
+}
+
+function copyOption(entry: WireReader, to: WireWriter, outside: OutsideCall): void {
+  let [name, value] = ["", ""];
+  while (entry.next()) {
+    if (entry.number === 1) name = entry.text();
+    else if (entry.number === 2) value = entry.text();
+  }
+  if (name !== TYPE_NOTE && RESERVED_OPTION.test(name)) return;
+  // An HTTP function receives this option as the header of the same name.
+  const kept = name === "tracestate" ? foreignTraceState(value, outside) : value;
+  to.message(OPTIONS, (option) => option.text(1, name).text(2, kept));
+}

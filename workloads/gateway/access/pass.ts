@@ -1,0 +1,47 @@
+// A pass is the guard's permission for one call of a protected class. The dispatcher compares it
+// with the class at every attempt, because the routing table can change while a body is read or a
+// call waits for a retry.
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode } from "#workloads/core/net/rest/index.ts";
+
+import type { RuleName } from "./operations.ts";
+import type { ClassPolicy } from "./policy.ts";
+
+/** What the rule saw of an outside call. Exactly this reaches the member or function. */
+export interface OutsideCall {
+  /** Empty for an anonymous caller. */
+  readonly callerId: string;
+  /** A class of another package or namespace calls. */
+  readonly isClass: boolean;
+  readonly rule: RuleName;
+  /** In its stored form; empty if the call has no object. */
+  readonly object: string;
+  /** With the default function filled in; empty for raw state. */
+  readonly fn: string;
+  /** False if the answer must not contain the object's state. */
+  readonly maySeeState: boolean;
+  /** When the caller's token expires, in the time of `Date.now()`; Infinity for other callers. */
+  readonly expiresAtMs: number;
+}
+
+/** Permission for one call. */
+export interface Pass {
+  readonly kind: "passed";
+  readonly policy: ClassPolicy;
+  /** Value of `x-oprc-principal` for the member or function. */
+  readonly header: string;
+  /** Absent for a call from the class's own package and namespace. */
+  readonly outside?: OutsideCall;
+}
+
+/** Whether a call with this pass, or without one, may reach the class as it is now. */
+export function mayReach(pass: Pass | undefined, policy: ClassPolicy | undefined): boolean {
+  return pass?.policy.rules?.fingerprint === policy?.rules?.fingerprint;
+}
+
+/** The answer where {@link mayReach} is false. The client's retry meets the current rules. */
+export const RULES_CHANGED: CallFault = {
+  code: GrpcCode.unavailable,
+  reason: "RULES_PENDING",
+  message: "the rules of the class changed during the call; try again",
+};
