@@ -20,6 +20,8 @@ export interface KindId {
   readonly kind: string;
   readonly plural: string;
   readonly namespaced: boolean;
+  /** True if the CRD may be missing. Caches of the kind are empty until it is installed. */
+  readonly optional?: boolean;
 }
 
 /** `group/version`, as in `apiVersion`. */

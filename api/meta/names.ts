@@ -97,6 +97,7 @@ export const FINALIZERS = {
 /** Field managers: one per controller, one writer per field. */
 export const FIELD_MANAGERS = {
   environment: "oaas-environment",
+  issuer: "oaas-issuer",
   opackage: "oaas-opackage",
   classRuntime: "oaas-class-runtime",
   odgmCollection: "oaas-odgm-collection",

@@ -1,5 +1,5 @@
-# What people may do with our kinds, added to the built-in roles view, edit and admin. Environment and
-# OstTarget are cluster-scoped and for admins of the cluster: here they can only be seen.
+# What people may do with our kinds, added to the built-in roles view, edit and admin. Environment,
+# Issuer and OstTarget are cluster-scoped and for admins of the cluster: here they can only be seen.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -10,7 +10,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [oaas.io]
-    resources: [classruntimes, environments, odgmbackups, odgmcollections, odgmrestores, opackages]
+    resources: [classruntimes, environments, issuers, odgmbackups, odgmcollections, odgmrestores, opackages]
     verbs: [get, list, watch]
   - apiGroups: [rawstor.io]
     resources: [osttargets, rawstorvolumes]

@@ -9,6 +9,7 @@ import { parse } from "yaml";
 
 import * as runtime from "#controllers/class-runtime/fields.ts";
 import * as environment from "#controllers/environment/fields.ts";
+import * as issuer from "#controllers/issuer/fields.ts";
 import * as backup from "#controllers/odgm-backup/fields.ts";
 import * as collection from "#controllers/odgm-collection/fields.ts";
 import * as opackage from "#controllers/opackage/fields.ts";
@@ -69,6 +70,7 @@ describe.each([
   ["OPackage", "opackages.oaas.io", opackage.OPACKAGE_SERVED],
   ["ClassRuntime", "classruntimes.oaas.io", runtime.CLASS_RUNTIME_SERVED],
   ["Environment", "environments.oaas.io", environment.ENVIRONMENT_SERVED],
+  ["Issuer", "issuers.oaas.io", issuer.ISSUER_SERVED],
   ["OdgmCollection", "odgmcollections.oaas.io", collection.served],
   ["OdgmBackup", "odgmbackups.oaas.io", backup.BACKUP_SERVED],
   ["OdgmRestore", "odgmrestores.oaas.io", backup.RESTORE_SERVED],

@@ -3,6 +3,7 @@
 
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
+import { issuerController } from "#controllers/issuer/reconcile.ts";
 import { odgmBackupController, odgmRestoreController } from "#controllers/odgm-backup/reconcile.ts";
 import type { CollectionPort, MemberView } from "#controllers/odgm-collection/port.ts";
 import { odgmCollectionController } from "#controllers/odgm-collection/reconcile.ts";
@@ -42,6 +43,10 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
   };
   return [
     environmentController({ operatorVersion: "0.1.0" }),
+    issuerController({
+      fetch: () => Promise.resolve({ kind: "failed", message: "a dry-run asks no provider" }),
+      clusterIssuerUrl: () => Promise.resolve(undefined),
+    }),
     opackageController(),
     classRuntimeController({ systemNamespace, runnerImage, imagePullSecrets }),
     odgmCollectionController(

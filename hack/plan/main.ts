@@ -121,7 +121,14 @@ async function openLive(
 
 const logger = createJsonLogger("plan", "error");
 
-const CLUSTER_SCOPED = ["Environment", "Namespace", "Node", "OstTarget", "PersistentVolume"];
+const CLUSTER_SCOPED = [
+  "Environment",
+  "Issuer",
+  "Namespace",
+  "Node",
+  "OstTarget",
+  "PersistentVolume",
+];
 
 async function main(args: readonly string[]): Promise<number> {
   const program = command();

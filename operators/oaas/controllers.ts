@@ -11,6 +11,8 @@ import { ENVIRONMENTS, RUNTIMES } from "#controllers/class-runtime/observe.ts";
 import type { GoalsPort } from "#controllers/class-runtime/port.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
+import type { IssuerPort } from "#controllers/issuer/port.ts";
+import { issuerController } from "#controllers/issuer/reconcile.ts";
 import { exposeBackupAges } from "#controllers/odgm-backup/metrics.ts";
 import { BACKUPS } from "#controllers/odgm-backup/observe.ts";
 import type { RunPort } from "#controllers/odgm-backup/port.ts";
@@ -28,6 +30,7 @@ import {
   readOwnImage,
   requireImageBeside,
   systemClock,
+  systemTimers,
   versionOfImage,
   whenAborted,
   withUserIds,
@@ -42,6 +45,8 @@ import { OwnCertificate } from "./grpc/identity.ts";
 import { MemberClient } from "./grpc/member-client.ts";
 import { MemberPool } from "./grpc/member-pool.ts";
 import { RoutingServer } from "./grpc/routing-server.ts";
+import { ClusterIssuer } from "./issuers/cluster-issuer.ts";
+import { fetchDocument } from "./issuers/documents.ts";
 import type { OperatorOptions } from "./options.ts";
 import { Routing } from "./routing.ts";
 import { zeroScaler } from "./zero/scaler.ts";
@@ -114,13 +119,26 @@ function memberPool(own: OwnCertificate): MemberPool<MemberClient> {
   return new MemberPool((target, onChange) => new MemberClient(target, own, onChange));
 }
 
-function routes(parts: Parts, { own, keeper }: Certificates): void {
+function routes(parts: Parts, { own, keeper }: Certificates, clusterIssuer: ClusterIssuer): void {
   const { manager, options, clusterUid, log } = parts;
   const { namespace } = options;
   const addresses = new AddressBook(manager, namespace, log);
   const pool = memberPool(own);
-  const routing = new Routing({ manager, namespace, clusterUid, pool, addresses, log });
+  const routing = new Routing({
+    manager,
+    namespace,
+    clusterUid,
+    pool,
+    addresses,
+    clusterIssuer,
+    log,
+  });
   const server = new RoutingServer(routing.table, () => keeper.routingPeers, log);
+  manager.addRunnable({
+    name: "service-account-keys",
+    leaderOnly: false,
+    run: (signal) => clusterIssuer.run(signal),
+  });
   manager.addRunnable({
     name: "routing",
     leaderOnly: false,
@@ -196,11 +214,16 @@ export function controllersOf(
   port: CollectionPort,
   runs: (fieldManager: string) => RunPort,
   goals?: GoalsPort,
+  issuers: IssuerPort = {
+    fetch: fetchDocument,
+    clusterIssuerUrl: () => Promise.resolve(undefined),
+  },
 ): readonly AnyController[] {
   const { namespace: systemNamespace, imagePullSecrets, runnerImage, storageClass } = settings;
   const backups = { image: settings.odgmImage, clusterUid: settings.clusterUid, imagePullSecrets };
   return [
     environmentController({ operatorVersion: settings.version }),
+    issuerController(issuers),
     opackageController(),
     classRuntimeController({ systemNamespace, runnerImage, imagePullSecrets }, goals),
     odgmCollectionController(
@@ -240,13 +263,15 @@ export async function start(parts: Parts): Promise<void> {
   held.onTrustChanged = () => port.trustChanged();
   const goals = measurements(parts);
   const runs = (fieldManager: string): RunPort => runPort(parts, fieldManager);
-  for (const controller of controllersOf(settings, port, runs, goals)) {
+  const clusterIssuer = new ClusterIssuer(manager.client, systemTimers, log);
+  const issuers = { fetch: fetchDocument, clusterIssuerUrl: () => clusterIssuer.url() };
+  for (const controller of controllersOf(settings, port, runs, goals, issuers)) {
     manager.add(withUserIds(controller, parts.options.userIds));
   }
   keepToLiving(manager, port);
   const backups = manager.view([{ kind: BACKUPS }]).reader;
   exposeBackupAges(manager.registry, () => backups.list(BACKUPS));
-  routes(parts, held);
+  routes(parts, held, clusterIssuer);
   manager.addRunnable(zeroScaler(manager, settings.namespace, log));
   await manager.run(signal);
   pool.close();

@@ -2,13 +2,14 @@
 // meta groups committed. Pure but for the class that remembers the last table.
 import { create, equals, fromJsonString, toJson } from "@bufbuild/protobuf";
 
-import type { ClsRouting, ClsRoutingTable } from "#api/gen/oprc-route_pb.ts";
+import type { ClsRouting, ClsRoutingTable, IssuerRoute } from "#api/gen/oprc-route_pb.ts";
 import {
   AccessModifier,
   ClsRoutingSchema,
   ClsRoutingTableSchema,
   ExactIdsSchema,
   FunctionRouteSchema,
+  IssuerRouteSchema,
   Partitioning,
   PartitionRoutingSchema,
   SlotRangeSchema,
@@ -34,6 +35,7 @@ import { collectionIdentity } from "#controllers/odgm-collection/plan/san.ts";
 
 import type { ClassAddresses } from "./addresses.ts";
 import type { RouteSource } from "./grpc/routing-server.ts";
+import { sameIssuers } from "./issuers/routes.ts";
 import type { RoutedClass, RoutedClasses, RoutedCollection } from "./routed.ts";
 
 const ACCESS: Readonly<Record<Access, AccessModifier>> = {
@@ -171,7 +173,7 @@ function packageOf(className: string): string {
  */
 export function routingTable(
   { routed, unknown }: RoutedClasses,
-  { clusterUid, addresses }: TableContext,
+  { clusterUid, addresses, issuers = [] }: TableContext,
   before: ClsRoutingTable | undefined,
 ): ClsRoutingTable {
   const placed = (route: ClsRouting, namespace: string): ClsRouting => {
@@ -210,14 +212,17 @@ export function routingTable(
     })
     .sort((a, b) => compare(a.name, b.name));
   const unchanged =
-    before?.clss.length === clss.length && clss.every((route, i) => route === before.clss[i]);
-  return unchanged ? before : create(ClsRoutingTableSchema, { clss });
+    before?.clss.length === clss.length &&
+    clss.every((route, i) => route === before.clss[i]) &&
+    sameIssuers(before.issuers, issuers);
+  return unchanged ? before : create(ClsRoutingTableSchema, { clss, issuers: [...issuers] });
 }
 
 /** What a table depends on besides the classes. */
 export interface TableContext {
   readonly clusterUid: string;
   readonly addresses: ClassAddresses;
+  readonly issuers?: readonly IssuerRoute[];
 }
 
 /** The class without the namespace that may stand before it. */
@@ -249,10 +254,11 @@ function compare(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** The text that the ConfigMap of routes holds: proto3 JSON, one class per line. */
+/** The text that the ConfigMap of routes holds: proto3 JSON, one class or issuer per line. */
 export function routesJson(table: ClsRoutingTable): string {
   const lines = table.clss.map((route) => JSON.stringify(toJson(ClsRoutingSchema, route)));
-  return `{"clss":[\n${lines.join(",\n")}\n]}\n`;
+  const issuers = table.issuers.map((one) => JSON.stringify(toJson(IssuerRouteSchema, one)));
+  return `{"clss":[\n${lines.join(",\n")}\n],"issuers":[\n${issuers.join(",\n")}\n]}\n`;
 }
 
 /** Reads {@link routesJson} back; undefined if it is not that. */

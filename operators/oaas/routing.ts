@@ -6,6 +6,7 @@ import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_RUNTIME, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
 import { ODGM_PORTS } from "#api/workload/odgm.ts";
+import { ISSUERS } from "#controllers/issuer/observe.ts";
 import { collectionIdentity } from "#controllers/odgm-collection/plan/san.ts";
 import type { MemberTarget } from "#controllers/odgm-collection/port.ts";
 import { COMPONENT, podSelector } from "#controllers/odgm-collection/render.ts";
@@ -15,6 +16,8 @@ import { defineKind, KINDS, sleep, systemTimers, whenAborted } from "#controller
 import type { AddressBook } from "./addresses.ts";
 import type { MemberClient } from "./grpc/member-client.ts";
 import type { MemberPool } from "./grpc/member-pool.ts";
+import type { ClusterIssuer } from "./issuers/cluster-issuer.ts";
+import { issuerRoutes } from "./issuers/routes.ts";
 import { routedClasses } from "./routed.ts";
 import { parseRoutesJson, routesJson, RouteTable } from "./routes.ts";
 
@@ -36,13 +39,14 @@ export interface RoutingOptions {
   /** A pool of its own: it watches the voters only. */
   readonly pool: MemberPool<MemberClient>;
   readonly addresses: AddressBook;
+  readonly clusterIssuer: ClusterIssuer;
   readonly log: Logger;
 }
 
 /**
- * Keeps the routing table of one replica: reads collections and their meta groups' committed
- * generations, on every replica; the leader also writes the table to ConfigMap `oaas-routes`, from
- * which a gateway starts while no operator is there.
+ * Keeps the routing table of one replica: reads issuers, collections and the generations that their
+ * meta groups committed. The leader also writes the table to ConfigMap `oaas-routes`, from which a
+ * gateway starts while no operator is reachable.
  */
 export class Routing {
   readonly table = new RouteTable();
@@ -57,6 +61,7 @@ export class Routing {
     this.#view = options.manager.view([
       { kind: COLLECTION },
       { kind: RUNTIME },
+      { kind: ISSUERS },
       { kind: KINDS.Pod, labelSelector: pods },
     ]);
     this.#written = options.manager.view([
@@ -70,16 +75,18 @@ export class Routing {
 
   /** Keeps the table until `signal` aborts. Runs on every replica. */
   async keep(signal: AbortSignal): Promise<void> {
-    const { pool, addresses } = this.#options;
+    const { pool, addresses, clusterIssuer } = this.#options;
     await Promise.race([this.#synced(), whenAborted(signal)]);
     if (signal.aborted) return;
     const text = this.#writtenMap()?.data?.[ROUTES_CONFIG_MAP.key];
     const seed = text === undefined ? undefined : parseRoutesJson(text);
     if (seed !== undefined) this.table.seed(seed);
+    clusterIssuer.seed(seed?.issuers ?? []);
     const stops = [
       this.#view.onChange(() => this.#schedule()),
       addresses.onChange(() => this.#schedule()),
       pool.subscribe(() => this.#schedule()),
+      clusterIssuer.subscribe(() => this.#schedule()),
     ];
     this.#update();
     await whenAborted(signal);
@@ -154,7 +161,7 @@ export class Routing {
   }
 
   #update(): void {
-    const { clusterUid, pool, addresses } = this.#options;
+    const { clusterUid, pool, addresses, clusterIssuer } = this.#options;
     const { reader } = this.#view;
     const collections = reader.list(COLLECTION);
     pool.retain(collections.map(keyOf));
@@ -163,7 +170,8 @@ export class Routing {
       pool.views(key, this.#voters(key));
       return pool.committed(key);
     });
-    this.table.update(classes, { clusterUid, addresses: addresses.current() });
+    const issuers = issuerRoutes(reader.list(ISSUERS), clusterIssuer.current());
+    this.table.update(classes, { clusterUid, addresses: addresses.current(), issuers });
   }
 
   #voters(key: { readonly namespace: string; readonly name: string }): readonly MemberTarget[] {

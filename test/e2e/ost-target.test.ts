@@ -6,6 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { errorMessage } from "#api/base/index.ts";
+import { CLUSTER_ISSUER_PATHS } from "#operators/oaas/issuers/cluster-issuer.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { OstClient } from "#workloads/rawstor/index.ts";
 
@@ -276,9 +277,10 @@ interface AuditEvent {
 /** Longer than the operator waits before it tells of mere counts. */
 const SETTLED_MS = 35_000;
 const QUIET_MS = 85_000;
+const OPERATOR_REPLICAS = 2;
 
 describe("at rest, with targets and a package,", () => {
-  it("the operators ask the API server for nothing but their Leases", async () => {
+  it("the operators ask the API server for nothing but their Leases and signing keys", async () => {
     await world.kube.apply(packageYaml({ name: "rest", deletionPolicy: "Delete" }));
     const isReady = { type: "Ready", status: "True" };
     await waitCondition(world.kube, { kind: "opackage", name: "rest" }, isReady, 180_000);
@@ -296,7 +298,12 @@ describe("at rest, with targets and a package,", () => {
     );
     const who = new Set(renewals.map((event) => event.user.username.split(":").at(-1)));
     expect([...who].sort()).toEqual(["oaas-operator", "rawstor-operator"]);
-    const others = events.filter((event) => !renewals.includes(event) && event.verb !== "watch");
+    // Each replica reads them every five minutes, so at most once here.
+    const keyPaths: readonly string[] = Object.values(CLUSTER_ISSUER_PATHS);
+    const keyReads = events.filter((event) => keyPaths.includes(event.requestURI));
+    expect(keyReads.length).toBeLessThanOrEqual(keyPaths.length * OPERATOR_REPLICAS);
+    const expected = [...renewals, ...keyReads];
+    const others = events.filter((event) => !expected.includes(event) && event.verb !== "watch");
     expect(
       others.map((event) => `${event.user.username} ${event.verb} ${event.requestURI}`),
     ).toEqual([]);

@@ -14,6 +14,7 @@ configMapGenerator:
       - resource.customizations.health.argoproj.io_Application=application.lua
       - resource.customizations.health.oaas.io_ClassRuntime=health.lua
       - resource.customizations.health.oaas.io_Environment=health.lua
+      - resource.customizations.health.oaas.io_Issuer=health.lua
       - resource.customizations.health.oaas.io_OPackage=health.lua
       - resource.customizations.health.oaas.io_OdgmBackup=health.lua
       - resource.customizations.health.oaas.io_OdgmCollection=health.lua

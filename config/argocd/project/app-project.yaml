@@ -24,4 +24,5 @@ spec:
     - { group: storage.k8s.io, kind: CSIDriver }
     - { group: storage.k8s.io, kind: StorageClass }
     - { group: oaas.io, kind: Environment }
+    - { group: oaas.io, kind: Issuer }
     - { group: rawstor.io, kind: OstTarget }

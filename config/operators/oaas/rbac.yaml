@@ -42,6 +42,19 @@ rules:
     verbs:
       - patch
   - apiGroups:
+      - oaas.io
+    resources:
+      - issuers
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - oaas.io
+    resources:
+      - issuers/status
+    verbs:
+      - patch
+  - apiGroups:
       - storage.k8s.io
     resources:
       - storageclasses

@@ -7,7 +7,7 @@ import { backoffMs, errorMessage } from "#api/base/index.ts";
 import type { KindId } from "#api/meta/index.ts";
 
 import { parseList } from "../client/client.ts";
-import { ApiError, TransportError } from "../client/errors.ts";
+import { ApiError, isStatus, TransportError } from "../client/errors.ts";
 import { collectionPath } from "../client/paths.ts";
 import { isOutage } from "../client/reachability.ts";
 import type { RestClient } from "../client/rest-client.ts";
@@ -157,6 +157,7 @@ export class Reflector {
         this.#attempt = 0;
       } catch (cause) {
         if (signal.aborted) return;
+        if (this.#options.kind.optional === true && isStatus(cause, 404)) this.#notInstalled();
         this.#failed(cause, startedAtMs);
         await this.#pause(signal, isOutage(cause));
       }
@@ -435,6 +436,14 @@ export class Reflector {
     if (this.#synced) return;
     this.#synced = true;
     for (const resolve of this.#syncWaiters.splice(0)) resolve();
+  }
+
+  /** The CRD of an optional kind is missing, so it has no objects. The next attempt lists again. */
+  #notInstalled(): void {
+    const { store, namespace } = this.#options;
+    const isKnown = this.#synced && this.#version === "" && store.size === 0;
+    if (!isKnown) this.#replace([], this.#seen, store.mark(namespace));
+    this.#version = "";
   }
 
   /** Decides how the next attempt begins and how long to wait before it. */

@@ -131,6 +131,12 @@ export class Client {
     return { major: major ?? 0, minor: minor ?? 0, text };
   }
 
+  /** The parsed JSON at a path that is not a resource, such as `/openid/v1/jwks`. */
+  async getDocument(path: string, options: CallOptions = {}): Promise<unknown> {
+    const request = { method: "GET", path, accept: "*/*" } as const;
+    return (await this.#rest.call({ ...request, ...limitsOf(options) })).body;
+  }
+
   /** Whether the API server serves this group, by itself or through a server behind it. */
   async hasGroup(group: string, options: CallOptions = {}): Promise<boolean> {
     try {

@@ -50,6 +50,7 @@ export function defineKind<T extends object>(id: KindId): Kind<T> {
     kind: id.kind,
     plural: id.plural,
     namespaced: id.namespaced,
+    ...(id.optional === true ? { optional: true } : {}),
   };
 }
 

@@ -61,7 +61,7 @@ export function queryOf(
 }
 
 /** Sends a GET and follows no redirect, so that credentials reach only the configured URL. */
-function get(
+export function get(
   address: string,
   { headers, ca }: Login,
   signal: AbortSignal,

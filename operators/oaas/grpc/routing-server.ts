@@ -10,9 +10,15 @@ import { Server, status as grpcStatus } from "@grpc/grpc-js";
 
 import type { Logger } from "#api/base/index.ts";
 import { ANY_HOST, errorReasons } from "#api/base/index.ts";
-import type { ClsRouting, ClsRoutingRequest, ClsRoutingTable } from "#api/gen/oprc-route_pb.ts";
+import type {
+  ClsRouting,
+  ClsRoutingRequest,
+  ClsRoutingTable,
+  IssuerRoute,
+} from "#api/gen/oprc-route_pb.ts";
 import { ClsRoutingSchema, RoutingService } from "#api/gen/oprc-route_pb.ts";
 
+import { sameIssuers } from "../issuers/routes.ts";
 import { serviceDefinition } from "./definition.ts";
 import type { OwnCertificate } from "./identity.ts";
 import { peerIdentity, serverCredentials } from "./identity.ts";
@@ -111,15 +117,19 @@ export class RoutingServer {
       return;
     }
     let known: ReadonlyMap<string, ClsRouting> = new Map();
-    let first = true;
+    // The issuers of the last `snapshot_end` entry; undefined before the first one.
+    let sent: readonly IssuerRoute[] | undefined;
     const push = (): void => {
       const table = this.#source.current();
       if (table === undefined) return;
       const now = byName(table);
       for (const change of routingChanges(known, now)) call.write(change);
-      if (first) call.write(create(ClsRoutingSchema, { snapshotEnd: true }));
+      const { issuers } = table;
+      if (sent === undefined || !sameIssuers(sent, issuers)) {
+        call.write(create(ClsRoutingSchema, { snapshotEnd: true, issuers }));
+      }
       known = now;
-      first = false;
+      sent = issuers;
     };
     const stop = this.#source.subscribe(push);
     call.on("cancelled", stop);

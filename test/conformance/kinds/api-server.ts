@@ -11,6 +11,7 @@ import type { KindId } from "#api/meta/index.ts";
 import {
   CLASS_RUNTIME,
   ENVIRONMENT,
+  ISSUER,
   ODGM_BACKUP,
   ODGM_COLLECTION,
   ODGM_RESTORE,
@@ -26,6 +27,7 @@ export const repositoryRoot = join(import.meta.dirname, "..", "..", "..");
 /** All kinds. */
 export const KINDS: readonly KindId[] = [
   ENVIRONMENT,
+  ISSUER,
   OPACKAGE,
   CLASS_RUNTIME,
   ODGM_COLLECTION,

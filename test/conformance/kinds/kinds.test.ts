@@ -5,9 +5,11 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { convert } from "#api/convert/index.ts";
+import { BUILT_IN_ISSUERS } from "#api/workload/principal.ts";
 
 import { ApiServer, KINDS, repositoryRoot } from "./api-server.ts";
 import type { Manifest } from "./api-server.ts";
+import { issuerRefusals } from "./refusals/issuer.ts";
 import { opackageRefusals } from "./refusals/opackage.ts";
 import {
   classRuntimeRefusals,
@@ -35,8 +37,11 @@ function manifest(kind: string, spec: unknown, name = "a"): Manifest {
   return { apiVersion: `${id?.group}/${id?.version}`, kind, metadata: { name }, spec };
 }
 
+const LOGIN = { url: "https://id.example.com", audiences: ["shop"], namespaces: ["*"] };
+
 const REFUSALS: Readonly<Record<string, readonly Refusal[]>> = {
   Environment: environmentRefusals,
+  Issuer: issuerRefusals,
   OPackage: opackageRefusals,
   ClassRuntime: classRuntimeRefusals,
   OdgmCollection: odgmCollectionRefusals,
@@ -67,6 +72,16 @@ describe("OPackage", () => {
     const answer = await api.create(manifest("OPackage", {}, "a".repeat(64)), { dryRun: true });
     expect(answer.ok ? "accepted" : answer.message).toContain("metadata.name");
   });
+});
+
+describe("Issuer", () => {
+  it.each([...Object.values(BUILT_IN_ISSUERS), "a".repeat(64)])(
+    "refuses the name %s",
+    async (name) => {
+      const answer = await api.create(manifest("Issuer", LOGIN, name), { dryRun: true });
+      expect(answer.ok ? "accepted" : answer.message).toContain("metadata.name");
+    },
+  );
 });
 
 describe("a new object", () => {
@@ -236,13 +251,16 @@ describe("what a user sees", () => {
     expect((await api.create(backup, { dryRun: false })).ok).toBe(true);
     const restore = manifest("OdgmRestore", { backup: "listed" }, "listed");
     expect((await api.create(restore, { dryRun: false })).ok).toBe(true);
+    expect((await api.create(manifest("Issuer", LOGIN, "listed"), { dryRun: false })).ok).toBe(
+      true,
+    );
     const { stdout } = await api.cluster.kubectl(["get", "oaas,rawstor", "-A"]);
     for (const { kind } of KINDS.filter(({ kind: known }) => known !== "OPackage")) {
       expect(stdout.toLowerCase()).toContain(kind.toLowerCase());
     }
   });
 
-  it.each(["oenv", "opkg", "crt", "odgm", "obak", "ores", "ost", "rvol"])(
+  it.each(["oenv", "oiss", "opkg", "crt", "odgm", "obak", "ores", "ost", "rvol"])(
     "short name %s works",
     async (short) => {
       expect((await api.cluster.kubectl(["get", short], { check: false })).code).toBe(0);

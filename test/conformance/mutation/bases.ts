@@ -170,6 +170,10 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
     base("edge-minimal", sample("sample-minimal", "Environment")),
     base("edge-remote", sample("sample-remote", "Environment")),
   ],
+  Issuer: [
+    base("login-full", sample("sample-full", "Issuer")),
+    base("login-minimal", sample("sample-minimal", "Issuer")),
+  ],
   OPackage: [
     base("shop", onlyFirstDeployment(document("opackage/testdata/full.yaml"))),
     base("flows", macrosFirst(onlyFirstDeployment(document("opackage/testdata/full.yaml")))),

@@ -4,6 +4,9 @@ type ByProperty<T> = Readonly<Record<string, Readonly<Record<string, T>>>>;
 
 /** Values that mean something, where any legal text would be the name of nothing. */
 export const VALUES: ByProperty<readonly unknown[]> = {
+  Issuer: {
+    caBundle: ["-----BEGIN CERTIFICATE-----\nAA==", "-----BEGIN CERTIFICATE-----\nAQ=="],
+  },
   OPackage: {
     "classes[].functions[].condition": ['object.id != ""', 'object.id == ""'],
     "classes[].functions[].function": ["greet", "nowhere"],
@@ -64,6 +67,10 @@ const PACE = "paces changes that follow from measurements";
 
 /** Properties of which nothing shows, and why that is right. */
 export const SILENT: ByProperty<string> = {
+  Issuer: {
+    allowHttp: "only decides which url the API server accepts",
+    caBundle: "only decides which server certificate is trusted",
+  },
   OPackage: {
     author: FOR_PEOPLE,
     "deployments[].members[].id": "numbers members; data in several is not served yet",

@@ -35,6 +35,7 @@ const SAMPLES: Readonly<Record<string, readonly [string, (length: number) => str
     "f",
     (n) => `p/${long("f", n - 2)}`,
   ],
+  "^(\\*|[a-z0-9]([-a-z0-9]*[a-z0-9])?)$": ["*", (n) => long("a", n)],
   "^[a-zA-Z_][a-zA-Z0-9_]*$": ["l", (n) => long("l", n)],
   "^[!-~]+$": ["t", (n) => long("t", n)],
   "^[A-Za-z0-9._:-]+$": ["k", (n) => long("k", n)],

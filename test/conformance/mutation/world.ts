@@ -6,6 +6,8 @@ import type { Condition } from "#api/meta/index.ts";
 import { KINDS as OWN_KINDS } from "../kinds/api-server.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
+import type { IssuerPort } from "#controllers/issuer/port.ts";
+import { issuerController } from "#controllers/issuer/reconcile.ts";
 import { KubeRunPort } from "#controllers/odgm-backup/port.ts";
 import { odgmBackupController, odgmRestoreController } from "#controllers/odgm-backup/reconcile.ts";
 import type {
@@ -41,6 +43,20 @@ const ROUND_MS = 1_100;
 const ROUNDS_MAX = 60;
 const PAUSE_MS = 30_000;
 const SYSTEM = "rawstor-system";
+
+/** The providers of the two sample Issuers answer; no other does. */
+const PROVIDERS: IssuerPort = {
+  fetch: (url) => {
+    const issuer = url.replace("/.well-known/openid-configuration", "");
+    const document = { issuer, jwks_uri: `${issuer}/keys`, keys: [{ kty: "RSA" }] };
+    return Promise.resolve(
+      url.includes(".example.com")
+        ? { kind: "fetched", document }
+        : { kind: "failed", message: "ENOTFOUND" },
+    );
+  },
+  clusterIssuerUrl: () => Promise.resolve(undefined),
+};
 
 interface Store {
   readonly identity: string;
@@ -291,6 +307,7 @@ export class MutationWorld {
       rng: seededRng(1),
     })
       .add(environmentController({ operatorVersion: "test" }))
+      .add(issuerController(PROVIDERS))
       .add(opackageController())
       .add(classRuntimeController({ systemNamespace: "oaas-system", runnerImage: "runner:1" }))
       .add(

@@ -1,22 +1,18 @@
 // What a Prometheus behind TLS and a login receives from the operator, and what status is told when
 // the Secret is wrong.
-import "reflect-metadata";
 
-import { KeyObject, webcrypto } from "node:crypto";
 import { once } from "node:events";
 import type { Server } from "node:https";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
-import * as x509 from "@peculiar/x509";
 
 import type { Measured } from "#controllers/class-runtime/plan/goals/figures.ts";
 import type { Reader } from "#controllers/runtime/index.ts";
 import { memoryLogger } from "#controllers/runtime/testing/index.ts";
 import { Measurements } from "#operators/oaas/goals/measurements.ts";
-
-const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
+import { loopbackCertificate } from "#test/support/loopback-certificate.ts";
 
 let server: Server;
 let ca: string;
@@ -24,15 +20,8 @@ let ca: string;
 const received = new Set<string>();
 
 beforeAll(async () => {
-  const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
-  const certificate = await x509.X509CertificateGenerator.createSelfSigned({
-    name: "CN=prometheus",
-    signingAlgorithm: ALGORITHM,
-    keys,
-    extensions: [new x509.SubjectAlternativeNameExtension([{ type: "ip", value: "127.0.0.1" }])],
-  });
-  ca = certificate.toString("pem");
-  const key = KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" });
+  const { cert, key } = await loopbackCertificate();
+  ca = cert;
   server = createServer({ key, cert: ca }, ({ headers, url = "" }, response) => {
     const hasCluster = decodeURIComponent(url).includes('cluster="prod"');
     received.add([headers.authorization, headers["x-scope-orgid"], hasCluster].join());

@@ -77,7 +77,12 @@ async function routes() {
     table = create(ClsRoutingTableSchema, { clss: [entry] });
     for (const listener of listeners) listener();
   };
-  return { address: `127.0.0.1:${port}`, own, raise };
+  const declare = (...names: readonly string[]): void => {
+    const issuers = names.map((name) => ({ name }));
+    table = create(ClsRoutingTableSchema, { clss: table.clss, issuers });
+    for (const listener of listeners) listener();
+  };
+  return { address: `127.0.0.1:${port}`, own, raise, declare };
 }
 
 function connect(address: string, own: OwnCertificate, server: string): Client {
@@ -119,6 +124,27 @@ describe("RoutingServer", () => {
     const stranger = await holder(GATEWAY, foreign);
     expect(await ask(connect(address, stranger, OPERATOR))).toBe("UNAVAILABLE");
     expect(await ask(connect(address, await holder(GATEWAY), MEMBER))).toBe("UNAVAILABLE");
+  });
+
+  it("sends the issuers with the end of the snapshot, and again when they change", async () => {
+    const { address, declare } = await routes();
+    declare("a");
+    const stream = connect(address, await holder(GATEWAY), OPERATOR).makeServerStreamRequest(
+      watchRoutes.path,
+      watchRoutes.requestSerialize,
+      watchRoutes.responseDeserialize,
+      create(ClsRoutingRequestSchema),
+    );
+    stream.on("error", () => undefined);
+    const heard: string[] = [];
+    stream.on("data", ({ snapshotEnd, issuers }: ClsRouting) => {
+      if (snapshotEnd) heard.push(issuers.map(({ name }) => name).join());
+    });
+    while (heard.length < 1) await once(stream, "data");
+    for (const names of [["a"], ["a", "b"], []]) declare(...names);
+    while (heard.length < 3) await once(stream, "data");
+    expect(heard).toEqual(["a", "a,b", ""]);
+    stream.cancel();
   });
 
   it("goes on with a watch while its certificate is replaced", async () => {

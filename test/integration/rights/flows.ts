@@ -223,6 +223,22 @@ export async function environment(world: World): Promise<void> {
   });
 }
 
+/** An Issuer gets a status and reaches the routes, beside the issuer of service accounts. */
+export async function issuer(world: World, name: string): Promise<void> {
+  // Nothing listens there: an Issuer is distributed even if it is not Ready.
+  const url = `https://127.0.0.1:1/${name}`;
+  const spec = { url, audiences: ["shop"], namespaces: ["*"] };
+  await world.apply({ apiVersion: OAAS, kind: "Issuer", metadata: { name }, spec });
+  await eventually("the Issuer has a status", async () => {
+    const live = await world.get<Reported>("issuers.oaas.io", name);
+    return live?.status?.conditions?.some(({ type }) => type === "Ready");
+  });
+  await eventually("the routes list both issuers", async () => {
+    const text = JSON.stringify((await world.get("configmap", "oaas-routes", "oaas-system")) ?? {});
+    return text.includes(url) && text.includes("jwksJson");
+  });
+}
+
 /** A target comes and goes; a volume waits for a place. */
 export async function storage(world: World, namespace: string): Promise<void> {
   await world.apply({ apiVersion: "v1", kind: "Node", metadata: { name: "node-1" } });

@@ -9,6 +9,7 @@ import {
   backups,
   dependencies,
   environment,
+  issuer,
   keptVolume,
   lostLabel,
   packageOf,
@@ -60,6 +61,7 @@ describe("in all namespaces", () => {
       storage(world, "team"),
       backups(world, "spare"),
       environment(world),
+      issuer(world, "everywhere"),
     ]);
     await stopAll();
     everywhere.push(...(await world.recorded()));
@@ -80,7 +82,7 @@ describe("with --watch-namespaces=shop", () => {
     await world.recorded();
     const flags = ["--watch-namespaces=shop"];
     running.push(await world.run("oaas", flags), await world.run("rawstor", flags));
-    await Promise.all([packages(world, "shop"), storage(world, "shop")]);
+    await Promise.all([packages(world, "shop"), storage(world, "shop"), issuer(world, "within")]);
     await stopAll();
     within.push(...(await world.recorded()));
     expect(refused(within)).toEqual([]);
@@ -94,7 +96,7 @@ describe("with --watch-namespaces=shop", () => {
       namespace === operator.replace(/-operator$/, "-system") ||
       (namespace === "default" && apiGroup === "events.k8s.io");
     const clusterScoped =
-      /^(environments|osttargets|rawstormaps|nodes|persistentvolumes|namespaces|storageclasses)(\/|$)/;
+      /^(environments|issuers|osttargets|rawstormaps|nodes|persistentvolumes|namespaces|storageclasses)(\/|$)/;
     const outside = within.filter(
       (request) =>
         !allowed(request) && !(request.namespace === "" && clusterScoped.test(request.resource)),

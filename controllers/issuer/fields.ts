@@ -1,0 +1,10 @@
+// The fields of Issuer.spec that this controller serves. The framework refuses any other field.
+
+/** Served fields, relative to spec, alphabetical. */
+export const ISSUER_SERVED: readonly string[] = [
+  "allowHttp",
+  "audiences",
+  "caBundle",
+  "namespaces",
+  "url",
+];

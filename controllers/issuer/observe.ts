@@ -1,0 +1,31 @@
+// All reads of one pass over an Issuer: the object, its discovery document and its keys.
+
+import type { Issuer } from "#api/oaas/v1alpha1/index.ts";
+import { ISSUER } from "#api/oaas/v1alpha1/index.ts";
+import type { ObjectKey, Reader } from "#controllers/runtime/index.ts";
+import { defineKind } from "#controllers/runtime/index.ts";
+
+import type { Fetched, ObservedIssuer } from "./plan.ts";
+import { conflictOf, discoveryUrlOf, keysUrlOf } from "./plan.ts";
+import type { IssuerPort } from "./port.ts";
+
+/** Issuers. */
+export const ISSUERS = defineKind<Issuer>(ISSUER);
+
+/** Reads an Issuer and asks its provider; undefined if the object is gone. */
+export async function observe(
+  key: ObjectKey,
+  reader: Reader,
+  port: IssuerPort,
+): Promise<ObservedIssuer | undefined> {
+  const issuer = reader.get(ISSUERS, key);
+  if (issuer === undefined) return undefined;
+  const { spec } = issuer;
+  const read = (url: string): Promise<Fetched> => port.fetch(url, spec.caBundle, reader.signal);
+  const clusterIssuerUrl = await port.clusterIssuerUrl();
+  const isRefused = conflictOf(issuer, clusterIssuerUrl) !== undefined;
+  const discovery = isRefused ? undefined : await read(discoveryUrlOf(spec));
+  const keys = keysUrlOf(spec, discovery);
+  const keySet = keys.kind === "found" ? await read(keys.url) : undefined;
+  return { issuer, clusterIssuerUrl, discovery, keySet };
+}

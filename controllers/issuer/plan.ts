@@ -1,0 +1,138 @@
+// Judges an Issuer by the documents of its provider. Source: OpenID Connect Discovery 1.0, section 4,
+// and RFC 7517.
+
+import { REASONS } from "#api/meta/index.ts";
+import type { Issuer, IssuerSpec } from "#api/oaas/v1alpha1/index.ts";
+import { BUILT_IN_ISSUERS } from "#api/workload/principal.ts";
+
+/** A parsed JSON document, or why it could not be read and what to do about that. */
+export type Fetched =
+  | { readonly kind: "fetched"; readonly document: unknown }
+  | { readonly kind: "failed"; readonly message: string };
+
+/** Why an Issuer is not ready, as its condition says it. */
+export interface IssuerProblem {
+  readonly kind: "problem";
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** All reads of one pass. */
+export interface ObservedIssuer {
+  readonly issuer: Issuer;
+  /** The `iss` claim of this cluster's service account tokens, if it is known. */
+  readonly clusterIssuerUrl: string | undefined;
+  /** Undefined if the Issuer is refused. */
+  readonly discovery: Fetched | undefined;
+  /** Undefined unless the discovery document is valid. */
+  readonly keySet: Fetched | undefined;
+}
+
+/** `refused` is withheld from gateways. An Issuer with a `problem` is still distributed. */
+export type IssuerPlan =
+  | { readonly kind: "ready"; readonly keys: number }
+  | { readonly kind: "refused"; readonly reason: string; readonly message: string }
+  | IssuerProblem;
+
+const RECHECK_MS = { ready: 300_000, problem: 30_000, refused: undefined } as const;
+/** Longest text of a provider that a status quotes. */
+const QUOTE_LENGTH_MAX = 300;
+const PUBLIC_KEY_TYPES: readonly unknown[] = ["RSA", "EC", "OKP"];
+
+/** Decides whether the Issuer works. */
+export function plan({ issuer, clusterIssuerUrl, discovery, keySet }: ObservedIssuer): IssuerPlan {
+  const conflict = conflictOf(issuer, clusterIssuerUrl);
+  if (conflict !== undefined)
+    return { kind: "refused", reason: REASONS.Invalid, message: conflict };
+  const found = keysUrlOf(issuer.spec, discovery);
+  if (found.kind === "problem") return found;
+  if (keySet?.kind !== "fetched") return unreachable(found.url, keySet);
+  const keys = signingKeysOf(keySet.document).length;
+  if (keys > 0) return { kind: "ready", keys };
+  return misconfigured(
+    `${quote(found.url)} lists no public signing key; make the provider sign with RSA or ECDSA`,
+  );
+}
+
+/** When to check the provider again. */
+export function requeueAfterMs(_observed: ObservedIssuer, decided: IssuerPlan): number | undefined {
+  return RECHECK_MS[decided.kind];
+}
+
+/** Why the Issuer would take the place of a built-in one; undefined if it would not. */
+export function conflictOf(
+  { metadata, spec }: Issuer,
+  clusterIssuerUrl: string | undefined,
+): string | undefined {
+  if (Object.values<string | undefined>(BUILT_IN_ISSUERS).includes(metadata.name)) {
+    return `metadata.name: ${metadata.name ?? ""} is reserved for built-in callers`;
+  }
+  if (clusterIssuerUrl === undefined || baseOf(spec.url) !== baseOf(clusterIssuerUrl)) {
+    return undefined;
+  }
+  return (
+    "spec.url: this is the issuer of this cluster's service accounts, which gateways already " +
+    `accept as "${BUILT_IN_ISSUERS.kubernetes}"; delete this Issuer`
+  );
+}
+
+/** Address of the provider's discovery document. */
+export function discoveryUrlOf({ url }: IssuerSpec): string {
+  return `${baseOf(url)}/.well-known/openid-configuration`;
+}
+
+/** Address of the key set, if the discovery document is valid for this spec. */
+export function keysUrlOf(
+  spec: IssuerSpec,
+  discovery: Fetched | undefined,
+): { readonly kind: "found"; readonly url: string } | IssuerProblem {
+  const address = discoveryUrlOf(spec);
+  if (discovery?.kind !== "fetched") return unreachable(address, discovery);
+  const { issuer, jwks_uri: url } = fieldsOf(discovery.document);
+  if (typeof issuer !== "string" || typeof url !== "string") {
+    return misconfigured(`${address} lacks issuer or jwks_uri; check spec.url`);
+  }
+  if (issuer !== spec.url) {
+    return misconfigured(
+      `the provider calls itself "${quote(issuer)}"; spec.url must be exactly that`,
+    );
+  }
+  const scheme = spec.url.startsWith("http://") ? /^https?:\/\// : /^https:\/\//;
+  if (scheme.test(url)) return { kind: "found", url };
+  return misconfigured(`jwks_uri "${quote(url)}" does not use https; correct it at the provider`);
+}
+
+/** The public keys of a JSON Web Key Set that can verify signatures; none for other documents. */
+export function signingKeysOf(keySet: unknown): readonly unknown[] {
+  const { keys } = fieldsOf(keySet);
+  if (!Array.isArray(keys)) return [];
+  return keys.filter((key: unknown) => {
+    const { kty, use = "sig" } = fieldsOf(key);
+    return PUBLIC_KEY_TYPES.includes(kty) && use === "sig";
+  });
+}
+
+/** The fields of a JSON object; none for other values. */
+export function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null ? { ...value } : {};
+}
+
+function baseOf(url: string): string {
+  return url.replace(/\/$/, "");
+}
+
+function quote(text: string): string {
+  return text.slice(0, QUOTE_LENGTH_MAX);
+}
+
+function unreachable(
+  url: string,
+  failure: Extract<Fetched, { kind: "failed" }> | undefined,
+): IssuerProblem {
+  const message = `cannot read ${quote(url)}: ${failure?.message ?? "it was not requested"}`;
+  return { kind: "problem", reason: REASONS.Unreachable, message };
+}
+
+function misconfigured(message: string): IssuerProblem {
+  return { kind: "problem", reason: REASONS.ConfigError, message };
+}

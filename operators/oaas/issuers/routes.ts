@@ -1,0 +1,37 @@
+// The issuers in the routing table. Pure.
+import { create, equals } from "@bufbuild/protobuf";
+
+import type { IssuerRoute } from "#api/gen/oprc-route_pb.ts";
+import { IssuerRouteSchema } from "#api/gen/oprc-route_pb.ts";
+import type { Issuer } from "#api/oaas/v1alpha1/index.ts";
+import { conflictOf } from "#controllers/issuer/plan.ts";
+
+/**
+ * The cluster's own issuer, then the Issuers that do not claim a built-in name or its URL. Status is
+ * ignored: gateways may reach a provider that the operator cannot, or still have its keys.
+ */
+export function issuerRoutes(
+  issuers: readonly Issuer[],
+  cluster: IssuerRoute | undefined,
+): readonly IssuerRoute[] {
+  const declared = issuers
+    .filter((issuer) => conflictOf(issuer, cluster?.url) === undefined)
+    .map(({ metadata, spec }) =>
+      create(IssuerRouteSchema, {
+        name: metadata.name ?? "",
+        url: spec.url,
+        audiences: [...spec.audiences],
+        namespaces: [...spec.namespaces],
+        caBundle: spec.caBundle ?? "",
+      }),
+    );
+  return cluster === undefined ? declared : [cluster, ...declared];
+}
+
+/** Whether both lists have equal entries in the same order. */
+export function sameIssuers(a: readonly IssuerRoute[], b: readonly IssuerRoute[]): boolean {
+  return (
+    a.length === b.length &&
+    a.every((one, i) => b[i] !== undefined && equals(IssuerRouteSchema, one, b[i]))
+  );
+}

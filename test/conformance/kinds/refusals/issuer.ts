@@ -1,0 +1,23 @@
+// Bad issuers.
+import type { Refusal } from "./row.ts";
+
+const valid = { url: "https://id.example.com", audiences: ["shop"], namespaces: ["prod"] };
+
+function row(name: string, change: object, field: string, says = ""): Refusal {
+  return { name, spec: { ...valid, ...change }, field: `spec.${field}`, says };
+}
+
+/** Bad issuers. */
+export const issuerRefusals: readonly Refusal[] = [
+  row("an unknown field", { audience: "shop" }, "audience"),
+  row("no URL", { url: undefined }, "url"),
+  row("a URL without a scheme", { url: "id.example.com" }, "url"),
+  row("a URL with a password", { url: "https://a:b@id.example.com" }, "url"),
+  row("plain http", { url: "http://id.example.com" }, "url", "allowHttp"),
+  row("plain http, forbidden", { url: "http://id.example.com", allowHttp: false }, "url"),
+  row("no audience", { audiences: [] }, "audiences"),
+  row("an empty audience", { audiences: [""] }, "audiences[0]"),
+  row("no namespace", { namespaces: [] }, "namespaces"),
+  row("a pattern of namespaces", { namespaces: ["team-*"] }, "namespaces[0]"),
+  row("a CA in base64", { caBundle: "LS0tLS1CRUdJTg==" }, "caBundle", "PEM"),
+];
