@@ -13,4 +13,5 @@ spec:
   ingress:
     - ports:
         - port: http
+    - ports:
         - port: health

@@ -13,4 +13,5 @@ spec:
   ingress:
     - ports:
         - port: grpc
+    - ports:
         - port: health

@@ -15,7 +15,10 @@ function manifestsOf(file: string): readonly Manifest[] {
   return parseAllDocuments(readFileSync(file, "utf8"))
     .map((document) => document.toJS() as Manifest | null)
     .filter((value) => value !== null)
-    .filter(({ apiVersion, kind }) => kind !== "Kustomization" && apiVersion !== undefined);
+    .filter(
+      ({ apiVersion, kind }) =>
+        !["Kustomization", "Component"].includes(kind) && apiVersion !== undefined,
+    );
 }
 
 const files = readdirSync(folder, { recursive: true, encoding: "utf8" })

@@ -11,5 +11,6 @@ spec:
   ingress:
     - ports:
         - port: 7777
+    - ports:
         - port: 9090
         - port: 9443

@@ -11,6 +11,11 @@ spec:
   hostnames:
     - oaas.example.com
   rules:
-    - backendRefs:
+    - filters:
+        # Only classes may send these, and they do not call through this route.
+        - type: RequestHeaderModifier
+          requestHeaderModifier:
+            remove: [x-oprc-caller, x-oprc-principal]
+      backendRefs:
         - name: gateway
           port: 80

@@ -1,3 +1,5 @@
+# The Ingress API cannot remove headers. Add the component ../gateway-tls, or make your ingress
+# controller remove x-oprc-caller and x-oprc-principal.
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:

@@ -20,6 +20,8 @@ export interface ContainerPart {
   readonly args?: readonly string[];
   readonly imagePullPolicy?: string;
   readonly resources?: object | undefined;
+  readonly ports?: readonly unknown[];
+  readonly volumeMounts?: readonly unknown[];
 }
 
 /** A Deployment or DaemonSet, as far as values change it. */
@@ -34,6 +36,7 @@ export interface Workload extends Manifest {
         readonly containers: readonly ContainerPart[];
         readonly nodeSelector?: object;
         readonly tolerations?: readonly object[];
+        readonly volumes?: readonly unknown[];
       };
     };
   };

@@ -1,5 +1,6 @@
 // Service, Ingress, HTTPRoute, PodMonitor and StorageClass as templates. What they say beside their
 // values is in config/ alone.
+import { TLS_PORT, TLS_SECRET } from "./gateway-tls.ts";
 import type { Manifest } from "./manifest.ts";
 import type { TemplateText } from "./template-text.ts";
 
@@ -13,7 +14,7 @@ export function markOptional(text: TemplateText, manifest: Manifest): Manifest {
     case "Service gateway":
       return annotated(text, markService(text, manifest, spec), "gateway.service");
     case "Ingress gateway":
-      return annotated(text, { ...manifest, spec: markIngress(text, spec) }, "gateway.ingress");
+      return withBackendProtocol(text, { ...manifest, spec: markIngress(text, spec) });
     case "HTTPRoute gateway":
       return annotated(text, { ...manifest, spec: markRoute(text, spec) }, "gateway.httpRoute");
     case "PodMonitor oaas-operator":
@@ -34,6 +35,15 @@ function annotated(text: TemplateText, manifest: Manifest, at: string): Manifest
   return { ...manifest, metadata: { ...metadata, ...annotations } };
 }
 
+/** The Ingress API cannot declare a TLS backend, so ingress-nginx needs an annotation. */
+function withBackendProtocol(text: TemplateText, manifest: Manifest): Manifest {
+  const https = '(dict "nginx.ingress.kubernetes.io/backend-protocol" "HTTPS")';
+  const own = `(ternary (dict) ${https} (empty ${TLS_SECRET}))`;
+  const given = "($.Values.gateway.ingress.annotations | default dict)";
+  const annotations = text.optional("annotations", `merge (dict) ${given} ${own}`);
+  return { ...manifest, metadata: { ...manifest.metadata, ...annotations } };
+}
+
 const SERVICE_TEXTS = [
   "clusterIP",
   "externalTrafficPolicy",
@@ -48,6 +58,14 @@ function markService(text: TemplateText, manifest: Manifest, spec: Spec): Manife
   const ports = (spec["ports"] as readonly { readonly port: number }[]).map((port) =>
     port.port === 80 ? { ...port, ...text.unlessNull("nodePort", `${at}.nodePort`) } : port,
   );
+  const { name, number } = TLS_PORT;
+  const tls = text.itemIf(TLS_SECRET, {
+    name,
+    port: number,
+    appProtocol: "https",
+    targetPort: name,
+    ...text.unlessNull("nodePort", "$.Values.gateway.tls.nodePort"),
+  });
   const texts = SERVICE_TEXTS.flatMap((key) =>
     Object.entries(text.optionalText(key, `${at}.${key}`)),
   );
@@ -56,7 +74,7 @@ function markService(text: TemplateText, manifest: Manifest, spec: Spec): Manife
     spec: {
       ...spec,
       type: text.value(`${at}.type`),
-      ports,
+      ports: [...ports, tls],
       ...Object.fromEntries(texts),
       ...text.optional("ipFamilies", `${at}.ipFamilies`),
       ...text.optional("loadBalancerSourceRanges", `${at}.loadBalancerSourceRanges`),
@@ -65,7 +83,10 @@ function markService(text: TemplateText, manifest: Manifest, spec: Spec): Manife
 }
 
 function markIngress(text: TemplateText, spec: Spec): Spec {
-  const [rule] = spec["rules"] as readonly object[];
+  const port = text.value(`ternary "http-80" "${TLS_PORT.name}" (empty ${TLS_SECRET})`);
+  const [rule] = JSON.parse(
+    JSON.stringify(spec["rules"]).replace("http-80", port),
+  ) as readonly object[];
   const perHost = text.item(() => {
     const item = listItem(text.write({ ...rule, host: text.value("$host | quote") }));
     return `{{- range $host := $.Values.gateway.ingress.hosts }}\n${item}\n{{- end }}`;

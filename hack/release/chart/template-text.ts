@@ -63,6 +63,16 @@ export class TemplateText {
     return this.block((column) => `${key}:\n  {{- toYaml ${value} | nindent ${column + 2} }}`);
   }
 
+  /** The entries of `object`, present only while `condition` holds. They may contain marks. */
+  entriesIf(condition: string, object: object): Readonly<Record<string, null>> {
+    return this.block(() => `{{- if ${condition} }}\n${this.write(object)}\n{{- end }}`);
+  }
+
+  /** Like {@link entriesIf}, for one item of a list. */
+  itemIf(condition: string, item: object): string {
+    return this.item(() => `{{- if ${condition} }}\n${this.write([item])}\n{{- end }}`);
+  }
+
   /** The object as template code. */
   write(object: unknown): string {
     const lines = yamlText(object).trimEnd().split("\n");

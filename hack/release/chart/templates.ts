@@ -1,7 +1,9 @@
 // The folders of config/ as templates of the chart: which folder becomes which file, when it is
 // installed, and which of its objects say what values ask for.
+import { markGatewayTls } from "./gateway-tls.ts";
 import type { Manifest } from "./manifest.ts";
 import { isWorkload } from "./manifest.ts";
+import { markNetworkPolicy } from "./network-policy.ts";
 import { markOptional } from "./optional.ts";
 import { TemplateText } from "./template-text.ts";
 import type { WorkloadValues } from "./workload.ts";
@@ -117,7 +119,11 @@ function markMetadata(text: TemplateText, manifest: Manifest, isLooped: boolean)
 function markObject(text: TemplateText, manifest: Manifest): Manifest {
   const { kind, metadata } = manifest;
   const values = WORKLOAD_VALUES[metadata.name];
-  if (isWorkload(manifest) && values !== undefined) return markWorkload(text, manifest, values);
+  if (isWorkload(manifest) && values !== undefined) {
+    const marked = markWorkload(text, manifest, values);
+    return metadata.name === "gateway" ? markGatewayTls(text, marked) : marked;
+  }
+  if (kind === "NetworkPolicy") return markNetworkPolicy(text, manifest);
   // With it go the CA, the data of targets and all that an admin has put there.
   if (kind === "Namespace") return withAnnotation(manifest, KEEP);
   return markOptional(text, manifest);

@@ -44,6 +44,13 @@ export function valuesOf(source: ImageSource, config: readonly Manifest[]): Grou
       ...pods("oaas-operator"),
     }),
     gateway: gateway(pods),
+    requireRules: value(
+      "True refuses packages without rules. With true or false, the chart owns the Environment\n" +
+        "default; null leaves that to you.",
+      { type: ["boolean", "null"] },
+      null,
+    ),
+    networkPolicy: networkPolicy(),
     rawstor: group("Rawstor storage: targets on disks of nodes, and volumes on them.", {
       enabled: value("Whether it is installed.", SWITCH, true),
       forceDeletePods: value(
@@ -130,6 +137,7 @@ function gateway(pods: PodValues): Group {
       annotations: value("Annotations of the Service.", TEXT_MAP, {}),
       labels: value("Further labels of the Service.", TEXT_MAP, {}),
     }),
+    tls: gatewayTls(),
     cors: group("Calls from web pages of other origins.", {
       origins: value('Such as [https://shop.example], or ["*"] for all.', listOf(TEXT), []),
       credentials: value('Whether their cookies count; not with "*".', SWITCH, false),
@@ -161,6 +169,31 @@ function gateway(pods: PodValues): Group {
   });
 }
 
+function gatewayTls(): Group {
+  return group("Port 8443 with TLS. The Ingress then uses it.", {
+    secretName: value(
+      "Secret in oaas-system with tls.crt and tls.key; no TLS if empty. The name gateway-tls\n" +
+        "belongs to the operator.",
+      { ...TEXT, not: { const: "gateway-tls" } },
+      "",
+    ),
+    nodePort: value("Node port of port 8443; any if null.", PORT_OR_NULL, null),
+  });
+}
+
+function networkPolicy(): Group {
+  const peer = closed({ podSelector: SELECTOR, namespaceSelector: SELECTOR, ipBlock: SELECTOR });
+  const schema = { type: ["array", "null"], items: { ...peer, minProperties: 1 } };
+  const peers = (ports: string, own: string): Value =>
+    value(`Peers that may reach ${ports}, besides ${own}; everyone if null.`, schema, null);
+  return group("Lists of peers, as in the field from of a NetworkPolicy.", {
+    gateway: peers("the gateway without TLS", "function and data pods"),
+    gatewayTls: peers("the gateway's port 8443", "function and data pods"),
+    ost: peers("storage targets", "Rawstor's own pods"),
+    metrics: peers("the metrics of the chart's pods and of targets", "the operators"),
+  });
+}
+
 function csi(pods: PodValues, images: Group["values"]): Group {
   return group("Rawstor volumes in pods. Needs privileged pods in rawstor-csi.", {
     enabled: value("Whether the driver is installed.", SWITCH, false),
@@ -184,6 +217,8 @@ function csi(pods: PodValues, images: Group["values"]): Group {
   });
 }
 
+/** The API server checks its fields. */
+const SELECTOR = { type: "object" };
 const PULL_POLICIES = ["Always", "IfNotPresent", "Never"] as const;
 const SERVICE_TYPES = ["ClusterIP", "NodePort", "LoadBalancer"] as const;
 const IP_FAMILY_POLICIES = ["", "SingleStack", "PreferDualStack", "RequireDualStack"] as const;

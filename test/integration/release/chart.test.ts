@@ -1,10 +1,15 @@
 // The Helm chart of a release: the same objects as its manifests, and values that reach them.
-import { readFile } from "node:fs/promises";
+import { cp, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
+import type { NetworkPolicySpec } from "kubernetes-types/networking/v1.js";
 
+import { MANAGED_BY } from "#api/meta/index.ts";
+import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import type { Manifest } from "#hack/release/chart/manifest.ts";
 import { kustomize, objectsOf, withImages } from "#hack/release/config.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/demand/headers.ts";
 
 import { ROOT, SOURCE, UnpackedRelease, VALUES } from "./unpacked.ts";
 
@@ -61,6 +66,7 @@ describe("the chart", () => {
 
   it.each([
     ["csi.enabled=true,rawstor.enabled=false", "csi.enabled needs rawstor.enabled"],
+    ["gateway.tls.secretName=gateway-tls", "secretName"],
     ["gateway.ingress.enabled=true", "gateway.ingress.hosts: name at least one host"],
     ["gateway.httpRoute.enabled=true", "gateway.httpRoute.parentRefs: name at least one Gateway"],
   ])("%s alone is refused", async (values, message) => {
@@ -246,11 +252,116 @@ describe("settings of pods and clusters", () => {
   it("keep their defaults when --reuse-values brings none of them", async () => {
     const absent = { priorityClassName: null, podSecurityContext: null, podLabels: null };
     const { text } = await render({
-      gateway: { cors: null, extraArgs: null, ...absent },
+      networkPolicy: null,
+      gateway: { tls: null, cors: null, extraArgs: null, ...absent },
       rawstor: { forceDeletePods: null, mds: absent },
       csi: { enabled: true, kubeletDir: null, node: absent },
     });
     expect(text).toEqual((await render({ csi: { enabled: true } })).text);
+  });
+});
+
+describe("access to the gateway", () => {
+  const ingress = { enabled: true, hosts: ["oaas.example.com"] };
+  const httpRoute = { enabled: true, parentRefs: [{ name: "public" }] };
+  const tls = { secretName: "gateway-server-tls" };
+  const render = async (values: object, ...args: readonly string[]): Promise<string> => {
+    const path = await release.writeValues({ crds: { install: false }, ...values });
+    return await release.template("--values", path, ...args);
+  };
+  const find = (text: string, kind: string): Manifest | undefined =>
+    objectsOf(text).find((one) => one.kind === kind);
+
+  it("with TLS is what the kustomize component makes", async () => {
+    const kustomization = {
+      resources: ["overlays/production", "optional/ingress"],
+      components: ["optional/gateway-tls"],
+    };
+    await writeFile(release.path("kustomize", "kustomization.yaml"), JSON.stringify(kustomization));
+    const wanted = await kustomize(release.path(), "kustomize");
+    const text = await render({ gateway: { ingress, tls } });
+    expect(comparable(text)).toEqual(comparable(wanted));
+    for (const form of [text, wanted]) {
+      expect(find(form, "Ingress")).toMatchObject({
+        metadata: { annotations: { "nginx.ingress.kubernetes.io/backend-protocol": "HTTPS" } },
+        spec: {
+          rules: [{ http: { paths: [{ backend: { service: { port: { name: "https" } } } }] } }],
+        },
+      });
+    }
+  });
+
+  it("through the HTTPRoute carries no credential of a class", async () => {
+    const requestHeaderModifier = { remove: [CALLER_HEADER, PRINCIPAL_HEADER] };
+    expect(find(await render({ gateway: { httpRoute } }), "HTTPRoute")).toMatchObject({
+      spec: { rules: [{ filters: [{ type: "RequestHeaderModifier", requestHeaderModifier }] }] },
+    });
+  });
+
+  it("and to targets and metrics is narrowed, and our own pods stay admitted", async () => {
+    const proxy = { ipBlock: { cidr: "192.0.2.0/24" } };
+    const prometheus = { namespaceSelector: { matchLabels: { team: "monitoring" } } };
+    const networkPolicy = { gateway: [], gatewayTls: [proxy], ost: [], metrics: [prometheus] };
+    const objects = objectsOf(await render({ gateway: { tls }, networkPolicy }));
+    const peers = objects
+      .filter(({ kind }) => kind === "NetworkPolicy")
+      .flatMap(
+        ({ metadata, spec }) =>
+          (spec as NetworkPolicySpec).ingress?.flatMap(({ ports = [], from }) =>
+            ports.map(({ port }) => [`${metadata.name} ${port ?? ""}`, from] as const),
+          ) ?? [],
+      );
+    const managed = { "app.kubernetes.io/managed-by": MANAGED_BY.oaas };
+    const classPods = { namespaceSelector: {}, podSelector: { matchLabels: managed } };
+    const operator = { "app.kubernetes.io/component": "operator" };
+    const metrics = [{ podSelector: { matchLabels: operator } }, prometheus];
+    expect(Object.fromEntries(peers)).toMatchObject({
+      "gateway http": [classPods],
+      "gateway https": [classPods, proxy],
+      "gateway health": metrics,
+      "oaas-operator health": metrics,
+      "rawstor-operator health": metrics,
+      "rawstor-mds health": metrics,
+      "ost 9090": metrics,
+      "ost 7777": ["rawstor-system", "rawstor-csi"].map((name) => ({
+        namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": name } },
+      })),
+    });
+    for (const name of ["oaas-operator", "rawstor-operator"]) {
+      const pods = objects.find((one) => one.kind === "Deployment" && one.metadata.name === name);
+      expect(pods).toMatchObject({ spec: { template: { metadata: { labels: operator } } } });
+    }
+  });
+
+  it("needs rules if requireRules says so; a hook creates the Environment after its CRD", async () => {
+    const first = find(await render({ requireRules: true }), "Environment");
+    expect(first).toMatchObject({
+      metadata: { name: "default", annotations: { "helm.sh/hook": "post-install" } },
+      spec: { requireRules: true },
+    });
+    const installed = ["--api-versions", "oaas.io/v1alpha1"];
+    const later = find(await render({ requireRules: false }, ...installed), "Environment");
+    expect(later?.spec).toEqual({ requireRules: false });
+    expect(later?.metadata.annotations).toEqual({ "helm.sh/resource-policy": "keep" });
+  });
+
+  it.each<readonly [object, readonly string[]]>([
+    [{}, []],
+    [{ httpRoute }, ["open to everyone"]],
+    [{ ingress, tls }, ["open to everyone"]],
+    [{ ingress }, ["open to everyone", "x-oprc-caller"]],
+    [{ service: { type: "NodePort" } }, ["open to everyone", "clear text"]],
+    [{ service: { type: "LoadBalancer" } }, ["open to everyone", "clear text"]],
+  ])("with %j is warned of: %j", async (gateway, warnings) => {
+    // `helm template` prints no notes, so a copy of the chart puts them into an object.
+    const copy = join(release.folder, "with-notes");
+    await cp(release.chart, copy, { recursive: true });
+    const notes = '{{ include (print $.Template.BasePath "/NOTES.txt") . | toJson }}';
+    await writeFile(join(copy, "templates", "notes.yaml"), `kind: Notes\nspec: ${notes}\n`);
+    const values = ["--values", await release.writeValues({ gateway, crds: { install: false } })];
+    const text = await release.helm(["template", "oaas", copy, "-n", "oaas-system", ...values]);
+    const [, ...found] = String(find(text, "Notes")?.spec).split("WARNING");
+    expect(found).toEqual(warnings.map((warning) => expect.stringContaining(warning)));
   });
 });
 

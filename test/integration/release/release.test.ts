@@ -35,6 +35,17 @@ describe("a release in a cluster", () => {
   const get = async (...args: readonly string[]): Promise<string> =>
     (await cluster.kubectl(["get", ...args])).stdout;
 
+  it("with requireRules installs the Environment with its CRD, and upgrades it", async () => {
+    const required = ["environment", "default", "-o", "jsonpath={.spec.requireRules}"];
+    const chart = ["oaas", release.chart, ...inCluster];
+    await helm("install", ...chart, "--create-namespace", "--set", "requireRules=true");
+    expect(await get(...required)).toBe("true");
+    await helm("upgrade", ...chart, "--set", "requireRules=false");
+    expect(await get(...required)).toBe("false");
+    await helm("uninstall", "oaas", ...inCluster);
+    await cluster.kubectl(["delete", "-f", release.path("crds.yaml")]);
+  });
+
   it("is installed with one command", async () => {
     await helm("install", "oaas", release.chart, ...inCluster, "--create-namespace");
     expect(await get("deploy", "-A", "-o", "name")).toContain("deployment.apps/oaas-operator");
@@ -96,7 +107,11 @@ describe("a release in a cluster", () => {
     }
     // Their kinds are not ours and not installed here.
     const { monitoring: _, gateway, ...ours } = VALUES;
-    const values = { ...ours, gateway: { ...gateway, httpRoute: { enabled: false } } };
+    const values = {
+      ...ours,
+      gateway: { ...gateway, httpRoute: { enabled: false }, tls: { secretName: "server" } },
+      networkPolicy: { gateway: [], gatewayTls: [], ost: [], metrics: [{ podSelector: {} }] },
+    };
     const path = join(release.folder, "all.yaml");
     await writeFile(path, await release.template("--values", await release.writeValues(values)));
     await accept("-f", path);

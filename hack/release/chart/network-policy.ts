@@ -1,0 +1,61 @@
+// NetworkPolicies as templates. A rule without `from` admits everyone. If its value in
+// `networkPolicy` is a list, the rule admits only those peers and the pods of ours that need the port.
+import { assert } from "#api/base/index.ts";
+import { LABELS, MANAGED_BY, RAWSTOR_SYSTEM_NAMESPACE } from "#api/meta/index.ts";
+
+import { TLS_PORT, TLS_SECRET } from "./gateway-tls.ts";
+import type { Manifest } from "./manifest.ts";
+import type { TemplateText } from "./template-text.ts";
+
+interface Rule {
+  readonly from?: readonly object[];
+  readonly ports: readonly { readonly port: string | number }[];
+}
+
+type PortGroup = "gateway" | "gatewayTls" | "ost" | "metrics";
+
+/** Function and data pods, in any namespace. */
+const CLASS_PODS = {
+  namespaceSelector: {},
+  podSelector: { matchLabels: { [LABELS.managedBy]: MANAGED_BY.oaas } },
+};
+
+/** Peers that are always admitted. No list is empty: an empty `from` would admit everyone. */
+const OWN_PEERS: Readonly<Record<PortGroup, readonly object[]>> = {
+  gateway: [CLASS_PODS],
+  gatewayTls: [CLASS_PODS],
+  ost: [RAWSTOR_SYSTEM_NAMESPACE, "rawstor-csi"].map((name) => ({
+    namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": name } },
+  })),
+  // The operator of the policy's own namespace polls gateways or targets.
+  metrics: [{ podSelector: { matchLabels: { [LABELS.component]: "operator" } } }],
+};
+
+/** The value that narrows each port. Other ports use mutual TLS and stay as they are. */
+const GROUPS: Readonly<Record<string, PortGroup>> = {
+  http: "gateway",
+  [TLS_PORT.name]: "gatewayTls",
+  7777: "ost",
+  9090: "metrics",
+  health: "metrics",
+};
+
+/** The policy with marks. */
+export function markNetworkPolicy(text: TemplateText, manifest: Manifest): Manifest {
+  const spec = manifest.spec as { readonly ingress: readonly Rule[] };
+  const ingress: unknown[] = spec.ingress.map((rule) => markRule(text, rule));
+  if (manifest.metadata.name === "gateway") {
+    ingress.push(text.itemIf(TLS_SECRET, markRule(text, { ports: [{ port: TLS_PORT.name }] })));
+  }
+  return { ...manifest, spec: { ...spec, ingress } };
+}
+
+function markRule(text: TemplateText, rule: Rule): object {
+  const [group, ...others] = new Set(rule.ports.flatMap(({ port }) => GROUPS[port] ?? []));
+  assert(others.length === 0, "ports that different values narrow have separate rules");
+  if (group === undefined || rule.from !== undefined) return rule;
+  const peers = `($.Values.networkPolicy).${group}`;
+  const given = text.item(() => `{{- range ${peers} }}\n- {{ toJson . }}\n{{- end }}`);
+  const from = [...OWN_PEERS[group], given];
+  return { ports: rule.ports, ...text.entriesIf(`kindIs "slice" ${peers}`, { from }) };
+}
