@@ -1,5 +1,5 @@
-// Judges an Issuer by the documents of its provider. Source: OpenID Connect Discovery 1.0, section 4,
-// and RFC 7517.
+// Judges an Issuer by the documents of its provider. Source: OpenID Connect Discovery 1.0,
+// section 4, and RFC 7517.
 
 import { REASONS } from "#api/meta/index.ts";
 import type { Issuer, IssuerSpec } from "#api/oaas/v1alpha1/index.ts";

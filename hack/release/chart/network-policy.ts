@@ -1,5 +1,5 @@
 // NetworkPolicies as templates. A rule without `from` admits everyone. If its value in
-// `networkPolicy` is a list, the rule admits only those peers and the pods of ours that need the port.
+// `networkPolicy` is a list, the rule admits only those peers and the pods of ours that need it.
 import { assert } from "#api/base/index.ts";
 import { LABELS, MANAGED_BY, RAWSTOR_SYSTEM_NAMESPACE } from "#api/meta/index.ts";
 

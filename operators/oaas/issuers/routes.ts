@@ -7,8 +7,8 @@ import type { Issuer } from "#api/oaas/v1alpha1/index.ts";
 import { conflictOf } from "#controllers/issuer/plan.ts";
 
 /**
- * The cluster's own issuer, then the Issuers that do not claim a built-in name or its URL. Status is
- * ignored: gateways may reach a provider that the operator cannot, or still have its keys.
+ * The cluster's own issuer, then the Issuers that do not claim a built-in name or its URL. Status
+ * is ignored: gateways may reach a provider that the operator cannot, or still have its keys.
  */
 export function issuerRoutes(
   issuers: readonly Issuer[],
