@@ -9,3 +9,6 @@ export const LATER_MS_MAX = 315_360_000_000;
  * Raft log, which has at most 1 MiB.
  */
 export const EFFECT_BYTES_MAX = 448 * 1024;
+
+/** A queued call whose name starts with this is an alarm: it runs as its class. */
+export const ALARM_NAME_PREFIX = "alarm ";

@@ -14,6 +14,7 @@ export const STORED_FORMATS: readonly string[] = [
   ...inFolder("workloads/core/grid/raft", "codec", "entry-data"),
   ...inFolder("workloads/core/grid", "merge/codec", "meta/codec", "mst/codec", "backup/manifest"),
   ...inFolder("workloads/core/grid", "events/commands", "invocations/commands", "moves/commands"),
+  ...inFolder("workloads/core/grid/invocations", "invocation", "later", "stored-principal"),
   ...inFolder("workloads/platform/kv", "checkpoint-meta", "checkpoint-writer", "segment-log"),
   ...inFolder("workloads/odgm", "storage/data-dir", "archive/partition-file"),
   ...inFolder("workloads/odgm", "raft/commands", "shards/raft/raft-commands"),
@@ -25,5 +26,6 @@ export const STORED_FORMATS: readonly string[] = [
 export const FORMAT_SUITES: readonly string[] = [
   "test/conformance/compat",
   "test/conformance/odgm/other-release.test.ts",
+  "test/conformance/odgm/principals-release.test.ts",
   "test/e2e/upgrade.test.ts",
 ];

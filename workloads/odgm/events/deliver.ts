@@ -12,6 +12,7 @@ import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
+import { withPrincipal } from "../meta/principals.ts";
 import type { Attempt, DeliveryCallback } from "./dispatcher.ts";
 import type { OwnOutcome } from "./invoker.ts";
 import { Invoker } from "./invoker.ts";
@@ -28,6 +29,14 @@ export interface DeliveryRoutes {
    * if the member runs without certificates.
    */
   readonly credentialOf: ((cls: string) => string) | undefined;
+  /** The namespace of this member's classes. Undefined if the member runs without certificates. */
+  readonly namespace: string | undefined;
+}
+
+/** An attempt with the settings of its class. `principal` is undefined for an open class. */
+interface Delivery extends Attempt {
+  readonly policy: EffectiveEvents;
+  readonly principal: string | undefined;
 }
 
 /** gRPC statuses that a retry would get again. The event becomes a dead letter at once. */
@@ -75,7 +84,7 @@ export function gatewayInvoker(address: string, functions: Pick<FunctionPool, "c
 export function deliver(
   routes: DeliveryRoutes,
   source: EventSource,
-  { stored, failures, isWanted, policy }: Attempt & { readonly policy: EffectiveEvents },
+  { stored, failures, isWanted, policy, principal }: Delivery,
   done: DeliveryCallback,
 ): void {
   const { target, depth } = stored.event;
@@ -89,7 +98,7 @@ export function deliver(
   const payload = eventPayload(source, stored, { format: policy.payloadFormat, base64 });
   const credential = routes.credentialOf?.(source.cls);
   const headers = {
-    ...eventTrace(id, depth, xxh3),
+    ...withPrincipal(eventTrace(id, depth, xxh3), principal),
     [IDEMPOTENCY_HEADER]: id,
     ...(credential === undefined ? {} : { [CALLER_HEADER]: credential }),
   };

@@ -19,6 +19,7 @@ import type { DeliveryRoutes } from "./deliver.ts";
 import { deliver, statusName } from "./deliver.ts";
 import type { EventObserver } from "./dispatcher.ts";
 import { Dispatcher } from "./dispatcher.ts";
+import { eventPrincipal } from "./event-principal.ts";
 import type { EndHost } from "./function-ends.ts";
 import { reportEnd } from "./function-ends.ts";
 
@@ -155,7 +156,12 @@ export class Events {
     const dispatcher = new Dispatcher({
       events,
       policy: () => classEvents(collection.spec, defaults).policy,
-      deliver: (attempt, policy, done) => deliver(routes, source, { ...attempt, policy }, done),
+      deliver: (attempt, policy, done) => {
+        const { spec } = collection;
+        const declared = classEvents(spec, defaults);
+        const principal = eventPrincipal(spec, declared, attempt.stored, routes.namespace);
+        deliver(routes, source, { ...attempt, policy, principal }, done);
+      },
       time,
       log: log.child({ collection: collection.name, partition }),
       observer,

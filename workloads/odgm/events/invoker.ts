@@ -30,7 +30,7 @@ export interface OwnInvocation {
   /** Visible characters, at most 255: a second call with it is answered as the first. */
   readonly id: string;
   readonly timeoutMs: number;
-  /** Trace context, handed on to the function. */
+  /** The trace context, and the credential and principal of the caller. */
   readonly headers?: Readonly<Record<string, string>>;
   /** See {@link DataCall.isWanted}. */
   readonly isWanted?: DataCall["isWanted"];

@@ -20,6 +20,7 @@ import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import type { Events } from "../events/events.ts";
 import type { Member } from "../member/member.ts";
+import { principalIn, withPrincipal } from "../meta/principals.ts";
 
 /** What calls of functions run on. */
 export interface CallingHost {
@@ -56,7 +57,7 @@ export interface Job {
   /** Longest time of the call. */
   readonly timeLimitMs: number;
   /** Its class: the options say how the function is reached. */
-  readonly spec: Pick<CollectionSpec, "collection" | "options">;
+  readonly spec: Pick<CollectionSpec, "collection" | "options" | "resolvedClassJson">;
 }
 
 /** Whether members carry the function out by themselves. */
@@ -86,8 +87,6 @@ const BACKOFF_MS = 50;
 export function callFunction(host: CallingHost, job: Job, done: CallEnded): () => void {
   const { member, functions } = host;
   const { call, fn, timeLimitMs, spec } = job;
-  const credential = host.callers?.issue(spec.collection);
-  const headers = credential ? { ...call.headers, [CALLER_HEADER]: credential } : call.headers;
   const startedAt = performance.now();
   const endsAt = startedAt + Math.min(call.timeoutMs, timeLimitMs);
   let cancel = (): void => undefined;
@@ -101,6 +100,7 @@ export function callFunction(host: CallingHost, job: Job, done: CallEnded): () =
       done(result, fate);
     });
   }
+  const headers = functionHeaders(host.callers, job);
   const attempt = (retries: number): void => {
     const timeoutMs = Math.max(1, endsAt - performance.now());
     const sent: FunctionCall = {
@@ -135,6 +135,25 @@ export function callFunction(host: CallingHost, job: Job, done: CallEnded): () =
   };
   attempt(0);
   return () => cancel();
+}
+
+/**
+ * Returns the headers for a function: the credential of its class and, if the class is protected,
+ * the principal. An external function of a protected class gets no credential, neither its own nor
+ * its caller's, because a credential can act for any user.
+ */
+function functionHeaders(
+  callers: Callers | undefined,
+  { call, fn, spec }: Job,
+): DataCall["headers"] {
+  const principal = principalIn(spec, call.headers);
+  const headers = withPrincipal(call.headers, principal);
+  if (principal !== undefined && fn.external) {
+    const { [CALLER_HEADER]: _, ...others } = headers;
+    return others;
+  }
+  const credential = callers?.issue(spec.collection);
+  return credential ? { ...headers, [CALLER_HEADER]: credential } : headers;
 }
 
 /**

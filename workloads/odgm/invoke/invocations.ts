@@ -21,7 +21,7 @@ import {
   renderExclusiveToken,
 } from "#workloads/core/grid/demand/index.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
-import { SEND_FUNCTION } from "#workloads/core/grid/invocations/index.ts";
+import { isAlarm, queuedRequestOf, SEND_FUNCTION } from "#workloads/core/grid/invocations/index.ts";
 import { withFunction } from "#workloads/core/net/rest/index.ts";
 import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
@@ -37,6 +37,7 @@ import type { EndedCall } from "../events/events.ts";
 import { calledCollection } from "../member/called-collection.ts";
 import type { Owner, ServedCollection } from "../member/collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
+import { isProtected } from "../meta/protection.ts";
 import { replicasOf } from "../meta/replicas.ts";
 import type { Shard, StoredObject } from "../shards/shard.ts";
 import type { NewDurableCall } from "./durable/durable-invocations.ts";
@@ -45,10 +46,11 @@ import type { QueuedAt } from "./durable/queue.ts";
 import { InvocationQueue } from "./durable/queue.ts";
 import type { CallingHost, Job } from "./function-call.ts";
 import { callerIn, callFunction, isInner, needsObjectLock, refuseUnmet } from "./function-call.ts";
-import { withRun } from "./inner/macro.ts";
+import { refuseOwnFlow, withRun } from "./inner/macro.ts";
 import { chained, isLockConflict, lockConflict, runUnconflicted } from "./lock-conflicts.ts";
 import type { ObjectLock, ReleaseLock } from "./object-locks.ts";
 import { lockNameOf, ObjectLocks } from "./object-locks.ts";
+import { ownPrincipal, withPrincipal } from "../meta/principals.ts";
 import { findActive } from "./standby.ts";
 
 /** The member's settings for function calls. */
@@ -107,6 +109,7 @@ export class Invocations {
       ? received
       : { ...received, request: withFunction(received.request, fn.name) };
     checkCallable(collection, fn, call);
+    if (isProtected(collection.spec)) checkProtectedRequest(fn, call, request.id);
     this.#checkAccess(collection, fn, call);
     refuseUnmet(fn, call);
     const decoded = { collection, fn, request };
@@ -163,7 +166,9 @@ export class Invocations {
     const job = { call, fn, timeLimitMs: this.#timeLimitMs(fn), at: classTarget, spec };
     const onObject = call.method === Method.INVOKE_OBJ;
     const isDurable = isDurableCall(call, fn, collection);
-    if (!onObject && !isDurable) return this.#run(job, respond);
+    if (!onObject && !isDurable) {
+      return this.#run({ ...job, call: withFlow(job, collection, () => undefined) }, respond);
+    }
     const object = onObject
       ? checkedId(request.id, collection.objectIds, this.#settings)
       : undefined;
@@ -290,7 +295,13 @@ export class Invocations {
    * Builds the call for a queued invocation from the current class definition. Throws
    * FUNCTION_DISABLED while the function is disabled, which leaves the invocation queued.
    */
-  #prepareQueued({ collection }: QueuedAt, { fn: name, object, work, atMs }: Invocation) {
+  #prepareQueued({ collection, id }: QueuedAt, invocation: Invocation) {
+    const { fn: name, object, atMs } = invocation;
+    const queued = queuedRequestOf(invocation);
+    // Only the class can set an alarm, so this holds also for one that was set while it was open.
+    const principal = isAlarm(id, invocation)
+      ? ownPrincipal(collection.spec, this.#host.callers?.namespace)
+      : queued?.principal;
     const declared = collection.spec.functions.find((fn) => fn.name === name);
     const fn =
       name === SEND_FUNCTION
@@ -303,10 +314,10 @@ export class Invocations {
       collection,
       fn,
       object: object === "" ? undefined : object,
-      request: work?.request ?? new Uint8Array(0),
+      request: queued?.request ?? new Uint8Array(0),
       // In a lock conflict the older call wins. A queued call's age counts from its time in the
       // queue, so it keeps its priority across attempts.
-      headers: chained({}, atMs),
+      headers: chained(withPrincipal({}, principal), atMs),
       timeLimitMs: this.#timeLimitMs(fn),
       refusal,
       // A retry after an unknown outcome is safe for an immutable function, and for an exclusive
@@ -464,19 +475,27 @@ function remotePrimary(
   return member && { kind: "remote", member, others: [], partition };
 }
 
-/**
- * Returns the call with the local partition that it runs on. For a macro, it also copies the
- * current flow definition, and the object's state if the flow reads it, into the request, so that a
- * resumed run sees the same input.
- */
+/** Returns the call with the local partition that it runs on. */
 function bindToShard(
   { call, fn }: Pick<PlacedJob, "fn"> & { readonly call: DataCall },
   { collection, shard, object }: LocalPartition & { readonly object: string | undefined },
 ): Pick<PlacedJob, "at"> & { readonly call: DataCall } {
   const at = { collection, partition: shard.partition, object };
-  if (fn.macro === "") return { call, at };
-  const state = (): StoredObject | undefined => shard.get(object ?? "");
-  return { call: { ...call, request: withRun(call.request, fn.macro, collection, state) }, at };
+  return { call: withFlow({ call, fn }, collection, () => shard.get(object ?? "")), at };
+}
+
+/**
+ * For a macro, copies the current flow definition, and the object's state if the flow reads it,
+ * into the request, so that a resumed run sees the same input. Every macro call must pass through
+ * here, because this also overrides a flow that the caller has put into the request.
+ */
+function withFlow(
+  { call, fn }: Pick<PlacedJob, "fn"> & { readonly call: DataCall },
+  collection: ServedCollection,
+  state: () => StoredObject | undefined,
+): DataCall {
+  if (fn.macro === "") return call;
+  return { ...call, request: withRun(call.request, fn.macro, collection, state) };
 }
 
 /**
@@ -535,6 +554,15 @@ function checkCallable(collection: ServedCollection, fn: CollectionFunction, cal
     throw refuse("UNSUPPORTED", text);
   }
   if (!hasWorkload(fn)) throw refuse("NO_FUNCTION", `${name} has no workload`);
+}
+
+/** Throws INVALID_REQUEST if the request could do more than what the gateway has authorized. */
+function checkProtectedRequest(fn: CollectionFunction, call: DataCall, object = ""): void {
+  // Built-in functions, macros and HTTP functions would act on an object that no rule has seen.
+  if (call.method === Method.INVOKE_FN && object !== "") {
+    throw refuse("INVALID_REQUEST", "a call on the class must not name an object");
+  }
+  if (call.respondAsync === true && fn.macro === "") refuseOwnFlow(call.request);
 }
 
 function hasWorkload(fn: CollectionFunction): boolean {

@@ -103,6 +103,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
     log,
     time: nodeTime,
     collection: (cls) => member.collection(cls),
+    specOf: (cls) => member.collections.find(({ name }) => name === cls)?.spec,
     call: (...one) => context.calls.handle(...one),
   });
   const calls: Calls = new Calls(member, config, { functions, inner, events, callers, log });
@@ -200,6 +201,7 @@ function routesOf(
     gateway: gateway && gatewayInvoker(`${gateway.host}:${gateway.port}`, functions),
     local: { invoke: (...one) => calls().invoker.invoke(...one) },
     credentialOf: callers && ((cls) => callers.issue(cls)),
+    namespace: callers?.namespace,
   };
 }
 

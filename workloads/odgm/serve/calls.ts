@@ -18,6 +18,7 @@ import type { Callers, CallingHost } from "../invoke/function-call.ts";
 import { callerIn } from "../invoke/function-call.ts";
 import type { InvokeSettings } from "../invoke/invocations.ts";
 import { Invocations } from "../invoke/invocations.ts";
+import { withQueuingPrincipal } from "../meta/principals.ts";
 import { calledCollection } from "../member/called-collection.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
@@ -181,7 +182,8 @@ export class Calls {
       return toLeader(this.#member, { call, collection, partition, lead }, respond);
     }
     const hidden = hiddenFromCaller(collection.spec, this.#callers, call);
-    const write = withClassRules(collection.spec, decoded.write, hidden);
+    const checked = withClassRules(collection.spec, decoded.write, hidden);
+    const write = withQueuingPrincipal(checked, collection.spec, call.headers);
     const queues = write.kind === "mutate" && write.terms?.later !== undefined;
     if (queues) this.#refuseQueueing(collection, shard, call);
     if (write.expectedDigest !== undefined && collection.spec.shardType !== "Mst") {

@@ -3,8 +3,8 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { ClassBody, EffectiveEvents, Timer } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveEvents } from "#api/oaas/v1alpha1/index.ts";
 import type { OdgmConfig } from "#api/workload/odgm.ts";
-import type { EventSource } from "#workloads/core/grid/events/index.ts";
-import { rulesText } from "#workloads/core/grid/events/index.ts";
+import type { EventSource, EventTarget } from "#workloads/core/grid/events/index.ts";
+import { eventTarget, rulesText } from "#workloads/core/grid/events/index.ts";
 
 import type { Shard } from "./shard.ts";
 
@@ -13,6 +13,8 @@ export interface ClassEvents {
   readonly policy: EffectiveEvents;
   /** See `rulesText`. */
   readonly rules: string;
+  /** The targets of the triggers that the class declares. */
+  readonly targets: readonly EventTarget[];
   /** Functions whose end calls something. */
   readonly ends: ReadonlySet<string>;
   /** Those that do not rest. */
@@ -39,6 +41,7 @@ export function classEvents(spec: CollectionSpec, defaults: EventDefaults): Clas
   const made = {
     policy,
     rules: rulesText(spec.collection, { ...body, events }),
+    targets: (body.triggers ?? []).map(({ target }) => eventTarget(spec.collection, target)),
     ends: new Set(policy.enabled ? ends.filter((fn) => fn !== undefined) : []),
     timers: policy.enabled ? (body.timers ?? []).filter(({ suspend }) => suspend !== true) : [],
   };

@@ -35,6 +35,6 @@ export { eventCallKey, eventInfo, eventPayload } from "./payload.ts";
 export type { EventSource, PayloadForm } from "./payload.ts";
 export { EventQueue, fateOf } from "./queue.ts";
 export type { Fate, Verdict } from "./queue.ts";
-export { eventTarget, parseRules, rulesText } from "./rules.ts";
+export { eventTarget, isDeclaredTarget, parseRules, rulesText } from "./rules.ts";
 export type { EventRules } from "./rules.ts";
 export { eventDepth, eventTrace } from "./trace.ts";

@@ -88,6 +88,23 @@ export function targetsOf(
   return found;
 }
 
+/** Whether the event calls one of these targets, which the triggers of its class declare. */
+export function isDeclaredTarget(
+  declared: readonly EventTarget[],
+  event: { readonly target: EventTarget; readonly object: string | undefined },
+): boolean {
+  const called = targetText(event.target);
+  return declared.some((target) => {
+    const object = target.object === SOURCE ? event.object : target.object;
+    return targetText({ ...target, object }) === called;
+  });
+}
+
+function targetText({ cls, partition, object = "", fn, options }: EventTarget): string {
+  const names = Object.keys(options).sort();
+  return JSON.stringify([cls, partition, object, fn, names.map((name) => [name, options[name]])]);
+}
+
 /** The triggers of one object as rules; none if the bytes are not an oprc.ObjectEvent. */
 export function objectRules(bytes: Uint8Array | undefined): EventRules {
   const data: EventRule[] = [];

@@ -26,4 +26,10 @@ export type {
   InvocationWork,
 } from "./invocation.ts";
 export { RecordLayer } from "./layer.ts";
-export { queueLater, SEND_FUNCTION } from "./later.ts";
+export { isAlarm, queueLater, SEND_FUNCTION } from "./later.ts";
+export {
+  queuedRequestOf,
+  splitStoredPrincipal,
+  withPrincipalMark,
+  withStoredPrincipal,
+} from "./stored-principal.ts";

@@ -22,7 +22,7 @@ export type InvocationState =
 export interface InvocationWork {
   /** True for a call on an object, false for a call on the class. */
   readonly onObject: boolean;
-  /** The encoded invocation request. */
+  /** The encoded invocation request, after its principal if it has one; see `queuedRequestOf`. */
   readonly request: Uint8Array;
 }
 

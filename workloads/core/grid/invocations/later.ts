@@ -2,15 +2,18 @@
 // to its own when a time has come. Each has a name in its object; a new one takes the place of that
 // with the same name.
 import { escapeId } from "#api/workload/object-ids.ts";
+import { ALARM_NAME_PREFIX } from "#api/workload/write-limits.ts";
 import type { RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import type { LaterCall } from "#workloads/core/grid/store/index.ts";
 
+import type { InvocationHead } from "./invocation.ts";
 import { deleteQueued, putQueued } from "./state-machine.ts";
+import { PRINCIPAL_MARK_MS } from "./stored-principal.ts";
 
 /** Name of the function that hands such a call to its target; no binding can have it. */
 export const SEND_FUNCTION = "~send";
-/** Its result is never read. */
-const RESULT_MS = 1;
+/** Its result is never read. The time is also the mark of a record that may hold a principal. */
+const RESULT_MS = PRINCIPAL_MARK_MS;
 
 /** Queues the calls of a write to this object, or takes them back. */
 export function queueLater(
@@ -20,11 +23,23 @@ export function queueLater(
   nowMs: number,
 ): void {
   for (const { name, afterMs, request } of calls) {
-    // Neither an idempotency key nor an escaped id contains a space.
-    const id = `later ${escapeId(of.object)} ${name}`;
+    const id = laterId(of.object, name);
     deleteQueued(id, writer);
     if (request === undefined) continue;
     const head = { ...of, fingerprint: "", fn: SEND_FUNCTION, ttlMs: RESULT_MS };
     putQueued(id, { ...head, work: { onObject: true, request } }, writer, nowMs + afterMs);
   }
+}
+
+/** Whether a write has queued this invocation as an alarm of its object. */
+export function isAlarm(
+  id: string,
+  { fn, object }: Pick<InvocationHead, "fn" | "object">,
+): boolean {
+  return fn === SEND_FUNCTION && id.startsWith(laterId(object, ALARM_NAME_PREFIX));
+}
+
+/** Neither an idempotency key nor an escaped id contains a space. */
+function laterId(object: string, name: string): string {
+  return `later ${escapeId(object)} ${name}`;
 }

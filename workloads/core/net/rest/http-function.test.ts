@@ -44,6 +44,14 @@ describe("the request of a function over HTTP", () => {
     expect(httpFunctionRequest(call({}), {}, 1).headers).not.toHaveProperty("x-oprc-object");
   });
 
+  it("has the principal unchanged, and no option replaces it or the credential", () => {
+    const handedOn = { "x-oprc-principal": '{"id":"login:a%b"}', "x-oprc-caller": "a.b.c" };
+    const forged = call({ "x-oprc-principal": "forged", "x-oprc-caller": "forged" });
+    expect(httpFunctionRequest(forged, handedOn, 1).headers).toMatchObject(handedOn);
+    const { headers } = httpFunctionRequest(forged, {}, 1);
+    expect(Object.keys(headers).filter((name) => name in handedOn)).toEqual([]);
+  });
+
   it.each([
     ["50 %", "50 %25"],
     ["Grüße\r\nx: y", "Gr%C3%BC%C3%9Fe%0D%0Ax: y"],

@@ -9,6 +9,7 @@ import {
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
 import { TYPE_NOTE } from "#api/workload/code.ts";
+import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 
 import { invocationWithNumber } from "#workloads/core/grid/store/index.ts";
 import { FUNCTION_HEADER, OPTION_PREFIX, TIMEOUT_HEADER } from "./headers.ts";
@@ -62,7 +63,10 @@ export function httpFunctionRequest(
     if (name === TYPE_NOTE) continue;
     headers[OWN_HEADERS.has(name) ? name : OPTION_PREFIX + headerName(name)] = headerText(value);
   }
-  for (const [name, value] of Object.entries(handedOn)) headers[name] = headerText(value);
+  for (const [name, value] of Object.entries(handedOn)) {
+    // The principal is ASCII JSON already. Encoding a "%" in it would name another caller.
+    headers[name] = name === PRINCIPAL_HEADER ? value : headerText(value);
+  }
   headers[CLASS_HEADER] = headerText(call.clsId);
   headers[FUNCTION_HEADER] = headerText(call.fnId);
   headers[PARTITION_HEADER] = String(call.partitionId);

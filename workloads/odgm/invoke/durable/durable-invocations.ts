@@ -1,6 +1,10 @@
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
-import { findInvocation } from "#workloads/core/grid/invocations/index.ts";
+import {
+  findInvocation,
+  withPrincipalMark,
+  withStoredPrincipal,
+} from "#workloads/core/grid/invocations/index.ts";
 import type { HeldToken } from "#workloads/core/grid/demand/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
@@ -9,6 +13,7 @@ import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { Cancel } from "../../base/call.ts";
+import { principalIn } from "../../meta/principals.ts";
 import type { DurableCall, DurableEnd, DurableHost } from "./durable-run.ts";
 import { DurableRun, keyReused } from "./durable-run.ts";
 import { acceptedResponse, invocationFingerprint, replayResult } from "./results.ts";
@@ -147,6 +152,9 @@ function runKey({ collection, shard, id }: DurableCall): string {
 
 function openCommand(call: NewDurableCall, isQueued: boolean) {
   const { id, object, fn, request, ttlMs, method } = call;
+  // A synchronous call stores no principal: each retry brings its own.
+  const principal = isQueued ? principalIn(call.collection.spec, call.headers) : undefined;
+  const stored = principal === undefined ? request : withStoredPrincipal(request, principal);
   return {
     kind: "open" as const,
     id,
@@ -154,7 +162,7 @@ function openCommand(call: NewDurableCall, isQueued: boolean) {
     slot: slotOf(xxh3, object ?? id),
     fn: fn.name,
     object: object ?? "",
-    ttlMs,
-    work: isQueued ? { onObject: object !== undefined, request } : undefined,
+    ttlMs: principal === undefined ? ttlMs : withPrincipalMark(ttlMs),
+    work: isQueued ? { onObject: object !== undefined, request: stored } : undefined,
   };
 }

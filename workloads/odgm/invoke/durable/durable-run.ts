@@ -8,7 +8,11 @@ import type {
   InvocationOutcome,
   InvocationResult,
 } from "#workloads/core/grid/invocations/index.ts";
-import { findInvocation, isCurrentAttempt } from "#workloads/core/grid/invocations/index.ts";
+import {
+  findInvocation,
+  isCurrentAttempt,
+  queuedRequestOf,
+} from "#workloads/core/grid/invocations/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
@@ -22,6 +26,7 @@ import { callFunction, needsObjectLock } from "../function-call.ts";
 import { isLockConflict, lockConflict } from "../lock-conflicts.ts";
 import type { ObjectLock, ObjectLocks, ReleaseLock } from "../object-locks.ts";
 import { lockNameOf } from "../object-locks.ts";
+import { withPrincipal } from "../../meta/principals.ts";
 import { replayResult, withInvocationId } from "./results.ts";
 import { StagedCall } from "./staged.ts";
 
@@ -182,12 +187,13 @@ export class DurableRun {
       return;
     }
     const method = object === undefined ? Method.INVOKE_FN : Method.INVOKE_OBJ;
-    const headers = this.#stage({ ...this.#call.headers, [INVOCATION_HEADER]: id });
+    const input = this.#input();
+    const headers = this.#stage({ ...input.headers, [INVOCATION_HEADER]: id });
     const isWanted = (): boolean =>
       isCurrentAttempt(this.#call.invocations.reader, { id, attempt }, systemClock.nowMs());
     const call = {
       method,
-      request: this.#requestToSend(),
+      request: input.request,
       headers,
       timeoutMs: timeLimitMs,
       isWanted,
@@ -199,14 +205,16 @@ export class DurableRun {
   }
 
   /**
-   * Returns the request for the function. A macro uses the request stored when it was queued, so
-   * that every attempt runs the same flow on the same input.
+   * Returns the request and headers for the function. A macro uses the request and principal stored
+   * when it was queued, so that every attempt runs the same flow on the same input for one caller.
    */
-  #requestToSend(): Uint8Array {
-    const { fn, id, invocations, request } = this.#call;
-    if (fn.macro === "") return request;
+  #input(): Pick<DurableCall, "request" | "headers"> {
+    const { fn, id, invocations, request, headers } = this.#call;
+    if (fn.macro === "") return { request, headers };
     const stored = findInvocation(invocations.reader, id, systemClock.nowMs());
-    return stored?.work?.request ?? request;
+    const queued = stored && queuedRequestOf(stored);
+    if (queued === undefined) return { request, headers };
+    return { request: queued.request, headers: withPrincipal(headers, queued.principal) };
   }
 
   /**

@@ -1,6 +1,7 @@
 // What functions get that members carry out by themselves.
 import type { Logger } from "#api/base/index.ts";
 import type { ObjectInvocationRequest } from "#api/gen/oprc-invoke_pb.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../../base/call.ts";
@@ -8,10 +9,14 @@ import type { Time } from "../../base/timers.ts";
 import type { DeliveryRoutes } from "../../events/deliver.ts";
 import type { ServedCollection } from "../../member/collection.ts";
 import type { Job } from "../function-call.ts";
+import type { ClassSpec } from "../../meta/principals.ts";
+import { principalIn, withPrincipal } from "../../meta/principals.ts";
 
 /** What they run on. */
 export interface InnerHost {
   readonly collection: (cls: string) => ServedCollection;
+  /** The current spec of a class. Unlike `collection`, it never throws. */
+  readonly specOf: (cls: string) => ClassSpec | undefined;
   /** Calls of this program. */
   readonly call: (call: DataCall, respond: Responder) => Cancel;
   readonly routes: DeliveryRoutes;
@@ -22,4 +27,15 @@ export interface InnerHost {
 /** A call of such a function. */
 export interface InnerJob extends Job {
   readonly request: ObjectInvocationRequest;
+}
+
+/**
+ * Returns the credential and the principal for a call that a macro or a send makes. It reads the
+ * current spec, because a class can become protected while a macro runs.
+ */
+export function callerHeaders(host: InnerHost, job: Job): DataCall["headers"] {
+  const spec = host.specOf(job.spec.collection) ?? job.spec;
+  const credential = host.routes.credentialOf?.(spec.collection);
+  const headers = credential === undefined ? {} : { [CALLER_HEADER]: credential };
+  return withPrincipal(headers, principalIn(spec, job.call.headers));
 }

@@ -2,11 +2,13 @@
 // through the gateway. A run is remembered by the partition with the flow as it was when the run
 // was accepted; the next leader begins it again from its start, and calls that have ended are
 // answered from memory.
+import { fromBinary } from "@bufbuild/protobuf";
+
 import { backoffMs, utf8Encode } from "#api/base/index.ts";
-import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { InvocationRequestSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { Macro } from "#api/oaas/v1alpha1/index.ts";
 import { readFlow } from "#api/workload/flow/index.ts";
-import { CALLER_HEADER, IDEMPOTENCY_KEY_BYTES_MAX } from "#workloads/core/grid/demand/index.ts";
+import { IDEMPOTENCY_KEY_BYTES_MAX } from "#workloads/core/grid/demand/index.ts";
 import { jsonOfEntry } from "#workloads/core/grid/entries/index.ts";
 import { eventDepth, eventTrace } from "#workloads/core/grid/events/index.ts";
 import type { FlowCall, StepEnd } from "#workloads/core/grid/flows/index.ts";
@@ -25,6 +27,7 @@ import type { CallEnded } from "../function-call.ts";
 import { jsonResponse, parsePayload, refusalResponse, resultOf } from "./answer.ts";
 import { entryTypes } from "./entry-types.ts";
 import type { InnerHost, InnerJob } from "./inner-job.ts";
+import { callerHeaders } from "./inner-job.ts";
 
 /** Option of the request under which a run keeps what it began with. */
 const RUN_OPTION = "oaas-macro-run";
@@ -62,6 +65,15 @@ export function withRun(
     throw refuse("INVALID_REQUEST", `${text} bytes, at most ${RUN_BYTES_MAX} are possible`);
   }
   return Buffer.concat([request, options]);
+}
+
+/**
+ * Throws INVALID_REQUEST if the request brings a flow. A queued call of another kind of function
+ * would run that flow if the function became a macro in the meantime.
+ */
+export function refuseOwnFlow(request: Uint8Array): void {
+  if (!(RUN_OPTION in fromBinary(InvocationRequestSchema, request).options)) return;
+  throw refuse("INVALID_REQUEST", `the option "${RUN_OPTION}" is reserved`);
 }
 
 function stateOf({ spec }: ServedCollection, object: StoredObject | undefined): unknown {
@@ -213,14 +225,13 @@ class MacroRun {
   }
 
   #headers(key: string): Readonly<Record<string, string>> {
-    const { call, spec } = this.#job;
-    const credential = this.#host.routes.credentialOf?.(spec.collection);
+    const { call } = this.#job;
     const trace = eventTrace(key, this.#depth, xxh3);
     const locks = call.headers["tracestate"]?.split(",").filter((one) => !one.startsWith("oaas="));
     return {
       ...trace,
       tracestate: [trace.tracestate, ...(locks ?? [])].join(","),
-      ...(credential === undefined ? {} : { [CALLER_HEADER]: credential }),
+      ...callerHeaders(this.#host, this.#job),
     };
   }
 

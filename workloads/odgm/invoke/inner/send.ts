@@ -3,17 +3,18 @@
 import { toBinary } from "@bufbuild/protobuf";
 
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 
 import { statusName } from "../../events/deliver.ts";
 import type { CallEnded } from "../function-call.ts";
 import type { InnerHost, InnerJob } from "./inner-job.ts";
+import { callerHeaders } from "./inner-job.ts";
 
 /** Option of the request that has its idempotency key. */
 const KEY_OPTION = "oaas-key";
 
 /** Calls the target, of whatever class. */
-export function send({ routes, log }: InnerHost, job: InnerJob, done: CallEnded): () => void {
+export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => void {
+  const { routes, log } = host;
   const { clsId: cls, partitionId: partition, objectId, fnId: fn, payload, options } = job.request;
   const { [KEY_OPTION]: id = crypto.randomUUID(), ...others } = options;
   const invoker = routes.serves(cls) ? routes.local : routes.gateway;
@@ -23,8 +24,7 @@ export function send({ routes, log }: InnerHost, job: InnerJob, done: CallEnded)
     done(new Uint8Array(0), "decided");
     return () => undefined;
   }
-  const credential = routes.credentialOf?.(job.spec.collection);
-  const headers = credential === undefined ? {} : { [CALLER_HEADER]: credential };
+  const headers = callerHeaders(host, job);
   const object = objectId === "" ? undefined : objectId;
   const timeoutMs = Math.min(job.call.timeoutMs, job.timeLimitMs);
   const what = { cls, partition, object, fn, payload, options: others, id, timeoutMs, headers };
