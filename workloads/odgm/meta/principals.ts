@@ -20,7 +20,7 @@ import { isProtected } from "./protection.ts";
 type Headers = DataCall["headers"];
 
 /** The part of a collection's spec that names its class and says whether it is protected. */
-export type ClassSpec = Pick<CollectionSpec, "collection" | "resolvedClassJson">;
+type ClassSpec = Pick<CollectionSpec, "collection" | "resolvedClassJson">;
 
 /**
  * Returns the principal of a call; undefined if the class is open. A call without one was admitted

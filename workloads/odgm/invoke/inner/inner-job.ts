@@ -1,5 +1,6 @@
 // What functions get that members carry out by themselves.
 import type { Logger } from "#api/base/index.ts";
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { ObjectInvocationRequest } from "#api/gen/oprc-invoke_pb.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
@@ -9,14 +10,13 @@ import type { Time } from "../../base/timers.ts";
 import type { DeliveryRoutes } from "../../events/deliver.ts";
 import type { ServedCollection } from "../../member/collection.ts";
 import type { Job } from "../function-call.ts";
-import type { ClassSpec } from "../../meta/principals.ts";
 import { principalIn, withPrincipal } from "../../meta/principals.ts";
 
 /** What they run on. */
 export interface InnerHost {
   readonly collection: (cls: string) => ServedCollection;
   /** The current spec of a class. Unlike `collection`, it never throws. */
-  readonly specOf: (cls: string) => ClassSpec | undefined;
+  readonly specOf: (cls: string) => CollectionSpec | undefined;
   /** Calls of this program. */
   readonly call: (call: DataCall, respond: Responder) => Cancel;
   readonly routes: DeliveryRoutes;

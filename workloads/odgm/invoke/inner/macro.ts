@@ -202,7 +202,9 @@ class MacroRun {
     if (this.#isOver || attempt.isOver) return;
     const { call, untilMs } = attempt;
     const { routes, time } = this.#host;
-    const { cls, partition, object, fn, payload = "", key } = call;
+    const { cls, object, fn, payload = "", key } = call;
+    // A forwarded run names its own partition, but a Hashed class finds each object by its id.
+    const partition = this.#host.specOf(cls)?.partitioning === "Hashed" ? 0 : call.partition;
     const invoker = routes.serves(cls) ? routes.local : routes.gateway;
     if (invoker === undefined || key.length > IDEMPOTENCY_KEY_BYTES_MAX) {
       const text =
