@@ -60,6 +60,17 @@ describe("parseGatewayEnv", () => {
     expect(parsed(env).corsOrigins).toEqual(["https://a.b", "http://localhost:5173"]);
   });
 
+  it("has a TLS port only with a certificate, by default 8443 of the plain port's host", () => {
+    expect(parsed(routed).tlsPort).toBeUndefined();
+    const env = { ...routed, OPRC_GW_LISTEN: "127.0.0.1:80", OPRC_GW_SERVER_CERT_DIR: "/cert" };
+    const listen = { host: "127.0.0.1", port: 8443 };
+    expect(parsed(env).tlsPort).toEqual({ listen, certDir: "/cert" });
+    const elsewhere = { ...env, OPRC_GW_TLS_LISTEN: ":443" };
+    expect(parsed(elsewhere).tlsPort?.listen).toEqual({ host: "::", port: 443 });
+    expect(problems({ ...elsewhere, OPRC_GW_INSECURE: "true" }).join()).toContain("[::]:443");
+    expect(problems({ ...routed, OPRC_GW_TLS_LISTEN: ":443" }).join()).toContain("server-cert-dir");
+  });
+
   it("does not read our own names without the prefix", () => {
     expect(parsed({ ...routed, LISTEN: "127.0.0.1:1" }).listen.port).toBe(8080);
   });

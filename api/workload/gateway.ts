@@ -7,7 +7,7 @@ import { ANY_HOST } from "#api/base/index.ts";
 import type { ObjectIds } from "./object-ids.ts";
 
 /** Ports of the gateway container. */
-export const GATEWAY_PORTS = { api: 8080, health: 9090 } as const;
+export const GATEWAY_PORTS = { api: 8080, tls: 8443, health: 9090 } as const;
 
 /** host:port of the gateway inside of the cluster; its Service is in `config/gateway`. */
 export function gatewayAddress(systemNamespace: string): string {
@@ -24,6 +24,8 @@ export const GATEWAY_ENV = {
   retryBackoffMs: "RETRY_BACKOFF_MS",
   metricsPort: "METRICS_PORT",
   listen: "LISTEN",
+  tlsListen: "TLS_LISTEN",
+  serverCertDir: "SERVER_CERT_DIR",
   healthListen: "HEALTH_LISTEN",
   routing: "ROUTING",
   routingIdentity: "ROUTING_IDENTITY",
@@ -81,9 +83,18 @@ export type GatewayTargets =
       readonly objectIdsOf?: (cls: string) => ObjectIds;
     };
 
+/** The port on which the gateway serves clients over TLS. */
+export interface GatewayTlsPort {
+  readonly listen: HostPort;
+  /** Folder with tls.crt and tls.key, as in a Secret of type kubernetes.io/tls. */
+  readonly certDir: string;
+}
+
 /** Everything that the gateway program needs to start. */
 export interface GatewayConfig {
   readonly listen: HostPort;
+  /** Absent: no TLS port. */
+  readonly tlsPort?: GatewayTlsPort;
   /** undefined = no health server (standalone without an address for it). */
   readonly healthListen: HostPort | undefined;
   readonly targets: GatewayTargets;
@@ -95,7 +106,7 @@ export interface GatewayConfig {
   readonly requestTimeoutMs: number;
   /** Largest request body and largest gRPC message. Upstream's default, 4 MiB. */
   readonly maxPayloadBytes: number;
-  /** Client connections at a time; more are closed at once. */
+  /** Client connections at a time, on both ports together; more are closed at once. */
   readonly maxConnections: number;
   /**
    * Further attempts of a call that is idempotent or was surely not sent. Upstream's name; its
@@ -263,9 +274,21 @@ function readHealthListen(
   return { host: isLoopbackHost(listen.host) ? listen.host : ANY_HOST, port };
 }
 
+function readTlsPort(read: Reader, plain: HostPort): Pick<GatewayConfig, "tlsPort"> {
+  const listen = read.address(GATEWAY_ENV.tlsListen);
+  const certDir = read.text(GATEWAY_ENV.serverCertDir);
+  if (certDir !== undefined) {
+    return {
+      tlsPort: { listen: listen ?? { host: plain.host, port: GATEWAY_PORTS.tls }, certDir },
+    };
+  }
+  if (listen !== undefined) read.problems.push("server-cert-dir must be given with tls-listen");
+  return {};
+}
+
 function checkSecurity(read: Reader, config: GatewayConfig): void {
   if (config.insecure) {
-    for (const at of [config.listen, config.healthListen]) {
+    for (const at of [config.listen, config.tlsPort?.listen, config.healthListen]) {
       if (at !== undefined && !isLoopbackHost(at.host)) {
         read.problems.push(`insecure is allowed only on loopback, not on ${formatHostPort(at)}`);
       }
@@ -310,6 +333,7 @@ export function parseGatewayEnv(env: Env): GatewayEnvResult {
   const tlsDir = read.text(GATEWAY_ENV.tlsDir);
   const config: GatewayConfig = {
     listen,
+    ...readTlsPort(read, listen),
     healthListen: readHealthListen(read, listen, targets),
     targets,
     ...(tlsDir === undefined ? {} : { tlsDir }),

@@ -19,6 +19,8 @@ const SHUTDOWN_MS = 305_000;
 const command = new Command("gateway")
   .description("REST and gRPC entry to OaaS objects and functions, on one port")
   .option("--listen <host:port>", "REST (HTTP/1.1, h2c) and gRPC")
+  .option("--tls-listen <host:port>", "the same over TLS (port 8443); needs --server-cert-dir")
+  .option("--server-cert-dir <folder>", "tls.crt and tls.key of the TLS port, reloaded on change")
   .option("--health-listen <host:port>", "health and metrics")
   .option("--odgm <host:port>", "standalone: send all calls to this odgm (loopback)")
   .option("--routes <file>", "routes.json: initial routing table, reloaded when it changes")
@@ -72,7 +74,8 @@ try {
     log,
   });
   const gateway = await starting;
-  log.info("gateway serves", { port: gateway.port, healthPort: gateway.healthPort });
+  const { port, tlsPort, healthPort } = gateway;
+  log.info("gateway serves", { port, tlsPort, healthPort });
 } catch (cause: unknown) {
   log.error("the gateway did not start", { error: errorReasons(cause) });
   process.exit(1);

@@ -27,14 +27,19 @@ import { RouteTable } from "./routing/table.ts";
 import type { FrontHandlers } from "./serve/shared-port.ts";
 import { startFront } from "./serve/shared-port.ts";
 import { addServices } from "./serve/grpc-services.ts";
+import type { Exchange } from "./serve/exchange.ts";
 import { Http2Exchange } from "./serve/http2-exchange.ts";
+import { withPackageOrigins } from "./serve/package-origins.ts";
 import { serveApi } from "./serve/rest-objects.ts";
 import type { RestOptions } from "./serve/rest.ts";
 import { serveRest } from "./serve/rest.ts";
+import { openTlsPort } from "./serve/tls-port.ts";
 
 /** A gateway that serves. */
 export interface Gateway {
   readonly port: number;
+  /** undefined without a TLS port. */
+  readonly tlsPort: number | undefined;
   /** undefined without a health server. */
   readonly healthPort: number | undefined;
   /** Not ready from now on; lets requests end for `graceMs`, then closes everything. */
@@ -116,6 +121,7 @@ function edges(
   config: GatewayConfig,
   parts: {
     readonly dispatcher: Dispatcher;
+    readonly table: RouteTable | undefined;
     readonly metrics: GatewayMetrics;
     readonly ready: () => string | undefined;
     readonly log: Logger;
@@ -138,12 +144,14 @@ function edges(
     maxMessageBytes: maxPayloadBytes,
     onEnd: (seen) => metrics.grpc(seen),
   };
+  const serve = (exchange: Exchange): void =>
+    serveRest(exchange, withPackageOrigins(rest, exchange, parts.table), serveApi);
   return {
-    http1: (exchange) => serveRest(exchange, rest, serveApi),
+    http1: serve,
     http2: (stream, fields) => {
       if (isGrpc(fields)) return new ServerCall(stream, fields, grpc);
       const exchange = new Http2Exchange(stream, fields);
-      serveRest(exchange, rest, serveApi);
+      serve(exchange);
       return exchange;
     },
   };
@@ -177,6 +185,7 @@ export async function startGateway(config: GatewayConfig, log: Logger): Promise<
       ? await openTlsFolder(config.tlsDir, { log })
       : undefined;
   if (folder !== undefined) exposeExpiry(metrics.registry, folder);
+  const tls = await openTlsPort(config.tlsPort, metrics.registry, log);
   const sources = openSources(config, folder, { metrics, log });
   const tokens = openTokenVerifier(sources.table, metrics.registry, log);
   const members = new MemberPool(securityOf(config, folder), log);
@@ -197,11 +206,12 @@ export async function startGateway(config: GatewayConfig, log: Logger): Promise<
     return undefined;
   };
   await sources.start();
-  const handlers = edges(config, { dispatcher, metrics, ready, log });
+  const handlers = edges(config, { dispatcher, table: sources.table, metrics, ready, log });
   const front = await startFront(config.listen, handlers, {
     log,
     connectionsMax: config.maxConnections,
     unreadBytesMax: UNREAD_BYTES_MAX,
+    tls,
     onCut: (reason) => metrics.cuts.inc({ reason }),
   });
   metrics.watch({
@@ -222,6 +232,7 @@ export async function startGateway(config: GatewayConfig, log: Logger): Promise<
         });
   return {
     port: front.port,
+    tlsPort: front.tlsPort,
     healthPort: health?.port,
     close: async (graceMs) => {
       ending = true;
@@ -231,6 +242,7 @@ export async function startGateway(config: GatewayConfig, log: Logger): Promise<
       members.close();
       functions.close();
       folder?.close();
+      tls?.folder.close();
       await health?.close();
     },
   };

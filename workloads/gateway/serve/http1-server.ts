@@ -36,6 +36,8 @@ interface Line {
   /** Sweeps since there was one. */
   idleSweeps: number;
   readonly next: () => void;
+  /** Headers that are removed from every request. */
+  readonly ignored: readonly string[];
 }
 
 /**
@@ -96,9 +98,9 @@ export class Http1Server extends Server<typeof Http1Message> {
     }));
   }
 
-  /** Serves a connection on which nothing was read, or was put back. */
-  serve(socket: Socket): void {
-    const { exchanges } = this.#open(socket);
+  /** Serves a connection on which nothing was read, or was put back, without the ignored headers. */
+  serve(socket: Socket, ignored: readonly string[] = []): void {
+    const { exchanges } = this.#open(socket, ignored);
     for (const accept of this.#accept) accept.call(this, socket);
     // Node resumes it for every body and every end of a request.
     socket.on("resume", () => {
@@ -125,7 +127,7 @@ export class Http1Server extends Server<typeof Http1Message> {
     }
   }
 
-  #open(socket: Socket): Line {
+  #open(socket: Socket, ignored: readonly string[]): Line {
     const exchanges: Http1Exchange[] = [];
     const next = (): void => {
       exchanges.shift();
@@ -140,7 +142,7 @@ export class Http1Server extends Server<typeof Http1Message> {
       if (exchanges.length === 1) socket.resume();
       this.#begin(first);
     };
-    const line: Line = { exchanges, idleSweeps: 0, next };
+    const line: Line = { exchanges, idleSweeps: 0, next, ignored };
     this.#lines.set(socket, line);
     socket.on("close", () => {
       this.#lines.delete(socket);
@@ -153,6 +155,7 @@ export class Http1Server extends Server<typeof Http1Message> {
     const { socket } = request;
     const line = this.#lines.get(socket);
     if (line === undefined) return;
+    for (const name of line.ignored) Reflect.deleteProperty(request.headers, name);
     const exchange = new Http1Exchange(request, response, { host: this.#host, expectsContinue });
     response.on("finish", line.next);
     line.exchanges.push(exchange);

@@ -375,7 +375,7 @@ export function serveRest(
 function answerPreflight(call: RestCall): void {
   const headers = preflightHeaders(call.options.cors, call.exchange.headers);
   if (headers !== undefined) call.respond(204, headers);
-  else call.fault(restFault(403, "ORIGIN_NOT_ALLOWED", "--cors-origins does not list this origin"));
+  else call.fault(restFault(403, "ORIGIN_NOT_ALLOWED", "this origin is not allowed"));
 }
 
 /** RFC 6750, section 3: an error code only if the request had a credential. */

@@ -1,5 +1,6 @@
 // One port for HTTP/1.1, prior-knowledge h2c and gRPC: the first bytes of a connection say which,
-// and the socket goes to that protocol's server.
+// and the socket goes to that protocol's server. An optional TLS port (tls-port.ts) feeds the same
+// servers, so that both ports share all limits.
 import type { AddressInfo, Server, Socket } from "node:net";
 
 import type { Logger } from "#api/base/index.ts";
@@ -11,6 +12,8 @@ import { Http2Connections, UnreadAnswers } from "#workloads/platform/http2/index
 
 import type { Exchange } from "./exchange.ts";
 import { Http1Server } from "./http1-server.ts";
+import type { TlsPortOptions } from "./tls-port.ts";
+import { createTlsPort } from "./tls-port.ts";
 
 /** What the port does with each kind of request. */
 export interface FrontHandlers {
@@ -27,12 +30,16 @@ export interface FrontOptions {
   readonly unreadBytesMax: number;
   /** A connection has met one of the two limits. */
   readonly onCut: (reason: "too-many" | "unread") => void;
+  /** Absent: no TLS port. */
+  readonly tls?: TlsPortOptions | undefined;
 }
 
 /** A port that listens. */
 export interface Front {
   readonly port: number;
-  /** Open connections, of both protocols. */
+  /** undefined without a TLS port. */
+  readonly tlsPort: number | undefined;
+  /** Open connections, of all protocols and ports. */
   readonly connectionCount: number;
   /** Takes no new connections and lets requests end for `graceMs`, then cuts them. */
   close(graceMs: number): Promise<void>;
@@ -86,11 +93,16 @@ function bind(server: Server, listen: HostPort): Promise<number> {
   });
 }
 
+/** Resolves when the last connection of the server has closed. */
+function closed(server: Server): Promise<void> {
+  return new Promise((resolve) => server.close(() => resolve()));
+}
+
 /** Listens, or throws the system's error. Port 0 picks a free one. */
 export async function startFront(
   listen: HostPort,
   handlers: FrontHandlers,
-  { log, connectionsMax, unreadBytesMax, onCut }: FrontOptions,
+  { log, connectionsMax, unreadBytesMax, onCut, tls }: FrontOptions,
 ): Promise<Front> {
   const http2 = new Http2Connections(STREAMS_PER_CONNECTION_MAX);
   const sockets = new Set<Socket>();
@@ -106,40 +118,52 @@ export async function startFront(
     log,
     onCut: () => onCut("unread"),
   });
-  http1.maxConnections = connectionsMax;
-  http1.on("drop", () => onCut("too-many"));
-  http1.on("connection", (socket: Socket) => {
+  const admit = (socket: Socket): boolean => {
+    if (sockets.size >= connectionsMax) {
+      socket.destroy();
+      onCut("too-many");
+      return false;
+    }
     sockets.add(socket);
-    silent.add(socket);
     socket.on("close", () => {
       sockets.delete(socket);
       silent.delete(socket);
     });
+    return true;
+  };
+  http1.on("connection", (socket: Socket) => {
+    if (!admit(socket)) return;
+    silent.add(socket);
     peek(socket, (protocol) => {
       silent.delete(socket);
       if (protocol === "http2") http2.serve(socket, handlers.http2);
       else http1.serve(socket);
     });
   });
-  return {
-    port: await bind(http1, listen),
-    get connectionCount() {
-      return sockets.size;
-    },
-    close: (graceMs) => {
-      return new Promise((resolve) => {
-        const cut = setTimeout(() => {
-          log.warn("requests were aborted at shutdown", { connections: sockets.size });
-          for (const socket of sockets) socket.destroy();
-        }, graceMs);
-        http1.close(() => {
-          clearTimeout(cut);
-          unread.stop();
-          resolve();
-        });
-        http2.close();
-        for (const socket of silent) socket.destroy();
-      });
-    },
+  const secure = tls && createTlsPort(tls, { admit, http1, http2, onStream: handlers.http2 });
+  const close = async (graceMs: number): Promise<void> => {
+    const cut = setTimeout(() => {
+      log.warn("requests were aborted at shutdown", { connections: sockets.size });
+      for (const socket of sockets) socket.destroy();
+    }, graceMs);
+    const ended = Promise.all([closed(http1), secure && closed(secure)]);
+    http2.close();
+    for (const socket of silent) socket.destroy();
+    await ended;
+    clearTimeout(cut);
+    unread.stop();
   };
+  try {
+    return {
+      port: await bind(http1, listen),
+      tlsPort: tls && secure && (await bind(secure, tls.listen)),
+      get connectionCount() {
+        return sockets.size;
+      },
+      close,
+    };
+  } catch (cause: unknown) {
+    await close(0);
+    throw cause;
+  }
 }

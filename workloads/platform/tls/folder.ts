@@ -5,6 +5,7 @@ import { X509Certificate, createPrivateKey } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { PeerCertificate } from "node:tls";
+import { createSecureContext } from "node:tls";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage, errorReasons, PlatformError } from "#api/base/index.ts";
@@ -19,6 +20,7 @@ export class TlsError extends PlatformError {
 
 /** One coherent set, PEM. */
 export interface TlsMaterial {
+  /** Empty if the folder was opened with `isServerOnly`. */
   readonly ca: Buffer;
   readonly certificate: Buffer;
   readonly privateKey: Buffer;
@@ -30,6 +32,7 @@ export interface TlsMaterial {
 export class TlsFolder {
   readonly #path: string;
   readonly #log: Logger;
+  readonly #isServerOnly: boolean;
   readonly #timer: NodeJS.Timeout;
   readonly #renewedListeners = new Set<() => void>();
   #material: TlsMaterial;
@@ -39,6 +42,7 @@ export class TlsFolder {
     this.#path = path;
     this.#material = material;
     this.#log = options.log;
+    this.#isServerOnly = options.isServerOnly ?? false;
     this.#timer = setInterval(() => void this.refresh(), options.pollMs ?? 5000);
     this.#timer.unref();
   }
@@ -51,7 +55,7 @@ export class TlsFolder {
   /** Reads the folder now; answers whether a new set is in use. Trouble is logged, never thrown. */
   async refresh(): Promise<boolean> {
     try {
-      const next = await readMaterial(this.#path);
+      const next = await readMaterial(this.#path, this.#isServerOnly);
       if (sameMaterial(next, this.#material)) return false;
       this.#material = next;
     } catch (cause: unknown) {
@@ -95,18 +99,20 @@ export function serverCheck(
 export interface TlsFolderOptions {
   readonly log: Logger;
   readonly pollMs?: number;
+  /** The certificate of a server that does not authenticate clients: ca.crt is not read. */
+  readonly isServerOnly?: boolean;
 }
 
 /** Reads the folder once and goes on watching it. Throws {@link TlsError}. */
 export async function openTlsFolder(path: string, options: TlsFolderOptions): Promise<TlsFolder> {
-  return new TlsFolder(path, await readMaterial(path), options);
+  return new TlsFolder(path, await readMaterial(path, options.isServerOnly), options);
 }
 
 /** Reads the folder once. Throws {@link TlsError}. */
-export async function readMaterial(path: string): Promise<TlsMaterial> {
+export async function readMaterial(path: string, isServerOnly = false): Promise<TlsMaterial> {
   try {
     const [ca, certificate, privateKey] = await Promise.all([
-      readFile(join(path, "ca.crt")),
+      isServerOnly ? Buffer.alloc(0) : readFile(join(path, "ca.crt")),
       readFile(join(path, "tls.crt")),
       readFile(join(path, "tls.key")),
     ]);
@@ -114,7 +120,9 @@ export async function readMaterial(path: string): Promise<TlsMaterial> {
     if (!leaf.checkPrivateKey(createPrivateKey(privateKey))) {
       throw new Error("tls.key does not belong to tls.crt");
     }
-    new X509Certificate(ca);
+    // Throws for what the leaf does not show, such as a damaged intermediate certificate.
+    if (isServerOnly) createSecureContext({ cert: certificate, key: privateKey });
+    else new X509Certificate(ca);
     return { ca, certificate, privateKey, expiresAtMs: Date.parse(leaf.validTo) };
   } catch (cause: unknown) {
     throw new TlsError(`certificates in ${path}: ${errorMessage(cause)}`, { cause });

@@ -1,4 +1,4 @@
-// One REST request over prior-knowledge h2c.
+// One REST request over HTTP/2: prior-knowledge h2c, or TLS.
 import type { IncomingHttpHeaders } from "node:http2";
 import { connect } from "node:http2";
 
@@ -17,10 +17,12 @@ export function http2Request(
     readonly method?: string;
     readonly headers?: Readonly<Record<string, string>>;
     readonly body?: Uint8Array | string;
+    /** For an https URL: the certificate to trust. */
+    readonly ca?: string;
   } = {},
 ): Promise<Http2Response> {
   return new Promise((resolve, reject) => {
-    const session = connect(url);
+    const session = connect(url, { ca: options.ca });
     session.on("error", reject);
     const stream = session.request(
       { ":method": options.method ?? "GET", ":path": path, ...options.headers },

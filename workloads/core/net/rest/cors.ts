@@ -1,6 +1,9 @@
-// Web pages of other origins (CORS, https://fetch.spec.whatwg.org/#http-cors-protocol): which may
-// read answers, and what a browser is told that asks before it sends a request.
+// CORS (https://fetch.spec.whatwg.org/#http-cors-protocol): which web pages of other origins may
+// read responses, and how preflight requests are answered.
+import { NAMESPACE_HEADER } from "#api/workload/class-address.ts";
+
 import type { HeaderSource } from "./headers.ts";
+import type { RestScope } from "./routes.ts";
 
 /** Pages that may call from outside. */
 export interface CorsPolicy {
@@ -53,6 +56,43 @@ export function preflightHeaders(policy: CorsPolicy, request: HeaderSource): Hea
 export function isPreflight(method: string, request: HeaderSource): boolean {
   const asks = request["access-control-request-method"] !== undefined;
   return method === "OPTIONS" && asks && request["origin"] !== undefined;
+}
+
+/**
+ * The policy for one request to a class whose package lists `origins`. Cookies stay limited to the
+ * gateway's own origins.
+ */
+export function widenCors(
+  policy: CorsPolicy,
+  origins: readonly string[],
+  request: HeaderSource,
+): CorsPolicy {
+  if (origins.length === 0 || allowedOrigin(policy, request) !== undefined) return policy;
+  return { origins, credentials: false };
+}
+
+const CLASS_PATH = /^\/api\/(?:namespaces\/([^/]+)\/)?class\/([^/]+)/;
+
+/**
+ * The class whose origins apply to a request, even if the rest of the path is wrong.
+ *
+ * A preflight names the namespace header without its value. No class applies then: otherwise one
+ * package could let its pages write to the class of the same name in any namespace.
+ */
+export function corsClassOf(path: string, request: HeaderSource): RestScope | undefined {
+  const [, inPath, name] = CLASS_PATH.exec(path) ?? [];
+  if (name === undefined) return undefined;
+  try {
+    const cls = decodeURIComponent(name);
+    if (inPath !== undefined) return { cls, namespace: decodeURIComponent(inPath) };
+    const asked = String(request["access-control-request-headers"] ?? "").toLowerCase();
+    if (asked.includes(NAMESPACE_HEADER)) return undefined;
+    const namespace = request[NAMESPACE_HEADER];
+    return typeof namespace === "string" ? { cls, namespace } : { cls };
+  } catch {
+    // The percent-encoding is malformed, so the path names no class.
+    return undefined;
+  }
 }
 
 function allowedOrigin(policy: CorsPolicy, request: HeaderSource): Headers | undefined {

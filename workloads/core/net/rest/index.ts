@@ -1,7 +1,7 @@
 // Public face of the pure half of the REST gateway.
 export { GrpcCode } from "#api/workload/reasons.ts";
 export { conditionOf, refusedBy } from "./condition.ts";
-export { corsHeaders, isPreflight, preflightHeaders } from "./cors.ts";
+export { corsClassOf, corsHeaders, isPreflight, preflightHeaders, widenCors } from "./cors.ts";
 export type { CorsPolicy } from "./cors.ts";
 export { encodeDefaultArgs, withDefaultArgs } from "./default-args.ts";
 export { renderFault, restFault, restFromCall, restFromResponseStatus } from "./fault.ts";
