@@ -2,7 +2,7 @@
 
 /** One figure. */
 export interface Line {
-  /** Which figure, as `odgm.<part>.<figure>`. */
+  /** Which figure, as `<benchmark>.<part>.<figure>`. */
   readonly bench: string;
   /** What it is of: shard, replicas, bytes of a value, and so on. */
   readonly of?: Readonly<Record<string, string | number>>;
@@ -43,14 +43,18 @@ export function exactly(wanted: number): Target {
 
 /** Prints lines, and knows afterwards whether every target was met. */
 export class Reporter {
+  readonly #name: string;
   readonly #write: (text: string) => void;
   readonly #versions: Readonly<Record<string, string>>;
   #missed = 0;
 
   constructor(options: {
+    /** The benchmark; "odgm" by default. */
+    readonly name?: string;
     readonly write: (text: string) => void;
     readonly versions: Readonly<Record<string, string>>;
   }) {
+    this.#name = options.name ?? "odgm";
     this.#write = options.write;
     this.#versions = options.versions;
   }
@@ -73,7 +77,7 @@ export class Reporter {
     const ok = target?.ok({ value, ...(ratio === undefined ? {} : { ratio }) });
     if (ok === false) this.#missed += 1;
     const line: Line = {
-      bench: `odgm.${figure.bench}`,
+      bench: `${this.#name}.${figure.bench}`,
       ...(of === undefined ? {} : { of }),
       value: rounded(value),
       unit: figure.unit,

@@ -15,7 +15,8 @@ import { buildGoProgram } from "#test/support/go-program.ts";
 
 import { GridSubject, nodeArgs } from "./subject.ts";
 
-const WRK: HostProgram = { program: "wrk", package: "wrk", purpose: "makes REST requests" };
+/** The load generator for REST. */
+export const WRK: HostProgram = { program: "wrk", package: "wrk", purpose: "makes REST requests" };
 /** Connections of a gRPC client; a REST client has one for each call in flight. */
 const GRPC_CONNECTIONS = 8;
 
