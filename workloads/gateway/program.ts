@@ -52,6 +52,15 @@ function securityOf(config: GatewayConfig, folder: TlsFolder | undefined): LinkS
   return { kind: "plaintext", service: "Link" };
 }
 
+/** The certificates for links and routing; undefined where those are plaintext. */
+async function openLinkCertificates(
+  { targets, insecure, tlsDir }: GatewayConfig,
+  log: Logger,
+): Promise<TlsFolder | undefined> {
+  if (targets.kind !== "routed" || insecure || tlsDir === undefined) return undefined;
+  return openTlsFolder(tlsDir, { log });
+}
+
 interface Sources {
   readonly targets: Targets;
   readonly table: RouteTable | undefined;
@@ -179,11 +188,7 @@ function callSettings(
 /** Starts a gateway. Throws if an address cannot be bound or the certificates cannot be read. */
 export async function startGateway(config: GatewayConfig, log: Logger): Promise<Gateway> {
   const metrics = new GatewayMetrics();
-  const routed = config.targets.kind === "routed";
-  const folder =
-    routed && !config.insecure && config.tlsDir !== undefined
-      ? await openTlsFolder(config.tlsDir, { log })
-      : undefined;
+  const folder = await openLinkCertificates(config, log);
   if (folder !== undefined) exposeExpiry(metrics.registry, folder);
   const tls = await openTlsPort(config.tlsPort, metrics.registry, log);
   const sources = openSources(config, folder, { metrics, log });

@@ -98,7 +98,7 @@ export class Http1Server extends Server<typeof Http1Message> {
     }));
   }
 
-  /** Serves a connection on which nothing was read, or was put back, without the ignored headers. */
+  /** Serves a connection from which no bytes are missing. The `ignored` headers are removed. */
   serve(socket: Socket, ignored: readonly string[] = []): void {
     const { exchanges } = this.#open(socket, ignored);
     for (const accept of this.#accept) accept.call(this, socket);
