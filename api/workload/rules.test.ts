@@ -34,3 +34,21 @@ test("a rule must be a well-typed condition", () => {
   expect(ruleProblem("caller.id ==")).toBeDefined();
   expect(ruleProblem("caller.id.startsWith('key:')")).toBeUndefined();
 });
+
+test.each([
+  ["caller.id.matches('(a+)+$')", "matches() is not available"],
+  ["[caller.id].map(a, a + a).size() > 0", "map() is not available"],
+  ["cel.bind(a, caller.id + caller.id, a == a)", "bind() is not available"],
+  ["{'a': [caller.id.split('').join(caller.id)]}.a[0] == ''", "join() is not available"],
+  ["[1, 2].all(a, !([1, 2].exists(b, a == b)))", "exists() is nested"],
+])("%s could stall the gateway and is refused", (text, problem) => {
+  expect(ruleProblem(text)).toContain(problem);
+});
+
+test.each([
+  "caller.claims.groups.exists(g, g in ['a', 'b']) && caller.claims.roles.all(r, r != 'guest')",
+  "has(caller.claims.scope) && 'write' in caller.claims.scope.split(' ')",
+  "caller.claims.email.lowerAscii().endsWith('@example.com') || caller.claims.x == null",
+])("%s is accepted", (text) => {
+  expect(ruleProblem(text)).toBeUndefined();
+});

@@ -4,6 +4,7 @@ import { Environment } from "@marcbachmann/cel-js";
 
 import { errorMessage } from "../base/index.ts";
 import type { Principal } from "./principal.ts";
+import { costProblem } from "./rule-cost.ts";
 
 /** What a rule can ask about. */
 export interface RuleFacts {
@@ -41,8 +42,8 @@ export function isPublicRule(text: string): boolean {
 export function ruleProblem(text: string): string | undefined {
   const { valid, type, error } = ENVIRONMENT.check(text);
   if (!valid) return firstLine(error);
-  const isBoolean = type === "bool" || type === "dyn";
-  return isBoolean ? undefined : `its type is ${type ?? "unknown"}, not bool`;
+  if (type !== "bool" && type !== "dyn") return `its type is ${type ?? "unknown"}, not bool`;
+  return costProblem(ENVIRONMENT.parse(text).ast);
 }
 
 /**

@@ -14,6 +14,7 @@ export interface AnyObject {
     readonly labels?: Readonly<Record<string, string>>;
     readonly annotations?: Readonly<Record<string, string>>;
     readonly generation?: number;
+    readonly deletionTimestamp?: string;
   };
   readonly spec?: Record<string, unknown>;
   readonly status?: Record<string, unknown>;
