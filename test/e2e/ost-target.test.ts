@@ -131,7 +131,7 @@ describe("a blank disk", () => {
     const target = await until("one", "Ready", "True");
     expect(target.status?.["address"]).toMatch(/^\d+\.\d+\.\d+\.\d+:7777$/);
     const capacity = { totalBytes: 100 * MiB, usedBytes: 0, availableBytes: 100 * MiB };
-    expect(target.status?.["capacity"]).toEqual(capacity);
+    expect(target.status?.["capacity"]).toEqual({ ...capacity, diskFreeBytes: expect.any(Number) });
     expect(target.status?.["objects"]).toBe(0);
     expect(condition(target, "DiskHealthy")).toMatchObject({ status: "True" });
     expect(condition(target, "Registered")).toMatchObject({ status: "True" });

@@ -44,7 +44,7 @@ export interface ReflectorOptions {
 }
 
 const BACKOFF = { baseMs: 800, maxMs: 30_000 };
-/** The server sends a bookmark every 60 s. */
+/** The server sends a bookmark every 60 s, provided that etcd has reported progress. */
 const SILENCE_MS = 70_000;
 /** A streamed list that stops for so long, or takes so long, will not come to its end. */
 const LIST_SILENCE_MS = 10_000;

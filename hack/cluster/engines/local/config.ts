@@ -28,6 +28,9 @@ export function etcdArgs(layout: ClusterLayout): readonly string[] {
     `--initial-advertise-peer-urls=${peer}`,
     `--initial-cluster=etcd=${peer}`,
     "--unsafe-no-fsync",
+    // As kubeadm sets it. With the default of ten minutes, watches of unchanged kinds get no
+    // bookmarks, and the operators reopen them as dead.
+    "--watch-progress-notify-interval=5s",
     "--log-level=warn",
   ];
 }
