@@ -46,7 +46,7 @@ export function principalOf(
   return { id: `${issuer}:${subject}`, issuer, subject, namespace, claims };
 }
 
-/** The principal of a class: for its calls to other packages, and its alarms, triggers and timers. */
+/** The principal of a class in calls to other packages, and in alarms, triggers and timers. */
 export function classPrincipal(namespace: string, cls: string): Principal {
   return principalOf(BUILT_IN_ISSUERS.class, `${namespace}/${cls}`, { namespace });
 }

@@ -14,7 +14,8 @@ import { InvocationResponseSchema, OprcFunction } from "#api/gen/oprc-invoke_pb.
 import { encodePrincipal, principalOf } from "#api/workload/principal.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import { openGrpcJs } from "#test/support/grpc-js.ts";
-import { startOidcProvider } from "#test/support/oidc-provider.ts";
+import type { OidcProvider } from "#test/support/oidc-provider.ts";
+import { start as startOidcProvider } from "#test/support/oidc-provider.ts";
 
 import type { Answer } from "./support/gateway.ts";
 import type { Neighbor } from "./support/identity/neighbor.ts";
@@ -41,11 +42,12 @@ const KEY = `oaas_${randomBytes(32).toString("base64url")}`;
 const PACKAGE = { kind: "opackage", name: "bank" };
 const ISSUER = { kind: "issuers.oaas.io", name: "login" };
 const READY = { type: "Ready", status: "True" };
+const HOUR = { ttlSeconds: 3600 };
 const GATEWAY = "http://gateway.oaas-system.svc:8080";
 
 let world: World;
 let other: World;
-let provider: Awaited<ReturnType<typeof startOidcProvider>>;
+let provider: OidcProvider;
 let alice: string;
 let bob: string;
 /** Tokens of the default service accounts of the two namespaces. */
@@ -147,7 +149,7 @@ beforeAll(async () => {
   await world.kube.apply(sample());
   await waitCondition(world.kube, ISSUER, READY, 60_000);
   await waitCondition(world.kube, PACKAGE, READY, 300_000);
-  [alice, bob] = [await provider.tokenFor("alice"), await provider.tokenFor("bob")];
+  [alice, bob] = [await provider.tokenFor("alice", HOUR), await provider.tokenFor("bob", HOUR)];
   const tokenIn = async ({ kube }: World) =>
     (await kube.run("create", "token", "default", "--audience=oaas")).trim();
   [reader, stranger] = [await tokenIn(world), await tokenIn(other)];
@@ -358,7 +360,7 @@ describe("the provider", () => {
   it("rotates its keys: new tokens pass, and those of a withdrawn key do not", async () => {
     await provider.rotateKeys({ keepOld: false });
     const old = alice;
-    alice = await provider.tokenFor("alice");
+    alice = await provider.tokenFor("alice", HOUR);
     await untilAll(200, alice);
     await untilAll(401, old);
   }, 300_000);

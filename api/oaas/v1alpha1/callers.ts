@@ -14,11 +14,11 @@ export type Rule = string;
 
 /** Rules of a class. A missing rule refuses every caller from outside the package. */
 export interface ClassRules {
-  /** Who may call the functions and fetch their results. A binding's `allow` replaces it. */
+  /** Rule for calls of functions and for their results. A binding's `allow` replaces it. */
   readonly call?: Rule;
-  /** Who may read state without a function, and list objects (`object.id` is then empty). */
+  /** Rule for reads without a function, and for listings (`object.id` is then empty). */
   readonly read?: Rule;
-  /** Who may write or delete state without a function. */
+  /** Rule for writes and deletions without a function. */
   readonly write?: Rule;
 }
 
@@ -45,8 +45,8 @@ export interface CallerSettings {
    */
   readonly rateLimit?: RateLimit;
   /**
-   * What gateways write to their audit log. Default: refusals and writes of raw state. All adds
-   * every other call. Needs rules.
+   * Level of the gateways' audit log. Default: refusals and writes of raw state. All adds every
+   * other call. Needs rules.
    */
   readonly audit?: AuditLevel;
 }
@@ -90,5 +90,5 @@ export interface RateLimit {
   readonly burst?: Int32;
 }
 
-/** What the audit log records. */
+/** Level of the audit log. */
 export type AuditLevel = "Default" | "All";

@@ -99,7 +99,7 @@ export interface ClassBody {
   /** Limits of triggers. */
   readonly events?: EventPolicy;
   /**
-   * Who may call the class from outside its package. If one class of a package has rules, all need
+   * Rules for callers from outside the package. If one class of a package has rules, all need
    * them. Default: the class is open to everyone who reaches the gateway.
    */
   readonly allow?: ClassRules;
@@ -260,7 +260,7 @@ export interface FunctionBinding {
    * @maxLength 1024
    */
   readonly condition?: string;
-  /** Who may call this function; replaces the class's `allow.call`. Needs `allow` on the class. */
+  /** Rule for this function; replaces the class's `allow.call`. Needs `allow` on the class. */
   readonly allow?: Rule;
 }
 
