@@ -3260,6 +3260,10 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+                confirmedRules:
+                  description: Digest of the rules that every gateway has confirmed. Unset until then.
+                  type: string
+                  maxLength: 64
                 functions:
                   description: The functions.
                   type: array

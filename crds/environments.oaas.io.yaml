@@ -146,6 +146,11 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1
                   maxLength: 63
+                requireRules:
+                  description: Refuses packages and ClassRuntimes without rules (`allow`). Those that already run here
+                    keep running unchanged, and stay open until they get rules or are disabled.
+                    Default false.
+                  type: boolean
                 tier:
                   description: Kind of place; suggests a template. Default Cloud.
                   type: string

@@ -1260,7 +1260,8 @@ spec:
                   message: "storage.size cannot shrink: claims only grow (default 1Gi)"
                   fieldPath: .storage.size
             status:
-              description: "Observed state. Conditions: Ready, DataReady, FullyReplicated, Rebalancing."
+              description: "Observed state. Conditions: Ready, DataReady, FullyReplicated, Rebalancing,
+                Protected."
               type: object
               properties:
                 acceptedGeneration:

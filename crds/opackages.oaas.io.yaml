@@ -3695,6 +3695,9 @@ spec:
         - name: Deployments
           type: string
           jsonPath: .status.deploymentConditions
+        - name: Access
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Protected")].reason
         - name: Valid
           type: string
           priority: 1

@@ -15,6 +15,13 @@ export const VALID = "Valid";
 export const PLANNED = "Planned";
 /** OPackage: every deployment runs as planned. */
 export const DEPLOYED = "Deployed";
+/**
+ * OPackage: the present rules are enforced everywhere. The reason is Open, Pending or Protected.
+ * ClassRuntime and OdgmCollection have it only if they have rules.
+ */
+export const PROTECTED = "Protected";
+/** OPackage and ClassRuntime, only while true: valid rules may not do what their author expects. */
+export const RULES_WARNING = "RulesWarning";
 
 /** ClassRuntime: every function has its pods. */
 export const FUNCTIONS_READY = "FunctionsReady";

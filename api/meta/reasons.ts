@@ -65,6 +65,12 @@ export const REASONS = {
   OperatorMissing: "OperatorMissing",
   OperatorTooOld: "OperatorTooOld",
   CleanupTimedOut: "CleanupTimedOut",
+  // Rules.
+  Open: "Open",
+  Protected: "Protected",
+  FoldedIds: "FoldedIds",
+  UnknownMethod: "UnknownMethod",
+  ZenohNotServed: "ZenohNotServed",
   // Measurements.
   NoData: "NoData",
   Observed: "Observed",

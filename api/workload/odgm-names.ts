@@ -1,6 +1,6 @@
 // Names of an OdgmCollection's parts, shared by its controller, the ClassRuntime that points
 // functions at its Service, the gateway's routes.
-import { childName } from "../meta/index.ts";
+import { childName, OAAS_SYSTEM_NAMESPACE } from "../meta/index.ts";
 import { ODGM_PORTS } from "./odgm.ts";
 
 /** Names of the children of one OdgmCollection, all in its namespace. */
@@ -58,4 +58,9 @@ export function collectionIdentity(
   key: { readonly namespace: string; readonly name: string },
 ): string {
   return `spiffe://${clusterUid}/ns/${key.namespace}/odgm/${key.name}`;
+}
+
+/** URI SAN of every gateway. */
+export function gatewayIdentity(clusterUid: string, namespace = OAAS_SYSTEM_NAMESPACE): string {
+  return `spiffe://${clusterUid}/ns/${namespace}/gateway`;
 }

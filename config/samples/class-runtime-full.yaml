@@ -12,6 +12,19 @@ spec:
   state: Enabled
   suspend: true
   resolvedClass:
+    allow:
+      call: caller.id == object.id
+      read: caller.namespace == object.namespace
+      write: caller.id == "key:billing"
+    callers:
+      origins: ["https://shop.example.com"]
+      apiKeys:
+        - name: billing
+          sha256: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08
+      rateLimit:
+        perSecond: 50
+        burst: 100
+      audit: All
     description: An account with a balance.
     stateType: Normal
     ancestors: [sample-base.Owned, sample-base.Entity]
@@ -27,6 +40,7 @@ spec:
       - name: deposit
         function: deposit
         concurrency: Exclusive
+        allow: caller.id == "key:billing"
       - name: rate
         function: rate
         stateless: true

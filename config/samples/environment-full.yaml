@@ -23,6 +23,7 @@ spec:
   defaultTemplate: Edge
   availability: "0.995"
   cordoned: true
+  requireRules: true
 ---
 # Another cluster. The Secret is in the operator's namespace.
 apiVersion: oaas.io/v1alpha1

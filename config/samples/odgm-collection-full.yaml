@@ -39,6 +39,19 @@ spec:
       shardIds: [3, 4]
   defaultObjectIds: Folded
   resolvedClass:
+    allow:
+      call: caller.id == object.id
+      read: caller.namespace == object.namespace
+      write: caller.id == "key:billing"
+    callers:
+      origins: ["https://shop.example.com"]
+      apiKeys:
+        - name: billing
+          sha256: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08
+      rateLimit:
+        perSecond: 50
+        burst: 100
+      audit: All
     consistency: None
     objectIds: Exact
     keys:

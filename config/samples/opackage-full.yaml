@@ -14,8 +14,20 @@ spec:
     - name: sample-base
   state: Enabled
   suspend: true
+  origins: ["https://shop.example.com"]
+  apiKeys:
+    - name: billing
+      sha256: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08
+  rateLimit:
+    perSecond: 50
+    burst: 100
+  audit: All
   classes:
     - name: Media
+      allow:
+        call: caller.id == object.id
+        read: caller.namespace == object.namespace
+        write: caller.id == "key:billing"
       description: What videos and pictures have in common.
       stateType: Normal
       keys:
@@ -67,6 +79,7 @@ spec:
             - name: format
               value: av1
           defaultRoute: true
+          allow: caller.id == "key:billing"
           condition: request.options['format'] != 'raw'
         - name: publish
           function: sample-base/publish
@@ -114,12 +127,14 @@ spec:
         payloadFormat: Json
       state: Enabled
     - name: Preview
+      allow: {}
       description: A picture that can be made again.
       persistent: false
       storage:
         provider: Memory
         size: 256Mi
     - name: Settings
+      allow: {}
       stateType: Singleton
       consistency: Strong
       partitioning: Explicit
@@ -132,6 +147,7 @@ spec:
             partition: 0
             function: apply
     - name: Poster
+      allow: {}
       description: Runs from its source, which lies in a ConfigMap.
       code:
         configMapKeyRef:

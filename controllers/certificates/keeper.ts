@@ -130,6 +130,11 @@ export class CertificateKeeper {
     return this.#trust;
   }
 
+  /** PEM of the authorities that are trusted now, without keys; undefined until the CA is known. */
+  get bundle(): string | undefined {
+    return this.#authority && trustBundle(this.#authority);
+  }
+
   /** When the certificates in the Secrets end, in milliseconds since the epoch, by Secret. */
   get expiry(): ReadonlyMap<string, number> {
     return this.#expiry;

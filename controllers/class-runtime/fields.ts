@@ -6,6 +6,7 @@ import type { ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import {
+  accessProblems,
   KNATIVE_UNSUPPORTED,
   RAFT_PERSISTENT,
   servedClassFields,
@@ -45,6 +46,7 @@ export const CLASS_RUNTIME_SERVED: readonly string[] = [
   "requirements.latencyMs",
   "requirements.throughputRps",
   "resolvedClass.ancestors",
+  "resolvedClass.callers",
   ...servedClassFields("resolvedClass"),
   "standbyFunctions",
   "state",
@@ -78,6 +80,7 @@ export function unsupportedValues(spec: ClassRuntimeSpec): readonly Problem[] {
   found.push(...keyProblems(keys, "spec.resolvedClass", shardType));
   const bindings = spec.resolvedClass?.functions ?? [];
   found.push(...bindingProblems(bindings, "spec.resolvedClass", shardType));
+  found.push(...accessProblems(spec.resolvedClass));
   const hasData = effectiveClassRuntime(spec).collection !== undefined;
   const { triggers = [], timers = [] } = spec.resolvedClass ?? {};
   found.push(...timerProblems(timers, "spec.resolvedClass"));

@@ -23,10 +23,12 @@ import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
 import type { ClassRuntimeDefaults, ObservedEnvironment, ObservedRuntime } from "./plan.ts";
 import { firstClaimant } from "./plan/claim.ts";
+import type { ObservedRules, Sibling } from "./plan/observed.ts";
 import { sourceKey } from "./plan/source.ts";
-import type { GoalsPort } from "./port.ts";
-import { NOTHING_MEASURED } from "./port.ts";
+import type { GoalsPort, RulesPort } from "./port.ts";
+import { NOTHING_MEASURED, offlineRules } from "./port.ts";
 import { FUNCTION_COMPONENT } from "./render/names.ts";
+import { CA_KEY } from "./render/trust.ts";
 
 /** ClassRuntimes. */
 export const RUNTIMES = defineKind<ClassRuntime>(CLASS_RUNTIME);
@@ -51,6 +53,15 @@ export function claimOf({ metadata, spec }: ClassRuntime): string {
 
 /** Index over runtimes: their class. */
 export const CLASS_INDEX = "class";
+
+/** Index over runtimes and collections: see {@link packageKey}. */
+export const PACKAGE_INDEX = "package";
+
+/** `namespace/package`, with the package as credentials name it: the class up to its last dot. */
+export function packageKey({ metadata, spec }: ClassRuntime | OdgmCollection): string {
+  const cls = "class" in spec ? spec.class : spec.collection;
+  return `${metadata.namespace ?? ""}/${cls.slice(0, Math.max(0, cls.lastIndexOf(".")))}`;
+}
 
 /** Index over pods and runtimes: `namespace/value of the runtime label`. */
 export const RUNTIME_LABEL_INDEX = "runtime-label";
@@ -82,6 +93,7 @@ export function observe(
   reader: Reader,
   { systemNamespace }: ClassRuntimeDefaults,
   port: GoalsPort = NOTHING_MEASURED,
+  rules: RulesPort = offlineRules(),
 ): ObservedRuntime | undefined {
   const runtime = reader.get(RUNTIMES, key);
   if (runtime === undefined) return undefined;
@@ -126,7 +138,49 @@ export function observe(
     }),
     collection: reader.owned(COLLECTIONS, uid)[0],
     sources: observeSources(runtime, reader),
+    siblings: observeSiblings(runtime, reader),
+    rules: runtime.spec.resolvedClass?.allow && observeRules(runtime, reader, rules),
   };
+}
+
+function observeRules(runtime: Live<ClassRuntime>, reader: Reader, port: RulesPort): ObservedRules {
+  // An operator that has just started keeps the bundle that it wrote before.
+  const [written] = reader.owned(KINDS.ConfigMap, runtime.metadata.uid);
+  const caBundle = port.caBundle() ?? written?.data?.[CA_KEY];
+  return { clusterUid: port.clusterUid, caBundle, gateways: port.gateways() };
+}
+
+function observeSiblings(runtime: Live<ClassRuntime>, reader: Reader): readonly Sibling[] {
+  const filter = { index: { name: PACKAGE_INDEX, value: packageKey(runtime) } };
+  const { uid } = runtime.metadata;
+  const owner = ownerOf(runtime);
+  const runtimes = reader.list(RUNTIMES, filter).filter(({ metadata }) => metadata.uid !== uid);
+  const collections = reader.list(COLLECTIONS, filter).filter((one) => ownerOf(one) !== uid);
+  return [...runtimes, ...collections].map((other) => ({
+    name: `${other.kind} ${other.metadata.name}`,
+    hasRules: other.spec.resolvedClass?.allow !== undefined,
+    isIndependent:
+      other.kind === CLASS_RUNTIME.kind && (owner === undefined || ownerOf(other) !== owner),
+  }));
+}
+
+function ownerOf({ metadata }: Live<object>): string | undefined {
+  return metadata.ownerReferences?.find(({ controller }) => controller)?.uid;
+}
+
+/** The runtimes of the same package and namespace. */
+export function runtimesOfPackage(
+  changed: ClassRuntime | OdgmCollection,
+  reader: Reader,
+): readonly ObjectKey[] {
+  const index = { name: PACKAGE_INDEX, value: packageKey(changed) };
+  const hasRules = (one: ClassRuntime | OdgmCollection): boolean =>
+    one.spec.resolvedClass?.allow !== undefined;
+  const all = reader.list(RUNTIMES, { index });
+  // Open packages need no news of each other, unless one of their runtimes was refused for it.
+  const isRefused = ({ metadata, status }: ClassRuntime): boolean =>
+    status?.acceptedGeneration !== metadata.generation;
+  return keysOf(all.filter((one) => hasRules(changed) || hasRules(one) || isRefused(one)));
 }
 
 /** ConfigMaps to which the code of a runtime points. */

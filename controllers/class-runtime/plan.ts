@@ -24,10 +24,12 @@ import {
 import { FUNCTION_PORTS } from "#api/workload/function.ts";
 import type { Halt, Problem } from "#controllers/objects/index.ts";
 import {
+  ADD_RULES,
   haltAt,
   invalid,
   KNATIVE_UNSUPPORTED,
   refusalOf,
+  rulesRequired,
   unsupported,
 } from "#controllers/objects/index.ts";
 
@@ -207,10 +209,25 @@ function problemsOf(observed: ObservedRuntime, template: Template): readonly Pro
   if (observed.environment.kind === "found") {
     found.push(...environmentProblems(observed, observed.environment.environment));
   }
+  found.push(...missingRules(observed));
   if (template === "Knative" && spec.templateHint === undefined) {
     found.push(unsupported("spec.environment", KNATIVE_UNSUPPORTED));
   }
   return found;
+}
+
+/** Why this class may not be open. Disabling it is always possible. */
+function missingRules({ runtime, environment, siblings }: ObservedRuntime): readonly Problem[] {
+  const { resolvedClass, state } = runtime.spec;
+  if (resolvedClass?.allow !== undefined || state === "Disabled") return [];
+  const path = "spec.resolvedClass.allow";
+  if (environment.kind === "found" && environment.environment.spec.requireRules === true) {
+    return [rulesRequired(path, environment.environment.metadata.name ?? "")];
+  }
+  const other = siblings?.find(({ hasRules, isIndependent }) => hasRules && isIndependent);
+  if (other === undefined) return [];
+  const why = `${other.name} of the same package has rules, so every class needs them`;
+  return [invalid(path, `${why}: ${ADD_RULES}`)];
 }
 
 function environmentProblems(

@@ -1,10 +1,11 @@
-// Where the figures come from on which goals are judged. Reads are from memory; the implementation
-// asks Prometheus on its own time and wakes the runtimes that have news.
+// What the controller needs from outside Kubernetes: figures for goals, the CA, and the rules that
+// gateways hold. Reads are from memory; the implementations poll and wake the runtimes with news.
 
 import type { EnvironmentSpec } from "#api/oaas/v1alpha1/index.ts";
 import type { ObjectKey } from "#controllers/runtime/index.ts";
 
 import type { Measured } from "./plan/goals/figures.ts";
+import type { SeenGateway } from "./plan/observed.ts";
 
 /** Whose figures are wanted. */
 export interface MeasuredClass {
@@ -31,3 +32,25 @@ export const NOTHING_MEASURED: GoalsPort = {
   hasMetricsApi: () => true,
   start: () => () => undefined,
 };
+
+/** What classes with rules need. */
+export interface RulesPort {
+  /** Trust domain of the certificates that sign credentials. */
+  readonly clusterUid: string;
+  /** PEM of the authorities that are trusted now; undefined until the CA is known. */
+  caBundle(): string | undefined;
+  /** The gateway pods that may serve calls; undefined until they are known. */
+  gateways(): readonly SeenGateway[] | undefined;
+  /** Begins to wake the runtimes with rules when one of the above changes; returns how to end. */
+  start(wake: (key: ObjectKey) => void): () => void;
+}
+
+/** Knows no CA and no gateway: for tools that only plan. */
+export function offlineRules(clusterUid = ""): RulesPort {
+  return {
+    clusterUid,
+    caBundle: () => undefined,
+    gateways: () => undefined,
+    start: () => () => undefined,
+  };
+}

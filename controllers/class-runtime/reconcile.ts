@@ -17,6 +17,8 @@ import {
   ENVIRONMENTS,
   FUNCTION_PODS,
   observe,
+  PACKAGE_INDEX,
+  packageKey,
   podLabelKeys,
   rivals,
   RUNTIME_LABEL_INDEX,
@@ -25,6 +27,7 @@ import {
   runtimeOfPod,
   RUNTIMES,
   runtimesInEnvironment,
+  runtimesOfPackage,
   runtimesOfRecord,
   runtimesOfSource,
   SCALED_INDEX,
@@ -34,8 +37,8 @@ import { plan } from "./plan.ts";
 import { hasPendingScaling } from "./plan/goals/class-goals.ts";
 import { hasPendingRollback } from "./plan/rollback.ts";
 import { wakingRecheckMs } from "./plan/sleep.ts";
-import type { GoalsPort } from "./port.ts";
-import { NOTHING_MEASURED } from "./port.ts";
+import type { GoalsPort, RulesPort } from "./port.ts";
+import { NOTHING_MEASURED, offlineRules } from "./port.ts";
 import type { ClassRuntimeDefaults, ObservedRuntime, RuntimePlan } from "./plan.ts";
 import { renderChildren } from "./render.ts";
 import type { ClassRuntimeFields } from "./status.ts";
@@ -46,6 +49,7 @@ import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
 const CARRY_OUT_MS = 100;
 
 const CHILDREN: readonly ChildKind[] = [
+  { kind: KINDS.ConfigMap },
   { kind: KINDS.Deployment },
   { kind: KINDS.HorizontalPodAutoscaler },
   { kind: KINDS.NetworkPolicy },
@@ -55,10 +59,26 @@ const CHILDREN: readonly ChildKind[] = [
   { kind: KINDS.ServiceAccount },
 ];
 
-/** The controller of ClassRuntime; without `port` goals are not judged. */
+const INDEXES = [
+  index({ kind: RUNTIMES, name: CLAIM_INDEX, values: (runtime) => [claimOf(runtime)] }),
+  index({ kind: RUNTIMES, name: CLASS_INDEX, values: ({ spec }) => [spec.class] }),
+  index({
+    kind: RUNTIMES,
+    name: RUNTIME_LABEL_INDEX,
+    values: (runtime) => [runtimeLabelKey(runtime)],
+  }),
+  index({ kind: KINDS.Pod, name: RUNTIME_LABEL_INDEX, values: podLabelKeys }),
+  index({ kind: KINDS.ReplicaSet, name: RUNTIME_LABEL_INDEX, values: podLabelKeys }),
+  index({ kind: KINDS.HorizontalPodAutoscaler, name: SCALED_INDEX, values: scaledKeys }),
+  index({ kind: RUNTIMES, name: PACKAGE_INDEX, values: (one) => [packageKey(one)] }),
+  index({ kind: COLLECTIONS, name: PACKAGE_INDEX, values: (one) => [packageKey(one)] }),
+];
+
+/** The controller. Without `port` goals are not judged; without `rules` rules stay Pending. */
 export function classRuntimeController(
   defaults: ClassRuntimeDefaults,
   port: GoalsPort = NOTHING_MEASURED,
+  rules: RulesPort = offlineRules(),
 ): AnyController {
   return defineController<
     ClassRuntime,
@@ -78,7 +98,11 @@ export function classRuntimeController(
       watch({ kind: KINDS.Pod, labelSelector: FUNCTION_PODS, wakes: runtimeOfPod }),
       // Their Deployment wakes the runtime; they hold the template of the last good version.
       watch({ kind: KINDS.ReplicaSet, labelSelector: FUNCTION_PODS }),
-      watch({ kind: RUNTIMES, wakes: rivals }),
+      watch({
+        kind: RUNTIMES,
+        wakes: (one, reader) => [...rivals(one, reader), ...runtimesOfPackage(one, reader)],
+      }),
+      watch({ kind: COLLECTIONS, wakes: runtimesOfPackage }),
       // Of children only those with our label are watched, and users bring their own autoscalers.
       watch({ kind: KINDS.HorizontalPodAutoscaler, wakes: runtimeOfAutoscaler }),
       watch({
@@ -93,25 +117,14 @@ export function classRuntimeController(
         wakes: runtimesOfSource,
       }),
     ],
-    indexes: [
-      index({ kind: RUNTIMES, name: CLAIM_INDEX, values: (runtime) => [claimOf(runtime)] }),
-      index({ kind: RUNTIMES, name: CLASS_INDEX, values: ({ spec }) => [spec.class] }),
-      index({
-        kind: RUNTIMES,
-        name: RUNTIME_LABEL_INDEX,
-        values: (runtime) => [runtimeLabelKey(runtime)],
-      }),
-      index({ kind: KINDS.Pod, name: RUNTIME_LABEL_INDEX, values: podLabelKeys }),
-      index({ kind: KINDS.ReplicaSet, name: RUNTIME_LABEL_INDEX, values: podLabelKeys }),
-      index({ kind: KINDS.HorizontalPodAutoscaler, name: SCALED_INDEX, values: scaledKeys }),
-    ],
+    indexes: INDEXES,
     permissions: [],
     served: CLASS_RUNTIME_SERVED,
     unserved: CLASS_RUNTIME_UNSERVED,
     port,
-    sources: [port],
+    sources: [port, rules],
     defaults,
-    observe: (key, reader) => observe(key, reader, defaults, port),
+    observe: (key, reader) => observe(key, reader, defaults, port, rules),
     plan,
     render: renderChildren,
     explain: (_observed, _plan, refusal) =>

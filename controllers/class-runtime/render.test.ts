@@ -312,3 +312,34 @@ describe("the timeout of a method", () => {
     expect(sources.map((source) => timeoutsOf(source).grace)).toEqual([40, 135, 915, 915]);
   });
 });
+
+describe("a rollback", () => {
+  const runtimeOf = (image: string, hasRules: boolean): ClassRuntime => ({
+    ...edge,
+    spec: {
+      class: "shop.Cart",
+      functions: [{ name: "add", provision: { deployment: { image } } }],
+      resolvedClass: { functions: [{ name: "add" }], ...(hasRules ? { allow: {} } : {}) },
+    },
+  });
+  const podOf = (objects: readonly Rendered[]) =>
+    (objects.find(({ kind }) => kind === "Deployment") as Deployment).spec?.template;
+
+  it.each([
+    [false, true],
+    [true, false],
+    [true, true],
+  ])("keeps the present rules (before: %s, now: %s)", (had, has) => {
+    const observed = observe(runtimeOf("broken:2", has));
+    const decided = plan(observed);
+    const record = { refused: "", replicaSet: "good", message: "", time: "" };
+    const rollback = { record, template: podOf(renderAll(observe(runtimeOf("good:1", had)))) };
+    const functions = decided.functions.map((fn) => ({ ...fn, rollback }));
+    const got = podOf(render(observed, { ...decided, functions }, defaults) as Rendered[]);
+    const want = podOf(renderAll(observe(runtimeOf("good:1", has))));
+    const env = got?.spec?.containers[0]?.env?.map(({ name }) => name);
+    expect(got?.spec?.containers[0]?.image).toBe("good:1");
+    expect(env?.includes("OAAS_CALLER_SIGNERS")).toBe(has);
+    expect(got?.spec?.volumes).toEqual(want?.spec?.volumes);
+  });
+});

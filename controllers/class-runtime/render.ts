@@ -47,6 +47,7 @@ import {
 } from "./render/names.ts";
 import { withSleep } from "./render/sleep.ts";
 import { TEMPLATES } from "./render/templates.ts";
+import { withTrust } from "./render/trust.ts";
 import { partsOfVersion, withVersion } from "./render/version.ts";
 
 /** Renders the plan. */
@@ -70,7 +71,7 @@ export function render(
     plan.collection === undefined
       ? []
       : [renderCollection(observed.runtime, plan, plan.collection)];
-  return sortObjects([...functions, ...data]);
+  return sortObjects([...withTrust(functions, observed, defaults.systemNamespace), ...data]);
 }
 
 /** A child of which a value was read back; see `PolicyChild` of the framework. */
@@ -147,6 +148,7 @@ function renderFunction(
     hasAutoscaler: observed.autoscaled.has(deploymentName),
     nodeSelector: plan.nodeSelector,
     systemNamespace: defaults.systemNamespace,
+    onlyCollection: runtime.spec.resolvedClass?.allow && collectionName(runtime),
   });
   return objects.map((object) => withVersion(object, fn));
 }

@@ -28,6 +28,7 @@ import { functionChildName } from "./render/names.ts";
 import { addressOf, elsewhere } from "./status/address.ts";
 import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
 import { goalsStatus } from "./status/goals.ts";
+import { protectionStatus } from "./status/protection.ts";
 import { asleepSummary, healthInSleep, sleepMessage } from "./status/sleep.ts";
 import { judgeWorkload } from "./status/workload.ts";
 import type { WorkloadHealth } from "./status/workload.ts";
@@ -57,6 +58,11 @@ export function computeStatus(
   const functionsReady = functionsCondition(plan, functions);
   const dataReady = dataCondition(plan, observed.collection);
   const goals = goalsStatus(observed, plan);
+  const isHalted = outcome.kind === "refused" || plan.halt !== undefined;
+  const rules = protectionStatus(observed, plan, isHalted);
+  const troubles = troublesOf(observed, functionsReady, dataReady);
+  // Ready waits for the rules, so that a finished rollout means that they are enforced.
+  const waits = troubles.length === 0 && rules?.condition.status === "False";
   return {
     fields: present({
       acceptedGeneration:
@@ -70,13 +76,15 @@ export function computeStatus(
       functions: functions.length === 0 ? undefined : functions.map((fn) => fn.status),
       methods: nonEmpty(plan.methods),
       collection: collectionSummary(observed.collection),
+      confirmedRules: rules?.confirmedRules,
       nfr: goals.nfr,
     }),
     conditions: [
-      ...summary(observed, plan, functions, troublesOf(observed, functionsReady, dataReady)),
+      ...summary(observed, plan, functions, waits ? [rules.condition] : troubles),
       functionsReady,
       dataReady,
       ...goals.conditions,
+      ...(rules === undefined ? [] : [rules.condition, ...rules.warnings]),
     ],
   };
 }

@@ -14,6 +14,7 @@ export const ENVIRONMENT_SERVED: readonly string[] = [
   "prometheusAccess",
   "prometheusUrl",
   "region",
+  "requireRules",
   "tier",
   "zenohRouters",
   "zone",

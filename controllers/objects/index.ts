@@ -40,6 +40,16 @@ export { canonicalQuantity, parseQuantity, sumQuantities } from "#api/meta/index
 export type { ParsedQuantity } from "#api/meta/index.ts";
 export { haltAt, metadataOf, renderHalt, sortObjects } from "./rendered.ts";
 export type { Halt, MetadataInput, Rendered, RenderedHalt, RenderResult } from "./rendered.ts";
+export {
+  accessProblems,
+  ADD_RULES,
+  callerProblems,
+  OPEN_TO_ALL,
+  protectedCondition,
+  ruleProblems,
+  rulesOf,
+  rulesRequired,
+} from "./rules.ts";
 export { NONROOT_ID, restrictedContainerSecurity, restrictedPodSecurity } from "./security.ts";
 export { servedClassFields, servedFunctionFields } from "./served-fields.ts";
 export { spreadOverNodes } from "./spread.ts";

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "@jest/globals";
 import { parse, parseAllDocuments } from "yaml";
 
-import type { ClassRuntime, Environment, OPackage } from "#api/oaas/v1alpha1/index.ts";
+import type { ClassBody, ClassRuntime, Environment, OPackage } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_RUNTIME_SERVED, CLASS_RUNTIME_UNSERVED } from "#controllers/class-runtime/fields.ts";
 import { plan as planRuntime } from "#controllers/class-runtime/plan.ts";
 import { render as renderRuntime } from "#controllers/class-runtime/render.ts";
@@ -178,7 +178,7 @@ function packageEffect(spec: OPackage["spec"]): string {
   const environments = documents<Environment>("opackage/testdata/environments.yaml");
   const observed = {
     package: { ...whole, spec },
-    packages: new Map([["base", base]]),
+    packages: new Map([["base", { ...base, spec: packageWithRules(base.spec) }]]),
     environments: new Map(environments.map((e) => [e.metadata.name ?? "", e])),
     runtimes: [],
   };
@@ -195,12 +195,36 @@ function withIdleTime(spec: Pick<OPackage["spec"], "functions">): object {
   return { ...spec, functions };
 }
 
+// The full documents have no rules, so that their goldens show what open classes get.
+const {
+  classes: [guarded] = [],
+  functions: _functions,
+  deployments: _deployments,
+  ...callers
+} = document<OPackage>("opackage/testdata/rules.yaml").spec;
+
+function withRules(cls: ClassBody): ClassBody {
+  const functions = cls.functions?.map((binding) => ({ ...binding, allow: "true" }));
+  return { ...cls, allow: guarded?.allow ?? {}, ...(functions === undefined ? {} : { functions }) };
+}
+
+function runtimeWithRules(spec: ClassRuntime["spec"]): ClassRuntime["spec"] {
+  return { ...spec, resolvedClass: { ...withRules(spec.resolvedClass ?? {}), callers } };
+}
+
+function packageWithRules(spec: OPackage["spec"]): OPackage["spec"] {
+  const classes = (spec.classes ?? []).map((cls) => ({ ...cls, ...withRules(cls) }));
+  return { ...spec, ...callers, classes };
+}
+
 const honoured = [
   {
     kind: "ClassRuntime",
     crd: "classruntimes.oaas.io.yaml",
     table: CLASS_RUNTIME_SERVED,
-    spec: withIdleTime(document<ClassRuntime>("class-runtime/testdata/full.yaml").spec),
+    spec: withIdleTime(
+      runtimeWithRules(document<ClassRuntime>("class-runtime/testdata/full.yaml").spec),
+    ),
     effect: runtimeEffect as (spec: never) => string,
     // The three probes are one shape, and rendered by one function.
     // So is the scale of code; test/conformance/mutation changes each of its fields.
@@ -238,7 +262,7 @@ const honoured = [
     kind: "OPackage",
     crd: "opackages.oaas.io.yaml",
     table: OPACKAGE_SERVED,
-    spec: withIdleTime(document<OPackage>("opackage/testdata/full.yaml").spec),
+    spec: withIdleTime(packageWithRules(document<OPackage>("opackage/testdata/full.yaml").spec)),
     effect: packageEffect as (spec: never) => string,
     // What is handed down whole is one field here; the runtime's own test goes deeper.
     unit: (path: string) =>

@@ -2,10 +2,12 @@
 
 /** Served fields of a class, alphabetical; an entry serves everything below it. */
 const CLASS_FIELDS: readonly string[] = [
+  "allow",
   "consistency",
   "description",
   "events",
   "functions[].access",
+  "functions[].allow",
   "functions[].concurrency",
   "functions[].condition",
   "functions[].defaultArgs",

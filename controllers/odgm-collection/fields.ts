@@ -14,6 +14,7 @@ export const served: readonly string[] = [
   "placement",
   "replicas",
   "resolvedClass.ancestors",
+  "resolvedClass.callers",
   ...servedClassFields("resolvedClass"),
   "resources",
   "routes[].activeGroup",

@@ -23,6 +23,7 @@ import { slotsLeft, slotsToMove } from "./plan/slots.ts";
 import { podSelector } from "./render.ts";
 import type { Summary } from "./status/partitions.ts";
 import { summarize } from "./status/partitions.ts";
+import { protectionConditions } from "./status/protection.ts";
 
 /** Everything in status but what the framework adds. */
 export type CollectionFields = Omit<OdgmCollectionStatus, "conditions" | "observedGeneration">;
@@ -215,6 +216,7 @@ function drafts(
     data,
     fullyReplicated(observed, data, summary),
     rebalancing(plan, summary),
+    ...protectionConditions(observed, plan),
     ...(told === undefined
       ? []
       : [{ type, status: "True" as const, reason: told.reason, message: told.message }]),

@@ -19,6 +19,8 @@ import {
 
 /** Served fields, relative to spec; an entry serves everything below it. */
 export const OPACKAGE_SERVED: readonly string[] = [
+  "apiKeys",
+  "audit",
   "author",
   "classes[].code",
   ...servedClassFields("classes[]"),
@@ -48,6 +50,8 @@ export const OPACKAGE_SERVED: readonly string[] = [
   "deployments[].shardType",
   "description",
   ...servedFunctionFields("functions[]"),
+  "origins",
+  "rateLimit",
   "state",
   "suspend",
   "tags",

@@ -16,6 +16,7 @@ import type { ObservedPackage } from "./plan/observed.ts";
 import { knownPackages, packageName } from "./plan/observed.ts";
 import { resolveClass } from "./plan/resolve.ts";
 import type { Resolution } from "./plan/resolve.ts";
+import { packageRuleProblems } from "./plan/rules.ts";
 import { validatePackage } from "./plan/validate.ts";
 
 /** What happens next. `halt` says why nothing may be touched. */
@@ -42,17 +43,19 @@ export function plan(seen: ObservedPackage): PackagePlan {
     path: pathOf(deployment.path),
     functions: deployment.functions.map((fn) => ({ ...fn, path: fn.path && pathOf(fn.path) })),
   }));
+  const classes = resolvedClasses(observed);
   const problems = [
     ...found,
     ...deployments.flatMap((deployment) => deployment.problems),
     ...renameProblems(observed),
+    ...packageRuleProblems(observed, classes, deployments),
     ...unsupportedValues(spec),
   ].map((problem) => ({ ...problem, path: pathOf(problem.path) }));
   return {
     halt: haltOf(problems, missing, spec.suspend === true),
     problems,
     missing,
-    classes: resolvedClasses(observed),
+    classes,
     deployments,
   };
 }

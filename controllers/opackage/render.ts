@@ -22,6 +22,7 @@ import {
 import type { PackagePlan } from "./plan.ts";
 import type { DeploymentPlan, RuntimeTarget } from "./plan/deployments.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
+import { deployedClass } from "./plan/rules.ts";
 
 /** A ClassRuntime as it is applied: with spec, without status. */
 interface RenderedRuntime extends Rendered {
@@ -73,7 +74,7 @@ function renderRuntime(
       environment: target.place.name,
       functions: nonEmpty(plan.functions.map((fn) => fn.spec)),
       requirements: requirementsOf(deployment.requirements),
-      resolvedClass: plan.resolution?.resolved,
+      resolvedClass: plan.resolution && deployedClass(owner.spec, plan.resolution),
       standbyFunctions: nonEmpty(target.member?.standbyFunctions),
       state: plan.disabled ? ("Disabled" as const) : undefined,
       templateHint: target.member?.template,

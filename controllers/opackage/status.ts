@@ -27,6 +27,7 @@ import type { DeploymentPlan, RuntimeTarget } from "./plan/deployments.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
 import { dependentsOf } from "./plan/observed.ts";
 import { runtimeOrigins } from "./plan/field-origins.ts";
+import { protectionConditions } from "./status/protection.ts";
 
 /** Status fields besides conditions and observedGeneration. */
 export type OPackageFields = Omit<OPackageStatus, "observedGeneration" | "conditions">;
@@ -66,6 +67,7 @@ export function computeStatus(
   const planned = plannedCondition(plan, outcome);
   const deployed = deployedCondition(judged, leaving);
   const deployments = [...judged.map((one) => one.status), ...leaving];
+  const isHalted = outcome.kind === "refused" || plan.halt !== undefined;
   return {
     fields: present({
       acceptedGeneration:
@@ -83,6 +85,7 @@ export function computeStatus(
       valid,
       planned,
       deployed,
+      ...protectionConditions(observed, plan, isHalted),
     ],
   };
 }

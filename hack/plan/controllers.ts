@@ -1,6 +1,7 @@
 // The controllers of both operators for a dry-run: with ports that lead nowhere, since members and
 // programs are not reachable from where a dry-run is made, and are never asked to act.
 
+import { offlineRules } from "#controllers/class-runtime/port.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
 import { issuerController } from "#controllers/issuer/reconcile.ts";
@@ -48,7 +49,11 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
       clusterIssuerUrl: () => Promise.resolve(undefined),
     }),
     opackageController(),
-    classRuntimeController({ systemNamespace, runnerImage, imagePullSecrets }),
+    classRuntimeController(
+      { systemNamespace, runnerImage, imagePullSecrets },
+      undefined,
+      offlineRules(clusterUid),
+    ),
     odgmCollectionController(
       { image: settings.odgmImage, systemNamespace, imagePullSecrets, storageClass },
       collectionPort(clusterUid),

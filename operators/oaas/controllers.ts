@@ -8,7 +8,7 @@ import { defaultAuthorityPolicy } from "#controllers/certificates/authority.ts";
 import { SYSTEM_CERTIFICATE } from "#controllers/certificates/keeper.ts";
 import { KubeSecretStore } from "#controllers/certificates/secret-store.ts";
 import { ENVIRONMENTS, RUNTIMES } from "#controllers/class-runtime/observe.ts";
-import type { GoalsPort } from "#controllers/class-runtime/port.ts";
+import type { GoalsPort, RulesPort } from "#controllers/class-runtime/port.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
 import type { IssuerPort } from "#controllers/issuer/port.ts";
@@ -39,6 +39,7 @@ import {
 import { AddressBook } from "./addresses.ts";
 import { CertificateKeeper } from "./certificates/keeper.ts";
 import { OperatorCollectionPort } from "./collection-port.ts";
+import { askGateway, GatewayRules } from "./gateway-rules.ts";
 import { readLoginSecret } from "./goals/login.ts";
 import { Measurements } from "./goals/measurements.ts";
 import { OwnCertificate } from "./grpc/identity.ts";
@@ -64,6 +65,8 @@ export interface ControllerSettings extends Pick<
   readonly odgmImage: string;
   readonly version: string;
   readonly clusterUid: string;
+  /** Absent where the controllers are only listed. */
+  readonly rules?: RulesPort;
 }
 
 interface Certificates {
@@ -196,6 +199,19 @@ function measurements({ manager, options, log }: Parts): Measurements {
   });
 }
 
+function gatewayRules(parts: Parts, { keeper }: Certificates): RulesPort {
+  const { manager, options, clusterUid, log } = parts;
+  return new GatewayRules({
+    manager,
+    namespace: options.namespace,
+    clusterUid,
+    caBundle: () => keeper.bundle,
+    ask: askGateway,
+    timers: systemTimers,
+    log,
+  });
+}
+
 /** Jobs of backups and restores are created by a port, so `withUserIds` does not reach them. */
 function runPort({ manager, options }: Parts, fieldManager: string): RunPort {
   const port = new KubeRunPort(manager.client, fieldManager);
@@ -225,7 +241,11 @@ export function controllersOf(
     environmentController({ operatorVersion: settings.version }),
     issuerController(issuers),
     opackageController(),
-    classRuntimeController({ systemNamespace, runnerImage, imagePullSecrets }, goals),
+    classRuntimeController(
+      { systemNamespace, runnerImage, imagePullSecrets },
+      goals,
+      settings.rules,
+    ),
     odgmCollectionController(
       { image: settings.odgmImage, systemNamespace, imagePullSecrets, storageClass },
       port,
@@ -255,9 +275,9 @@ async function settingsOf({ manager, options, clusterUid }: Parts): Promise<Cont
 /** Adds everything to the manager and runs it until the signal aborts. */
 export async function start(parts: Parts): Promise<void> {
   const { manager, log, signal } = parts;
-  const settings = await settingsOf(parts);
-  log.info("images", { odgm: settings.odgmImage, runner: settings.runnerImage ?? "none" });
   const held = certificates(parts);
+  const settings = { ...(await settingsOf(parts)), rules: gatewayRules(parts, held) };
+  log.info("images", { odgm: settings.odgmImage, runner: settings.runnerImage ?? "none" });
   const pool = memberPool(held.own);
   const port = new OperatorCollectionPort(pool, held.keeper, manager.client);
   held.onTrustChanged = () => port.trustChanged();

@@ -1,8 +1,11 @@
 // Which classes there are to route, from what the caches hold: classes with data by their
 // collections, classes without (`addons: []`) by their runtimes. Pure.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { conditions } from "#api/meta/index.ts";
+import type { ClassRuntime, OdgmCollection, ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveClassRuntime, effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { bindingsOf, isExternal } from "#controllers/class-runtime/plan.ts";
+import { hasRules } from "#controllers/odgm-collection/plan/generation.ts";
 
 /** A class with data whose committed generation is known. */
 export interface RoutedCollection {
@@ -28,6 +31,45 @@ export interface UnknownClass {
   readonly namespace: string;
   /** It is switched off or rests: that is known, and takes effect at once. */
   readonly disabled: boolean;
+  readonly access: WantedAccess;
+}
+
+/** What the spec of a class says about its callers. */
+export interface WantedAccess {
+  readonly resolvedClass: ResolvedClass | undefined;
+  /** Its functions, by name. */
+  readonly functions: ReadonlyMap<string, { readonly external: boolean }>;
+  /** If the spec has no rules: their removal was accepted, so the route may lose them, too. */
+  readonly mayOpen: boolean;
+}
+
+/** Members refuse the calls of an open route until their generation has no rules either. */
+export function collectionAccess(
+  { spec }: OdgmCollection,
+  committed: CollectionSpec | undefined,
+): WantedAccess {
+  const { resolvedClass, routes = [] } = spec;
+  // A hand-written collection may have a rule for a function without a route.
+  const bound = (resolvedClass?.functions ?? []).map(({ name }) => ({ name, external: false }));
+  return {
+    resolvedClass,
+    functions: new Map([...bound, ...routes].map((fn) => [fn.name, { external: !!fn.external }])),
+    mayOpen: committed !== undefined && !hasRules(committed),
+  };
+}
+
+/** For a class without data. */
+export function runtimeAccess(runtime: ClassRuntime): WantedAccess {
+  const { metadata, spec, status } = runtime;
+  const functions = bindingsOf(runtime).map(({ name, function: target = name }) => {
+    const fn = spec.functions?.find((one) => one.name === target);
+    return [name, { external: isExternal(runtime, fn) }] as const;
+  });
+  return {
+    resolvedClass: spec.resolvedClass,
+    functions: new Map(functions),
+    mayOpen: status?.acceptedGeneration === metadata.generation,
+  };
 }
 
 /** What {@link routedClasses} answers. */
@@ -54,16 +96,22 @@ export function routedClasses(
     const rests = effectiveOdgmCollection(spec).nodes === 0;
     const disabled = rests || off.has(classKey(collection, spec.collection));
     const committed = committedOf(collection);
-    if (committed === undefined)
-      unknown.push({ ...placeOf(collection, spec.collection), disabled });
-    else routed.push({ kind: "collection", collection, committed, disabled });
+    if (committed === undefined) {
+      const access = collectionAccess(collection, undefined);
+      unknown.push({ ...placeOf(collection, spec.collection), disabled, access });
+    } else routed.push({ kind: "collection", collection, committed, disabled });
   }
   for (const runtime of runtimes) {
     if (effectiveClassRuntime(runtime.spec).collection !== undefined) continue;
-    if (isReconciled(runtime)) routed.push({ kind: "functions", runtime });
+    if (isReconciled(runtime) && !wasNeverAccepted(runtime))
+      routed.push({ kind: "functions", runtime });
     else {
       const disabled = runtime.spec.state === "Disabled";
-      unknown.push({ ...placeOf(runtime, runtime.spec.class), disabled });
+      unknown.push({
+        ...placeOf(runtime, runtime.spec.class),
+        disabled,
+        access: runtimeAccess(runtime),
+      });
     }
   }
   return { routed, unknown };
@@ -73,6 +121,12 @@ export function routedClasses(
 function isReconciled({ spec, status }: ClassRuntime): boolean {
   const told = new Set(status?.functions?.map((fn) => fn.name));
   return (spec.functions ?? []).every((fn) => told.has(fn.name));
+}
+
+/** A refused class has no pods, but a route would still serve its functions at a staticUrl. */
+function wasNeverAccepted({ status }: ClassRuntime): boolean {
+  const isStalled = status?.conditions?.some(({ type }) => type === conditions.STALLED) ?? false;
+  return isStalled && status?.acceptedGeneration === undefined;
 }
 
 interface Placed {

@@ -6,6 +6,7 @@ import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { ClsRoutingTable } from "#api/gen/oprc-route_pb.ts";
 import { AccessModifier, Partitioning } from "#api/gen/oprc-route_pb.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { accessOf, rulesDigest } from "#api/workload/class-access.ts";
 import type { ClassAddress } from "#api/workload/class-address.ts";
 import { initialSlots } from "#controllers/odgm-collection/plan/slots.ts";
 
@@ -370,5 +371,94 @@ describe("routes.json", () => {
 
   it.each(["", "[]", "{", '{"clss":3}'])("takes %j for none", (text) => {
     expect(parseRoutesJson(text)).toBeUndefined();
+  });
+});
+
+describe("a class with rules", () => {
+  const key = { name: "billing", sha256: "a".repeat(64) };
+  const resolvedClass = {
+    allow: { call: "caller.id == object.id", read: "true" },
+    functions: [{ name: "add", allow: "false" }],
+    callers: { apiKeys: [key], origins: ["https://a"], rateLimit: { perSecond: 5 } },
+  };
+  const routes = [{ name: "add", url: "http://add:80", external: true }];
+  const up = (spec: Partial<OdgmCollection["spec"]>, before?: ClsRoutingTable) =>
+    table({ collections: [collection("Cart", spec)], generations: { Cart: 1n } }, before);
+  const down = (spec: Partial<OdgmCollection["spec"]>, before?: ClsRoutingTable) =>
+    table({ collections: [collection("Cart", spec)] }, before);
+  const want = {
+    disabled: true,
+    protection: { disabled: false, call: "caller.id == object.id", write: "", apiKeys: [key] },
+    origins: ["https://a"],
+    rateLimit: { perSecond: 5, burst: 5 },
+    functions: [{ name: "add", allow: "false", external: true }],
+  };
+  const functions = [{ name: "add", provision: { staticUrl: "http://add:80" } }];
+  const withoutData = (spec: Partial<ClassRuntime["spec"]>, acceptedGeneration = 3) =>
+    runtime(
+      "shop.Cart",
+      { addons: [], functions, ...spec },
+      {
+        acceptedGeneration,
+        functions: [{ name: "add", url: "http://add:80" }],
+      },
+    );
+
+  it("carries them, and is disabled for gateways that would ignore them", () => {
+    expect(up({ resolvedClass, routes }).clss).toMatchObject([want]);
+    const exact = { ...resolvedClass, objectIds: "Exact" as const };
+    expect(table({ runtimes: [withoutData({ resolvedClass: exact })] }).clss).toMatchObject([
+      { ...want, exactIds: { disabled: true } },
+    ]);
+  });
+
+  it("gets them, and loses a revoked key, while its members are down", () => {
+    const open = up({ routes: [{ name: "add", url: "http://add:80" }] });
+    const closed = down({ resolvedClass, routes }, open);
+    expect(closed.clss).toMatchObject([want]);
+    const revoked = down({ resolvedClass: { ...resolvedClass, callers: {} }, routes }, closed);
+    expect(revoked.clss[0]?.protection?.apiKeys).toEqual([]);
+  });
+
+  it("has the digest of its spec also in a kept entry, whose dropped functions are disabled", () => {
+    const renamed = { ...resolvedClass, functions: [{ name: "put", allow: "true" }] };
+    const spec = { resolvedClass: renamed, routes: [{ name: "put", url: "http://put:80" }] };
+    const kept = down(spec, up({ resolvedClass, routes }));
+    const resting = down({ ...spec, nodes: 0 });
+    expect(kept.clss[0]?.functions[0]).toMatchObject({ name: "add", disabled: true });
+    expect(resting.clss[0]?.protection?.disabled).toBe(true);
+    const digest = rulesDigest("shop", "shop.Cart", accessOf(renamed));
+    const routed = [...kept.clss, ...resting.clss];
+    expect(routed.map((one) => rulesDigest(one.namespace, one.name, one))).toEqual([
+      digest,
+      digest,
+    ]);
+  });
+
+  it("keeps its last accepted rules after an invalid edit", () => {
+    const typo = { allow: { call: "caler" }, functions: [{ name: "add" }] };
+    const before = up({ resolvedClass, routes });
+    expect(up({ resolvedClass: typo, routes }, before)).toBe(before);
+  });
+
+  it("loses its rules only once their removal is accepted", () => {
+    const before = up({ resolvedClass, routes });
+    expect(down({ routes }, before).clss).toMatchObject([want]);
+    expect(table({ runtimes: [withoutData({}, 2)] }, before).clss).toMatchObject([want]);
+    for (const { clss } of [
+      up({ routes }, before),
+      table({ runtimes: [withoutData({})] }, before),
+    ]) {
+      expect(clss).toMatchObject([{ disabled: false, functions: [{ allow: "" }] }]);
+      expect(clss[0]?.protection).toBeUndefined();
+    }
+  });
+
+  it("is not routed if it was refused from the start", () => {
+    const stalled = { type: "Stalled", status: "True", reason: "Invalid" } as const;
+    const conditions = [{ ...stalled, message: "", lastTransitionTime: "" }];
+    const status = { conditions, functions: [{ name: "add", url: "http://add:80" }] };
+    const refused = runtime("shop.Cart", { addons: [], functions }, status);
+    expect(table({ runtimes: [refused] }).clss).toEqual([]);
   });
 });

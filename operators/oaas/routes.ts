@@ -36,7 +36,9 @@ import { collectionIdentity } from "#controllers/odgm-collection/plan/san.ts";
 import type { ClassAddresses } from "./addresses.ts";
 import type { RouteSource } from "./grpc/routing-server.ts";
 import { sameIssuers } from "./issuers/routes.ts";
+import { withAccess } from "./route-access.ts";
 import type { RoutedClass, RoutedClasses, RoutedCollection } from "./routed.ts";
+import { collectionAccess, runtimeAccess } from "./routed.ts";
 
 const ACCESS: Readonly<Record<Access, AccessModifier>> = {
   Public: AccessModifier.PUBLIC,
@@ -44,15 +46,23 @@ const ACCESS: Readonly<Record<Access, AccessModifier>> = {
   Private: AccessModifier.PRIVATE,
 };
 
-/** The entry of one class. */
-export function classRoute(routed: RoutedClass, clusterUid: string): ClsRouting {
-  return routed.kind === "collection"
-    ? collectionRoute(routed, clusterUid)
-    : functionsRoute(routed.runtime);
+/** The entry of one class; `before` is the one that it had. */
+export function classRoute(
+  routed: RoutedClass,
+  clusterUid: string,
+  before?: ClsRouting,
+): ClsRouting {
+  if (routed.kind === "collection") {
+    const access = collectionAccess(routed.collection, routed.committed);
+    return withAccess(collectionRoute(routed, clusterUid), access, routed.disabled, before);
+  }
+  const { runtime } = routed;
+  const disabled = runtime.spec.state === "Disabled";
+  return withAccess(functionsRoute(runtime), runtimeAccess(runtime), disabled, before);
 }
 
 function collectionRoute(routed: RoutedCollection, clusterUid: string): ClsRouting {
-  const { collection, committed, disabled } = routed;
+  const { collection, committed } = routed;
   const namespace = collection.metadata.namespace ?? "";
   const name = collection.metadata.name ?? "";
   const members = new Map(committed.members.map((member) => [member.id, member]));
@@ -96,7 +106,7 @@ function collectionRoute(routed: RoutedCollection, clusterUid: string): ClsRouti
     functions,
     linkAddress: `${collectionNames(namespace, name).service}.${namespace}.svc:${ODGM_PORTS.link}`,
     linkIdentity: collectionIdentity(clusterUid, { namespace, name }),
-    ...availability(committed.objectIds === "Exact", disabled),
+    exactIds: exactIdsOf(committed.objectIds),
     package: committed.package,
     shardType: committed.shardType,
   });
@@ -109,7 +119,6 @@ function collectionRoute(routed: RoutedCollection, clusterUid: string): ClsRouti
  */
 function functionsRoute(runtime: ClassRuntime): ClsRouting {
   const { spec, status, metadata } = runtime;
-  const off = spec.state === "Disabled";
   const urls = new Map(status?.functions?.map((fn) => [fn.name, fn.url ?? ""]));
   const sleeps = new Map(status?.functions?.map((fn) => [fn.name, fn.sleep]));
   const functions = bindingsOf(runtime).map((given) => {
@@ -145,19 +154,13 @@ function functionsRoute(runtime: ClassRuntime): ClsRouting {
     partitioning: Partitioning.HASHED,
     slots: [create(SlotRangeSchema, { first: 0, last: ODGM_SLOTS.count - 1, partition: 0 })],
     functions,
-    ...availability(spec.resolvedClass?.objectIds === "Exact", off),
+    exactIds: exactIdsOf(spec.resolvedClass?.objectIds),
     package: packageOf(spec.class),
   });
 }
 
-/** Gateways that do not know Exact ids would fold them, so to these the class is disabled. */
-function availability(
-  isExact: boolean,
-  disabled: boolean,
-): Pick<ClsRouting, "disabled" | "exactIds"> {
-  return isExact
-    ? { disabled: true, exactIds: create(ExactIdsSchema, { disabled }) }
-    : { disabled };
+function exactIdsOf(objectIds: string | undefined): ClsRouting["exactIds"] {
+  return objectIds === "Exact" ? create(ExactIdsSchema) : undefined;
 }
 
 function packageOf(className: string): string {
@@ -168,8 +171,8 @@ function packageOf(className: string): string {
  * The table, sorted by name. The owner of the short address of a class has it there; the others are
  * named with their namespace, which gateways that know none do not find. Where two objects of one
  * namespace claim one class, the older one is served. Entries that did not change are the objects
- * of `before`. Unknown classes keep the entry that they had; one that is known to be off is off at
- * once.
+ * of `before`. Unknown classes keep the entry that they had, but new rules and switching them off
+ * take effect at once.
  */
 export function routingTable(
   { routed, unknown }: RoutedClasses,
@@ -193,17 +196,19 @@ export function routingTable(
   const oldestFirst = [...routed].sort((a, b) => compare(ageKey(a), ageKey(b)));
   const routes = new Map<string, ClsRouting>();
   for (const entry of oldestFirst) {
-    const route = classRoute(entry, clusterUid);
-    const key = `${namespaceOf(entry)}/${route.name}`;
-    if (!routes.has(key)) routes.set(key, placed(route, namespaceOf(entry)));
+    const key = `${namespaceOf(entry)}/${classOf(entry)}`;
+    if (routes.has(key)) continue;
+    routes.set(key, placed(classRoute(entry, clusterUid, known.get(key)), namespaceOf(entry)));
   }
-  for (const { cls, namespace, disabled } of unknown) {
+  for (const { cls, namespace, disabled, access } of unknown) {
     const key = `${namespace}/${cls}`;
     if (routes.has(key)) continue;
     const old = known.get(key);
-    const kept = old && { ...old, ...availability(old.exactIds !== undefined, disabled) };
-    if (kept !== undefined) routes.set(key, placed(kept, namespace));
-    else if (disabled) routes.set(key, placed(disabledRoute(cls), namespace));
+    if (old === undefined && !disabled) continue;
+    routes.set(
+      key,
+      placed(withAccess(old ?? disabledRoute(cls), access, disabled, old), namespace),
+    );
   }
   const clss = [...routes]
     .map(([key, route]) => {
@@ -238,6 +243,12 @@ function disabledRoute(name: string): ClsRouting {
     disabled: true,
     package: packageOf(name),
   });
+}
+
+function classOf(routed: RoutedClass): string {
+  return routed.kind === "collection"
+    ? routed.collection.spec.collection
+    : routed.runtime.spec.class;
 }
 
 function namespaceOf(routed: RoutedClass): string {

@@ -23,6 +23,7 @@ import { GatewayMetrics } from "./metrics.ts";
 import { FileSource } from "./routing/file-source.ts";
 import { findClass } from "./routing/find-class.ts";
 import { identityFromFile, OperatorSource } from "./routing/operator-source.ts";
+import { reportRules } from "./routing/rules-report.ts";
 import { RouteTable } from "./routing/table.ts";
 import type { FrontHandlers } from "./serve/shared-port.ts";
 import { startFront } from "./serve/shared-port.ts";
@@ -234,6 +235,7 @@ export async function startGateway(config: GatewayConfig, log: Logger): Promise<
           log,
           ready,
           functionUse: functions.use,
+          rules: () => reportRules(sources.table),
         });
   return {
     port: front.port,

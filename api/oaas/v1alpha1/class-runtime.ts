@@ -217,6 +217,12 @@ export interface ClassRuntimeStatus extends StatusBase {
    * @x-kubernetes-list-map-keys ["name"]
    */
   readonly methods?: readonly MethodStatus[];
+  /**
+   * Digest of the rules that every gateway has confirmed. Unset until then.
+   *
+   * @maxLength 64
+   */
+  readonly confirmedRules?: string;
   /** Summary of the OdgmCollection. */
   readonly collection?: CollectionSummary;
   /** Measurements and what follows from them. */

@@ -123,6 +123,11 @@ export interface EnvironmentSpec {
   readonly availability?: Ratio;
   /** Nothing new is placed here; existing deployments stay. */
   readonly cordoned?: boolean;
+  /**
+   * Refuses packages and ClassRuntimes without rules (`allow`). Those that already run here keep
+   * running unchanged, and stay open until they get rules or are disabled. Default false.
+   */
+  readonly requireRules?: boolean;
 }
 
 /** How to query a Prometheus that needs a login or holds more than this cluster. */

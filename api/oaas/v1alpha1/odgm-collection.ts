@@ -265,7 +265,7 @@ export interface FunctionRoute {
   readonly asyncResultTtlSeconds?: Int32;
 }
 
-/** Observed state. Conditions: Ready, DataReady, FullyReplicated, Rebalancing. */
+/** Observed state. Conditions: Ready, DataReady, FullyReplicated, Rebalancing, Protected. */
 export interface OdgmCollectionStatus extends StatusBase {
   /**
    * Fields of the spec that block reconciliation. The owner reports them under its own paths.

@@ -42,6 +42,7 @@ import type {
  *   {name: "Reason", condition: "Ready", field: "reason"},
  *   {name: "Classes", type: "string", jsonPath: ".status.classNames"},
  *   {name: "Deployments", type: "string", jsonPath: ".status.deploymentConditions"},
+ *   {name: "Access", condition: "Protected", field: "reason"},
  *   {name: "Valid", condition: "Valid", priority: 1},
  *   {name: "Planned", condition: "Planned", priority: 1},
  *   {name: "Message", condition: "Ready", field: "message", priority: 1},

@@ -24,6 +24,30 @@ export type ObservedEnvironment =
   | { readonly kind: "implied" }
   | { readonly kind: "missing" };
 
+/** A gateway pod. */
+export interface SeenGateway {
+  readonly name: string;
+  /** Digests of the rules in its last report; undefined if it has not reported. */
+  readonly digests: ReadonlySet<string> | undefined;
+}
+
+/** Another runtime or collection of the same package and namespace. Its calls skip the rules. */
+export interface Sibling {
+  /** Kind and name. */
+  readonly name: string;
+  readonly hasRules: boolean;
+  /** A runtime that is not updated together with this one: of another OPackage, or hand-written. */
+  readonly isIndependent: boolean;
+}
+
+/** What is read only for a class with rules. */
+export interface ObservedRules {
+  readonly clusterUid: string;
+  /** PEM of the trusted authorities; undefined before the first CA exists. */
+  readonly caBundle: string | undefined;
+  readonly gateways: readonly SeenGateway[] | undefined;
+}
+
 /** All reads of one pass. */
 export interface ObservedRuntime {
   readonly runtime: ClassRuntime;
@@ -51,6 +75,8 @@ export interface ObservedRuntime {
   readonly measured?: Measured | undefined;
   /** False: autoscalers cannot see the cpu of pods in this cluster. */
   readonly hasMetricsApi?: boolean;
+  readonly siblings?: readonly Sibling[];
+  readonly rules?: ObservedRules | undefined;
 }
 
 /** The part of a function's plan that scaling to zero adds. */

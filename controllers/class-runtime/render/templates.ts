@@ -4,7 +4,7 @@
 
 import type { ContainerParts } from "#api/oaas/v1alpha1/index.ts";
 import { FUNCTION_PORTS, functionGraceSeconds } from "#api/workload/function.ts";
-import { LABELS, MANAGED_BY } from "#api/meta/index.ts";
+import { LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
 import type { MetadataInput, Rendered } from "#controllers/objects/index.ts";
 import {
   deployment,
@@ -51,6 +51,8 @@ export interface FunctionWorkload {
   readonly hasAutoscaler: boolean;
   readonly nodeSelector: Readonly<Record<string, string>>;
   readonly systemNamespace: string;
+  /** For a class with rules: the collection whose members alone may call from the namespace. */
+  readonly onlyCollection?: string | undefined;
 }
 
 /** Objects of one function, in no particular order. */
@@ -127,8 +129,13 @@ function callers(workload: FunctionWorkload): readonly {
   readonly podLabels: Readonly<Record<string, string>>;
   readonly namespace?: string;
 }[] {
+  const { onlyCollection } = workload;
+  const podLabels =
+    onlyCollection === undefined
+      ? { [LABELS.managedBy]: MANAGED_BY.oaas }
+      : { [LABELS.component]: "odgm", [LABELS.instance]: labelValue(onlyCollection) };
   return [
-    { podLabels: { [LABELS.managedBy]: MANAGED_BY.oaas } },
+    { podLabels },
     { podLabels: { [LABELS.name]: "gateway" }, namespace: workload.systemNamespace },
   ];
 }

@@ -3,6 +3,7 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
+import type { ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { memberAddresses } from "#api/workload/odgm-names.ts";
 
@@ -165,4 +166,11 @@ function wantedCollection(
     lost: new Set(lost.map(({ incarnation }) => incarnation)),
     resolvedClassJson: JSON.stringify(spec.resolvedClass ?? {}),
   };
+}
+
+/** Whether the class of this generation has rules. */
+export function hasRules({ resolvedClassJson }: CollectionSpec): boolean {
+  if (resolvedClassJson === "") return false;
+  // The text is the JSON of a ResolvedClass that this controller wrote.
+  return (JSON.parse(resolvedClassJson) as ResolvedClass).allow !== undefined;
 }

@@ -11,6 +11,7 @@ import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
 
 import {
+  accessProblems,
   bindingProblems,
   keyProblems,
   RAFT_PERSISTENT,
@@ -195,7 +196,7 @@ function unsupportedValue(observed: Observed): Refusal | undefined {
   if (binding !== undefined) return binding;
   const [timer] = timerProblems(observed.collection.spec.resolvedClass?.timers, RESOLVED);
   if (timer !== undefined) return timer;
-  return sizeRefusal(observed);
+  return accessProblems(observed.collection.spec.resolvedClass)[0] ?? sizeRefusal(observed);
 }
 
 function planCertificate(

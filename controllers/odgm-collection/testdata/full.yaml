@@ -30,6 +30,19 @@ spec:
         tolerationSeconds: 60
   replicas: 2
   resolvedClass:
+    allow:
+      call: caller.id == object.id
+      read: caller.namespace == object.namespace
+      write: caller.id == "key:billing"
+    callers:
+      origins: ["https://shop.example.com"]
+      apiKeys:
+        - name: billing
+          sha256: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08
+      rateLimit:
+        perSecond: 50
+        burst: 100
+      audit: All
     ancestors:
       - shop.Base
     consistency: BoundedStaleness
@@ -45,6 +58,7 @@ spec:
           - name: unit
             value: piece
         defaultRoute: true
+        allow: caller.id == "key:billing"
         condition: object.id != ''
     keys:
       - name: state

@@ -35,6 +35,7 @@ export function runtimeOrigins(
     ["spec.requirements", `${plan.path}.requirements`],
     ["spec.constraints", `${plan.path}.constraints`],
     ["spec.deletionPolicy", `${plan.path}.deletionPolicy`],
+    ["spec.resolvedClass.callers", "spec"],
     ...plan.functions.map(
       (fn, i) => [`spec.functions[${i}]`, fn.path ?? `${plan.path}.class`] as const,
     ),

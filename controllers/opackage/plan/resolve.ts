@@ -43,6 +43,7 @@ const settings = [
   "partitioning",
   "objectIds",
   "events",
+  "allow",
 ] as const;
 
 /** From whose point of view paths are told. */
@@ -78,7 +79,7 @@ export function resolveClass(
       "functions",
       "Function",
       (body) => body.functions,
-      (binding, cls) => qualifyBinding(binding, cls, aliases),
+      (binding, cls) => qualifyBinding(withInheritedRule(binding, lineage), cls, aliases),
     ),
     keys: merge.list(
       "keys",
@@ -208,6 +209,17 @@ class Aliases {
   all(): readonly BoundFunction[] {
     return [...this.#byAlias.values()];
   }
+}
+
+/** An override without a rule keeps the inherited one, because the class's rule may be wider. */
+function withInheritedRule(
+  binding: FunctionBinding,
+  lineage: readonly DeclaredClass[],
+): FunctionBinding {
+  const allow = lineage
+    .flatMap(({ body }) => body.functions ?? [])
+    .find((other) => other.name === binding.name && other.allow !== undefined)?.allow;
+  return allow === undefined ? binding : { ...binding, allow };
 }
 
 function qualifyBinding(

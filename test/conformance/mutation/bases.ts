@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 import { parseAllDocuments } from "yaml";
 
-import type { Macro } from "#api/oaas/v1alpha1/index.ts";
+import type { Macro, OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 
 import { repositoryRoot } from "../kinds/api-server.ts";
@@ -138,6 +138,11 @@ function turned(list: readonly object[], from: number): readonly object[] {
   return [...list.slice(at), ...list.slice(0, at)];
 }
 
+/** Rules, and the settings for callers that need them. */
+const GUARDED = document("opackage/testdata/rules.yaml");
+const { allow, callers } =
+  (document("odgm-collection/testdata/full.yaml").spec as OdgmCollectionSpec).resolvedClass ?? {};
+
 const NOTES = { classes: undefined, collections: ["notes"] };
 /** What a backup says shows in the Job that it begins at once. */
 const ONCE = { ...NOTES, schedule: undefined, timeZone: undefined, suspend: undefined };
@@ -164,6 +169,8 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
     base("edge-full", sample("sample-edge", "Environment"), {
       gatewayAddress: undefined,
       peerAddress: undefined,
+      // The packages that are placed here have no rules.
+      requireRules: false,
       // Less than the others: whoever goes there does so for its place.
       availability: "0.9",
     }),
@@ -181,6 +188,7 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
     ...CODED.map((functions, index) =>
       base(`coded-${index}`, { ...sample("sample-minimal", "OPackage"), spec: { functions } }),
     ),
+    base("bank", GUARDED),
     base("quickstart", sample("quickstart", "OPackage")),
     base("listening", listening("entries")),
     base("timing", listening("functions")),
@@ -196,6 +204,11 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
     ...CODED.map((functions, index) =>
       base(`basket-${index}`, sample("sample-minimal", "ClassRuntime"), { functions }),
     ),
+    base("guarded", sample("sample-minimal", "ClassRuntime"), {
+      class: "bank.Account",
+      functions: [{ name: "f", provision: { deployment: { image: "example.com/f:1" } } }],
+      resolvedClass: { allow, callers, functions: [{ name: "f", allow: "true" }] },
+    }),
     base("account", sample("sample-minimal", "ClassRuntime")),
     base("account-dev", sample("sample-minimal", "ClassRuntime"), {
       environment: "edge-dev",

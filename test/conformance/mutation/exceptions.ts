@@ -2,12 +2,18 @@
 
 type ByProperty<T> = Readonly<Record<string, Readonly<Record<string, T>>>>;
 
+const RULES = ['caller.id == "a"', 'caller.id == "b"'];
+
 /** Values that mean something, where any legal text would be the name of nothing. */
 export const VALUES: ByProperty<readonly unknown[]> = {
   Issuer: {
     caBundle: ["-----BEGIN CERTIFICATE-----\nAA==", "-----BEGIN CERTIFICATE-----\nAQ=="],
   },
   OPackage: {
+    "classes[].allow.call": RULES,
+    "classes[].allow.read": RULES,
+    "classes[].allow.write": RULES,
+    "classes[].functions[].allow": RULES,
     "classes[].functions[].condition": ['object.id != ""', 'object.id == ""'],
     "classes[].functions[].function": ["greet", "nowhere"],
     "classes[].keys[].default": ['"YQ=="', '"Yg=="'],
@@ -38,11 +44,19 @@ export const VALUES: ByProperty<readonly unknown[]> = {
     disabledFunctions: [["audit"], ["plain"]],
     environment: ["edge-1", "edge-2"],
     "functions[].macro.steps[].dependsOn": [[], ["nowhere"]],
+    "resolvedClass.allow.call": RULES,
+    "resolvedClass.allow.read": RULES,
+    "resolvedClass.allow.write": RULES,
+    "resolvedClass.functions[].allow": RULES,
     "resolvedClass.functions[].function": ["cart.add", "audit"],
     standbyFunctions: [["cart.add"], ["plain"]],
   },
   OdgmCollection: {
     nodes: [4, 5],
+    "resolvedClass.allow.call": RULES,
+    "resolvedClass.allow.read": RULES,
+    "resolvedClass.allow.write": RULES,
+    "resolvedClass.functions[].allow": RULES,
   },
   OdgmBackup: {
     classes: [["shop.notes"], ["shop.prices"]],

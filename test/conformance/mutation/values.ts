@@ -37,6 +37,11 @@ const SAMPLES: Readonly<Record<string, readonly [string, (length: number) => str
   ],
   "^(\\*|[a-z0-9]([-a-z0-9]*[a-z0-9])?)$": ["*", (n) => long("a", n)],
   "^[a-zA-Z_][a-zA-Z0-9_]*$": ["l", (n) => long("l", n)],
+  "^https?://([a-z0-9._-]+|\\[[0-9a-f:.]+\\])(:[0-9]{1,5})?$": [
+    "http://h",
+    (n) => `https://${long("h", n - 14)}:65535`,
+  ],
+  "^[0-9a-f]{64}$": ["0a".repeat(32), () => "1b".repeat(32)],
   "^[!-~]+$": ["t", (n) => long("t", n)],
   "^[A-Za-z0-9._:-]+$": ["k", (n) => long("k", n)],
   "^(\\S+ ){4}\\S+$": ["0 3 * * *", () => "*/5 0-23 1,15 * *"],

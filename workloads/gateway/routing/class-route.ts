@@ -1,6 +1,7 @@
 // One class of the routing table, checked and indexed once, so that a call costs a few look-ups.
 import type { ClsRouting, FunctionRoute } from "#api/gen/oprc-route_pb.ts";
 import { AccessModifier, Partitioning } from "#api/gen/oprc-route_pb.ts";
+import { rulesDigest } from "#api/workload/class-access.ts";
 import type { Condition } from "#api/workload/condition.ts";
 import { conditionOf, encodeDefaultArgs } from "#workloads/core/net/rest/index.ts";
 import type { SlotTable } from "#workloads/core/grid/slots/index.ts";
@@ -71,6 +72,8 @@ export interface ClassRoute extends ClassPolicy {
   readonly functions: ReadonlyMap<string, FunctionTarget>;
   /** Origins of web pages that may call the class, in addition to those of the gateway. */
   readonly origins: readonly string[];
+  /** What the gateway reports to the operator; undefined for an open class. */
+  readonly rulesDigest?: string | undefined;
 }
 
 /** Result of {@link indexClass}. */
@@ -119,6 +122,7 @@ export function indexClass(entry: ClsRouting): IndexResult {
       disabled: entry.protection?.disabled ?? entry.exactIds?.disabled ?? entry.disabled,
       functions: new Map(entry.functions.map((fn) => [fn.name, indexFunction(fn)])),
       origins: entry.origins,
+      rulesDigest: rulesDigest(entry.namespace, entry.name.replace(/^.*\//, ""), entry),
     },
   };
 }

@@ -8,6 +8,8 @@ import type { Registry } from "prom-client";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons, hostToBind } from "#api/base/index.ts";
+import type { RulesReport } from "#api/workload/class-access.ts";
+import { RULES_PATH } from "#api/workload/class-access.ts";
 import type { UseReporter } from "#api/workload/function-use.ts";
 import { USE_PATH } from "#api/workload/function-use.ts";
 
@@ -22,6 +24,8 @@ export interface HealthServerOptions {
   readonly ready?: () => string | undefined;
   /** Of a program that calls functions. */
   readonly functionUse?: UseReporter;
+  /** Of a gateway; answers undefined until it has a routing table. */
+  readonly rules?: () => RulesReport | undefined;
 }
 
 /** A server that listens. */
@@ -93,6 +97,8 @@ export function startHealthServer(options: HealthServerOptions): Promise<HealthS
         return metricsPage(registry);
       case USE_PATH:
         return usePage(options.functionUse, url ?? "");
+      case RULES_PATH:
+        return rulesPage(options.rules);
       default:
         return textPage(404, "not found\n");
     }
@@ -108,6 +114,13 @@ async function usePage(reporter: UseReporter | undefined, url: string): Promise<
   if (reporter === undefined) return textPage(404, "not found\n");
   const seen = new URLSearchParams(url.slice(USE_PATH.length)).get("seen");
   const report = await reporter.report(seen === null ? undefined : Number(seen));
+  return { status: 200, type: "application/json", body: JSON.stringify(report) };
+}
+
+function rulesPage(rules: HealthServerOptions["rules"]): Page {
+  if (rules === undefined) return textPage(404, "not found\n");
+  const report = rules();
+  if (report === undefined) return textPage(503, "no routing table was loaded yet\n");
   return { status: 200, type: "application/json", body: JSON.stringify(report) };
 }
 

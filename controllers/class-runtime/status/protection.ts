@@ -1,0 +1,133 @@
+// Whether the rules of a class are enforced on every way to it, and warnings about rules that are
+// valid but may not do what their author expects.
+
+import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions as types, REASONS } from "#api/meta/index.ts";
+import { accessOf, rulesDigest } from "#api/workload/class-access.ts";
+import { protectedCondition, rulesOf } from "#controllers/objects/index.ts";
+
+import type { ObservedRuntime, RuntimePlan } from "../plan.ts";
+import { namespaceOf } from "../render/names.ts";
+import { hasTrust } from "../render/trust.ts";
+
+/** The part of the status that a class with rules has. */
+export interface ProtectionStatus {
+  readonly condition: ConditionDraft;
+  readonly warnings: readonly ConditionDraft[];
+  /** The value of `status.confirmedRules`. */
+  readonly confirmedRules: string | undefined;
+}
+
+/** Undefined for an open class. `isHalted`: the spec is not being applied. */
+export function protectionStatus(
+  observed: ObservedRuntime,
+  plan: RuntimePlan,
+  isHalted: boolean,
+): ProtectionStatus | undefined {
+  const { runtime } = observed;
+  const { spec } = runtime;
+  const digest = rulesDigest(namespaceOf(runtime), spec.class, accessOf(spec.resolvedClass));
+  if (digest === undefined) return undefined;
+  const gateway = gatewayLack(observed, digest);
+  const lack =
+    membersLack(observed, plan) ?? podsLack(observed) ?? gateway ?? siblingLack(observed);
+  const suffix = isHalted ? "; the spec is not applied (see Ready)" : "";
+  const condition =
+    lack === undefined
+      ? protectedCondition("Protected", "gateways, data pods and function pods have the rules")
+      : protectedCondition(isHalted && wasOpen(observed) ? "Open" : "Pending", lack + suffix);
+  const confirmedRules = gateway === undefined ? digest : undefined;
+  return { condition, warnings: warningsOf(observed, plan), confirmedRules };
+}
+
+/** Whether the version that runs has no rules. */
+function wasOpen({ runtime: { status }, collection }: ObservedRuntime): boolean {
+  if (collection !== undefined) return collection.spec.resolvedClass?.allow === undefined;
+  const before = status?.conditions?.find(({ type }) => type === types.PROTECTED);
+  const isOpen = before === undefined || before.reason === REASONS.Open;
+  return isOpen && status?.acceptedGeneration !== undefined;
+}
+
+function membersLack({ collection }: ObservedRuntime, plan: RuntimePlan): string | undefined {
+  if (collection === undefined) return plan.collection && "the collection is not created yet";
+  const { metadata, spec, status } = collection;
+  if (spec.resolvedClass?.allow === undefined) return "the data pods still accept every caller";
+  const found = status?.conditions?.find(({ type }) => type === types.PROTECTED);
+  if (found === undefined || status?.observedGeneration !== metadata.generation) {
+    return "the collection has not reported yet";
+  }
+  return found.status === "True" ? undefined : found.message;
+}
+
+/** Terminating pods count, because they answer until they exit. */
+function podsLack({ deployments, pods }: ObservedRuntime): string | undefined {
+  const pod = pods.find(
+    ({ spec, status }) =>
+      !hasTrust(spec) && status?.phase !== "Failed" && status?.phase !== "Succeeded",
+  );
+  if (pod !== undefined) return `pod ${pod.metadata?.name ?? ""} does not verify its callers`;
+  const old = [...deployments].find(([, { spec }]) => !hasTrust(spec?.template.spec));
+  return old && `the pods of Deployment ${old[0]} do not verify their callers`;
+}
+
+/**
+ * Once all gateways have confirmed these rules, only a report without them counts against it. A
+ * gateway that starts later gets the present routes, so restarts do not change the condition.
+ */
+function gatewayLack({ runtime, rules }: ObservedRuntime, digest: string): string | undefined {
+  const isConfirmed = runtime.status?.confirmedRules === digest;
+  if (rules?.gateways === undefined) return isConfirmed ? undefined : "no gateway was asked yet";
+  const behind = rules.gateways.find(({ digests }) => !(digests?.has(digest) ?? isConfirmed));
+  if (behind === undefined) return undefined;
+  return behind.digests === undefined
+    ? `gateway ${behind.name} does not report its rules on its health port`
+    : `gateway ${behind.name} does not have the present rules yet`;
+}
+
+function siblingLack({ siblings }: ObservedRuntime): string | undefined {
+  const open = siblings?.find(({ hasRules }) => !hasRules);
+  const fix = "give it rules or delete it";
+  return open && `${open.name} of the same package is open, and its calls skip the rules; ${fix}`;
+}
+
+/** At most one condition, with the reason of the most serious warning and the text of all. */
+function warningsOf(observed: ObservedRuntime, plan: RuntimePlan): readonly ConditionDraft[] {
+  const zenoh = "a class with rules is not served over Zenoh, which carries no identity";
+  const isOnZenoh = plan.zenohRouters.length > 0 && plan.collection !== undefined;
+  const found = [
+    { reason: REASONS.FoldedIds, message: foldedIds(observed, plan) },
+    { reason: REASONS.UnknownMethod, message: unknownMethods(observed, plan) },
+    { reason: REASONS.ZenohNotServed, message: isOnZenoh ? zenoh : undefined },
+  ].filter(({ message }) => message !== undefined);
+  const [first] = found;
+  if (first === undefined) return [];
+  const message = found.map((warning) => warning.message).join("; ");
+  return [{ type: types.RULES_WARNING, status: "True", reason: first.reason, message }];
+}
+
+function foldedIds(
+  { runtime, collection }: ObservedRuntime,
+  plan: RuntimePlan,
+): string | undefined {
+  const cls = runtime.spec.resolvedClass ?? {};
+  const ids = plan.collection ? collection?.status?.objectIds : (cls.objectIds ?? "Folded");
+  const rule = rulesOf(cls).find(
+    ({ text }) => /\bobject\s*(\.\s*id\b|\[\s*["']id)/.test(text) && /\bcaller\b/.test(text),
+  );
+  if (ids !== "Folded" || rule === undefined) return undefined;
+  const effect = "object ids are Folded, so ids that differ only in case name one object";
+  return `${rule.path} compares object.id with the caller, but ${effect}; set objectIds: Exact`;
+}
+
+/** A misspelled name would leave the real method with the rule of its class. */
+function unknownMethods({ runtime }: ObservedRuntime, plan: RuntimePlan): string | undefined {
+  const { resolvedClass, functions = [] } = runtime.spec;
+  const code = functions.find(({ provision }) => provision?.code !== undefined);
+  if (code === undefined || plan.methods.length === 0) return undefined;
+  const names = (resolvedClass?.functions ?? [])
+    .filter((binding) => binding.allow !== undefined && binding.function === code.name)
+    .map(({ name }) => name)
+    .filter((name) => !plan.methods.some((method) => method.name === name));
+  if (names.length === 0) return undefined;
+  return `there is a rule for ${names.join(", ")}, but the code has no such method`;
+}

@@ -1,0 +1,96 @@
+// The conditions Protected and RulesWarning of a package. They describe the runtimes that exist, so
+// rules in an edit that was refused never count as enforced.
+
+import type { Condition, ConditionDraft } from "#api/meta/index.ts";
+import { conditions as types, REASONS } from "#api/meta/index.ts";
+import type { ClassRuntime, ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
+import { accessOf, rulesDigest } from "#api/workload/class-access.ts";
+import { ADD_RULES, OPEN_TO_ALL, protectedCondition } from "#controllers/objects/index.ts";
+
+import type { PackagePlan } from "../plan.ts";
+import type { ObservedPackage } from "../plan/observed.ts";
+import { deployedClass } from "../plan/rules.ts";
+
+const NOT_APPLIED = "this version of the package is not applied (see Ready)";
+
+/** Protected, and RulesWarning if a runtime has it. `isHalted`: the spec is not being applied. */
+export function protectionConditions(
+  observed: ObservedPackage,
+  plan: PackagePlan,
+  isHalted: boolean,
+): readonly ConditionDraft[] {
+  const warnings = observed.runtimes.flatMap((runtime) => {
+    const found = runtime.status?.conditions?.find(({ type }) => type === types.RULES_WARNING);
+    return found === undefined ? [] : [ofRuntime(runtime, found)];
+  });
+  const [first] = warnings;
+  const message = warnings.map((warning) => warning.message).join("; ");
+  return [packageCondition(observed, plan, isHalted), ...(first ? [{ ...first, message }] : [])];
+}
+
+function packageCondition(
+  { package: { spec }, runtimes }: ObservedPackage,
+  plan: PackagePlan,
+  isHalted: boolean,
+): ConditionDraft {
+  const resolutions = [...plan.classes, ...plan.deployments.flatMap((d) => d.resolution ?? [])];
+  const bodies = [...(spec.classes ?? []), ...resolutions.map(({ resolved }) => resolved)];
+  const keepsRules = isHalted && runtimes.some((one) => one.spec.resolvedClass?.allow);
+  if (!bodies.some(({ allow }) => allow !== undefined) && !keepsRules) {
+    const message = `the package has no rules: ${OPEN_TO_ALL}; on each class, ${ADD_RULES}`;
+    return protectedCondition("Open", message);
+  }
+  const wanted = new Map(
+    plan.deployments.flatMap(({ resolution, runtimes: targets }) =>
+      targets.map(({ name }) => [name, resolution && deployedClass(spec, resolution)] as const),
+    ),
+  );
+  const states = runtimes.map((runtime) =>
+    runtimeCondition(runtime, wanted.get(runtime.metadata.name ?? ""), isHalted),
+  );
+  const worst =
+    states.find(({ reason }) => reason === REASONS.Open) ??
+    states.find(({ status }) => status !== "True");
+  if (worst !== undefined) return worst;
+  const names = new Set(runtimes.map(({ metadata }) => metadata.name));
+  if ([...wanted.keys()].some((name) => !names.has(name)) || (isHalted && names.size === 0)) {
+    return protectedCondition("Pending", isHalted ? NOT_APPLIED : "a class is not deployed yet");
+  }
+  const message =
+    states.length === 0
+      ? "the classes have rules, and none is deployed"
+      : "gateways, data pods and function pods have the present rules of every class";
+  return protectedCondition("Protected", message);
+}
+
+/** `wanted` is undefined if the spec no longer has this runtime, or cannot resolve its class. */
+function runtimeCondition(
+  runtime: ClassRuntime,
+  wanted: ResolvedClass | undefined,
+  isHalted: boolean,
+): ConditionDraft {
+  const { metadata, spec, status } = runtime;
+  if (spec.resolvedClass?.allow === undefined) {
+    const open = `${spec.class} is still open: ${OPEN_TO_ALL}`;
+    return isHalted
+      ? protectedCondition("Open", `the rules are not in force, because ${NOT_APPLIED}; ${open}`)
+      : protectedCondition("Pending", open);
+  }
+  if (digestOf(wanted) !== digestOf(spec.resolvedClass)) {
+    const kept = `${spec.class} keeps its last accepted rules and keys`;
+    return protectedCondition("Pending", isHalted ? `${kept}, because ${NOT_APPLIED}` : kept);
+  }
+  const isCurrent = status?.observedGeneration === metadata.generation;
+  const found = status?.conditions?.find(({ type }) => type === types.PROTECTED);
+  if (isCurrent && found !== undefined) return ofRuntime(runtime, found);
+  return protectedCondition("Pending", `${spec.class}: its runtime has not reported yet`);
+}
+
+function digestOf(cls: ResolvedClass | undefined): string | undefined {
+  return rulesDigest("", "", accessOf(cls));
+}
+
+function ofRuntime({ spec }: ClassRuntime, condition: Condition): ConditionDraft {
+  const { type, status, reason, message } = condition;
+  return { type, status, reason, message: `${spec.class}: ${message}` };
+}

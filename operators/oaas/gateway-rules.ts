@@ -1,0 +1,123 @@
+// Which rules the gateways hold, for the condition Protected. The leader asks each gateway pod on
+// its health port, but only while some class has rules.
+import type { Pod } from "kubernetes-types/core/v1.js";
+
+import type { Logger } from "#api/base/index.ts";
+import { errorReasons } from "#api/base/index.ts";
+import { LABELS } from "#api/meta/index.ts";
+import { parseRulesReport, RULES_PATH } from "#api/workload/class-access.ts";
+import { formatHostPort, GATEWAY_PORTS } from "#api/workload/gateway.ts";
+import { RUNTIMES } from "#controllers/class-runtime/observe.ts";
+import type { SeenGateway } from "#controllers/class-runtime/plan/observed.ts";
+import type { RulesPort } from "#controllers/class-runtime/port.ts";
+import { readySinceMs } from "#controllers/class-runtime/status/workload.ts";
+import type { CacheView, Manager, ObjectKey, Timers } from "#controllers/runtime/index.ts";
+import { KINDS, sleep, whenAborted } from "#controllers/runtime/index.ts";
+
+import { readText } from "./goals/prometheus.ts";
+
+const POLL_MS = 1_000;
+const TIMEOUT_MS = 3_000;
+const REPORT_BYTES_MAX = 4 * 1024 * 1024;
+
+/** Settings and ports of {@link GatewayRules}. */
+export interface GatewayRulesOptions {
+  readonly manager: Manager;
+  /** Namespace of the gateways. */
+  readonly namespace: string;
+  readonly clusterUid: string;
+  readonly caBundle: () => string | undefined;
+  /** See {@link askGateway}. */
+  readonly ask: (address: string) => Promise<readonly string[]>;
+  readonly timers: Timers;
+  readonly log: Logger;
+}
+
+/** The digests that the gateway at this host:port reports. Throws if it gives no report. */
+export async function askGateway(address: string): Promise<readonly string[]> {
+  const answer = await fetch(`http://${address}${RULES_PATH}`, {
+    redirect: "error",
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  });
+  const text = await readText(answer, REPORT_BYTES_MAX);
+  // A gateway without this page enforces no rules.
+  if (answer.status === 404) return [];
+  const report = answer.ok ? parseRulesReport(JSON.parse(text)) : undefined;
+  if (report === undefined) throw new Error(`HTTP status ${answer.status} without a report`);
+  return report.digests;
+}
+
+/** The port of the ClassRuntime controller for classes with rules. */
+export class GatewayRules implements RulesPort {
+  readonly clusterUid: string;
+  readonly #options: GatewayRulesOptions;
+  readonly #view: CacheView;
+  /** The result of the last round; undefined while no rounds are made. */
+  #gateways: readonly SeenGateway[] | undefined;
+
+  constructor(options: GatewayRulesOptions) {
+    const { manager, namespace, clusterUid } = options;
+    this.clusterUid = clusterUid;
+    this.#options = options;
+    this.#view = manager.view([
+      { kind: RUNTIMES },
+      { kind: KINDS.Pod, namespaces: [namespace], labelSelector: `${LABELS.name}=gateway` },
+    ]);
+  }
+
+  caBundle(): string | undefined {
+    return this.#options.caBundle();
+  }
+
+  gateways(): readonly SeenGateway[] | undefined {
+    return this.#gateways;
+  }
+
+  start(wake: (key: ObjectKey) => void): () => void {
+    const stop = new AbortController();
+    void this.#run(wake, stop.signal);
+    return () => stop.abort();
+  }
+
+  async #run(wake: (key: ObjectKey) => void, signal: AbortSignal): Promise<void> {
+    await Promise.race([this.#view.whenSynced(), whenAborted(signal)]);
+    const { reader } = this.#view;
+    const withRules = (): readonly ObjectKey[] =>
+      reader
+        .list(RUNTIMES)
+        .filter(({ spec }) => spec.resolvedClass?.allow !== undefined)
+        .map(({ metadata: { namespace = "", name } }) => ({ namespace, name }));
+    let told = "";
+    while (!signal.aborted) {
+      this.#gateways = withRules().length === 0 ? undefined : await this.#askAll();
+      const reports = this.#gateways?.map(({ name, digests }) => [name, digests && [...digests]]);
+      const news = JSON.stringify([this.caBundle(), reports]);
+      if (news !== told) withRules().forEach((key) => wake(key));
+      told = news;
+      await sleep(this.#options.timers, POLL_MS, signal);
+    }
+    this.#gateways = undefined;
+  }
+
+  async #askAll(): Promise<readonly SeenGateway[]> {
+    const pods = this.#view.reader.list(KINDS.Pod);
+    return (await Promise.all(pods.map((pod) => this.#ask(pod)))).flat();
+  }
+
+  /** A pod that is not ready counts only if it answers: it may still have open connections. */
+  async #ask(pod: Pod): Promise<readonly SeenGateway[]> {
+    const { phase, podIP: host } = pod.status ?? {};
+    const name = pod.metadata?.name ?? "";
+    if (phase !== "Running" || host === undefined) return [];
+    try {
+      const digests = await this.#options.ask(formatHostPort({ host, port: GATEWAY_PORTS.health }));
+      return [{ name, digests: new Set(digests) }];
+    } catch (cause: unknown) {
+      if (readySinceMs(pod) === undefined) return [];
+      const isKnown = this.#gateways?.some((one) => one.name === name && !one.digests) ?? false;
+      const fields = { pod: name, error: errorReasons(cause) };
+      if (!isKnown) this.#options.log.warn("a gateway does not report its rules", fields);
+      return [{ name, digests: undefined }];
+    }
+  }
+}

@@ -1,0 +1,86 @@
+// Which rules a route carries. They come from the spec and not from the committed generation, so a
+// stricter rule or a revoked key reaches the gateways even while the members are down. Pure.
+import { create } from "@bufbuild/protobuf";
+
+import type { ClsRouting, FunctionRoute } from "#api/gen/oprc-route_pb.ts";
+import {
+  ClsRoutingSchema,
+  ExactIdsSchema,
+  FunctionRouteSchema,
+  ProtectionSchema,
+} from "#api/gen/oprc-route_pb.ts";
+import type { ClassAccess } from "#api/workload/class-access.ts";
+import { accessOf } from "#api/workload/class-access.ts";
+import { accessProblems } from "#controllers/objects/index.ts";
+
+import type { WantedAccess } from "./routed.ts";
+
+/**
+ * The route with its rules, and switched on or off. `before` is the entry that the class had. Its
+ * rules stay if the wanted ones are invalid, or if their removal has not been accepted.
+ */
+export function withAccess(
+  route: ClsRouting,
+  wanted: WantedAccess,
+  disabled: boolean,
+  before: ClsRouting | undefined,
+): ClsRouting {
+  const written = accessOf(wanted.resolvedClass);
+  const isOpening = before?.protection !== undefined && written.protection === undefined;
+  const isRefused = (isOpening && !wanted.mayOpen) || !isValid(wanted);
+  const kept = isRefused ? before : undefined;
+  const { protection, origins, rateLimit } = kept ?? written;
+  const isProtected = protection !== undefined;
+  // Gateways that know neither Exact ids nor rules read only the outer flag, and those that know
+  // only Exact ids read the second. Each answers 503 for a class that it would serve wrongly.
+  return create(ClsRoutingSchema, {
+    ...route,
+    functions: isProtected
+      ? withRules(route.functions, [...(kept?.functions ?? []), ...written.functions], wanted)
+      : route.functions.map((fn) => create(FunctionRouteSchema, { ...fn, allow: "" })),
+    disabled: disabled || isProtected || route.exactIds !== undefined,
+    exactIds: route.exactIds && create(ExactIdsSchema, { disabled: disabled || isProtected }),
+    protection: protection && create(ProtectionSchema, { ...protection, disabled }),
+    origins,
+    rateLimit,
+  });
+}
+
+/** By the spec's object in the cache, because the table is computed on every change of any class. */
+const VALID = new WeakMap<object, boolean>();
+
+function isValid({ resolvedClass }: WantedAccess): boolean {
+  if (resolvedClass === undefined) return true;
+  const valid = VALID.get(resolvedClass) ?? accessProblems(resolvedClass).length === 0;
+  VALID.set(resolvedClass, valid);
+  return valid;
+}
+
+/**
+ * Gives each function the first rule of its name. The functions of a kept entry may be outdated:
+ * one that the spec has dropped is disabled, and one with a rule that the entry lacks is added as
+ * disabled, so that neither falls back to the rule of the class.
+ */
+function withRules(
+  functions: readonly FunctionRoute[],
+  rules: ClassAccess["functions"],
+  { functions: wanted }: WantedAccess,
+): FunctionRoute[] {
+  const ruleOf = (name: string): string => rules.find((one) => one.name === name)?.allow ?? "";
+  const missing = [...wanted.keys()].filter(
+    (name) => ruleOf(name) !== "" && !functions.some((fn) => fn.name === name),
+  );
+  return [
+    ...functions.map((fn) =>
+      create(FunctionRouteSchema, {
+        ...fn,
+        allow: ruleOf(fn.name),
+        external: fn.external || wanted.get(fn.name)?.external === true,
+        disabled: fn.disabled || !wanted.has(fn.name),
+      }),
+    ),
+    ...missing.map((name) =>
+      create(FunctionRouteSchema, { name, allow: ruleOf(name), disabled: true }),
+    ),
+  ];
+}

@@ -1,0 +1,9 @@
+import type { RulesReport } from "#api/workload/class-access.ts";
+
+import type { Routes } from "./table.ts";
+
+/** The rules that a gateway with these routes enforces; undefined until they are loaded. */
+export function reportRules(routes: Routes | undefined): RulesReport | undefined {
+  if (routes?.loaded !== true) return undefined;
+  return { digests: [...routes.all()].flatMap(({ rulesDigest }) => rulesDigest ?? []) };
+}
