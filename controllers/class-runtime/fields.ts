@@ -6,7 +6,6 @@ import type { ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import {
-  accessProblems,
   KNATIVE_UNSUPPORTED,
   RAFT_PERSISTENT,
   servedClassFields,
@@ -80,7 +79,6 @@ export function unsupportedValues(spec: ClassRuntimeSpec): readonly Problem[] {
   found.push(...keyProblems(keys, "spec.resolvedClass", shardType));
   const bindings = spec.resolvedClass?.functions ?? [];
   found.push(...bindingProblems(bindings, "spec.resolvedClass", shardType));
-  found.push(...accessProblems(spec.resolvedClass));
   const hasData = effectiveClassRuntime(spec).collection !== undefined;
   const { triggers = [], timers = [] } = spec.resolvedClass ?? {};
   found.push(...timerProblems(timers, "spec.resolvedClass"));

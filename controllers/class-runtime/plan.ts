@@ -24,6 +24,7 @@ import {
 import { FUNCTION_PORTS } from "#api/workload/function.ts";
 import type { Halt, Problem } from "#controllers/objects/index.ts";
 import {
+  accessProblems,
   ADD_RULES,
   haltAt,
   invalid,
@@ -209,7 +210,7 @@ function problemsOf(observed: ObservedRuntime, template: Template): readonly Pro
   if (observed.environment.kind === "found") {
     found.push(...environmentProblems(observed, observed.environment.environment));
   }
-  found.push(...missingRules(observed));
+  found.push(...accessProblems(spec.resolvedClass), ...missingRules(observed));
   if (template === "Knative" && spec.templateHint === undefined) {
     found.push(unsupported("spec.environment", KNATIVE_UNSUPPORTED));
   }

@@ -371,3 +371,50 @@ describe("paths of a collection become those of its runtime", () => {
     ).toBeUndefined();
   });
 });
+
+describe("a class with rules", () => {
+  const statusOf = (spec: Partial<ClassRuntime["spec"]>, status: ClassRuntime["status"] = {}) => {
+    const observed = {
+      runtime: {
+        apiVersion: "oaas.io/v1alpha1" as const,
+        kind: "ClassRuntime" as const,
+        metadata: { name: "cart", namespace: "shop", generation: 2 },
+        spec: { class: "shop.Cart", addons: [], ...spec },
+        status,
+      },
+      environment: { kind: "implied" as const },
+      claimedBy: undefined,
+      deployments: new Map(),
+      pods: [],
+      autoscaled: new Set<string>(),
+      collection: undefined,
+    };
+    const decided = plan(observed);
+    const { conditions } = computeStatus(observed, decided, { kind: "applied" });
+    return {
+      halt: decided.halt,
+      of: (type: string) => conditions.find((one) => one.type === type),
+    };
+  };
+
+  it("is refused for an invalid rule, and Open if it ran without rules", () => {
+    const { halt, of } = statusOf(
+      { resolvedClass: { allow: { read: "1" } } },
+      { acceptedGeneration: 1 },
+    );
+    expect(halt?.message).toMatch(/^spec.resolvedClass.allow.read: its type is int/);
+    expect(of("Protected")?.reason).toBe("Open");
+  });
+
+  it("warns of a rule for a method that its code does not have", () => {
+    const functions = [{ name: "code", provision: { code: { source: "//" } } }];
+    const warning = (name: string) => {
+      const resolvedClass = { allow: {}, functions: [{ name, function: "code", allow: "false" }] };
+      return statusOf({ functions, resolvedClass }, { methods: [{ name: "refund" }] }).of(
+        "RulesWarning",
+      );
+    };
+    expect(warning("refnud")?.reason).toBe("UnknownMethod");
+    expect(warning("refund")).toBeUndefined();
+  });
+});

@@ -36,7 +36,7 @@ export function withAccess(
   return create(ClsRoutingSchema, {
     ...route,
     functions: isProtected
-      ? withRules(route.functions, [...(kept?.functions ?? []), ...written.functions], wanted)
+      ? withRules(route.functions, kept?.functions ?? [], written, wanted)
       : route.functions.map((fn) => create(FunctionRouteSchema, { ...fn, allow: "" })),
     disabled: disabled || isProtected || route.exactIds !== undefined,
     exactIds: route.exactIds && create(ExactIdsSchema, { disabled: disabled || isProtected }),
@@ -46,7 +46,7 @@ export function withAccess(
   });
 }
 
-/** By the spec's object in the cache, because the table is computed on every change of any class. */
+/** Results by cached object, because the table is computed on every change of any class. */
 const VALID = new WeakMap<object, boolean>();
 
 function isValid({ resolvedClass }: WantedAccess): boolean {
@@ -57,15 +57,19 @@ function isValid({ resolvedClass }: WantedAccess): boolean {
 }
 
 /**
- * Gives each function the first rule of its name. The functions of a kept entry may be outdated:
- * one that the spec has dropped is disabled, and one with a rule that the entry lacks is added as
- * disabled, so that neither falls back to the rule of the class.
+ * Gives each function its kept rule, or else the written one. The functions of an entry may be
+ * outdated: one that the spec has dropped is disabled, and one with a rule that the entry lacks is
+ * added as disabled, so that neither falls back to the rule of the class.
  */
 function withRules(
   functions: readonly FunctionRoute[],
-  rules: ClassAccess["functions"],
+  kept: readonly FunctionRoute[],
+  written: ClassAccess,
   { functions: wanted }: WantedAccess,
 ): FunctionRoute[] {
+  const rules = [...kept, ...written.functions];
+  const isExternal = (name: string): boolean =>
+    wanted.get(name)?.external === true || kept.some((fn) => fn.name === name && fn.external);
   const ruleOf = (name: string): string => rules.find((one) => one.name === name)?.allow ?? "";
   const missing = [...wanted.keys()].filter(
     (name) => ruleOf(name) !== "" && !functions.some((fn) => fn.name === name),
@@ -75,7 +79,7 @@ function withRules(
       create(FunctionRouteSchema, {
         ...fn,
         allow: ruleOf(fn.name),
-        external: fn.external || wanted.get(fn.name)?.external === true,
+        external: fn.external || isExternal(fn.name),
         disabled: fn.disabled || !wanted.has(fn.name),
       }),
     ),

@@ -4,7 +4,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { conditions } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmCollection, ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveClassRuntime, effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { bindingsOf, isExternal } from "#controllers/class-runtime/plan.ts";
+import { bindingsOf } from "#controllers/class-runtime/plan.ts";
 import { hasRules } from "#controllers/odgm-collection/plan/generation.ts";
 
 /** A class with data whose committed generation is known. */
@@ -63,7 +63,7 @@ export function runtimeAccess(runtime: ClassRuntime): WantedAccess {
   const { metadata, spec, status } = runtime;
   const functions = bindingsOf(runtime).map(({ name, function: target = name }) => {
     const fn = spec.functions?.find((one) => one.name === target);
-    return [name, { external: isExternal(runtime, fn) }] as const;
+    return [name, { external: fn?.provision?.staticUrl !== undefined }] as const;
   });
   return {
     resolvedClass: spec.resolvedClass,

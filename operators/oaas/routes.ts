@@ -23,12 +23,7 @@ import {
 import { routeName } from "#api/workload/class-address.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
 import { ODGM_PORTS, ODGM_SLOTS } from "#api/workload/odgm.ts";
-import {
-  bindingsOf,
-  concurrencyOf,
-  isExternal,
-  latencyGoalOf,
-} from "#controllers/class-runtime/plan.ts";
+import { bindingsOf, concurrencyOf, latencyGoalOf } from "#controllers/class-runtime/plan.ts";
 import { wakeTimeoutOf } from "#controllers/class-runtime/plan/sleep.ts";
 import { routedFunctions, routedProtocol } from "#controllers/odgm-collection/plan/functions.ts";
 import { collectionIdentity } from "#controllers/odgm-collection/plan/san.ts";
@@ -132,7 +127,6 @@ function functionsRoute(runtime: ClassRuntime): ClsRouting {
       name: binding.name,
       url,
       protocol: routedProtocol(good?.protocol ?? provisionProtocol(target?.provision)),
-      external: isExternal(runtime, target),
       stateless: true,
       access: ACCESS[binding.access],
       disabled: url === "",

@@ -178,7 +178,10 @@ export interface ClassRuntimeSpec {
 /** Addons of a class. */
 export type Addon = "Odgm";
 
-/** Observed state. Conditions: Ready, FunctionsReady, DataReady, NfrObserved, NfrMet. */
+/**
+ * Observed state. Conditions: Ready, FunctionsReady, DataReady, NfrObserved, NfrMet; with rules
+ * also Protected and RulesWarning.
+ */
 export interface ClassRuntimeStatus extends StatusBase {
   /**
    * Fields of the spec that block reconciliation. The owner reports them under its own paths.

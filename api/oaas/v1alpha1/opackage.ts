@@ -354,7 +354,7 @@ export interface DeploymentMember {
   readonly template?: Template;
 }
 
-/** Observed state of a package. Conditions: Ready, Valid, Planned, Deployed. */
+/** Observed state of a package. Conditions: Ready, Valid, Planned, Deployed, Protected. */
 export interface OPackageStatus extends StatusBase {
   /**
    * The classes as resolved.
