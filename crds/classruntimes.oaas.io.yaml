@@ -3144,7 +3144,8 @@ spec:
                   message: "collection.shardType is immutable: copy the objects into a new class"
                   fieldPath: .collection.shardType
             status:
-              description: "Observed state. Conditions: Ready, FunctionsReady, DataReady, NfrObserved, NfrMet."
+              description: "Observed state. Conditions: Ready, FunctionsReady, DataReady, NfrObserved, NfrMet;
+                with rules also Protected and RulesWarning."
               type: object
               properties:
                 acceptedGeneration:

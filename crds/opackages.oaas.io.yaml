@@ -3429,7 +3429,7 @@ spec:
                   minLength: 1
                   maxLength: 64
             status:
-              description: "Observed state of a package. Conditions: Ready, Valid, Planned, Deployed."
+              description: "Observed state of a package. Conditions: Ready, Valid, Planned, Deployed, Protected."
               type: object
               properties:
                 acceptedGeneration:
