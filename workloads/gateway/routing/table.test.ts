@@ -41,6 +41,31 @@ describe("RouteTable", () => {
     expect(other.loaded).toBe(true);
   });
 
+  it.each([
+    ["a stale open file loses", { protection: {} }, 9, {}, true],
+    ["a protected file of the same generation wins", {}, 5, { protection: {} }, true],
+    ["an older protected file loses", {}, 4, { protection: {} }, false],
+  ])("while the operator is away, %s", (_name, told, generation, written, isProtected) => {
+    table.loadFile([entry("a", generation, written)]);
+    table.watchStarted();
+    table.watchEvent(entry("a", 5, told));
+    table.watchEvent(end);
+    table.watchEnded();
+    expect(table.find("a")?.rules !== undefined).toBe(isProtected);
+  });
+
+  it("takes the file's issuers until the operator's arrive, and reports only changes", () => {
+    const seen: string[] = [];
+    table.onIssuers((issuers) => seen.push(issuers.map(({ name }) => name).join()));
+    const naming = (name: string) =>
+      create(ClsRoutingSchema, { snapshotEnd: true, issuers: [{ name }] });
+    table.loadFile([], naming("file").issuers);
+    for (const event of [naming("told"), naming("told"), end]) table.watchEvent(event);
+    table.watchEnded();
+    table.loadFile([], naming("stale").issuers);
+    expect([seen, table.issuers]).toEqual([["file", "told", ""], []]);
+  });
+
   it("keeps what the operator said while it is away, and takes a newer file then", () => {
     table.loadFile([entry("a", 1)]);
     table.watchStarted();
