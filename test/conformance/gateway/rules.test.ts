@@ -112,7 +112,8 @@ afterAll(async () => {
   data.close();
   expect(await gateway.stop()).toBe(0);
   grid.close();
-  await Promise.all([member.close(), provider.stop(), fn.stop(), clearAll()]);
+  fn.stop();
+  await Promise.all([member.close(), provider.stop(), clearAll()]);
   await folder.remove();
 }, 30_000);
 
