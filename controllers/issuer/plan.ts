@@ -34,7 +34,7 @@ export type IssuerPlan =
   | { readonly kind: "refused"; readonly reason: string; readonly message: string }
   | IssuerProblem;
 
-const RECHECK_MS = { ready: 300_000, problem: 30_000, refused: undefined } as const;
+const RECHECK_MS = { ready: 60_000, problem: 30_000, refused: undefined } as const;
 /** Longest text of a provider that a status quotes. */
 const QUOTE_LENGTH_MAX = 300;
 const PUBLIC_KEY_TYPES: readonly unknown[] = ["RSA", "EC", "OKP"];
