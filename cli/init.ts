@@ -2,9 +2,11 @@
 import { access, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
+import { findClasses } from "./class-files.ts";
 import { command } from "./command.ts";
 import { Problem } from "./problem.ts";
 import { isPackageName, packageNameOf, readManifest } from "./project.ts";
+import { addEntry, closedClass, readRules, RULES_FILE, RULES_GUIDE } from "./rules/file.ts";
 
 const CLASS_NAME = /^[A-Za-z][A-Za-z0-9_]{0,62}$/;
 
@@ -58,6 +60,8 @@ export async function initClass(folder: string, name: string): Promise<readonly 
   }
   const manifest = { name: packageName, private: true, type: "module" };
   const written = [file];
+  const isProtected = await addRules(folder, className);
+  if (isProtected) written.push(RULES_FILE);
   await writeFile(join(folder, file), classText(className));
   if (known === undefined) {
     const merged = { ...manifest, ...(await readManifest(folder)), name: packageName };
@@ -75,9 +79,21 @@ export async function initClass(folder: string, name: string): Promise<readonly 
   }
   return [
     `wrote ${written.join(", ")}: class ${packageName}.${className}`,
+    isProtected
+      ? `${RULES_FILE} says who may call it`
+      : `the package has no ${RULES_FILE}, so it is open to every caller: see ${RULES_GUIDE}`,
     `serve it here: ${command("dev")}`,
     `serve it in the cluster of your kubeconfig: ${command("deploy")}`,
   ];
+}
+
+/** Returns false for a project that has classes but no rules: rules would lock its callers out. */
+async function addRules(folder: string, className: string): Promise<boolean> {
+  const rules = await readRules(folder);
+  if (rules === undefined && (await findClasses(folder)).files.length > 0) return false;
+  const isListed = rules?.classes.some(({ name }) => name === className) ?? false;
+  if (!isListed) await addEntry(folder, "classes", closedClass(className));
+  return true;
 }
 
 function namesOf(name: string): readonly [string | undefined, string] {

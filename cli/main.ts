@@ -62,9 +62,22 @@ function commands(programOf: ProgramOf): Command {
       const { runTests } = await import("./tests/run.ts");
       process.exitCode = await runTests(files, programOf("cli/tests/hook/main"));
     });
+  addKeyCommands(program.command("key").description("manages API keys"));
   addClusterCommands(program, programOf);
   addCallCommands(program);
   return program;
+}
+
+function addKeyCommands(keys: Command): void {
+  keys
+    .command("create <name>")
+    .description("prints a new API key once, and adds its hash to the rules of this folder")
+    .action(async (name: string) => {
+      const { createKey } = await import("./rules/key.ts");
+      const { key, notes } = await createKey(process.cwd(), name);
+      say([key]);
+      process.stderr.write(notes.map((note) => `${note}\n`).join(""));
+    });
 }
 
 /** Where debuggers look. */

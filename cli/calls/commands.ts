@@ -1,7 +1,9 @@
 // The commands that call a gateway: invoke, and object get, set, list and delete.
 import type { Command } from "commander";
+import { Option } from "commander";
 
 import { packageNameOf } from "../project.ts";
+import { TOKEN_ENV } from "./credential.ts";
 import type { ObjectName } from "./object-name.ts";
 import { parseObjectName, requireObject } from "./object-name.ts";
 import {
@@ -25,7 +27,25 @@ function withTarget(command: Command): Command {
     )
     .option("--context <name>", "context of the kubeconfig")
     .option("-n, --namespace <name>", "namespace of the class; default: that of the context")
-    .option("--gateway <url>", "address of the gateway; replaces the options above");
+    .option("--gateway <url>", "address of the gateway, http or https; replaces the options above")
+    .option("--token-file <path>", `file with a token or an API key; default: $${TOKEN_ENV}`)
+    .addOption(
+      new Option(
+        "--service-account <name>",
+        'in a cluster, call as this account of the class\'s namespace; default: "default"',
+      ).conflicts(["tokenFile", "gateway"]),
+    )
+    .addOption(
+      new Option("--as <caller>", "in oaas dev, call as ISSUER:SUBJECT or anonymous").conflicts([
+        "tokenFile",
+        "serviceAccount",
+      ]),
+    )
+    .option(
+      "--claim <name=value>",
+      "a claim of the caller of --as; can be repeated",
+      (claim: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), claim],
+    );
 }
 
 async function nameOf(text: string): Promise<ObjectName> {

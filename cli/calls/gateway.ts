@@ -14,12 +14,14 @@ import { STATUS_HEADER } from "#workloads/core/net/rest/headers.ts";
 
 import { command } from "../command.ts";
 import { Problem } from "../problem.ts";
+import { TOKEN_ENV } from "./credential.ts";
 import type { ObjectName } from "./object-name.ts";
 
 /** Answers after which the same request may have another one. */
 const PASSING: ReadonlySet<number> = new Set([502, 503, 504]);
 const TRIES = 4;
 const PAUSE_MS = 250;
+const UNAUTHENTICATED = 401;
 const NOT_SERVED = 501;
 const TIMED_OUT = 504;
 
@@ -39,6 +41,18 @@ export interface GatewayRequest {
 export interface GatewayAnswer {
   readonly status: number;
   readonly text: string;
+  /** Seconds, from the header Retry-After. */
+  readonly retryAfter: string | undefined;
+  /** The gateway itself, not a method, has refused the request for its credential. */
+  readonly isUnauthenticated: boolean;
+}
+
+/** How a client identifies its user. */
+export interface Credential {
+  /** Sent with every request. */
+  readonly token?: string | undefined;
+  /** Gets a token when the gateway refuses a request that had none. */
+  readonly requestToken?: () => Promise<string>;
 }
 
 /** The gateway does not serve the class in the namespace that was asked for; nothing was done. */
@@ -53,18 +67,23 @@ export class NoClass extends Problem {
 export class GatewayClient {
   readonly #url: string;
   readonly #headers: Readonly<Record<string, string>>;
+  readonly #requestToken: Credential["requestToken"];
+  /** Given at the start, or requested after the first 401. */
+  #token: string | undefined;
 
   /** `namespace`: whose classes are meant; those with the short address if undefined. */
-  constructor(url: string, namespace: string | undefined) {
+  constructor(url: string, namespace: string | undefined, credential: Credential = {}) {
+    this.#token = credential.token;
+    this.#requestToken = credential.requestToken;
     this.#url = url.replace(/\/$/, "");
     this.#headers = namespace === undefined ? {} : { [NAMESPACE_HEADER]: namespace };
   }
 
   /** Sends a request. Throws Problem if the gateway cannot be reached or refuses. */
   async ask(request: GatewayRequest): Promise<string> {
-    const { status, text } = await this.#send(request);
-    if (status < 300) return text;
-    throw problemOf(status, text);
+    const answer = await this.#send(request);
+    if (answer.status < 300) return answer.text;
+    throw problemOf(answer);
   }
 
   /** Calls a method, once however often it has to be sent; answers its JSON. */
@@ -78,14 +97,24 @@ export class GatewayClient {
     if (answer.status === NOT_SERVED && key === undefined) {
       return await this.ask({ ...request, isRepeatable: false });
     }
-    throw problemOf(answer.status, answer.text);
+    throw problemOf(answer);
   }
 
+  /** The gateway refuses before anything runs, so every request can be repeated with a token. */
   async #send(request: GatewayRequest): Promise<GatewayAnswer> {
+    const answer = await this.#sendWithRetries(request);
+    const needsToken = answer.isUnauthenticated && this.#token === undefined;
+    if (!needsToken || this.#requestToken === undefined) return answer;
+    this.#token = await this.#requestToken();
+    return await this.#sendWithRetries(request);
+  }
+
+  async #sendWithRetries(request: GatewayRequest): Promise<GatewayAnswer> {
     const { path, isRepeatable, isInvocation = false } = request;
     const headers = {
       accept: "application/json",
       ...(request.body === undefined ? {} : { "content-type": "text/plain;charset=UTF-8" }),
+      ...(this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }),
       ...this.#headers,
       ...request.headers,
     };
@@ -97,7 +126,10 @@ export class GatewayClient {
         const text = await readText(response);
         const mayHaveRun = status === TIMED_OUT || STATUS_HEADER in response.headers;
         const isFinal = !PASSING.has(status) || (isInvocation && mayHaveRun);
-        if (isLast || isFinal) return { status, text };
+        const isUnauthenticated =
+          status === UNAUTHENTICATED && !mayHaveRun && faultOf(text).code === "UNAUTHENTICATED";
+        const retryAfter = response.headers["retry-after"];
+        if (isLast || isFinal) return { status, text, retryAfter, isUnauthenticated };
       } catch (cause: unknown) {
         if (isLast) throw unreachable(this.#url, cause);
       }
@@ -127,14 +159,17 @@ export function pathOf({ cls, partition, id }: ObjectName): string {
 
 function unreachable(url: string, cause: unknown): Problem {
   const reason = cause instanceof Error && cause.cause !== undefined ? cause.cause : cause;
-  const advice = `serve the classes of this folder: ${command("dev")}`;
+  const isUntrusted = /CERT|SIGNATURE/.test((reason as NodeJS.ErrnoException).code ?? "");
+  const advice = isUntrusted
+    ? "use a host name of the certificate; for a private authority, set NODE_EXTRA_CA_CERTS=FILE"
+    : `serve the classes of this folder: ${command("dev")}`;
   return new Problem(`no answer from ${url}: ${errorMessage(reason)}`, advice, { cause });
 }
 
-function problemOf(status: number, text: string): Problem {
-  const { code, message } = faultOf(text);
-  if (code === "NO_CLASS") return new NoClass(message, adviceOn(status, code));
-  return new Problem(message === "" ? `status ${status}` : message, adviceOn(status, code));
+function problemOf(answer: GatewayAnswer): Problem {
+  const { code, message } = faultOf(answer.text);
+  if (code === "NO_CLASS") return new NoClass(message, adviceOn(answer, code));
+  return new Problem(message === "" ? `status ${answer.status}` : message, adviceOn(answer, code));
 }
 
 /** Faults of the gateway are `{"error":{"code","message"}}`; a method's own answer is its text. */
@@ -150,9 +185,19 @@ function faultOf(text: string): { readonly code: string; readonly message: strin
   }
 }
 
-function adviceOn(status: number, code: string): string {
+function adviceOn({ status, retryAfter = "1" }: GatewayAnswer, code: string): string {
+  if (code === "UNAUTHENTICATED") {
+    return `send a valid token or API key with --token-file or ${TOKEN_ENV}`;
+  }
+  if (code === "ACCESS_DENIED") {
+    return "use a caller that the class admits, or change its rules or the function's access";
+  }
+  if (code === "ISSUER_UNAVAILABLE") return "try again later, or check: kubectl get issuers";
+  if (code === "RULES_PENDING") return "the rules are being rolled out; try again";
+  if (status === 429) return `try again in ${retryAfter} s`;
   if (code === "NO_CLASS") {
-    return `list the deployed classes: kubectl get classruntimes; to deploy: ${command("deploy")}`;
+    const list = "list the deployed classes: kubectl get classruntimes -A";
+    return `${list}; choose a namespace with -n; to deploy: ${command("deploy")}`;
   }
   if (code === "NO_FUNCTION") return "only methods with @method() can be called";
   if (code === "NO_OBJECT") return `list the objects: ${command("object list CLASS")}`;

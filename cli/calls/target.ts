@@ -1,10 +1,16 @@
 // Which gateway a command speaks to: the one that is named, that of `oaas dev` if it serves this
 // folder, else that of the cluster of the kubeconfig.
+import { command } from "../command.ts";
 import { runningDev } from "../dev/state.ts";
+import { Problem } from "../problem.ts";
+import type { CredentialOptions } from "./credential.ts";
+import { chosenToken } from "./credential.ts";
 import { GatewayClient, NoClass } from "./gateway.ts";
 
+const REMOTE_PLAINTEXT = /^http:\/\/(?!(localhost|127(\.\d+){3}|\[::1\])([:/]|$))/i;
+
 /** Options of all commands that call the gateway. */
-export interface TargetOptions {
+export interface TargetOptions extends CredentialOptions {
   readonly gateway?: string;
   readonly cluster?: boolean;
   readonly context?: string;
@@ -24,17 +30,35 @@ export async function withGateway(
   options: TargetOptions,
   use: GatewayUse,
 ): Promise<void> {
-  const { gateway: named, cluster = false, context, namespace } = options;
-  const isElsewhere = cluster || context !== undefined || namespace !== undefined;
+  const { gateway: named, cluster = false, context, namespace, serviceAccount } = options;
+  const token = await chosenToken(options);
+  const isElsewhere = cluster || (context ?? namespace ?? serviceAccount) !== undefined;
   const url = named ?? (isElsewhere ? undefined : await runningDev(folder));
-  if (url !== undefined) await use.run(new GatewayClient(url, namespace));
-  else await inCluster(options, use);
+  if (url === undefined) {
+    await inCluster(options, token, use);
+    return;
+  }
+  if (token !== undefined && REMOTE_PLAINTEXT.test(url)) {
+    process.stderr.write(`warning: the token is sent to ${url} without TLS\n`);
+  }
+  await use.run(new GatewayClient(url, namespace, { token }));
 }
 
-async function inCluster(options: TargetOptions, { isWrite, run }: GatewayUse): Promise<void> {
-  const [{ openCluster }, { openTunnel }] = await Promise.all([
+async function inCluster(
+  options: TargetOptions,
+  token: string | undefined,
+  { isWrite, run }: GatewayUse,
+): Promise<void> {
+  if (options.as !== undefined) {
+    throw new Problem(
+      `--as works only with a running "${command("dev")}"`,
+      "in a cluster, use --service-account or --token-file",
+    );
+  }
+  const [{ openCluster }, { openTunnel }, { requestToken }] = await Promise.all([
     import("../cluster/kubeconfig.ts"),
     import("../cluster/connection.ts"),
+    import("../cluster/token.ts"),
   ]);
   const cluster = openCluster(options.context);
   const named = options.namespace ?? cluster.namespace;
@@ -42,15 +66,29 @@ async function inCluster(options: TargetOptions, { isWrite, run }: GatewayUse): 
     if (isWrite) process.stderr.write(`context "${cluster.context}", ${where}\n`);
   };
   const tunnel = await openTunnel(cluster.config);
+  // The default account is used only after a 401, so that open classes need no permission for it.
+  const runIn = async (namespace: string | undefined, owner = namespace): Promise<void> => {
+    const name = options.serviceAccount ?? "default";
+    const accountToken = async (): Promise<string> => {
+      if (owner !== undefined)
+        return await requestToken(cluster.config, { namespace: owner, name });
+      throw new Problem("the class has rules and its namespace is not known", "name it with -n");
+    };
+    const first = options.serviceAccount === undefined ? token : await accountToken();
+    await run(
+      new GatewayClient(tunnel.url, namespace, { token: first, requestToken: accountToken }),
+    );
+  };
   try {
     tell(`namespace ${named ?? "default"}`);
-    await run(new GatewayClient(tunnel.url, named ?? "default")).catch(async (cause: unknown) => {
+    await runIn(named ?? "default").catch(async (cause: unknown) => {
       const owners = cause instanceof NoClass ? cause.namespaces : [];
       if (named !== undefined || owners.length === 0) throw cause;
       // No namespace was chosen and `default` lacks the class: the short address is meant.
-      const owner = owners.length === 1 ? `namespace ${owners.join()}` : "its short address";
-      tell(`the class is not in namespace default; using ${owner}`);
-      await run(new GatewayClient(tunnel.url, undefined));
+      const owner = owners.length === 1 ? owners[0] : undefined;
+      const where = owner === undefined ? "its short address" : `namespace ${owner}`;
+      tell(`the class is not in namespace default; using ${where}`);
+      await runIn(undefined, owner);
     });
   } catch (cause: unknown) {
     throw tunnel.problem() ?? cause;

@@ -26,6 +26,17 @@ interface ClusterFlags {
   readonly namespace?: string;
 }
 
+interface DeployFlags extends ClusterFlags {
+  readonly timeout: number;
+  readonly force: boolean;
+  readonly open: boolean;
+  readonly print?: true;
+}
+
+function warn(line: string | undefined): void {
+  if (line !== undefined) process.stderr.write(`warning: ${line}\n`);
+}
+
 function say(line: string): void {
   process.stdout.write(`${line}\n`);
 }
@@ -36,7 +47,7 @@ async function packagedClasses(
   programOf: ProgramOf,
 ): Promise<readonly PackagedClass[]> {
   const { files, warnings } = await findClasses(project.folder);
-  for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`);
+  for (const warning of warnings) warn(warning);
   if (files.length === 0) {
     throw new Problem("there is no class in this folder", `write one: ${command("init NAME")}`);
   }
@@ -65,6 +76,36 @@ async function packagedClasses(
   return [...classes].map(([name, { source }]) => ({ name, source }));
 }
 
+async function deployFolder(options: DeployFlags, programOf: ProgramOf): Promise<void> {
+  const project = await openProject(process.cwd());
+  const { packageName } = project;
+  const target = options.print === true ? undefined : await clusterOf(options);
+  const [
+    { readRules },
+    { afterDeploy, checkEntries, deploy, openWarning, packageOf, packageText },
+  ] = await Promise.all([import("../rules/file.ts"), import("./deploy.ts")]);
+  const rules = await readRules(project.folder);
+  const classes = await packagedClasses(project, programOf);
+  for (const note of rules === undefined ? [] : checkEntries(rules, classes)) warn(note);
+  const document = packageOf(packageName, target?.namespace ?? options.namespace, classes, rules);
+  if (target === undefined) {
+    process.stdout.write(packageText(document));
+    warn(openWarning(document));
+    return;
+  }
+  say(`deploying ${packageName} to context "${target.context}", namespace ${target.namespace}`);
+  const served = await deploy(target.config, document, {
+    classes,
+    force: options.force,
+    open: options.open,
+    timeoutMs: options.timeout * 1000,
+    tell: (line) => say(`waiting: ${line}`),
+  });
+  const names = classes.map(({ name }) => `${packageName}.${name}`);
+  for (const line of afterDeploy(names, options)) say(line);
+  warn(openWarning(served));
+}
+
 /** Adds the commands to the program. */
 export function addClusterCommands(program: Command, programOf: ProgramOf): void {
   program
@@ -74,36 +115,9 @@ export function addClusterCommands(program: Command, programOf: ProgramOf): void
     .option("-n, --namespace <name>", "namespace of the package")
     .option("--timeout <seconds>", "how long to wait until it is served", secondsOf, DEPLOY_SECONDS)
     .option("--force", "take over fields that another program has written", false)
+    .option("--open", "allow removing the rules that the deployed package has", false)
     .option("--print", "print the package instead of applying it")
-    .action(
-      async (
-        options: ClusterFlags & {
-          readonly timeout: number;
-          readonly force: boolean;
-          readonly print?: true;
-        },
-      ) => {
-        const project = await openProject(process.cwd());
-        const target = options.print === true ? undefined : await clusterOf(options);
-        const classes = await packagedClasses(project, programOf);
-        const { afterDeploy, deploy, packageOf, packageText } = await import("./deploy.ts");
-        if (target === undefined) {
-          const { packageName: name } = project;
-          process.stdout.write(packageText(packageOf(name, options.namespace, classes)));
-          return;
-        }
-        const { config, context, namespace } = target;
-        say(`deploying ${project.packageName} to context "${context}", namespace ${namespace}`);
-        await deploy(config, packageOf(project.packageName, namespace, classes), {
-          classes,
-          force: options.force,
-          timeoutMs: options.timeout * 1000,
-          tell: (line) => say(`waiting: ${line}`),
-        });
-        const names = classes.map(({ name }) => `${project.packageName}.${name}`);
-        for (const line of afterDeploy(names, options)) say(line);
-      },
-    );
+    .action((options: DeployFlags) => deployFolder(options, programOf));
   program
     .command("logs <class>")
     .description("prints the logs of the pods of a class")

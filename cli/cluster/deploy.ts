@@ -1,16 +1,24 @@
 // `oaas deploy`: the classes of a folder as one OPackage. The API server merges it with what others
-// say about the package, so that environment, access and the like may be written elsewhere.
+// say about the package, so that environment, triggers and the like may be written elsewhere.
 import { setTimeout as delay } from "node:timers/promises";
 
 import type { KubeConfig, KubernetesObject } from "@kubernetes/client-node";
-import { CoreV1Api, KubernetesObjectApi, PatchStrategy } from "@kubernetes/client-node";
+import {
+  ApiException,
+  CoreV1Api,
+  KubernetesObjectApi,
+  PatchStrategy,
+} from "@kubernetes/client-node";
 import { stringify } from "yaml";
 
 import { ANNOTATIONS, LABELS, labelValue } from "#api/meta/index.ts";
+import type { OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
 import { codeFunctionName } from "#controllers/opackage/plan/code.ts";
 
 import { command } from "../command.ts";
 import { Problem } from "../problem.ts";
+import { RULES_FILE, RULES_GUIDE, rulesOf, unlistedNote } from "../rules/file.ts";
+import type { ProjectRules } from "../rules/parse.ts";
 import { clusterProblem } from "./connection.ts";
 
 const API_VERSION = "oaas.io/v1alpha1";
@@ -24,7 +32,8 @@ export interface PackagedClass {
 }
 
 /** The part of an OPackage that is read here. */
-interface PackageObject extends KubernetesObject {
+export interface PackageObject extends KubernetesObject {
+  readonly spec?: OPackageSpec;
   readonly status?: {
     readonly observedGeneration?: number;
     readonly conditions?: readonly {
@@ -36,18 +45,54 @@ interface PackageObject extends KubernetesObject {
   };
 }
 
-/** The package as it is applied. */
+/** The package as it is applied; without `rules` it says nothing about callers. */
 export function packageOf(
   name: string,
   namespace: string | undefined,
   classes: readonly PackagedClass[],
-): KubernetesObject & { readonly spec: object } {
+  rules: ProjectRules | undefined,
+): PackageObject {
   return {
     apiVersion: API_VERSION,
     kind: "OPackage",
     metadata: { name, ...(namespace === undefined ? {} : { namespace }) },
-    spec: { classes: classes.map(({ name: cls, source }) => ({ name: cls, code: { source } })) },
+    spec: {
+      ...rules,
+      classes: classes.map(({ name: cls, source }) => ({
+        ...(rules === undefined ? { name: cls } : rulesOf(rules, cls)),
+        code: { source },
+      })),
+    },
   };
+}
+
+/** Notes on classes without an entry. Throws Problem for an entry without a class. */
+export function checkEntries(
+  rules: ProjectRules,
+  classes: readonly PackagedClass[],
+): readonly string[] {
+  const names = classes.map(({ name }) => name);
+  const stray = rules.classes.find(({ name }) => !names.includes(name));
+  if (stray !== undefined) {
+    throw new Problem(
+      `${RULES_FILE}: this folder has no class ${stray.name}`,
+      `remove the entry, or name one of ${names.join(", ")}`,
+    );
+  }
+  return names.flatMap((name) => unlistedNote(rules, name) ?? []);
+}
+
+/** The warning for a package without rules; undefined if it has rules. */
+export function openWarning(found: PackageObject): string | undefined {
+  if (hasRules(found)) return undefined;
+  return (
+    `package ${found.metadata?.name} is open: everyone who reaches the gateway can call it and ` +
+    `read, write and delete its objects; to close it, add ${RULES_FILE} (${RULES_GUIDE})`
+  );
+}
+
+function hasRules({ spec }: PackageObject): boolean {
+  return spec?.classes?.some(({ allow }) => allow !== undefined) ?? false;
 }
 
 /** The same as YAML, for `kubectl apply --server-side -f -`. */
@@ -55,32 +100,54 @@ export function packageText(document: KubernetesObject): string {
   return stringify(document, { lineWidth: 0 });
 }
 
-/** Applies the package and waits until it is served. Throws Problem with what prevents that. */
+/**
+ * Applies the package, waits until it is served, and returns it with what others have written.
+ * Throws Problem with what prevents that.
+ */
 export async function deploy(
   config: KubeConfig,
-  document: KubernetesObject & { readonly spec: object },
+  document: PackageObject,
   options: {
     readonly classes: readonly PackagedClass[];
     readonly timeoutMs: number;
     readonly force: boolean;
+    /** The package may lose its rules. */
+    readonly open: boolean;
     readonly tell: (line: string) => void;
   },
-): Promise<void> {
+): Promise<PackageObject> {
   const api = KubernetesObjectApi.makeApiClient(config);
   const failed = (cause: unknown): never => {
     throw clusterProblem(config, cause);
   };
-  const applied = await api
-    .patch(
-      ...([document, undefined, undefined, FIELD_MANAGER, options.force] as const),
-      PatchStrategy.ServerSideApply,
-    )
-    .catch(failed);
-  const generation = applied.metadata?.generation ?? 0;
+  const apply = (dryRun?: "All"): Promise<PackageObject> =>
+    api
+      .patch(
+        document,
+        undefined,
+        dryRun,
+        FIELD_MANAGER,
+        options.force,
+        PatchStrategy.ServerSideApply,
+      )
+      .catch(failed);
   const header = {
     ...document,
     metadata: { ...document.metadata, name: document.metadata?.name ?? "" },
   };
+  if (!options.open && !hasRules(document)) {
+    const before: PackageObject = await api.read(header).catch((cause: unknown) => {
+      return cause instanceof ApiException && cause.code === 404 ? {} : failed(cause);
+    });
+    // Rules that another field manager has written survive the apply.
+    if (hasRules(before) && !hasRules(await apply("All"))) {
+      throw new Problem(
+        `package ${header.metadata.name} has rules in the cluster, and this would remove them`,
+        `restore ${RULES_FILE}, or open the package to every caller with --open`,
+      );
+    }
+  }
+  const generation = (await apply()).metadata?.generation ?? 0;
   const endMs = performance.now() + options.timeoutMs;
   let told = "";
   for (;;) {
@@ -91,7 +158,7 @@ export async function deploy(
       conditions.find((condition) => condition.type === type),
     );
     const isReady = isSeen && ready?.status === "True";
-    if (isReady && !(await isOldCodeCalled(config, document, options.classes))) return;
+    if (isReady && !(await isOldCodeCalled(config, document, options.classes))) return found;
     const message = isReady
       ? "pods with the previous version are ending"
       : ((isSeen ? ready?.message : undefined) ?? "the operator has not seen it yet");

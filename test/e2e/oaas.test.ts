@@ -1,11 +1,14 @@
 // The command `oaas` with a cluster: a folder is deployed, called, changed and deployed again, and its
 // objects and log are read. docs/guides/first-class.md, last step.
 import { execFile } from "node:child_process";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
+
+import { RULES_FILE } from "#cli/rules/file.ts";
+import { waitUntil } from "#test/support/wait.ts";
 
 import type { World } from "./support/world.ts";
 import { openWorld } from "./support/world.ts";
@@ -37,35 +40,57 @@ function oaas(...args: readonly string[]): Promise<string> {
   });
 }
 
-const edit = async (from: string, to: string): Promise<void> => {
-  const path = join(folder, "cart.ts");
+const edit = async (from: string, to: string, file = "cart.ts"): Promise<void> => {
+  const path = join(folder, file);
   const text = await readFile(path, "utf8");
   expect(text).toContain(from);
   await writeFile(path, text.replace(from, to));
 };
 
-it("deploys a folder, and the class is called at the address that it has in oaas dev", async () => {
+it("deploys a folder, and the class admits only its own namespace", async () => {
   await oaas("init", "till.Cart");
   expect(await oaas("deploy", "-n", NAMESPACE)).toContain("till.Cart is served");
-  expect(await oaas("invoke", "--cluster", "Cart/anna", "add", '{"sku":"tea"}')).toBe("1");
-  const answer = await world.gateway.invokeOn("till.Cart", "anna", "add", '{"sku":"tea"}');
-  expect([answer.status, answer.text]).toEqual([200, "2"]);
+  expect(await oaas("invoke", "-n", NAMESPACE, "Cart/anna", "add", '{"sku":"tea"}')).toBe("1");
+  const anonymous = await world.gateway.invokeOn("till.Cart", "anna", "add", '{"sku":"tea"}');
+  expect(anonymous.status).toBe(401);
 }, 300_000);
+
+it("deploys an API key and a rule that admits it", async () => {
+  const key = await oaas("key", "create", "billing");
+  await edit("call: ", 'call: caller.id == "key:billing" || ', RULES_FILE);
+  expect(await oaas("deploy", "-n", NAMESPACE)).toContain("till.Cart is served");
+  const path = "/api/class/till.Cart/objects/anna/invokes";
+  const call = (method: string) =>
+    world.gateway.request("POST", `${path}/${method}`, '{"sku":"tea"}', {
+      authorization: `Bearer ${key}`,
+    });
+  const isAdmitted = async (): Promise<boolean> => (await call("list")).status === 200;
+  await waitUntil(isAdmitted, { what: "the gateway to admit the key", deadlineMs: 60_000 });
+  expect((await call("add")).text).toBe("2");
+}, 300_000);
+
+it("does not open the package when the rules file is missing", async () => {
+  const path = join(folder, RULES_FILE);
+  await rename(path, `${path}.away`);
+  const said = await oaas("deploy", "-n", NAMESPACE);
+  await rename(`${path}.away`, path);
+  expect(said).toContain("would remove them");
+}, 120_000);
 
 it("deploys a change, which counts for the next call", async () => {
   await edit("return (this", 'this.log("info", `adding ${sku}`);\n    return (this');
   await edit("count = 1", "count = 10");
   expect(await oaas("deploy", "-n", NAMESPACE)).toContain("till.Cart is served");
-  expect(await oaas("invoke", "--cluster", "Cart/anna", "add", '{"sku":"tea"}')).toBe("12");
+  expect(await oaas("invoke", "-n", NAMESPACE, "Cart/anna", "add", '{"sku":"tea"}')).toBe("12");
   expect(await oaas("logs", "Cart", "-n", NAMESPACE)).toContain("adding tea");
 }, 300_000);
 
 it("reads, writes and lists objects", async () => {
-  await oaas("object", "set", "--cluster", "Cart/ben", 'items={"ink":3}');
-  expect(JSON.parse(await oaas("object", "get", "--cluster", "till.Cart/ben"))).toEqual({
+  await oaas("object", "set", "-n", NAMESPACE, "Cart/ben", 'items={"ink":3}');
+  expect(JSON.parse(await oaas("object", "get", "-n", NAMESPACE, "till.Cart/ben"))).toEqual({
     items: { ink: 3 },
   });
-  expect(await oaas("object", "list", "--cluster", "Cart")).toBe("anna\nben");
+  expect(await oaas("object", "list", "-n", NAMESPACE, "Cart")).toBe("anna\nben");
   await oaas("object", "delete", "-n", NAMESPACE, "Cart/ben");
   expect(await oaas("object", "list", "-n", NAMESPACE, "Cart")).toBe("anna");
 }, 120_000);
@@ -73,7 +98,7 @@ it("reads, writes and lists objects", async () => {
 it("sends no broken class, and says what is wrong in a cluster", async () => {
   await edit("items: Record", "items Record");
   expect(await oaas("deploy", "-n", NAMESPACE)).toContain("cart.ts:4:8");
-  expect(await oaas("invoke", "--cluster", "Cart/anna", "nope")).toContain("@method()");
+  expect(await oaas("invoke", "-n", NAMESPACE, "Cart/anna", "nope")).toContain("@method()");
   expect(await oaas("logs", "till.Nope", "-n", NAMESPACE)).toContain("no pod of till.Nope");
   expect(await oaas("deploy", "--context", "nowhere")).toContain('no context "nowhere"');
 }, 120_000);

@@ -1,13 +1,21 @@
 // What `oaas invoke` sends: one key for all attempts of a call, and no second attempt of what would
 // happen twice.
+import { execFile } from "node:child_process";
 import { once } from "node:events";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
+import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
 
 import { afterEach, expect, it } from "@jest/globals";
 
 import { GatewayClient } from "#cli/calls/gateway.ts";
+import { makeServerCertificate } from "#test/conformance/compat/server-certificate.ts";
 
+const OAAS = join(import.meta.dirname, "../../../bin/oaas.mjs");
 const ANNA = { cls: "shop.Cart", id: "anna" };
 
 let close = (): void => undefined;
@@ -19,7 +27,7 @@ async function gateway(...answers: readonly (readonly [status: number, text: str
   const server = createServer((request, response) => {
     const [status, text] = answers[keys.length] ?? [500, "too many requests"];
     keys.push(request.headers["idempotency-key"]);
-    response.writeHead(status).end(text);
+    response.writeHead(status, { "retry-after": "7" }).end(text);
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   close = () => void server.close();
@@ -58,3 +66,34 @@ it("an error of the method is its message, and is not tried again", async () => 
   await expect(client.invoke(ANNA, "add", "{}")).rejects.toThrow("only 3 are there");
   expect(keys).toHaveLength(1);
 });
+
+it.each([
+  [401, "UNAUTHENTICATED", "--token-file"],
+  [403, "ACCESS_DENIED", "change its rules"],
+  [429, "RATE_LIMITED", "try again in 7 s"],
+])("status %i is shown with its message and advice", async (status, code, advice) => {
+  const { client } = await gateway([status, JSON.stringify({ error: { code, message: "why" } })]);
+  await expect(client.invoke(ANNA, "add", "{}")).rejects.toMatchObject({
+    message: "why",
+    advice: expect.stringContaining(advice),
+  });
+});
+
+it("the token of a file goes over TLS, and only to a trusted gateway", async () => {
+  const { key, certificate } = await makeServerCertificate();
+  const server = createTlsServer({ key, cert: certificate }, (request, response) => {
+    response.end(request.headers.authorization);
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  close = () => void server.close();
+  const cwd = await mkdtemp(join(tmpdir(), "oaas-tls-"));
+  await writeFile(join(cwd, "ca.crt"), certificate);
+  await writeFile(join(cwd, "token"), "of-file\n");
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const args = [OAAS, "invoke", "shop.Cart/anna", "add", "--gateway", url, "--token-file", "token"];
+  const invoke = (env: NodeJS.ProcessEnv) =>
+    promisify(execFile)(process.execPath, args, { cwd, env: { ...env, OAAS_TOKEN: "of-shell" } });
+  await expect(invoke({})).rejects.toThrow("NODE_EXTRA_CA_CERTS=FILE");
+  expect((await invoke({ NODE_EXTRA_CA_CERTS: "ca.crt" })).stdout).toBe("Bearer of-file\n");
+  await rm(cwd, { recursive: true });
+}, 120_000);

@@ -9,6 +9,7 @@ import { createServer } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
+import { json } from "node:stream/consumers";
 
 import { afterAll, beforeAll, beforeEach, expect, it } from "@jest/globals";
 import { CoreV1Api } from "@kubernetes/client-node";
@@ -30,6 +31,9 @@ let podLists: (readonly object[])[];
 /** The namespaces that the gateway was asked for; it serves only `staging`. */
 let namespaces: string[];
 let mayForward: boolean;
+/** The bearer tokens that the gateway got. Its class shop.Safe needs one. */
+let bearers: (string | undefined)[];
+let tokenRequests: { readonly path: string; readonly body: unknown }[];
 
 const api = createServer((request, response) => {
   requests.push(request);
@@ -37,7 +41,13 @@ const api = createServer((request, response) => {
   const items = pathname.endsWith("/pods") ? podLists.shift() : undefined;
   response.setHeader("content-type", "application/json").setHeader("connection", "close");
   if (items !== undefined) response.end(JSON.stringify({ items }));
-  else if (pathname.endsWith("/pods") || pathname.includes("-gone0/")) {
+  else if (pathname.endsWith("/admin/token")) response.writeHead(403).end("{}");
+  else if (pathname.endsWith("/token")) {
+    void json(request).then((body) => {
+      tokenRequests.push({ path: pathname, body });
+      response.writeHead(201).end('{"status":{"token":"of-account"}}');
+    });
+  } else if (pathname.endsWith("/pods") || pathname.includes("-gone0/")) {
     response.writeHead(404).end('{"message":"not found"}');
   } else if (pathname.includes("-throw/")) {
     const stack =
@@ -55,7 +65,12 @@ function gatewayAnswer(request: string): string {
   namespaces.push(namespace);
   const message = "not served; there is /api/namespaces/staging/class/shop.Cart";
   const fault = JSON.stringify({ error: { code: "NO_CLASS", message } });
-  const [status, body] = ["staging", "(short)"].includes(namespace) ? [200, "1"] : [404, fault];
+  const bearer = /authorization: Bearer (\S+)/.exec(request)?.[1];
+  bearers.push(bearer);
+  const refusal = JSON.stringify({ error: { code: "UNAUTHENTICATED", message: "who calls?" } });
+  const isRefused = request.includes("shop.Safe") && bearer !== "of-account";
+  const served = isRefused ? ([401, refusal] as const) : ([200, "1"] as const);
+  const [status, body] = ["staging", "(short)"].includes(namespace) ? served : [404, fault];
   return `HTTP/1.1 ${status} -\r\nconnection: close\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
 }
 
@@ -97,6 +112,7 @@ beforeAll(async () => {
 
 beforeEach(() => {
   [requests, tunnels, namespaces, podLists, mayForward] = [[], [], [], [[GATEWAY]], true];
+  [bearers, tokenRequests] = [[], []];
 });
 
 afterAll(async () => {
@@ -124,8 +140,12 @@ async function kubeconfig(
   return join(folder, name, "config");
 }
 
-function oaas(path: string, line: string): Promise<{ stdout: string; stderr: string }> {
-  const options = { cwd: folder, env: { KUBECONFIG: path } };
+function oaas(
+  path: string,
+  line: string,
+  env: NodeJS.ProcessEnv = {},
+): Promise<{ stdout: string; stderr: string }> {
+  const options = { cwd: folder, env: { ...env, KUBECONFIG: path } };
   return new Promise((resolve) => {
     execFile(process.execPath, [OAAS, ...line.split(" ")], options, (_failure, stdout, stderr) => {
       resolve({ stdout, stderr });
@@ -164,6 +184,38 @@ it("invoke logs in with the plugin, shows its prompt, and uses the context's nam
   });
   expect(requests[0]?.headers.authorization).toBe(`Bearer ${address}`);
   expect(namespaces).toEqual(["staging"]);
+  expect([bearers, tokenRequests]).toEqual([[undefined], []]);
+}, 120_000);
+
+it("a class with rules is called with a token of its namespace's default account", async () => {
+  const { stdout } = await oaas(await kubeconfig("plain", {}), "invoke shop.Safe/anna add");
+  expect(stdout).toBe("1\n");
+  expect(tokenRequests).toEqual([
+    {
+      path: "/api/v1/namespaces/staging/serviceaccounts/default/token",
+      body: { spec: { audiences: ["oaas"], expirationSeconds: 600 } },
+    },
+  ]);
+}, 120_000);
+
+it("a refused token request names the permission", async () => {
+  const line = "object get shop.Safe/anna -n staging --service-account admin";
+  const { stderr } = await oaas(await kubeconfig("plain", {}), line);
+  expect(stderr).toMatch(/create on serviceaccounts\/token in namespace staging\n.*create role/);
+}, 120_000);
+
+it("a refused token of the user is not replaced by a service account's", async () => {
+  const line = "invoke shop.Safe/anna add -n staging";
+  const { stderr } = await oaas(await kubeconfig("plain", {}), line, { OAAS_TOKEN: "mine" });
+  expect(stderr).toMatch(/error: who calls\?\n.*--token-file/);
+  expect([bearers, tokenRequests]).toEqual([["mine"], []]);
+}, 120_000);
+
+it("--as is refused for a cluster", async () => {
+  const line = "invoke shop.Safe/anna add --as login:alice";
+  const { stderr } = await oaas(await kubeconfig("plain", {}), line);
+  expect(stderr).toContain("--as works only with");
+  expect(requests).toEqual([]);
 }, 120_000);
 
 it("only a context without a namespace falls back to the short address", async () => {
