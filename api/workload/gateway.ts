@@ -4,7 +4,6 @@
 // without their prefix; our own only with it.
 
 import { ANY_HOST } from "#api/base/index.ts";
-import type { ObjectIds } from "./object-ids.ts";
 
 /** Ports of the gateway container. */
 export const GATEWAY_PORTS = { api: 8080, tls: 8443, health: 9090 } as const;
@@ -77,10 +76,6 @@ export type GatewayTargets =
   | {
       readonly kind: "standalone";
       readonly odgm: HostPort;
-      /** It finds the partition of an object by itself; else callers name it. */
-      readonly findsPartitions?: boolean;
-      /** The id rule of a class, if the odgm runs in the same process. Default Folded. */
-      readonly objectIdsOf?: (cls: string) => ObjectIds;
     };
 
 /** The port on which the gateway serves clients over TLS. */

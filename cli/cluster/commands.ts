@@ -61,7 +61,7 @@ async function packagedClasses(
   }));
   await Promise.allSettled(loading);
   await rm(scratch, { recursive: true, force: true, maxRetries: 5 });
-  const classes = new Map<string, ClassFile>();
+  const classes = new Map<string, ClassFile & PackagedClass>();
   const problems: string[] = [];
   for (const { file, named } of await Promise.all(loading)) {
     if (named.kind === "refused") {
@@ -70,10 +70,10 @@ async function packagedClasses(
     }
     const other = classes.get(named.name)?.file;
     if (other !== undefined) problems.push(`${file.file}: ${other} has a class ${named.name}, too`);
-    classes.set(named.name, file);
+    classes.set(named.name, { ...file, name: named.name, methods: named.methods });
   }
   if (problems.length > 0) throw new Problem(problems.join("\n"), "correct it and deploy again");
-  return [...classes].map(([name, { source }]) => ({ name, source }));
+  return [...classes.values()];
 }
 
 async function deployFolder(options: DeployFlags, programOf: ProgramOf): Promise<void> {

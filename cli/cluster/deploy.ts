@@ -13,11 +13,12 @@ import { stringify } from "yaml";
 
 import { ANNOTATIONS, LABELS, labelValue } from "#api/meta/index.ts";
 import type { OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
+import type { CodeMethod } from "#api/workload/code.ts";
 import { codeFunctionName } from "#controllers/opackage/plan/code.ts";
 
 import { command } from "../command.ts";
 import { Problem } from "../problem.ts";
-import { RULES_FILE, RULES_GUIDE, rulesOf, unlistedNote } from "../rules/file.ts";
+import { entryNotes, RULES_FILE, RULES_GUIDE, rulesOf } from "../rules/file.ts";
 import type { ProjectRules } from "../rules/parse.ts";
 import { clusterProblem } from "./connection.ts";
 
@@ -29,6 +30,7 @@ const POLL_MS = 500;
 export interface PackagedClass {
   readonly name: string;
   readonly source: string;
+  readonly methods: readonly CodeMethod[];
 }
 
 /** The part of an OPackage that is read here. */
@@ -66,7 +68,7 @@ export function packageOf(
   };
 }
 
-/** Notes on classes without an entry. Throws Problem for an entry without a class. */
+/** Warnings about the entries of the classes. Throws Problem for an entry without a class. */
 export function checkEntries(
   rules: ProjectRules,
   classes: readonly PackagedClass[],
@@ -79,7 +81,7 @@ export function checkEntries(
       `remove the entry, or name one of ${names.join(", ")}`,
     );
   }
-  return names.flatMap((name) => unlistedNote(rules, name) ?? []);
+  return classes.flatMap(({ name, methods }) => entryNotes(rules, name, methods));
 }
 
 /** The warning for a package without rules; undefined if it has rules. */

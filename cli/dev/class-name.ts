@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
+import type { CodeMethod } from "#api/workload/code.ts";
 import { compileClass } from "#workloads/runner/compile.ts";
 
 import type { ClassFile } from "../project.ts";
@@ -15,7 +16,7 @@ const NOWHERE = "127.0.0.1:1";
 
 /** The name, or what keeps the class from being served anywhere. */
 export type NamedClass =
-  | { readonly kind: "named"; readonly name: string }
+  | { readonly kind: "named"; readonly name: string; readonly methods: readonly CodeMethod[] }
   | { readonly kind: "refused"; readonly problem: string };
 
 /** Compiles and loads a class as a pod would. Nothing writes to `scratch` after it returns. */
@@ -52,5 +53,6 @@ export async function nameClass(
     return started;
   }
   await started.process.stop();
-  return { kind: "named", name: started.process.name.slice("none.".length) };
+  const { name, methods } = started.process;
+  return { kind: "named", name: name.slice("none.".length), methods };
 }

@@ -1,5 +1,5 @@
-// The tokens of `--as`. They are unsigned and name any caller, so only the verifier that `oaas dev`
-// passes to its own gateway reads them. The program of a cluster's gateway does not contain it.
+// The tokens of `--as`. They are unsigned and name any caller, so only `callers.ts` reads them,
+// which `oaas dev` passes to its own gateway. The image of a cluster's gateway does not contain it.
 import type { Principal } from "#api/workload/principal.ts";
 import {
   BUILT_IN_ISSUERS,

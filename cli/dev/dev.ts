@@ -17,6 +17,7 @@ import { startHost } from "./class-process.ts";
 import { FolderWatch } from "./folder-watch.ts";
 import { shownLine } from "./output.ts";
 import { startPlatform } from "./platform.ts";
+import { loadRules, RulesWatch } from "./rules-watch.ts";
 import type { FileHost } from "./served-file.ts";
 import { ServedFile } from "./served-file.ts";
 import { STATE_FOLDER, stateFile } from "./state.ts";
@@ -43,6 +44,7 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
   const platform = await startPlatform({
     dataDir: join(state, "data"),
     port: options.port,
+    rules: (await loadRules(project.folder)).rules,
     log,
     onStoreFailure: (cause) => {
       log.error("the state cannot be written; oaas dev is stopping", {
@@ -60,7 +62,8 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
     dataService: platform.dataService,
     gateway: `127.0.0.1:${platform.port}`,
   });
-  const files = new Files(options.inspectPort, hosts, {
+  const rules = new RulesWatch(folder, (read) => platform.enforce(read), tell);
+  const files = new Files(options.inspectPort, hosts, rules, {
     folder,
     packageName,
     modules,
@@ -93,6 +96,12 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
 
 function tell(line: string): void {
   process.stdout.write(`${line}\n`);
+}
+
+/** Prints the warnings that are not in `told`, and returns all of them. */
+function tellNew(warnings: readonly string[], told: readonly string[]): readonly string[] {
+  for (const warning of warnings) if (!told.includes(warning)) tell(`warning: ${warning}`);
+  return warnings;
 }
 
 /** One process that waits for the next save. */
@@ -137,12 +146,20 @@ class Files {
   readonly #sources = new Map<string, string>();
   readonly #spare: SpareHost;
   readonly #env: EnvFile;
+  readonly #rules: RulesWatch;
   readonly #watch = new FolderWatch(() => this.look());
   #warnings: readonly string[] = [];
+  #ruleWarnings: readonly string[] = [];
   #timer: NodeJS.Timeout | undefined;
   #count = 0;
 
-  constructor(inspectPort: number | undefined, spare: SpareHost, host: FileHost) {
+  constructor(
+    inspectPort: number | undefined,
+    spare: SpareHost,
+    rules: RulesWatch,
+    host: FileHost,
+  ) {
+    this.#rules = rules;
     this.#spare = spare;
     this.#env = new EnvFile(host.folder);
     this.#host = host;
@@ -173,10 +190,8 @@ class Files {
       await this.update();
       return;
     }
-    for (const warning of warnings) {
-      if (!this.#warnings.includes(warning)) tell(`warning: ${warning}`);
-    }
-    this.#warnings = warnings;
+    this.#warnings = tellNew(warnings, this.#warnings);
+    await this.#rules.update();
     const names = await this.#env.load();
     if (names !== undefined) {
       tell(`.env: ${names.length === 0 ? "no variables" : names.join(", ")}`);
@@ -197,6 +212,10 @@ class Files {
         await this.#servedFile(file).update(source);
       }),
     ]);
+    const classes = [...this.#served.values()].flatMap(({ name, methods }) =>
+      name === undefined ? [] : [{ name, methods }],
+    );
+    this.#ruleWarnings = tellNew(this.#rules.warnings(classes), this.#ruleWarnings);
   }
 
   restart(file: string): void {

@@ -1,18 +1,28 @@
 // Gateway and object grid in this process, on loopback, with the state in a folder of the project.
+// The gateway works as in a cluster, from a routing table and over the grid's link.
+import { create } from "@bufbuild/protobuf";
+
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import { callTimeoutOf, METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import { GATEWAY_ENV, GATEWAY_ENV_PREFIX, parseGatewayEnv } from "#api/workload/gateway.ts";
 import { ODGM_ENV, parseOdgmEnv } from "#api/workload/odgm.ts";
-import type { ObjectIds } from "#api/workload/object-ids.ts";
+import type { Embedding, Gateway } from "#workloads/gateway/program.ts";
 import { startGateway } from "#workloads/gateway/program.ts";
+import { RouteTable } from "#workloads/gateway/routing/table.ts";
+import type { RunningOdgm } from "#workloads/odgm/process/odgm.ts";
 import { startOdgm } from "#workloads/odgm/process/odgm.ts";
+import { SerialQueue } from "#workloads/platform/serial/index.ts";
 import type { ShutdownStep } from "#workloads/platform/shutdown/index.ts";
 
 import { command } from "../command.ts";
 import { Problem } from "../problem.ts";
+import { classCredentials, gatewayCallers } from "./callers.ts";
 import type { ServedClass } from "./collection.ts";
 import { collectionOf } from "./collection.ts";
+import type { DevRules } from "./route.ts";
+import { routeOf } from "./route.ts";
 
 const LOOPBACK = "127.0.0.1";
 /** Calls under way at the end get so long. */
@@ -25,6 +35,8 @@ export interface Platform {
   readonly dataService: string;
   /** Serves a class from now on instead of what it was under its name. */
   serve(served: ServedClass): Promise<void>;
+  /** Applies these rules to all classes from now on. */
+  enforce(rules: DevRules): Promise<void>;
   /** To be run in this order. */
   readonly shutdown: readonly ShutdownStep[];
 }
@@ -33,6 +45,7 @@ export interface Platform {
 export async function startPlatform(options: {
   readonly dataDir: string;
   readonly port: number;
+  readonly rules: DevRules;
   readonly log: Logger;
   readonly onStoreFailure: (cause: unknown) => void;
 }): Promise<Platform> {
@@ -43,10 +56,13 @@ export async function startPlatform(options: {
     [ODGM_ENV.format]: "true",
   });
   if (grid.kind === "invalid") throw new Error(grid.problems.join("\n"));
+  const callers = classCredentials();
   const odgm = await startOdgm({
     config: grid.config,
     log,
     version: "dev",
+    callers,
+    hasLoopbackLink: true,
     onStoreFailure,
   }).catch((cause: unknown) => {
     const advice = errorMessage(cause).includes("in use by another process")
@@ -54,27 +70,77 @@ export async function startPlatform(options: {
       : `check the permissions and the free space of ${dataDir}`;
     throw new Problem(`the state cannot be opened: ${errorMessage(cause)}`, advice, { cause });
   });
-  const dataService = `${LOOPBACK}:${odgm.ports.grpc}`;
+  const routes = new Routes(odgm, new RouteTable(log));
+  await routes.enforce(options.rules);
+  const embedding = { table: routes.table, callers: gatewayCallers(callers) };
+  const gateway = await openGateway(port, embedding, log);
+  return {
+    port: gateway.port,
+    dataService: `${LOOPBACK}:${odgm.ports.grpc}`,
+    serve: (served) => routes.serve(served),
+    enforce: (rules) => routes.enforce(rules),
+    shutdown: [{ name: "gateway", run: () => gateway.close(GRACE_MS) }, ...odgm.shutdown],
+  };
+}
+
+async function openGateway(port: number, embedding: Embedding, log: Logger): Promise<Gateway> {
+  const address = `${LOOPBACK}:${port}`;
+  // The settings of a standalone gateway need no certificates and start no health server.
   const entry = parseGatewayEnv({
-    [GATEWAY_ENV_PREFIX + GATEWAY_ENV.listen]: `${LOOPBACK}:${port}`,
-    [GATEWAY_ENV_PREFIX + GATEWAY_ENV.odgm]: dataService,
-    // This gateway has no table of methods; odgm enforces the timeout of each.
-    [GATEWAY_ENV_PREFIX + GATEWAY_ENV.requestTimeoutMs]: String(
-      callTimeoutOf(METHOD_TIMEOUT_MS_MAX, 0),
-    ),
+    [GATEWAY_ENV_PREFIX + GATEWAY_ENV.listen]: address,
+    [GATEWAY_ENV_PREFIX + GATEWAY_ENV.odgm]: `${LOOPBACK}:1`,
   });
   if (entry.kind === "invalid") throw new Error(entry.problems.join("\n"));
-  // As in a cluster: stored data keeps its rule, and a new class has Exact ids.
-  const objectIdsOf = (cls: string): ObjectIds => odgm.objectIdsOf(cls) ?? "Exact";
-  const targets = { ...entry.config.targets, findsPartitions: true, objectIdsOf };
-  const gateway = await startGateway({ ...entry.config, targets }, log).catch((cause: unknown) => {
+  const config = { ...entry.config, targets: { kind: "routed" } } as const;
+  return await startGateway(config, log, embedding).catch((cause: unknown) => {
     const advice = `take another port: ${command(`dev --port ${port + 1}`)}`;
     throw new Problem(`port ${port}: ${errorMessage(cause)}`, advice, { cause });
   });
-  return {
-    port: gateway.port,
-    dataService,
-    serve: async (served) => await odgm.serve(collectionOf(served, objectIdsOf(served.name))),
-    shutdown: [{ name: "gateway", run: () => gateway.close(GRACE_MS) }, ...odgm.shutdown],
-  };
+}
+
+/** Keeps the grid's collections and the gateway's table in step, one change at a time. */
+class Routes {
+  readonly table: RouteTable;
+  readonly #odgm: RunningOdgm;
+  readonly #changes = new SerialQueue();
+  #rules: DevRules = "invalid";
+
+  constructor(odgm: RunningOdgm, table: RouteTable) {
+    this.#odgm = odgm;
+    this.table = table;
+  }
+
+  serve(served: ServedClass): Promise<void> {
+    return this.#changes.run(async () => {
+      // As in a cluster: stored data keeps its rule, and a new class has Exact ids.
+      await this.#apply(collectionOf(served, this.#odgm.objectIdsOf(served.name) ?? "Exact"));
+      this.#publish();
+    });
+  }
+
+  enforce(rules: DevRules): Promise<void> {
+    return this.#changes.run(async () => {
+      this.#rules = rules;
+      this.#publish();
+      for (const spec of this.#odgm.collections()) {
+        if (spec.resolvedClassJson !== this.#classJson) await this.#apply(spec);
+      }
+      this.#publish();
+    });
+  }
+
+  /** The grid needs to know only whether a class has rules. */
+  get #classJson(): string {
+    return this.#rules === "open" ? "" : JSON.stringify({ allow: {} });
+  }
+
+  #apply(spec: CollectionSpec): Promise<void> {
+    const resolvedClassJson = this.#classJson;
+    return this.#odgm.serve(create(CollectionSpecSchema, { ...spec, resolvedClassJson }));
+  }
+
+  #publish(): void {
+    const link = `${LOOPBACK}:${this.#odgm.ports.link}`;
+    this.table.loadFile(this.#odgm.collections().map((spec) => routeOf(spec, this.#rules, link)));
+  }
 }

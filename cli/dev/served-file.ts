@@ -7,6 +7,7 @@ import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 
 import { errorMessage } from "#api/base/index.ts";
+import type { CodeMethod } from "#api/workload/code.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 import { compileClass } from "#workloads/runner/compile.ts";
 
@@ -65,6 +66,11 @@ export class ServedFile {
   /** The class that is served now. */
   get name(): string | undefined {
     return this.#current?.name;
+  }
+
+  /** Its methods; empty while no version serves. */
+  get methods(): readonly CodeMethod[] {
+    return this.#current?.methods ?? [];
   }
 
   /** Serves this source. Returns when it is served or refused; the newest call wins. */

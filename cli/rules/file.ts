@@ -6,8 +6,7 @@ import { join } from "node:path";
 import { isSeq, parseDocument } from "yaml";
 
 import { errorMessage } from "#api/base/index.ts";
-import { withCode } from "#controllers/opackage/plan/code.ts";
-import { validatePackage } from "#controllers/opackage/plan/validate.ts";
+import { plan } from "#controllers/opackage/plan.ts";
 
 import { Problem } from "../problem.ts";
 import type { ProjectRules, RuledClass } from "./parse.ts";
@@ -20,10 +19,11 @@ export const RULES_GUIDE = "docs/guides/identity.md";
 
 const OWN_NAMESPACE = "caller.namespace == object.namespace";
 
-const HEADER = `# Who may call the classes of this folder. "oaas dev" and "oaas deploy" apply these rules:
-# call is for methods, read and write are for raw state. The first rules admit only service accounts
-# and classes of the class's own namespace. To admit users or API keys, see
-# ${RULES_GUIDE} of oaas-operator.
+const HEADER = `\
+# Who may call the classes of this folder. "oaas dev" and "oaas deploy" apply these rules: call is
+# for methods, read and write are for raw state. A new class admits only the service accounts and
+# classes of its own namespace. To admit users or API keys, see ${RULES_GUIDE} of
+# oaas-operator.
 `;
 
 /** The entry that admits only the class's own namespace. */
@@ -36,10 +36,19 @@ export function rulesOf({ classes }: ProjectRules, name: string): RuledClass {
   return classes.find((cls) => cls.name === name) ?? closedClass(name);
 }
 
-/** What an author must know about a class that the file does not name; else undefined. */
-export function unlistedNote({ classes }: ProjectRules, name: string): string | undefined {
-  if (classes.some((cls) => cls.name === name)) return undefined;
-  return `${RULES_FILE} has no entry for class ${name}, so it admits only its own namespace`;
+/** Warnings for a class without an entry, and for rules of methods that the class lacks. */
+export function entryNotes(
+  { classes }: ProjectRules,
+  name: string,
+  methods: readonly { readonly name: string }[],
+): readonly string[] {
+  const entry = classes.find((cls) => cls.name === name);
+  if (entry === undefined) {
+    return [`${RULES_FILE} has no entry for class ${name}, so it admits only its own namespace`];
+  }
+  return (entry.functions ?? [])
+    .filter((ruled) => !methods.some((method) => method.name === ruled.name))
+    .map((ruled) => `${RULES_FILE} has a rule for ${name}.${ruled.name}, which is not a method`);
 }
 
 /** The valid rules of a folder; undefined if it has no such file. Throws Problem. */
@@ -73,23 +82,21 @@ async function readText(folder: string): Promise<string | undefined> {
   });
 }
 
-/** What the operator would report for a package with these rules. */
+/** The problems that the operator would report for a package with these rules. */
 function operatorProblems(rules: ProjectRules): readonly string[] {
   // Settings such as apiKeys are valid only beside a class with rules.
   const listed = rules.classes.length === 0 ? [closedClass("Unlisted")] : rules.classes;
   const classes = listed.map((cls) => ({ ...cls, code: { source: "" } }));
-  const { problems } = validatePackage({
+  const { problems } = plan({
     package: {
       apiVersion: "oaas.io/v1alpha1",
       kind: "OPackage",
       metadata: { name: "project" },
-      spec: withCode({ ...rules, classes }),
+      spec: { ...rules, classes },
     },
     packages: new Map(),
     environments: new Map(),
     runtimes: [],
   });
-  return problems
-    .filter(({ path }) => !/^spec\.(functions|deployments)/.test(path))
-    .map(({ path, message }) => ` ${path.replace(/^spec\./, "")}: ${message}`);
+  return problems.map(({ path, message }) => ` ${path.replace(/^spec\./, "")}: ${message}`);
 }

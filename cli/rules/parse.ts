@@ -1,10 +1,10 @@
 // Reads the text of a project's rules file. Its fields are those of an OPackage's spec, with the
 // limits of the CRD. An unknown field is an error, because a misspelt rule must not be dropped.
+import { present } from "#api/convert/parts.ts";
 import { Field, Notes } from "#api/convert/reader.ts";
 import type { Fields } from "#api/convert/reader.ts";
 import { parseSource } from "#api/convert/source.ts";
 import type { ApiKey, CallerSettings, ClassRules, RateLimit } from "#api/oaas/v1alpha1/index.ts";
-import { present } from "#controllers/objects/index.ts";
 
 /** The rules of one class, and of those methods that have their own. */
 export interface RuledClass {
@@ -52,7 +52,7 @@ export function parseRules(text: string): RulesResult {
 
 function readPackage(fields: Fields): ProjectRules {
   const origin = "an origin in lower case and without a path, such as https://shop.example";
-  return present({
+  return present<ProjectRules>({
     classes: readList(fields.get("classes"), readClass) ?? [],
     apiKeys: readList(fields.get("apiKeys"), readKey),
     origins: fields
@@ -65,7 +65,7 @@ function readPackage(fields: Fields): ProjectRules {
 }
 
 function readClass(fields: Fields): RuledClass {
-  return present({
+  return present<RuledClass>({
     name: required(fields, "name")?.text() ?? "",
     allow: readMap(required(fields, "allow"), readClassRules) ?? {},
     functions: readList(fields.get("functions"), (binding) => ({
@@ -76,7 +76,7 @@ function readClass(fields: Fields): RuledClass {
 }
 
 function readClassRules(fields: Fields): ClassRules {
-  return present({
+  return present<ClassRules>({
     call: readRule(fields.get("call")),
     read: readRule(fields.get("read")),
     write: readRule(fields.get("write")),
@@ -95,7 +95,7 @@ function readKey(fields: Fields): ApiKey {
 }
 
 function readRateLimit(fields: Fields): RateLimit {
-  return present({
+  return present<RateLimit>({
     perSecond: required(fields, "perSecond")?.integer(RATE) ?? 0,
     burst: fields.get("burst")?.integer(RATE),
   });

@@ -71,6 +71,9 @@ it("a new class is the one in the guide, and its types check", async () => {
   expect(written.replace("count = 10", "count = 1")).toBe(
     filesOf(readBlocks(guide)).get("cart.ts"),
   );
+  expect(await readFile(join(folder, "oaas-rules.yaml"), "utf8")).toContain(
+    filesOf(readBlocks(guide)).get("oaas-rules.yaml"),
+  );
   expect(await shell(`node ${join(ROOT, "node_modules/typescript/bin/tsc")} -p .`)).toBe("");
 }, 120_000);
 

@@ -47,6 +47,14 @@ export interface Gateway {
   close(graceMs: number): Promise<void>;
 }
 
+/** What a program that runs a routed gateway in its own process supplies, as `oaas dev` does. */
+export interface Embedding {
+  /** That program fills it. */
+  readonly table: RouteTable;
+  /** These replace the certificates and the issuers. */
+  readonly callers: Required<Pick<DispatcherOptions, "authenticate" | "callerOf" | "credentialOf">>;
+}
+
 function securityOf(config: GatewayConfig, folder: TlsFolder | undefined): LinkSecurity {
   if (config.targets.kind === "standalone") return { kind: "plaintext", service: "DataStream" };
   if (folder !== undefined) return { kind: "tls", folder };
@@ -73,6 +81,7 @@ function openSources(
   config: GatewayConfig,
   folder: TlsFolder | undefined,
   about: { readonly metrics: GatewayMetrics; readonly log: Logger },
+  table: RouteTable = new RouteTable(about.log),
 ): Sources {
   const { targets } = config;
   const { log } = about;
@@ -81,15 +90,12 @@ function openSources(
       targets: {
         kind: "standalone",
         address: formatHostPort(targets.odgm),
-        findsPartitions: targets.findsPartitions ?? false,
-        objectIdsOf: targets.objectIdsOf,
       },
       table: undefined,
       start: () => Promise.resolve(),
       stop: () => Promise.resolve(),
     };
   }
-  const table = new RouteTable(log);
   const file =
     targets.routesFile === undefined ? undefined : new FileSource(targets.routesFile, table, log);
   const { routing, routingIdentity, routingIdentityFile } = targets;
@@ -187,12 +193,16 @@ function callSettings(
 }
 
 /** Starts a gateway. Throws if an address cannot be bound or the certificates cannot be read. */
-export async function startGateway(config: GatewayConfig, log: Logger): Promise<Gateway> {
+export async function startGateway(
+  config: GatewayConfig,
+  log: Logger,
+  embedding?: Embedding,
+): Promise<Gateway> {
   const metrics = new GatewayMetrics();
   const folder = await openLinkCertificates(config, log);
   if (folder !== undefined) exposeExpiry(metrics.registry, folder);
   const tls = await openTlsPort(config.tlsPort, metrics.registry, log);
-  const sources = openSources(config, folder, { metrics, log });
+  const sources = openSources(config, folder, { metrics, log }, embedding?.table);
   const tokens = openTokenVerifier(sources.table, metrics.registry, log);
   const members = new MemberPool(securityOf(config, folder), log);
   const functions = new FunctionPool();
@@ -203,13 +213,12 @@ export async function startGateway(config: GatewayConfig, log: Logger): Promise<
     tokens,
     log,
     ...callSettings(config, metrics, sources.table),
-    ...callersOf(folder, sources.table),
+    ...(embedding?.callers ?? callersOf(folder, sources.table)),
   });
   let ending = false;
   const ready = (): string | undefined => {
     if (ending) return "the gateway is shutting down";
-    if (sources.table?.loaded === false) return "no routing table was loaded yet";
-    return undefined;
+    return sources.table?.loaded === false ? "no routing table was loaded yet" : undefined;
   };
   await sources.start();
   const handlers = edges(config, { dispatcher, table: sources.table, metrics, ready, log });

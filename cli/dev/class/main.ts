@@ -4,11 +4,14 @@
 import { close, open } from "node:inspector";
 
 import { FUNCTION_ENV } from "#api/workload/function.ts";
+import { parsePrincipal, PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import { faultOf } from "#workloads/runner/check.ts";
 import { loadClass, reportOf } from "#workloads/runner/load.ts";
 import { serveClass } from "#workloads/runner/serve.ts";
 import { logUnhandledErrors } from "#workloads/runner/unhandled.ts";
+import { frozenCaller } from "#workloads/sdk/caller.ts";
 import { extractPackageMetadata } from "#workloads/sdk/classes/index.ts";
+import type { Admit } from "#workloads/sdk/index.ts";
 
 import type { ClassOrder, ClassReport } from "./messages.ts";
 
@@ -18,6 +21,18 @@ function tell(report: ClassReport): Promise<void> {
     else process.send(report, () => resolve());
   });
 }
+
+/**
+ * Trusts the principal header, which only calls of a class with rules have. The port is on
+ * loopback, and any local program may choose its caller at the gateway as well.
+ */
+const admit: Admit = (call) => {
+  const header = call.header(PRINCIPAL_HEADER);
+  if (header === undefined) return undefined;
+  const parsed = parsePrincipal(header);
+  if (parsed.kind === "invalid") throw new Error(parsed.problem);
+  return { caller: parsed.principal && frozenCaller(parsed.principal) };
+};
 
 async function serve(order: Extract<ClassOrder, { kind: "serve" }>): Promise<void> {
   const { module, file, packageName } = order;
@@ -33,7 +48,7 @@ async function serve(order: Extract<ClassOrder, { kind: "serve" }>): Promise<voi
     await tell({ kind: "refused", problem: faultOf(cause, file) });
     process.exit(1);
   }
-  await serveClass(module, { ...process.env, [FUNCTION_ENV.class]: name });
+  await serveClass(module, { ...process.env, [FUNCTION_ENV.class]: name }, admit);
 }
 
 process.setSourceMapsEnabled(true);

@@ -12,7 +12,9 @@ import { promisify } from "node:util";
 
 import { afterEach, expect, it } from "@jest/globals";
 
+import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 import { GatewayClient } from "#cli/calls/gateway.ts";
+import { getObject } from "#cli/calls/objects.ts";
 import { makeServerCertificate } from "#test/conformance/compat/server-certificate.ts";
 
 const OAAS = join(import.meta.dirname, "../../../bin/oaas.mjs");
@@ -65,6 +67,12 @@ it("an error of the method is its message, and is not tried again", async () => 
   const { keys, client } = await gateway([422, "only 3 are there"]);
   await expect(client.invoke(ANNA, "add", "{}")).rejects.toThrow("only 3 are there");
   expect(keys).toHaveLength(1);
+});
+
+it("the system entry of an object is not shown as a field", async () => {
+  const entries = { count: { data: btoa("3") }, [SYSTEM_ENTRY]: { data: btoa("{}") } };
+  const { client } = await gateway([200, JSON.stringify({ entries })]);
+  expect(await getObject(client, ANNA)).toEqual({ count: 3 });
 });
 
 it.each([

@@ -7,7 +7,6 @@ import { join } from "node:path";
 import { afterEach, expect, it, jest } from "@jest/globals";
 import koffi from "koffi";
 
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 import { GatewayClient } from "#cli/calls/gateway.ts";
 import { deleteObject, getObject, setFields } from "#cli/calls/objects.ts";
 import type { Platform } from "#cli/dev/platform.ts";
@@ -48,14 +47,14 @@ it.each(["darwin", "win32"])("on %s objects survive a restart, under a lock", as
   const dataDir = await mkdtemp(join(tmpdir(), "oaas-system-"));
   const start = async (): Promise<readonly [Platform, GatewayClient]> => {
     const options = { dataDir, port: 0, log: memoryLogger(), onStoreFailure: () => undefined };
-    const platform = await startPlatform(options);
+    const platform = await startPlatform({ ...options, rules: "open" });
     await platform.serve({ name: ANNA.cls, url: NEVER_CALLED, methods: [ADD] });
     return [platform, new GatewayClient(`http://127.0.0.1:${platform.port}`, undefined)];
   };
   fakeKernel32();
   pretend(system);
   const [first, writer] = await start();
-  await setFields(writer, ANNA, { count: 3, [SYSTEM_ENTRY]: {} });
+  await setFields(writer, ANNA, { count: 3 });
   await expect(start()).rejects.toThrow("in use by another process");
   await stop(first);
   const [second, reader] = await start();

@@ -23,7 +23,7 @@ import { createKey } from "#cli/rules/key.ts";
 const OAAS = join(import.meta.dirname, "../../../bin/oaas.mjs");
 const OWN = "caller.namespace == object.namespace";
 const CLOSED = { call: OWN, read: OWN, write: OWN };
-const CART = [{ name: "Cart", source: "" }];
+const CART = [{ name: "Cart", source: "", methods: [] }];
 
 let folder: string;
 beforeEach(async () => {
@@ -65,6 +65,13 @@ it("a project without rules stays open, and init and deploy say so", async () =>
 it("an entry for a class that does not exist is an error", () => {
   const rules = { classes: [{ name: "Kart", allow: {} }] };
   expect(() => checkEntries(rules, CART)).toThrow("no class Kart");
+});
+
+it("a rule for a method that does not exist gets a warning", () => {
+  const functions = [{ name: "refnud", allow: "false" }];
+  expect(checkEntries({ classes: [{ name: "Cart", allow: {}, functions }] }, CART)).toEqual([
+    expect.stringContaining("Cart.refnud, which is not a method"),
+  ]);
 });
 
 describe("key create", () => {

@@ -37,6 +37,8 @@ export interface GuardOptions {
   readonly log: Logger;
   /** Without one, only API keys and classes are identified. */
   readonly tokens?: TokenVerifier | undefined;
+  /** Replaces the identification of callers. Only `oaas dev` sets it. */
+  readonly authenticate?: typeof authenticate;
   /** Told of every refusal. */
   readonly onRefusal?: (policy: ClassPolicy, reason: Reason) => void;
 }
@@ -76,7 +78,11 @@ export class Guard {
       if (rules.auditAll) this.audit.allowed(call, presented.caller?.cls);
       return { kind: "passed", policy, header: who.header };
     };
-    const who = authenticate(policy, presented, this.#options.tokens);
+    const who = (this.#options.authenticate ?? authenticate)(
+      policy,
+      presented,
+      this.#options.tokens,
+    );
     return "then" in who ? who.then(decide) : decide(who);
   }
 

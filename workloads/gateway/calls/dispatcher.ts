@@ -13,7 +13,6 @@ import type { Admission } from "../access/guard.ts";
 import { Guard } from "../access/guard.ts";
 import { isInvocation } from "../access/operations.ts";
 import { startOutside } from "../access/outside-call.ts";
-import { mayReach, RULES_CHANGED } from "../access/pass.ts";
 import type { ClassPolicy } from "../access/policy.ts";
 import type { Caller as CallingClass, ClassSubject } from "../routing/find-class.ts";
 import { findClass } from "../routing/find-class.ts";
@@ -52,16 +51,14 @@ export class Dispatcher implements Caller {
   /** The policy of the class that a call means now; undefined if there is none. */
   policyOf(subject: ClassSubject): ClassPolicy | undefined {
     const { targets } = this.options;
-    if (targets.kind === "routed") return findClass(targets.routes, subject);
-    return targets.policyOf?.(subject.cls);
+    return targets.kind === "routed" ? findClass(targets.routes, subject) : undefined;
   }
 
   /** Where a call would go now. */
   resolve(subject: CallSubject): Destination {
     const { targets, hash } = this.options;
     if (targets.kind === "routed") return resolveCall(targets.routes, subject, hash);
-    if (mayReach(subject.pass, this.policyOf(subject))) return resolveStandalone(targets, subject);
-    return { kind: "fault", fault: RULES_CHANGED };
+    return resolveStandalone(targets, subject);
   }
 
   /** Starts a call; answers how to cancel it (the sink hears nothing after that). */
@@ -77,7 +74,7 @@ export class Dispatcher implements Caller {
   /** An unknown class counts as Exact: its ids stay unchanged, and the call fails as NO_CLASS. */
   objectIdsOf(subject: ClassSubject, credential: string | undefined): ObjectIds {
     const { targets } = this.options;
-    if (targets.kind === "standalone") return targets.objectIdsOf?.(subject.cls) ?? "Folded";
+    if (targets.kind === "standalone") return "Folded";
     const caller = this.#callerOf(credential);
     return findClass(targets.routes, { ...subject, caller })?.objectIds ?? "Exact";
   }

@@ -1,11 +1,9 @@
 // What the gateway's calls work with.
 import type { Hasher } from "#api/base/index.ts";
-import type { ObjectIds } from "#api/workload/object-ids.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import type { FunctionPool } from "#workloads/platform/functions/index.ts";
 
 import type { GuardOptions } from "../access/guard.ts";
-import type { ClassPolicy } from "../access/policy.ts";
 import type { Caller } from "../routing/find-class.ts";
 import type { CallSubject } from "../routing/resolve.ts";
 import type { Routes } from "../routing/table.ts";
@@ -26,12 +24,6 @@ export type Targets =
   | {
       readonly kind: "standalone";
       readonly address: string;
-      /** The odgm finds the partition of an object. */
-      readonly findsPartitions: boolean;
-      /** The id rule of a class. Default Folded. */
-      readonly objectIdsOf?: ((cls: string) => ObjectIds) | undefined;
-      /** The rules and rate limit of a class. Default: every class is open. */
-      readonly policyOf?: ((cls: string) => ClassPolicy | undefined) | undefined;
     };
 
 /** Hears of the end of one call, by one of the two. */

@@ -74,12 +74,9 @@ function refuse(code: number, reason: string, message: string): Destination {
   return { kind: "fault", fault: { code, reason, message } };
 }
 
-/**
- * Where calls go when there is one odgm for all classes and no table; partitions are the caller's
- * unless the odgm finds them.
- */
+/** Where calls go when there is one odgm for all classes and no table. Callers name partitions. */
 export function resolveStandalone(
-  { address, findsPartitions }: { readonly address: string; readonly findsPartitions: boolean },
+  { address }: { readonly address: string },
   subject: CallSubject,
 ): Destination {
   const { cls, namespace } = subject;
@@ -88,7 +85,7 @@ export function resolveStandalone(
     return refuse(GrpcCode.notFound, "NO_CLASS", message);
   }
   const invokesClass = subject.method === Method.INVOKE_FN;
-  if (subject.partition === undefined && !invokesClass && !findsPartitions) {
+  if (subject.partition === undefined && !invokesClass) {
     const message = "a standalone odgm needs the partition in the request";
     return refuse(GrpcCode.invalidArgument, "PARTITION_REQUIRED", message);
   }

@@ -40,6 +40,8 @@ export interface OdgmOptions {
   readonly version: string;
   /** Issues and verifies credentials instead of the certificates, as in `oaas dev`. */
   readonly callers?: Callers;
+  /** Standalone: also serves the link, without TLS on a free port of loopback. */
+  readonly hasLoopbackLink?: boolean;
   /** A commit or sync failed: end the process at once, nothing more may be answered. */
   readonly onStoreFailure: (cause: unknown) => void;
 }
@@ -58,9 +60,11 @@ export interface RunningOdgm {
    * number of its generation does not matter. Throws the refusal.
    */
   readonly serve: (wanted: CollectionSpec) => Promise<void>;
-  /** To be run in this order. */
+  /** The current generation of each collection. */
+  collections(): readonly CollectionSpec[];
   /** The id rule of a stored collection; undefined if the store has none of this name. */
   objectIdsOf(cls: string): ObjectIds | undefined;
+  /** To be run in this order. */
   readonly shutdown: readonly ShutdownStep[];
 }
 
@@ -120,6 +124,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   return {
     ports,
     serve: (wanted) => serveAnew(member, wanted),
+    collections: () => member.collections.map(({ spec }) => spec),
     objectIdsOf: (cls) => member.collections.find(({ name }) => name === cls)?.objectIds,
     shutdown: [
       { name: "moves", run: () => mover.close() },

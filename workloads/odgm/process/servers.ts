@@ -32,6 +32,7 @@ interface ServerOptions {
   readonly config: OdgmConfig;
   readonly log: Logger;
   readonly version: string;
+  readonly hasLoopbackLink?: boolean;
 }
 
 /** The gRPC servers; link and admin are those of a member. */
@@ -62,13 +63,13 @@ export async function startServers(
           (server) => addAdmin(server, member, version),
         )
       : undefined;
+  const loopback = options.hasLoopbackLink === true ? { host: "127.0.0.1", port: 0 } : undefined;
+  const linkListen = role.kind === "member" ? role.linkListen : loopback;
   const link =
-    role.kind === "member"
-      ? await startGrpcServer(
-          { listen: role.linkListen, ...admit(tls?.linkIdentities ?? []) },
-          (server) => addLinkPort(server, member, context),
-        )
-      : undefined;
+    linkListen &&
+    (await startGrpcServer({ listen: linkListen, ...admit(tls?.linkIdentities ?? []) }, (server) =>
+      addLinkPort(server, member, context),
+    ));
   const unread = {
     bytesMax: UNREAD_BYTES_MAX,
     log: options.log,

@@ -1,0 +1,81 @@
+// How `oaas dev` identifies callers. Its gateway and object grid share one process, so a secret in
+// memory replaces the certificates of a cluster, and the tokens of `--as` replace the issuers.
+import { createHmac, randomBytes } from "node:crypto";
+
+import {
+  BUILT_IN_ISSUERS,
+  encodePrincipal,
+  parsePrincipal,
+  principalOf,
+} from "#api/workload/principal.ts";
+import type { Authenticated } from "#workloads/gateway/access/authenticate.ts";
+import { authenticate } from "#workloads/gateway/access/authenticate.ts";
+import type { RefusedToken } from "#workloads/gateway/identity/tokens.ts";
+import type { Embedding } from "#workloads/gateway/program.ts";
+import type { Callers } from "#workloads/odgm/invoke/function-call.ts";
+
+import { DEV_TOKEN_PREFIX } from "./dev-token.ts";
+
+/** The namespace of all classes in `oaas dev`. */
+export const DEV_NAMESPACE = "default";
+
+const DEFAULT_ACCOUNT = principalOf(
+  BUILT_IN_ISSUERS.kubernetes,
+  `system:serviceaccount:${DEV_NAMESPACE}:default`,
+  { namespace: DEV_NAMESPACE },
+);
+const DEV_BEARER = `Bearer ${DEV_TOKEN_PREFIX}`;
+const UNVERIFIED: RefusedToken = {
+  kind: "refused",
+  reason: "UNAUTHENTICATED",
+  message: "oaas dev has no issuers: use an API key, or choose a caller with --as",
+};
+
+/** Credentials of classes, "package.Class/MAC". They are valid until the process ends. */
+export function classCredentials(): Callers {
+  const secret = randomBytes(32);
+  const issue = (cls: string): string =>
+    `${cls}/${createHmac("sha256", secret).update(cls).digest("base64url")}`;
+  return {
+    namespace: DEV_NAMESPACE,
+    issue,
+    callerOf: (text) => {
+      const [cls = ""] = text.split("/");
+      return text === issue(cls) ? cls : undefined;
+    },
+  };
+}
+
+/** The gateway's view of these credentials, and of callers from outside. */
+export function gatewayCallers(credentials: Callers): Embedding["callers"] {
+  return {
+    credentialOf: (cls) => credentials.issue(cls),
+    callerOf: (text) => {
+      const cls = credentials.callerOf(text);
+      return cls === undefined ? undefined : { cls, namespace: DEV_NAMESPACE, isTrusted: true };
+    },
+    authenticate: (policy, presented) => {
+      const isClass = presented.caller !== undefined;
+      const chosen = isClass ? undefined : devCallerOf(presented.header("authorization"));
+      return chosen ?? authenticate(policy, presented, { verify: () => UNVERIFIED });
+    },
+  };
+}
+
+/** The caller of a request without a token or with one of `--as`; undefined for all others. */
+function devCallerOf(authorization: string | undefined): Authenticated | undefined {
+  if (authorization === undefined) {
+    return {
+      kind: "verified",
+      principal: DEFAULT_ACCOUNT,
+      header: encodePrincipal(DEFAULT_ACCOUNT),
+    };
+  }
+  if (!authorization.startsWith(DEV_BEARER)) return undefined;
+  const text = Buffer.from(authorization.slice(DEV_BEARER.length), "base64url").toString("utf8");
+  const parsed = parsePrincipal(text);
+  if (parsed.kind === "invalid") return UNVERIFIED;
+  const { principal } = parsed;
+  const kind = principal === undefined ? "anonymous" : "verified";
+  return { kind, principal, header: encodePrincipal(principal) };
+}
