@@ -27,6 +27,8 @@ export interface AnsweredCall extends AuditedCall {
 const INVOCATION_ID = 4;
 const NOTHING = new Uint8Array(0);
 const HIDDEN = "the call has failed; the gateway's log has the details";
+/** System errors whose text names nothing but the class. */
+const SHOWN_REASONS: ReadonlySet<string> = new Set(["RULES_PENDING", "CLASS_DISABLED"]);
 const OWN_STATUSES: ReadonlySet<number | undefined> = new Set([
   ResponseStatus.OKAY,
   ResponseStatus.INVALID_REQUEST,
@@ -94,7 +96,7 @@ export class OutsideSink implements CallSink {
 
   #messageOf(fault: CallFault): string {
     const { reason, message } = fault;
-    if (reason !== "RULES_PENDING" && outcomeOfFault(fault) === "system_error") {
+    if (!SHOWN_REASONS.has(reason) && outcomeOfFault(fault) === "system_error") {
       this.#audit.hidden(this.#call, reason, message);
       return HIDDEN;
     }
