@@ -98,12 +98,26 @@ it("releases the objects of a deleted map where there still is a target", async 
   expect(log).toEqual(["release a", "finished"]);
 });
 
-it.each([
-  ["the stored map agrees", "Out", 3, "released"],
-  ["the target has a current copy again", "Current", 3, "kept"],
-  ["the target has a newer epoch than the stored map", "Out", 4, "kept"],
-] as const)("a retired copy in the cache, while %s", async (_, state, targetEpoch, want) => {
-  const mapWith = (now: CopyState): RawstorMap => ({
+/** What differs from a cached map with a retired copy on "a" and a current copy on "b". */
+interface RetiredCopy {
+  /** The states of "a" and "b" in the stored map. */
+  readonly stored?: readonly [CopyState, CopyState];
+  readonly retiredEpoch?: number;
+  /** What the target "b" answers; 0 if it has no record of the volume. */
+  readonly currentEpoch?: number | Error;
+}
+
+it.each<readonly [string, RetiredCopy, string]>([
+  ["the stored map agrees", {}, "released"],
+  ["the target has a current copy again", { stored: ["Current", "Current"] }, "kept"],
+  ["the target has a newer epoch than the stored map", { retiredEpoch: 4 }, "kept"],
+  ["no current copy answers", { currentEpoch: new Error("connection refused") }, "kept"],
+  ["the current copy has lost its disk", { currentEpoch: 0 }, "kept"],
+  ["the copy that answers is no longer current", { stored: ["Out", "Out"] }, "kept"],
+])("a retired copy in the cache, while %s", async (_, given, want) => {
+  const cached = ["Out", "Current"] as const;
+  const { stored = cached, retiredEpoch = 3, currentEpoch = 3 } = given;
+  const mapWith = ([a, b]: readonly [CopyState, CopyState]): RawstorMap => ({
     apiVersion: "rawstor.io/v1alpha1",
     kind: "RawstorMap",
     metadata: { name: ID },
@@ -111,15 +125,18 @@ it.each([
       sizeBytes: 4096,
       epoch: 3,
       policy: { copies: 1, minCopies: 1, failureDomain: "Host" },
-      copies: [{ target: "a", address: "a:1", state: now, retiring: now === "Out" }],
+      copies: [
+        { target: "a", address: "a:1", state: a, retiring: a === "Out" },
+        { target: "b", address: "b:1", state: b },
+      ],
     },
   });
   const status = { conditions: [{ type: "Ready", status: "True" }] };
   const store = {
-    get: () => mapWith("Out"),
-    read: () => Promise.resolve(mapWith(state)),
-    list: () => [mapWith("Out")],
-    targets: () => [{ metadata: { name: "a" }, status }],
+    get: () => mapWith(cached),
+    read: () => Promise.resolve(mapWith(stored)),
+    list: () => [mapWith(cached)],
+    targets: () => ["a", "b"].map((name) => ({ metadata: { name }, status })),
     watch: () => () => undefined,
     change: () => Promise.resolve(),
     report: () => Promise.resolve(),
@@ -127,8 +144,9 @@ it.each([
   let confirming: Promise<void> | undefined;
   const objects: TargetObjects = {
     make: () => Promise.resolve(),
-    epoch: () => Promise.resolve(targetEpoch),
-    release: (_copy, _id, confirm) => (confirming = confirm(targetEpoch)),
+    epoch: () =>
+      currentEpoch instanceof Error ? Promise.reject(currentEpoch) : Promise.resolve(currentEpoch),
+    release: (_copy, _id, confirm) => (confirming = confirm(retiredEpoch)),
   };
   const done = () => Promise.resolve();
   const repairs = { needs: () => false, run: done, takeOver: done };

@@ -37,6 +37,19 @@ class OutdatedError extends PlatformError {
   }
 }
 
+/**
+ * A retired replica is kept because no current one answers. It is logged but not reported: the
+ * volume's status already shows the outage, and a report would replace that of its client.
+ */
+class NoSurvivorError extends PlatformError {
+  override readonly name = "NoSurvivorError";
+  override readonly code = "NO_SURVIVOR";
+
+  constructor(causes: readonly unknown[]) {
+    super(`no current copy answers: ${causes.map((cause) => errorMessage(cause)).join("; ")}`);
+  }
+}
+
 /** Reconciles volume maps. Each volume runs one step at a time; volumes proceed concurrently. */
 export class Worker {
   readonly #maps: MapStore;
@@ -101,7 +114,7 @@ export class Worker {
     const { revocation } = map.spec;
     if (revocation !== undefined && revocation.fenced !== true) return () => this.#fence(map);
     const retired = map.spec.copies.find((copy) => this.#mayDeleteCopy(copy));
-    if (retired !== undefined) return () => this.#deleteCopy(nameOf(map), retired);
+    if (retired !== undefined) return () => this.#deleteCopy(map, retired);
     const isUsed = map.spec.lease !== undefined && map.spec.lease.background !== true;
     if (isUsed || !this.#repairs.needs(map.spec, nameOf(map))) {
       this.#unchangedSince.delete(nameOf(map));
@@ -135,8 +148,11 @@ export class Worker {
       const count = (this.#failureCounts.get(id) ?? 0) + 1;
       this.#failureCounts.set(id, count);
       delayMs = backoffMs({ baseMs: RETRY_MIN_MS, maxMs: RETRY_MAX_MS }, count - 1);
-      const isOutdated = cause instanceof OutdatedError;
-      if (!isOutdated) await this.#reportFailure(id, errorMessage(cause));
+      if (cause instanceof NoSurvivorError) {
+        this.#log.warn("a retired copy is kept", { volume: id, error: cause.message });
+      } else if (!(cause instanceof OutdatedError)) {
+        await this.#reportFailure(id, errorMessage(cause));
+      }
     }
     this.#running.delete(id);
     if (delayMs !== undefined) this.#requeueAfter(id, delayMs);
@@ -187,12 +203,16 @@ export class Worker {
   }
 
   /** Deletes a retired replica's object from its target, then removes the replica from the map. */
-  async #deleteCopy(id: string, copy: MapCopy): Promise<void> {
+  async #deleteCopy(map: RawstorMap, copy: MapCopy): Promise<void> {
+    const id = nameOf(map);
     const targetExists = this.#maps.targets().some(({ metadata }) => metadata.name === copy.target);
     // Reread the map before deleting: the cache may be stale, and the target may hold a new replica
     // of this volume by now.
     const confirm = async (epoch: number): Promise<void> => {
+      const survivor = await this.#findSurvivor(map);
       const { spec } = await this.#maps.read(id);
+      const isCurrent = copiesIn(spec, "Current").some(({ target }) => target === survivor);
+      if (!isCurrent) throw new OutdatedError();
       const now = spec.copies.find(({ target }) => target === copy.target);
       if (now?.state !== "Out" || now.retiring !== true) throw new OutdatedError();
       if (epoch > spec.epoch) {
@@ -203,6 +223,24 @@ export class Worker {
     if (targetExists) await this.#objects.release(copy, id, confirm);
     await this.#maps.change(id, { kind: "forget", target: copy.target });
     this.#log.info("a copy was removed from its target", { volume: id, target: copy.target });
+  }
+
+  /**
+   * Returns the target of a current replica that answers and still has the volume. Without one, a
+   * retired replica must stay: it may be the only one left to promote. The targets are asked
+   * directly, because their Ready condition lags behind a failure.
+   */
+  async #findSurvivor(map: RawstorMap): Promise<string> {
+    const answers = copiesIn(map.spec, "Current").map(async (copy) => {
+      const epoch = await this.#objects.epoch(copy, nameOf(map));
+      if (epoch === 0) throw new Error(`${copy.target} has no record of the volume`);
+      return copy.target;
+    });
+    try {
+      return await Promise.any(answers);
+    } catch (cause: unknown) {
+      throw new NoSurvivorError((cause as AggregateError).errors);
+    }
   }
 
   async #deleteObjects(map: RawstorMap): Promise<void> {

@@ -2,7 +2,7 @@
 // checks, clients and replicas of an older release, and releases that were decided on an old map.
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
-import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { OstTarget, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { AttachRequest } from "#api/workload/volume-attachment.ts";
 import type { MapChange } from "#api/workload/volume-map.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
@@ -144,4 +144,19 @@ it("a release fails if a client has come since it was confirmed", async () => {
   await expect(releasing).rejects.toThrow(/epoch/);
   await client?.write(0, block(1));
   expect(bed.spec().copies.map(({ state }) => state)).toEqual(["Current", "Current"]);
+});
+
+it("mds releases a retired copy while a client uses the current one", async () => {
+  const ready = { type: "Ready", status: "True", reason: "Available", message: "" } as const;
+  const status = { conditions: [{ ...ready, lastTransitionTime: "2026-01-01T00:00:00Z" }] };
+  const targets = bed.store.targets().map((target): OstTarget => ({ ...target, status }));
+  jest.spyOn(bed.store, "targets").mockReturnValue(targets);
+  const [retired] = bed.spec().copies;
+  if (retired === undefined) throw new Error("no copy");
+  const client = await open("a", NEW);
+  await bed.store.change(ID, { kind: "policy", policy: { ...bed.spec().policy, copies: 1 } });
+  await bed.store.change(ID, { kind: "retire", target: retired.target });
+  await until("the copy to be removed", () => bed.spec().copies.length === 1);
+  expect(await targetObjects(keyOf).epoch(retired, ID)).toBe(0);
+  await client.write(0, block(1));
 });
