@@ -126,6 +126,8 @@ function markObject(text: TemplateText, manifest: Manifest): Manifest {
   if (kind === "NetworkPolicy") return markNetworkPolicy(text, manifest);
   // With it go the CA, the data of targets and all that an admin has put there.
   if (kind === "Namespace") return withAnnotation(manifest, KEEP);
+  // The maps stay after an uninstall. If one is deleted then, the next mds deletes its data.
+  if (metadata.name === "rawstor-map-protection") return withAnnotation(manifest, KEEP);
   return markOptional(text, manifest);
 }
 
