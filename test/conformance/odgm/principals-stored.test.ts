@@ -132,6 +132,7 @@ it(
     );
     expander.start();
     await waitUntil(() => expander.isDone, soon("two partitions"));
+    // The other move of this expansion has no records at all.
     const id = movingId("moving");
     await new LinkCaller(grid, ALICE).storeCalls(id);
     expander.want({ partitions: 4 });

@@ -272,6 +272,8 @@ class MoveAttempt {
     const { slots } = this.#context;
     await this.#catchUp();
     await this.#sendPending((reader) => this.#copy.last(reader));
+    // The target learns of an attempt from its first part, so empty slots need an empty one.
+    if (this.#partsSent === 0) await this.#sendPart([]);
     const command = {
       kind: "arrive",
       id: this.#id,
