@@ -1,7 +1,7 @@
 // All reads of one pass over a package, from caches only.
 
 import type { ClassRuntime, Environment, OPackage } from "#api/oaas/v1alpha1/index.ts";
-import { CLASS_RUNTIME, ENVIRONMENT, OPACKAGE } from "#api/oaas/v1alpha1/index.ts";
+import { CLASS_RUNTIME, ENVIRONMENT, OPACKAGE, parseClassRef } from "#api/oaas/v1alpha1/index.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind } from "#controllers/runtime/index.ts";
 
@@ -39,7 +39,32 @@ export function observe(key: ObjectKey, reader: Reader): ObservedPackage | undef
       reader.list(ENVIRONMENTS).map((environment) => [environment.metadata.name, environment]),
     ),
     runtimes: reader.owned(RUNTIMES, found.metadata.uid),
+    foreignRuntimes: reader
+      .list(RUNTIMES, { namespace: found.metadata.namespace ?? "" })
+      .flatMap((runtime) => {
+        const owner = foreignOwnerOf(runtime);
+        const isOurs = declaringPackageOf(runtime) === found.metadata.name;
+        return isOurs && owner !== undefined ? [{ owner, runtime }] : [];
+      }),
   };
+}
+
+/** The package that declares the class of a runtime, if another package deploys it. */
+export function declaringPackages(runtime: Live<ClassRuntime>): readonly ObjectKey[] {
+  const { namespace = "" } = runtime.metadata;
+  const name = declaringPackageOf(runtime);
+  return foreignOwnerOf(runtime) === undefined ? [] : [{ namespace, name }];
+}
+
+function declaringPackageOf({ spec }: ClassRuntime): string {
+  return parseClassRef(spec.class, "").package;
+}
+
+/** The OPackage that owns the runtime, unless that package declares its class. */
+function foreignOwnerOf(runtime: Live<ClassRuntime>): string | undefined {
+  const owner = runtime.metadata.ownerReferences?.find(({ controller }) => controller);
+  const isForeign = owner?.kind === OPACKAGE.kind && owner.name !== declaringPackageOf(runtime);
+  return isForeign ? owner.name : undefined;
 }
 
 /** Packages that this one depends on, also over others; itself not included. */

@@ -8,6 +8,7 @@ import { defineController, index, watch } from "#controllers/runtime/index.ts";
 import { OPACKAGE_SERVED, OPACKAGE_UNSERVED } from "./fields.ts";
 import {
   allPackages,
+  declaringPackages,
   DEPENDENCY_INDEX,
   dependencyKeys,
   ENVIRONMENTS,
@@ -46,6 +47,7 @@ export function opackageController(): AnyController {
     watches: [
       watch({ kind: ENVIRONMENTS, wakes: allPackages }),
       watch({ kind: PACKAGES, wakes: relatedPackages }),
+      watch({ kind: RUNTIMES, wakes: declaringPackages }),
     ],
     indexes: [index({ kind: PACKAGES, name: DEPENDENCY_INDEX, values: dependencyKeys })],
     permissions: [],

@@ -266,6 +266,43 @@ describe("a package with rules", () => {
     expect(condition("Protected")?.message).toContain("keeps its last accepted rules");
   });
 
+  it("is not Ready while it is suspended with a key that gateways still accept", async () => {
+    await protect();
+    await apply({ ...bank.spec, suspend: true });
+    expect(condition("Ready")).toMatchObject({ status: "True", reason: "Suspended" });
+    await apply({ ...REVOKED, suspend: true });
+    expect(condition("Ready")).toMatchObject({ status: "False", reason: "Suspended" });
+    expect(condition("Ready")?.message).toContain("keeps its last accepted rules and keys");
+  });
+
+  it("is not Ready while it is suspended with its first rules", async () => {
+    await apply(OPEN);
+    await run();
+    await apply({ ...bank.spec, suspend: true });
+    expect(condition("Ready")?.status).toBe("False");
+  });
+
+  it("is not Protected while another package runs its class without the present rules", async () => {
+    const library = { ...bank.spec, deployments: [] };
+    const own = [{ name: "account", class: "bank.Account" }];
+    const shop = { dependencies: [{ name: "bank" }], deployments: own };
+    const state = () => [condition("Protected")?.reason, condition("Ready")?.status];
+    await apply({ ...OPEN, deployments: [] });
+    // The open class Cart makes shop invalid as soon as bank.Account has rules.
+    await apply({ ...shop, classes: [{ name: "Cart" }] }, "shop");
+    await apply(library);
+    expect(collectionClass()?.allow).toBeUndefined();
+    expect(state()).toEqual(["Pending", "False"]);
+    expect(condition("Protected")?.message).toMatch(/^OPackage shop: bank.Account is still open/);
+    await apply(shop, "shop");
+    await run();
+    await route();
+    expect(state()).toEqual(["Protected", "True"]);
+    await apply({ ...shop, suspend: true }, "shop");
+    await apply({ ...library, classes: [{ ...ACCOUNT, allow: {} }] });
+    expect(state()).toEqual(["Pending", "False"]);
+  });
+
   it("warns of Folded ids and of Zenoh", async () => {
     await protect();
     expect(condition("RulesWarning")).toMatchObject({ status: "True", reason: "FoldedIds" });

@@ -27,7 +27,7 @@ import type { DeploymentPlan, RuntimeTarget } from "./plan/deployments.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
 import { dependentsOf } from "./plan/observed.ts";
 import { runtimeOrigins } from "./plan/field-origins.ts";
-import { protectionConditions } from "./status/protection.ts";
+import { protectionOf } from "./status/protection.ts";
 
 /** Status fields besides conditions and observedGeneration. */
 export type OPackageFields = Omit<OPackageStatus, "observedGeneration" | "conditions">;
@@ -68,6 +68,7 @@ export function computeStatus(
   const deployed = deployedCondition(judged, leaving);
   const deployments = [...judged.map((one) => one.status), ...leaving];
   const isHalted = outcome.kind === "refused" || plan.halt !== undefined;
+  const { conditions: protection, awaited: rules } = protectionOf(observed, plan, isHalted);
   return {
     fields: present({
       acceptedGeneration:
@@ -81,11 +82,11 @@ export function computeStatus(
       resourceRefs: nonEmpty(observed.runtimes.slice(0, REFS_MAX).map(refOf)),
     }),
     conditions: [
-      ...summary(observed, plan, { valid, planned, deployed, judged }),
+      ...summary(observed, plan, { valid, planned, deployed, rules, judged }),
       valid,
       planned,
       deployed,
-      ...protectionConditions(observed, plan, isHalted),
+      ...protection,
     ],
   };
 }
@@ -387,6 +388,8 @@ interface Parts {
   readonly valid: ConditionDraft;
   readonly planned: ConditionDraft;
   readonly deployed: ConditionDraft;
+  /** The condition Protected of a package with rules. */
+  readonly rules: ConditionDraft | undefined;
   readonly judged: readonly JudgedDeployment[];
 }
 
@@ -408,8 +411,8 @@ function summary(
     const message = `served until these packages no longer depend on it: ${users.join(", ")}`;
     return [ready("False", REASONS.InUse, message)];
   }
-  const { valid, planned, deployed } = parts;
-  const unready = [valid, planned, deployed].find((part) => part.status !== "True");
+  const { valid, planned, deployed, rules } = parts;
+  const unready = [valid, planned, deployed, rules].find((part) => part && part.status !== "True");
   if (plan.halt?.kind === "held") {
     const { reason, message } = plan.halt;
     const fine = unready === undefined && reason === REASONS.Suspended;

@@ -4,7 +4,9 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { conditions } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmCollection, ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveClassRuntime, effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { FUNCTION_PORTS } from "#api/workload/function.ts";
 import { bindingsOf } from "#controllers/class-runtime/plan.ts";
+import { functionUrl } from "#controllers/class-runtime/render/names.ts";
 import { hasRules } from "#controllers/odgm-collection/plan/generation.ts";
 
 /** A class with data whose committed generation is known. */
@@ -63,7 +65,10 @@ export function runtimeAccess(runtime: ClassRuntime): WantedAccess {
   const { metadata, spec, status } = runtime;
   const functions = bindingsOf(runtime).map(({ name, function: target = name }) => {
     const fn = spec.functions?.find((one) => one.name === target);
-    return [name, { external: fn?.provision?.staticUrl !== undefined }] as const;
+    // The route has the URL in status, which is a former staticUrl until the edit is reconciled.
+    const url = status?.functions?.find((one) => one.name === target)?.url;
+    const isOwn = url === undefined || url === functionUrl(runtime, target, FUNCTION_PORTS.service);
+    return [name, { external: fn?.provision?.staticUrl !== undefined || !isOwn }] as const;
   });
   return {
     resolvedClass: spec.resolvedClass,

@@ -8,6 +8,8 @@ import { AccessModifier, Partitioning } from "#api/gen/oprc-route_pb.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { accessOf, rulesDigest } from "#api/workload/class-access.ts";
 import type { ClassAddress } from "#api/workload/class-address.ts";
+import { FUNCTION_PORTS } from "#api/workload/function.ts";
+import { functionUrl } from "#controllers/class-runtime/render/names.ts";
 import { initialSlots } from "#controllers/odgm-collection/plan/slots.ts";
 
 import { wantedAddresses } from "./addresses.ts";
@@ -369,6 +371,25 @@ describe("routes.json", () => {
     expect(parseRoutesJson(routesJson(table({})))?.clss).toEqual([]);
   });
 
+  it("fits into a ConfigMap at the expense of the namespace that takes the most room", () => {
+    // One package can deploy 32 classes that inherit 64 rules of this length.
+    const allow = `caller.id == "${"ü".repeat(1000)}"`;
+    const functions = Array.from({ length: 64 }, (_, i) => ({ name: `f${i}`, allow }));
+    const classOf = (namespace: string, name: string, rules: number): OdgmCollection => {
+      const resolvedClass = { allow: {}, functions: functions.slice(0, rules) };
+      const found = collection(name, { resolvedClass, nodes: 0 });
+      return { ...found, metadata: { ...found.metadata, namespace } };
+    };
+    const many = Array.from({ length: 32 }, (_, i) => classOf("large", `C${i}`, 32));
+    const found = table({ collections: [...many, classOf("small", "Largest", 64)] });
+    const text = routesJson(found);
+    const written = parseRoutesJson(text)?.clss.map(({ name }) => name) ?? [];
+    expect(Buffer.byteLength(text)).toBeLessThanOrEqual(2 ** 20);
+    expect(Buffer.byteLength(text)).toBeGreaterThan(0.9 * 2 ** 20);
+    expect(written).toContain("shop.Largest");
+    expect(written).toEqual(written.toSorted());
+  });
+
   it.each(["", "[]", "{", '{"clss":3}'])("takes %j for none", (text) => {
     expect(parseRoutesJson(text)).toBeUndefined();
   });
@@ -452,6 +473,25 @@ describe("a class with rules", () => {
       expect(clss).toMatchObject([{ disabled: false, functions: [{ allow: "" }] }]);
       expect(clss[0]?.protection).toBeUndefined();
     }
+  });
+
+  it.each(["{", "null"])("keeps them if a member reports %j as its class", (resolvedClassJson) => {
+    const told = create(CollectionSpecSchema, { ...committed(), resolvedClassJson });
+    const classes = routedClasses([], [collection("Cart", { routes })], () => told);
+    const context = { clusterUid: UID, addresses: new Map() };
+    const found = routingTable(classes, context, up({ resolvedClass, routes }));
+    expect(found.clss).toMatchObject([want]);
+  });
+
+  it("sends no credential to a former staticUrl that status still names", () => {
+    const deployed = [{ name: "add", provision: { deployment: { image: "add:1" } } }];
+    const edited = withoutData({ resolvedClass, functions: deployed });
+    const url = functionUrl(edited, "add", FUNCTION_PORTS.service);
+    const reconciled = { ...edited, status: { functions: [{ name: "add", url }] } };
+    expect([edited, reconciled].map((one) => table({ runtimes: [one] }).clss)).toMatchObject([
+      [{ functions: [{ url: "http://add:80", external: true }] }],
+      [{ functions: [{ url, external: false }] }],
+    ]);
   });
 
   it("is not routed if it was refused from the start", () => {

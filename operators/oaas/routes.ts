@@ -259,11 +259,50 @@ function compare(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** The text that the ConfigMap of routes holds: proto3 JSON, one class or issuer per line. */
-export function routesJson(table: ClsRoutingTable): string {
-  const lines = table.clss.map((route) => JSON.stringify(toJson(ClsRoutingSchema, route)));
+/** A ConfigMap holds 1 MiB. */
+const ROUTES_BYTES_MAX = 1_040_000;
+
+/** The text of the ConfigMap of routes, and the classes that did not fit into it. */
+export interface RoutesFile {
+  readonly text: string;
+  readonly omitted: readonly ClsRouting[];
+}
+
+/**
+ * Proto3 JSON, one class or issuer per line. If the table is too large, the namespaces that take
+ * the most room lose their largest classes. A file that cannot be written would keep the revoked
+ * keys of every namespace; an omitted class is only unknown until a gateway reaches the operator.
+ */
+export function routesFile(table: ClsRoutingTable): RoutesFile {
   const issuers = table.issuers.map((one) => JSON.stringify(toJson(IssuerRouteSchema, one)));
-  return `{"clss":[\n${lines.join(",\n")}\n],"issuers":[\n${issuers.join(",\n")}\n]}\n`;
+  const textOf = (lines: readonly string[]): string =>
+    `{"clss":[\n${lines.join(",\n")}\n],"issuers":[\n${issuers.join(",\n")}\n]}\n`;
+  const entries = table.clss.map((route) => {
+    const line = JSON.stringify(toJson(ClsRoutingSchema, route));
+    return { route, line, bytes: Buffer.byteLength(`${line},\n`) };
+  });
+  const used = new Map<string, number>();
+  const ranked = entries
+    .toSorted((a, b) => a.bytes - b.bytes)
+    .map(({ route, bytes }) => {
+      const namespaceBytes = (used.get(route.namespace) ?? 0) + bytes;
+      used.set(route.namespace, namespaceBytes);
+      return { route, bytes, namespaceBytes };
+    })
+    .sort((a, b) => a.namespaceBytes - b.namespaceBytes);
+  let room = ROUTES_BYTES_MAX - Buffer.byteLength(textOf([]));
+  const omitted = new Set<ClsRouting>();
+  for (const { route, bytes } of ranked) {
+    if (bytes > room) omitted.add(route);
+    else room -= bytes;
+  }
+  const lines = entries.filter(({ route }) => !omitted.has(route)).map(({ line }) => line);
+  return { text: textOf(lines), omitted: [...omitted] };
+}
+
+/** The text of {@link routesFile}. */
+export function routesJson(table: ClsRoutingTable): string {
+  return routesFile(table).text;
 }
 
 /** Reads {@link routesJson} back; undefined if it is not that. */

@@ -19,7 +19,7 @@ import type { MemberPool } from "./grpc/member-pool.ts";
 import type { ClusterIssuer } from "./issuers/cluster-issuer.ts";
 import { issuerRoutes } from "./issuers/routes.ts";
 import { routedClasses } from "./routed.ts";
-import { parseRoutesJson, routesJson, RouteTable } from "./routes.ts";
+import { parseRoutesJson, routesFile, RouteTable } from "./routes.ts";
 
 const COLLECTION = defineKind<OdgmCollection>(ODGM_COLLECTION);
 const RUNTIME = defineKind<ClassRuntime>(CLASS_RUNTIME);
@@ -129,7 +129,7 @@ export class Routing {
     const table = this.table.current();
     if (table === undefined) return false;
     const { namespace, log } = this.#options;
-    const text = routesJson(table);
+    const { text, omitted } = routesFile(table);
     if (this.#writtenMap()?.data?.[ROUTES_CONFIG_MAP.key] === text) return true;
     const object = {
       apiVersion: "v1",
@@ -143,6 +143,13 @@ export class Routing {
     };
     try {
       await client.apply(KINDS.ConfigMap, object, { fieldManager: FIELD_MANAGERS.routes });
+      if (omitted.length > 0) {
+        log.warn("some routes do not fit into the ConfigMap", {
+          classes: omitted.length,
+          namespaces: [...new Set(omitted.map((route) => route.namespace))].join(", "),
+          effect: "a gateway that starts while no operator is reachable does not serve them",
+        });
+      }
       return true;
     } catch (cause) {
       log.warn("routes could not be written, trying again", { error: errorReasons(cause) });

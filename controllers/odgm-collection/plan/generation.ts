@@ -3,8 +3,8 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
-import type { ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { jsonHasRules } from "#api/workload/class-access.ts";
 import { memberAddresses } from "#api/workload/odgm-names.ts";
 
 import type { FormattedMember, WantedCollection } from "./assignment.ts";
@@ -168,9 +168,7 @@ function wantedCollection(
   };
 }
 
-/** Whether the class of this generation has rules. */
+/** Whether the class of this generation has rules. Never throws: a tenant's pod reported it. */
 export function hasRules({ resolvedClassJson }: CollectionSpec): boolean {
-  if (resolvedClassJson === "") return false;
-  // The text is the JSON of a ResolvedClass that this controller wrote.
-  return (JSON.parse(resolvedClassJson) as ResolvedClass).allow !== undefined;
+  return jsonHasRules(resolvedClassJson);
 }

@@ -21,6 +21,15 @@ export interface ObservedPackage {
   readonly environments: ReadonlyMap<string, Environment>;
   /** The ClassRuntimes of this package, whatever state they are in, sorted by name. */
   readonly runtimes: readonly ClassRuntime[];
+  /** The ClassRuntimes in which other packages deploy classes of this one. */
+  readonly foreignRuntimes?: readonly ForeignRuntime[];
+}
+
+/** A runtime of another package. */
+export interface ForeignRuntime {
+  /** Name of the OPackage that owns it. */
+  readonly owner: string;
+  readonly runtime: ClassRuntime;
 }
 
 /** Name of the observed package. */

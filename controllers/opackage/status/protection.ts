@@ -4,50 +4,72 @@
 import type { Condition, ConditionDraft } from "#api/meta/index.ts";
 import { conditions as types, REASONS } from "#api/meta/index.ts";
 import type { ClassRuntime, ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
+import { wireClassId } from "#api/oaas/v1alpha1/index.ts";
 import { accessOf, rulesDigest } from "#api/workload/class-access.ts";
-import { ADD_RULES, OPEN_TO_ALL, protectedCondition } from "#controllers/objects/index.ts";
+import { ADD_RULES, OPEN_TO_ALL, present, protectedCondition } from "#controllers/objects/index.ts";
 
 import type { PackagePlan } from "../plan.ts";
-import type { ObservedPackage } from "../plan/observed.ts";
+import type { ForeignRuntime, ObservedPackage } from "../plan/observed.ts";
 import { deployedClass } from "../plan/rules.ts";
 
 const NOT_APPLIED = "this version of the package is not applied (see Ready)";
 
-/** Protected, and RulesWarning if a runtime has it. `isHalted`: the spec is not being applied. */
-export function protectionConditions(
+/** What a package reports about its rules. */
+export interface PackageProtection {
+  /** Protected, and RulesWarning if a runtime has it. */
+  readonly conditions: readonly ConditionDraft[];
+  /** The condition Protected, if Ready has to wait for it. */
+  readonly awaited: ConditionDraft | undefined;
+}
+
+/** `isHalted`: the spec is not being applied. */
+export function protectionOf(
   observed: ObservedPackage,
   plan: PackagePlan,
   isHalted: boolean,
-): readonly ConditionDraft[] {
+): PackageProtection {
   const warnings = observed.runtimes.flatMap((runtime) => {
     const found = runtime.status?.conditions?.find(({ type }) => type === types.RULES_WARNING);
     return found === undefined ? [] : [ofRuntime(runtime, found)];
   });
   const [first] = warnings;
   const message = warnings.map((warning) => warning.message).join("; ");
-  return [packageCondition(observed, plan, isHalted), ...(first ? [{ ...first, message }] : [])];
+  const awaited = hasRules(observed, plan, isHalted)
+    ? rulesCondition(observed, plan, isHalted)
+    : undefined;
+  const open = `the package has no rules: ${OPEN_TO_ALL}; on each class, ${ADD_RULES}`;
+  const condition = awaited ?? protectedCondition("Open", open);
+  return { conditions: [condition, ...(first ? [{ ...first, message }] : [])], awaited };
 }
 
-function packageCondition(
+/** Whether the spec has rules, or a runtime keeps those of the last accepted spec. */
+function hasRules(
   { package: { spec }, runtimes }: ObservedPackage,
   plan: PackagePlan,
   isHalted: boolean,
-): ConditionDraft {
+): boolean {
   const resolutions = [...plan.classes, ...plan.deployments.flatMap((d) => d.resolution ?? [])];
   const bodies = [...(spec.classes ?? []), ...resolutions.map(({ resolved }) => resolved)];
   const keepsRules = isHalted && runtimes.some((one) => one.spec.resolvedClass?.allow);
-  if (!bodies.some(({ allow }) => allow !== undefined) && !keepsRules) {
-    const message = `the package has no rules: ${OPEN_TO_ALL}; on each class, ${ADD_RULES}`;
-    return protectedCondition("Open", message);
-  }
+  return keepsRules || bodies.some(({ allow }) => allow !== undefined);
+}
+
+function rulesCondition(
+  { package: { spec }, runtimes, foreignRuntimes = [] }: ObservedPackage,
+  plan: PackagePlan,
+  isHalted: boolean,
+): ConditionDraft {
   const wanted = new Map(
     plan.deployments.flatMap(({ resolution, runtimes: targets }) =>
       targets.map(({ name }) => [name, resolution && deployedClass(spec, resolution)] as const),
     ),
   );
-  const states = runtimes.map((runtime) =>
-    runtimeCondition(runtime, wanted.get(runtime.metadata.name ?? ""), isHalted),
-  );
+  const states = [
+    ...runtimes.map((runtime) =>
+      runtimeCondition(runtime, wanted.get(runtime.metadata.name ?? ""), isHalted),
+    ),
+    ...foreignRuntimes.map((foreign) => foreignCondition(foreign, plan)),
+  ];
   const worst =
     states.find(({ reason }) => reason === REASONS.Open) ??
     states.find(({ status }) => status !== "True");
@@ -61,6 +83,15 @@ function packageCondition(
       ? "the classes have rules, and none is deployed"
       : "gateways, data pods and function pods have the present rules of every class";
   return protectedCondition("Protected", message);
+}
+
+/** The rules of such a runtime come from this package, and its caller settings from its owner. */
+function foreignCondition({ owner, runtime }: ForeignRuntime, plan: PackagePlan): ConditionDraft {
+  const { class: cls, resolvedClass } = runtime.spec;
+  const declared = plan.classes.find(({ member }) => wireClassId(member) === cls)?.resolved;
+  const wanted = declared && present({ ...declared, callers: resolvedClass?.callers });
+  const condition = runtimeCondition(runtime, wanted, false);
+  return { ...condition, message: `OPackage ${owner}: ${condition.message}` };
 }
 
 /** `wanted` is undefined if the spec no longer has this runtime, or cannot resolve its class. */

@@ -1,5 +1,6 @@
 // Whether the class of a collection has rules (`allow`), read once per generation.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { jsonHasRules } from "#api/workload/class-access.ts";
 
 type ClassSource = Pick<CollectionSpec, "resolvedClassJson">;
 
@@ -9,19 +10,8 @@ const known = new WeakMap<ClassSource, boolean>();
 export function isProtected(spec: ClassSource): boolean {
   let result = known.get(spec);
   if (result === undefined) {
-    result = hasRules(spec.resolvedClassJson);
+    result = jsonHasRules(spec.resolvedClassJson);
     known.set(spec, result);
   }
   return result;
-}
-
-function hasRules(json: string): boolean {
-  if (json === "") return false;
-  let cls: unknown;
-  try {
-    cls = JSON.parse(json);
-  } catch {
-    return true;
-  }
-  return typeof cls !== "object" || cls === null || Array.isArray(cls) || "allow" in cls;
 }
