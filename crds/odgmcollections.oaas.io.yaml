@@ -258,23 +258,22 @@ spec:
                   type: object
                   properties:
                     allow:
-                      description: "Who may call the class from outside its package. If one class of a package has rules,
-                        all need them. Default: the class is open to everyone who reaches the
-                        gateway."
+                      description: "Rules for callers from outside the package. If one class of a package has rules, all
+                        need them. Default: the class is open to everyone who reaches the gateway."
                       type: object
                       properties:
                         call:
-                          description: Who may call the functions and fetch their results. A binding's `allow` replaces it.
+                          description: Rule for calls of functions and for their results. A binding's `allow` replaces it.
                           type: string
                           minLength: 1
                           maxLength: 1024
                         read:
-                          description: Who may read state without a function, and list objects (`object.id` is then empty).
+                          description: Rule for reads without a function, and for listings (`object.id` is then empty).
                           type: string
                           minLength: 1
                           maxLength: 1024
                         write:
-                          description: Who may write or delete state without a function.
+                          description: Rule for writes and deletions without a function.
                           type: string
                           minLength: 1
                           maxLength: 1024
@@ -319,8 +318,8 @@ spec:
                           x-kubernetes-list-map-keys:
                             - name
                         audit:
-                          description: "What gateways write to their audit log. Default: refusals and writes of raw state. All
-                            adds every other call. Needs rules."
+                          description: "Level of the gateways' audit log. Default: refusals and writes of raw state. All adds
+                            every other call. Needs rules."
                           type: string
                           enum:
                             - Default
@@ -416,8 +415,7 @@ spec:
                               - Internal
                               - Private
                           allow:
-                            description: Who may call this function; replaces the class's `allow.call`. Needs `allow` on the
-                              class.
+                            description: Rule for this function; replaces the class's `allow.call`. Needs `allow` on the class.
                             type: string
                             minLength: 1
                             maxLength: 1024
