@@ -190,6 +190,18 @@ describe("rules", () => {
     expect(await statusOf("GET shop.Cart/0/objects?prefix=alice", alice)).toBe(403);
   });
 
+  it.each(["1.1", "2"])("HTTP/%s keeps a body while its token is checked", async (version) => {
+    const token = await provider.tokenFor("alice", { claims: { version } });
+    const headers = { authorization: `Bearer ${token}`, "content-type": "text/plain" };
+    const path = `/api/class/shop.Cart/0/objects/alice/entries/http${version}`;
+    const init = { method: "PUT", headers, body: "x".repeat(100_000) };
+    const { status } = await (version === "2"
+      ? http2Request(gateway.url, path, init)
+      : fetch(`${gateway.url}${path}`, init));
+    const stored = await (await fetch(`${gateway.url}${path}`, { headers })).text();
+    expect([status, stored.length]).toEqual([200, init.body.length]);
+  });
+
   it("Merge returns no state to a caller who may only write", async () => {
     const object = { entries: { merged: { data: Uint8Array.of(1) } } };
     const merge = (headers: Fields) =>

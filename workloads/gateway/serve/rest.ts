@@ -26,6 +26,7 @@ import {
   restFault,
   restFromCall,
 } from "#workloads/core/net/rest/index.ts";
+import type { BodyResult } from "#workloads/platform/bytes/index.ts";
 import { GrpcFailure, inflateInTurn } from "#workloads/platform/grpc/index.ts";
 
 import type { Admission } from "../access/guard.ts";
@@ -132,6 +133,8 @@ export class RestCall {
   #isAnswered = false;
   /** Set by {@link RestCall.admit} for a protected class. */
   #pass: Pass | undefined;
+  /** Set by {@link RestCall.admit} if it has begun to read the body. */
+  #earlyBody: Promise<BodyResult> | undefined;
 
   constructor(
     exchange: Exchange,
@@ -199,7 +202,7 @@ export class RestCall {
     this.respond(fault.status, headers, renderFault(fault));
   }
 
-  /** Asks the guard before the body is read. Answers a refusal itself, else calls `serve`. */
+  /** Asks the guard. Answers a refusal itself, else calls `serve`. */
   admit(route: ApiRoute, serve: () => void): void {
     const operation = restOperation(route);
     const admission = this.options.caller.admit({
@@ -214,6 +217,11 @@ export class RestCall {
     if (!("then" in admission)) {
       this.#proceed(admission, serve);
       return;
+    }
+    // HTTP/2 drops what arrives before it is asked for, and the token's check takes longer.
+    if (route.verb === "put" || route.verb === "post") {
+      const limit = this.options.maxPayloadBytes;
+      this.#earlyBody = new Promise((resolve) => this.exchange.readBody(limit, resolve));
     }
     let isGone = false;
     this.exchange.onGone(() => (isGone = true));
@@ -241,7 +249,7 @@ export class RestCall {
       this.respond(415, headers, renderFault(restFault(415, "UNSUPPORTED_MEDIA_TYPE", text)));
       return;
     }
-    this.exchange.readBody(limit, (result) => {
+    this.#readBody(limit, (result) => {
       switch (result.kind) {
         case "body":
           if (coding === undefined) this.run(() => use(result.bytes));
@@ -256,6 +264,11 @@ export class RestCall {
           assertNever(result);
       }
     });
+  }
+
+  #readBody(limit: number, done: (result: BodyResult) => void): void {
+    if (this.#earlyBody === undefined) this.exchange.readBody(limit, done);
+    else void this.#earlyBody.then((result) => this.run(() => done(result)));
   }
 
   #inflate(bytes: Buffer, encoding: string, use: (body: Buffer) => void): void {
