@@ -41,6 +41,9 @@ test.each([
   ["cel.bind(a, caller.id + caller.id, a == a)", "bind() is not available"],
   ["{'a': [caller.id.split('').join(caller.id)]}.a[0] == ''", "join() is not available"],
   ["[1, 2].all(a, !([1, 2].exists(b, a == b)))", "exists() is nested"],
+  ["(object.id + object.id).split('').all(c, c != '')", "all() must loop over"],
+  ["[caller.id + caller.id].all(c, c + c != '')", "all() must loop over"],
+  ["caller.claims.groups.all(g, caller.id.split('') != [])", "split() is inside a loop"],
 ])("%s could stall the gateway and is refused", (text, problem) => {
   expect(ruleProblem(text)).toContain(problem);
 });
@@ -51,4 +54,16 @@ test.each([
   "caller.claims.email.lowerAscii().endsWith('@example.com') || caller.claims.x == null",
 ])("%s is accepted", (text) => {
   expect(ruleProblem(text)).toBeUndefined();
+});
+
+test.each([
+  ["caller.claims.aud.exists(a, a == 'x')", 200, undefined],
+  ["caller.claims['aud'].exists(a, a == 'x' || 1 / 0 == 1 || 1 / 0 == 2)", 1400, "too many steps"],
+  ["caller.claims.aud[0].split('').all(c, c != 'x' && c != 'y')", 1400, "too many steps"],
+  ["true || caller.claims.missing.all(c, c == 'x')", 1, undefined],
+])("the loops of %s are limited (%d items)", (text, count, problem) => {
+  const aud = ["a".repeat(count), ...Array.from({ length: count }, () => "a"), "x"];
+  const caller = principalOf("login", "alice", { claims: { aud } });
+  const facts = { caller, object: { id: "", namespace: "prod" }, request: { function: "" } };
+  expect(compileRule(text)(facts)).toEqual(problem && expect.stringContaining(problem));
 });

@@ -1,10 +1,11 @@
 // The `allow` rules of a class: CEL over the caller and the call. The operator type-checks them
 // when it plans a package, and the gateway evaluates them. Language: github.com/google/cel-spec.
-import { Environment } from "@marcbachmann/cel-js";
+import { Environment, serialize } from "@marcbachmann/cel-js";
 
 import { errorMessage } from "../base/index.ts";
 import type { Principal } from "./principal.ts";
-import { costProblem } from "./rule-cost.ts";
+import type { Loop } from "./rule-cost.ts";
+import { costProblem, LOOP_STEPS_MAX, loopsOf } from "./rule-cost.ts";
 
 /** What a rule can ask about. */
 export interface RuleFacts {
@@ -56,12 +57,30 @@ export function compileRule(text: string): RuleCheck {
   const problem = ruleProblem(text);
   if (problem !== undefined) return () => `it is invalid: ${problem}`;
   const evaluate = ENVIRONMENT.parse(text);
+  const loops = loopsOf(evaluate.ast).map(stepCounter);
   return (facts) => {
     if (facts.caller === undefined) return "it needs a credential";
+    const steps = loops.reduce((sum, count) => sum + count(facts), 0);
+    if (steps > LOOP_STEPS_MAX) {
+      return `its loops would take too many steps: ${steps}, and the limit is ${LOOP_STEPS_MAX}`;
+    }
     try {
       return evaluate(facts) === true ? undefined : "it is false";
     } catch (cause: unknown) {
       return `it failed: ${firstLine(cause)}`;
+    }
+  };
+}
+
+/** Counts the steps of a loop before it runs, because the library cannot interrupt one. */
+function stepCounter({ range, steps }: Loop): (facts: RuleFacts) => number {
+  const size = ENVIRONMENT.parse(`size(${serialize(range)})`);
+  return (facts) => {
+    try {
+      return Number(size(facts)) * steps;
+    } catch {
+      // The loop fails in the same way before its first step, and the rule reports that.
+      return 0;
     }
   };
 }
