@@ -162,6 +162,15 @@ describe("the stored calls of a protected class", () => {
     expect([headers[PRINCIPAL], headers[CREDENTIAL]?.split(".").length]).toEqual([ALICE, 3]);
   });
 
+  it.each([
+    [ResponseStatus.APP_ERROR, true],
+    [ResponseStatus.SYSTEM_ERROR, false],
+  ])("quote a step's answer with status %d in a macro's error: %s", async (status, isQuoted) => {
+    target.answer = () => status;
+    const answer = Buffer.concat(await as(ALICE).invoke(requestOf("flow", `fails${status}`)));
+    expect([answer.includes("step one"), answer.includes("said")]).toEqual([true, isQuoted]);
+  });
+
   it("show their claims neither in a lookup nor in the log", async () => {
     const { promise, resolve } = Promise.withResolvers<ResponseStatus>();
     target.answer = () => promise;

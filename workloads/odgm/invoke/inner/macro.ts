@@ -13,7 +13,11 @@ import { jsonOfEntry } from "#workloads/core/grid/entries/index.ts";
 import { eventDepth, eventTrace } from "#workloads/core/grid/events/index.ts";
 import type { FlowCall, StepEnd } from "#workloads/core/grid/flows/index.ts";
 import { FlowProgress } from "#workloads/core/grid/flows/index.ts";
-import { encodeDefaultArgs, INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
+import {
+  encodeDefaultArgs,
+  INVOCATION_HEADER,
+  restFromCall,
+} from "#workloads/core/net/rest/index.ts";
 import { scanFields } from "#workloads/core/net/protobuf/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
@@ -22,6 +26,7 @@ import { refuse } from "../../base/errors.ts";
 import { statusName } from "../../events/deliver.ts";
 import type { OwnOutcome } from "../../events/invoker.ts";
 import type { ServedCollection } from "../../member/collection.ts";
+import { isProtected } from "../../meta/protection.ts";
 import type { StoredObject } from "../../shards/shard.ts";
 import type { CallEnded } from "../function-call.ts";
 import { jsonResponse, parsePayload, refusalResponse, resultOf } from "./answer.ts";
@@ -221,9 +226,23 @@ class MacroRun {
       if (isAgain && this.#nowMs + pauseMs < untilMs) {
         time.timers.schedule(pauseMs, () => this.#try(attempt, retries + 1));
       } else {
-        this.#ended(attempt, endOf(outcome));
+        this.#ended(attempt, this.#endOf(call, outcome));
       }
     });
+  }
+
+  /**
+   * A macro fails with an application error, which the gateway passes on. So a protected class logs
+   * the text of a step's system error instead of quoting it.
+   */
+  #endOf({ step }: FlowCall, outcome: OwnOutcome): StepEnd {
+    const { spec, fn } = this.#job;
+    const end = endOf(outcome);
+    if (end.ok || !isProtected(spec) || !isSystemError(outcome)) return end;
+    const fields = { collection: spec.collection, fn: fn.name, step, reason: end.message };
+    this.#host.log.warn("a step of a macro has failed", fields);
+    const code = outcome.kind === "failed" ? outcome.failure.code : "SYSTEM_ERROR";
+    return { ok: false, message: `${code}: the log of the data pod has the details` };
   }
 
   #headers(key: string): Readonly<Record<string, string>> {
@@ -258,6 +277,15 @@ interface StepAttempt {
   readonly untilMs: number;
   isOver: boolean;
   stopTimer: () => void;
+}
+
+function isSystemError(outcome: OwnOutcome): boolean {
+  if (outcome.kind === "answered") {
+    const { status: code } = outcome.response;
+    return code !== ResponseStatus.APP_ERROR && code !== ResponseStatus.INVALID_REQUEST;
+  }
+  const { status: code, code: reason, message } = outcome.failure;
+  return restFromCall({ code, reason, message }).status >= 500;
 }
 
 function endOf(outcome: OwnOutcome): StepEnd {
