@@ -11,6 +11,15 @@ export const PRINCIPAL_HEADER = "x-oprc-principal";
 /** Value of the header for a caller without a credential. */
 export const ANONYMOUS = "null";
 
+/**
+ * Value of the header when a member delivers the trigger of a single object to a gateway. Any
+ * client of an open class can store one, so the gateway treats the call as anonymous.
+ */
+export const OBJECT_TRIGGER = "object-trigger";
+
+/** Message of the RULES_PENDING with which a function refuses a call before it runs. */
+export const NO_PRINCIPAL_MESSAGE = `the class has rules, and the call has no ${PRINCIPAL_HEADER}`;
+
 /** Longest value of the header. Common gRPC servers accept 8 KiB for all metadata together. */
 export const PRINCIPAL_BYTES_MAX = 6144;
 

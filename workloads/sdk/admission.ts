@@ -7,7 +7,7 @@ import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { namespaceOfMember } from "#api/workload/class-address.ts";
 import type { CallerTrust } from "#api/workload/function.ts";
-import { parsePrincipal, PRINCIPAL_HEADER } from "#api/workload/principal.ts";
+import { NO_PRINCIPAL_MESSAGE, parsePrincipal, PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { REASON_ROWS } from "#api/workload/reasons.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
@@ -67,12 +67,7 @@ export class Admission {
       throw refusal("UNAUTHENTICATED", `${message}: call it through the gateway`);
     }
     const header = call.header(PRINCIPAL_HEADER);
-    if (header === undefined) {
-      throw refusal(
-        "RULES_PENDING",
-        `the class has rules, and the call has no ${PRINCIPAL_HEADER}`,
-      );
-    }
+    if (header === undefined) throw refusal("RULES_PENDING", NO_PRINCIPAL_MESSAGE);
     const parsed = parsePrincipal(header);
     if (parsed.kind === "invalid") throw refusal("UNAUTHENTICATED", parsed.problem);
     return parsed.principal && frozenCaller(parsed.principal);

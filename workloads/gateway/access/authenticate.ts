@@ -8,6 +8,7 @@ import {
   API_KEY_PREFIX,
   classPrincipal,
   encodePrincipal,
+  OBJECT_TRIGGER,
   parsePrincipal,
   PRINCIPAL_HEADER,
 } from "#api/workload/principal.ts";
@@ -78,8 +79,9 @@ function classIdentity(
   // A credential that names no namespace was issued while the package was open.
   const isValid = isInside ? caller.isUnscoped !== true : caller.namespace !== "";
   if (!caller.isTrusted || !isValid) return refused("x-oprc-caller is invalid or has expired");
-  const given = isInside ? header(PRINCIPAL_HEADER) : undefined;
-  if (given !== undefined && PRINTABLE.test(given)) {
+  const given = header(PRINCIPAL_HEADER);
+  if (given === OBJECT_TRIGGER) return isInside ? { ...NOBODY, kind: "inside" } : NOBODY;
+  if (isInside && given !== undefined && PRINTABLE.test(given)) {
     const parsed = parsePrincipal(given);
     if (parsed.kind === "ok") return { kind: "inside", principal: parsed.principal, header: given };
   }

@@ -33,7 +33,7 @@ export interface DeliveryRoutes {
   readonly namespace: string | undefined;
 }
 
-/** An attempt with the settings of its class. `principal` is undefined for an open class. */
+/** An attempt with the settings of its class. `principal` is the value of that header. */
 interface Delivery extends Attempt {
   readonly policy: EffectiveEvents;
   readonly principal: string | undefined;

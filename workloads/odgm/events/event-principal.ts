@@ -1,24 +1,26 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { ANONYMOUS } from "#api/workload/principal.ts";
+import { ANONYMOUS, OBJECT_TRIGGER } from "#api/workload/principal.ts";
 import type { StoredEvent } from "#workloads/core/grid/events/index.ts";
 import { isDeclaredTarget } from "#workloads/core/grid/events/index.ts";
 
 import { ownPrincipal } from "../meta/principals.ts";
 import { isProtected } from "../meta/protection.ts";
 import type { ClassEvents } from "../shards/class-events.ts";
+import type { DeliveryRoutes } from "./deliver.ts";
 
 /**
- * Returns the principal for the call of an event; undefined if the class is open. The triggers and
- * timers of a class run as the class. The triggers of a single object run as an anonymous caller,
- * because any client may have written them while the class was open.
+ * Returns the principal header for the call of an event. The triggers and timers of a class run as
+ * the class, for which an open class needs no header. The triggers of a single object run as an
+ * anonymous caller, because any client may have written them while the class was open.
  */
 export function eventPrincipal(
   spec: CollectionSpec,
   { targets }: Pick<ClassEvents, "targets">,
   { event }: StoredEvent,
-  namespace: string | undefined,
+  routes: Pick<DeliveryRoutes, "namespace" | "serves">,
 ): string | undefined {
-  if (!isProtected(spec)) return undefined;
   const isDeclared = event.kind === "Timer" || isDeclaredTarget(targets, event);
-  return isDeclared ? ownPrincipal(spec, namespace) : ANONYMOUS;
+  if (!isDeclared && !routes.serves(event.target.cls)) return OBJECT_TRIGGER;
+  if (!isProtected(spec)) return undefined;
+  return isDeclared ? ownPrincipal(spec, routes.namespace) : ANONYMOUS;
 }

@@ -159,7 +159,7 @@ export class Events {
       deliver: (attempt, policy, done) => {
         const { spec } = collection;
         const declared = classEvents(spec, defaults);
-        const principal = eventPrincipal(spec, declared, attempt.stored, routes.namespace);
+        const principal = eventPrincipal(spec, declared, attempt.stored, routes);
         deliver(routes, source, { ...attempt, policy, principal }, done);
       },
       time,

@@ -112,6 +112,7 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   "OUTCOME_UNKNOWN",
   "OVERLOADED",
   "LINK_BUSY",
+  "RATE_LIMITED",
 ]);
 
 function failed(failure: GrpcFailure): OwnOutcome {

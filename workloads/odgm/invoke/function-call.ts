@@ -5,6 +5,7 @@ import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { Condition } from "#api/workload/condition.ts";
 import { readCondition } from "#api/workload/condition.ts";
+import { NO_PRINCIPAL_MESSAGE } from "#api/workload/principal.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
@@ -114,8 +115,9 @@ export function callFunction(host: CallingHost, job: Job, done: CallEnded): () =
       concurrencyMax: fn.maxConcurrency,
       route: fn,
     };
-    cancel = functions.call(sent, (result, maybeSent) => {
+    cancel = functions.call(sent, (result, mayHaveArrived) => {
       const failure = result instanceof GrpcFailure ? result : undefined;
+      const maybeSent = mayHaveArrived && !isRefusedUnrun(failure);
       const isSafe = failure?.status === status.UNAVAILABLE && (!maybeSent || fn.immutable);
       const delayMs = backoffMs({ baseMs: BACKOFF_MS, maxMs: Infinity }, retries);
       if (isSafe && retries < RETRIES_MAX && performance.now() + delayMs < endsAt) {
@@ -154,6 +156,14 @@ function functionHeaders(
   }
   const credential = callers?.issue(spec.collection);
   return credential ? { ...headers, [CALLER_HEADER]: credential } : headers;
+}
+
+/**
+ * While rules are added or removed, a function may expect a principal that this member does not
+ * send. It then refuses the call before its handler runs, so the call counts as not sent.
+ */
+function isRefusedUnrun(failure: GrpcFailure | undefined): boolean {
+  return failure?.code === "RULES_PENDING" && failure.message === NO_PRINCIPAL_MESSAGE;
 }
 
 /**
