@@ -97,7 +97,7 @@ async function apply(spec: OPackageSpec, name = "bank"): Promise<void> {
 async function applyEnvironment(spec: object): Promise<void> {
   const { apiVersion } = bank;
   const object = { apiVersion, kind: "Environment", metadata: { name: "default" }, spec };
-  server.userApply(ENVIRONMENT, object as KubeObject);
+  server.userApply(ENVIRONMENT, object);
   await clock.advance(20_000);
 }
 
@@ -327,7 +327,7 @@ describe("a package with rules", () => {
     const metadata = { namespace: "default", name: "back" };
     const { apiVersion } = bank;
     const back = { apiVersion, kind: "ClassRuntime", metadata, spec: { class: "bank.Back" } };
-    server.userApply(CLASS_RUNTIME, back as KubeObject);
+    server.userApply(CLASS_RUNTIME, back);
     await clock.advance(20_000);
     const problems = server.read(RUNTIMES, metadata)?.status?.problems;
     expect(problems).toMatchObject([{ path: "spec.resolvedClass.allow" }]);

@@ -51,7 +51,7 @@ it("asks the gateways while a class has rules, and wakes that class on news", as
   const metadata = { namespace: "shop", name: "cart" };
   const spec = { class: "shop.Cart", resolvedClass: { allow: {} } };
   const runtime = { apiVersion: "oaas.io/v1alpha1", kind: "ClassRuntime", metadata, spec };
-  server.userApply(CLASS_RUNTIME, runtime as KubeObject);
+  server.userApply(CLASS_RUNTIME, runtime);
   await clock.advance(5_000);
   expect(
     Object.fromEntries(rules.gateways()?.map((one) => [one.name, one.digests]) ?? []),

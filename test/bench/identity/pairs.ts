@@ -81,14 +81,11 @@ export async function measurePairs(bed: Bed, load: PairOptions, reporter: Report
     for (let pair = 0; pair <= load.pairs; pair += 1) {
       load.say(`${operation.name}: ${pair === 0 ? "warm-up" : `pair ${pair} of ${load.pairs}`}`);
       const order: readonly Side[] = pair % 2 === 0 ? ["open", "protected"] : ["protected", "open"];
-      for (const side of order) {
-        const result = await run(bed, side, operation, load);
-        if (pair > 0) runs[side].push(result);
-      }
+      for (const side of order) runs[side].push(await run(bed, side, operation, load));
     }
     for (const figure of ["perSecond", "perCpuSecond"] as const) {
-      const open = runs.open.map((result) => result[figure]);
-      const guarded = runs.protected.map((result) => result[figure]);
+      const open = runs.open.slice(1).map((result) => result[figure]);
+      const guarded = runs.protected.slice(1).map((result) => result[figure]);
       reporter.tell({
         bench: `calls.${figure}`,
         of: { operation: operation.name, open: Math.round(median(open)) },
