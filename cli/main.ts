@@ -3,12 +3,14 @@
 import { Command, InvalidArgumentError } from "commander";
 
 import { addCallCommands } from "./calls/commands.ts";
+import { CLOSED_PIPE_CODE, onClosedPipe } from "./closed-pipe.ts";
 import type { ProgramOf } from "./command.ts";
 import { addClusterCommands } from "./cluster/commands.ts";
 import { Problem } from "./problem.ts";
 
 /** Runs a command line, without node and script; ends the process with code 1 if it fails. */
 export async function runOaas(args: readonly string[], programOf: ProgramOf): Promise<void> {
+  onClosedPipe(() => process.exit(CLOSED_PIPE_CODE));
   try {
     await commands(programOf).parseAsync(args, { from: "user" });
   } catch (cause: unknown) {

@@ -43,7 +43,7 @@ function withTarget(command: Command): Command {
     )
     .option(
       "--claim <name=value>",
-      "a claim of the caller of --as; can be repeated",
+      `a claim of the caller of --as, as text or JSON ('groups=["admins"]'); can be repeated`,
       (claim: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), claim],
     );
 }

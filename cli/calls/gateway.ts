@@ -196,8 +196,8 @@ function adviceOn({ status, retryAfter = "1" }: GatewayAnswer, code: string): st
   if (code === "RULES_PENDING") return "the rules are being rolled out; try again";
   if (status === 429) return `try again in ${retryAfter} s`;
   if (code === "NO_CLASS") {
-    const list = "list the deployed classes: kubectl get classruntimes -A";
-    return `${list}; choose a namespace with -n; to deploy: ${command("deploy")}`;
+    const check = "see whether its package is deployed and ready: kubectl get opackages -A";
+    return `${check}; choose a namespace with -n`;
   }
   if (code === "NO_FUNCTION") return "only methods with @method() can be called";
   if (code === "NO_OBJECT") return `list the objects: ${command("object list CLASS")}`;

@@ -114,7 +114,7 @@ export function addClusterCommands(program: Command, programOf: ProgramOf): void
     .option("--context <name>", "context of the kubeconfig")
     .option("-n, --namespace <name>", "namespace of the package")
     .option("--timeout <seconds>", "how long to wait until it is served", secondsOf, DEPLOY_SECONDS)
-    .option("--force", "take over fields that another program has written", false)
+    .option("--force", "take over fields of other programs, and remove their extra rules", false)
     .option("--open", "allow removing the rules that the deployed package has", false)
     .option("--print", "print the package instead of applying it")
     .action((options: DeployFlags) => deployFolder(options, programOf));

@@ -6,6 +6,7 @@ import type { KubeConfig, KubernetesObject } from "@kubernetes/client-node";
 import {
   ApiException,
   CoreV1Api,
+  CustomObjectsApi,
   KubernetesObjectApi,
   PatchStrategy,
 } from "@kubernetes/client-node";
@@ -18,11 +19,14 @@ import { codeFunctionName } from "#controllers/opackage/plan/code.ts";
 
 import { command } from "../command.ts";
 import { Problem } from "../problem.ts";
-import { entryNotes, RULES_FILE, RULES_GUIDE, rulesOf } from "../rules/file.ts";
+import { entryProblems, entryWarnings } from "../rules/entries.ts";
+import { RULES_FILE, RULES_GUIDE, rulesOf } from "../rules/file.ts";
 import type { ProjectRules } from "../rules/parse.ts";
 import { clusterProblem } from "./connection.ts";
+import { extraRules, managersOf, removalOf } from "./extra-rules.ts";
 
-const API_VERSION = "oaas.io/v1alpha1";
+const RESOURCE = { group: "oaas.io", version: "v1alpha1", plural: "opackages" } as const;
+const API_VERSION = `${RESOURCE.group}/${RESOURCE.version}`;
 const FIELD_MANAGER = "oaas";
 const POLL_MS = 500;
 
@@ -68,20 +72,14 @@ export function packageOf(
   };
 }
 
-/** Warnings about the entries of the classes. Throws Problem for an entry without a class. */
+/** Warnings about the entries of the classes. Throws Problem for an unknown class or method. */
 export function checkEntries(
   rules: ProjectRules,
   classes: readonly PackagedClass[],
 ): readonly string[] {
-  const names = classes.map(({ name }) => name);
-  const stray = rules.classes.find(({ name }) => !names.includes(name));
-  if (stray !== undefined) {
-    throw new Problem(
-      `${RULES_FILE}: this folder has no class ${stray.name}`,
-      `remove the entry, or name one of ${names.join(", ")}`,
-    );
-  }
-  return classes.flatMap(({ name, methods }) => entryNotes(rules, name, methods));
+  const problems = entryProblems(rules, classes, true);
+  if (problems.length > 0) throw new Problem(problems.join("\n"), "correct or remove the entry");
+  return entryWarnings(rules, classes);
 }
 
 /** The warning for a package without rules; undefined if it has rules. */
@@ -102,44 +100,48 @@ export function packageText(document: KubernetesObject): string {
   return stringify(document, { lineWidth: 0 });
 }
 
-/**
- * Applies the package, waits until it is served, and returns it with what others have written.
- * Throws Problem with what prevents that.
- */
-export async function deploy(
+/** How to deploy a package. */
+export interface DeployOptions {
+  readonly classes: readonly PackagedClass[];
+  readonly timeoutMs: number;
+  /** Takes over fields of other managers, and removes the rules that they have added. */
+  readonly force: boolean;
+  /** The package may lose its rules. */
+  readonly open: boolean;
+  readonly tell: (line: string) => void;
+}
+
+function headerOf(document: PackageObject): PackageObject & { metadata: { name: string } } {
+  return { ...document, metadata: { ...document.metadata, name: document.metadata?.name ?? "" } };
+}
+
+/** Throws Problem if the live package has rules or caller settings that the document lacks. */
+function refuseExtraRules(live: PackageObject, document: PackageObject): void {
+  const lines = extraRules(live.spec ?? {}, document.spec ?? {}).map(
+    (extra) => `\n  ${extra.name}, managed by ${managersOf(live, extra).join(", ") || "nobody"}`,
+  );
+  if (lines.length === 0) return;
+  const what = hasRules(document) ? `that ${RULES_FILE} does not have` : "despite --open";
+  throw new Problem(
+    `package ${document.metadata?.name} would keep fields ${what}:${lines.join("")}`,
+    `remove them with --force, or add them to ${RULES_FILE}`,
+  );
+}
+
+/** Applies the package and returns it as it is stored. */
+async function applyPackage(
   config: KubeConfig,
+  api: KubernetesObjectApi,
   document: PackageObject,
-  options: {
-    readonly classes: readonly PackagedClass[];
-    readonly timeoutMs: number;
-    readonly force: boolean;
-    /** The package may lose its rules. */
-    readonly open: boolean;
-    readonly tell: (line: string) => void;
-  },
+  { force, open }: DeployOptions,
 ): Promise<PackageObject> {
-  const api = KubernetesObjectApi.makeApiClient(config);
-  const failed = (cause: unknown): never => {
-    throw clusterProblem(config, cause);
-  };
+  const header = headerOf(document);
   const apply = (dryRun?: "All"): Promise<PackageObject> =>
-    api
-      .patch(
-        document,
-        undefined,
-        dryRun,
-        FIELD_MANAGER,
-        options.force,
-        PatchStrategy.ServerSideApply,
-      )
-      .catch(failed);
-  const header = {
-    ...document,
-    metadata: { ...document.metadata, name: document.metadata?.name ?? "" },
-  };
-  if (!options.open && !hasRules(document)) {
+    api.patch(document, undefined, dryRun, FIELD_MANAGER, force, PatchStrategy.ServerSideApply);
+  if (!open && !hasRules(document)) {
     const before: PackageObject = await api.read(header).catch((cause: unknown) => {
-      return cause instanceof ApiException && cause.code === 404 ? {} : failed(cause);
+      if (cause instanceof ApiException && cause.code === 404) return {};
+      throw cause;
     });
     // Rules that another field manager has written survive the apply.
     if (hasRules(before) && !hasRules(await apply("All"))) {
@@ -148,12 +150,41 @@ export async function deploy(
         `restore ${RULES_FILE}, or open the package to every caller with --open`,
       );
     }
+    return await apply();
   }
-  const generation = (await apply()).metadata?.generation ?? 0;
+  if (!force) refuseExtraRules(await apply("All"), document);
+  const applied = await apply();
+  const extras = extraRules(applied.spec ?? {}, document.spec ?? {});
+  if (!force || extras.length === 0) return applied;
+  const { name, namespace = "default" } = header.metadata;
+  const body = removalOf(applied, extras);
+  return (await config
+    .makeApiClient(CustomObjectsApi)
+    .patchNamespacedCustomObject({ ...RESOURCE, namespace, name, body })) as PackageObject;
+}
+
+/**
+ * Applies the package, waits until it is served, and returns it with what others have written.
+ * Throws Problem with what prevents that.
+ */
+export async function deploy(
+  config: KubeConfig,
+  document: PackageObject,
+  options: DeployOptions,
+): Promise<PackageObject> {
+  const api = KubernetesObjectApi.makeApiClient(config);
+  const failed = (cause: unknown): never => {
+    throw clusterProblem(config, cause);
+  };
+  const header = headerOf(document);
+  const applied = await applyPackage(config, api, document, options).catch(failed);
+  const generation = applied.metadata?.generation ?? 0;
   const endMs = performance.now() + options.timeoutMs;
   let told = "";
   for (;;) {
     const found: PackageObject = await api.read(header).catch(failed);
+    // Another manager may write while this waits.
+    if (options.open || hasRules(document)) refuseExtraRules(found, document);
     const { observedGeneration = 0, conditions = [] } = found.status ?? {};
     const isSeen = observedGeneration >= generation;
     const [ready, stalled] = ["Ready", "Stalled"].map((type) =>

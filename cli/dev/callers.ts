@@ -14,6 +14,7 @@ import type { RefusedToken } from "#workloads/gateway/identity/tokens.ts";
 import type { Embedding } from "#workloads/gateway/program.ts";
 import type { Callers } from "#workloads/odgm/invoke/function-call.ts";
 
+import { RULES_FILE } from "../rules/file.ts";
 import { DEV_TOKEN_PREFIX } from "./dev-token.ts";
 
 /** The namespace of all classes in `oaas dev`. */
@@ -29,6 +30,11 @@ const UNVERIFIED: RefusedToken = {
   kind: "refused",
   reason: "UNAUTHENTICATED",
   message: "oaas dev has no issuers: use an API key, or choose a caller with --as",
+};
+const INVALID_RULES: Authenticated = {
+  kind: "refused",
+  reason: "ACCESS_DENIED",
+  message: `${RULES_FILE} is invalid, so all calls are refused; oaas dev has printed the error`,
 };
 
 /** Credentials of classes, "package.Class/MAC". They are valid until the process ends. */
@@ -47,7 +53,10 @@ export function classCredentials(): Callers {
 }
 
 /** The gateway's view of these credentials, and of callers from outside. */
-export function gatewayCallers(credentials: Callers): Embedding["callers"] {
+export function gatewayCallers(
+  credentials: Callers,
+  hasInvalidRules: () => boolean,
+): Embedding["callers"] {
   return {
     credentialOf: (cls) => credentials.issue(cls),
     callerOf: (text) => {
@@ -56,6 +65,7 @@ export function gatewayCallers(credentials: Callers): Embedding["callers"] {
     },
     authenticate: (policy, presented) => {
       const isClass = presented.caller !== undefined;
+      if (!isClass && hasInvalidRules()) return INVALID_RULES;
       const chosen = isClass ? undefined : devCallerOf(presented.header("authorization"));
       return chosen ?? authenticate(policy, presented, { verify: () => UNVERIFIED });
     },

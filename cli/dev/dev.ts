@@ -69,7 +69,10 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
     modules,
     takeHost: () => hosts.take(),
     prepareHost: () => hosts.prepare(),
-    serve: (served) => platform.serve(served),
+    serve: async (served) => {
+      await rules.noteClass(served);
+      await platform.serve(served);
+    },
     owners: new Map(),
     tell,
     print: (name, line) => tell(`[${name}] ${shownLine(line, folder)}`),
@@ -191,7 +194,9 @@ class Files {
       return;
     }
     this.#warnings = tellNew(warnings, this.#warnings);
-    await this.#rules.update();
+    const isComplete = (): boolean =>
+      files.every(({ file }) => this.#served.get(file)?.name !== undefined);
+    await this.#rules.update(isComplete());
     const names = await this.#env.load();
     if (names !== undefined) {
       tell(`.env: ${names.length === 0 ? "no variables" : names.join(", ")}`);
@@ -212,10 +217,8 @@ class Files {
         await this.#servedFile(file).update(source);
       }),
     ]);
-    const classes = [...this.#served.values()].flatMap(({ name, methods }) =>
-      name === undefined ? [] : [{ name, methods }],
-    );
-    this.#ruleWarnings = tellNew(this.#rules.warnings(classes), this.#ruleWarnings);
+    await this.#rules.update(isComplete());
+    this.#ruleWarnings = tellNew(this.#rules.warnings(), this.#ruleWarnings);
   }
 
   restart(file: string): void {

@@ -72,7 +72,10 @@ export async function startPlatform(options: {
   });
   const routes = new Routes(odgm, new RouteTable(log));
   await routes.enforce(options.rules);
-  const embedding = { table: routes.table, callers: gatewayCallers(callers) };
+  const embedding = {
+    table: routes.table,
+    callers: gatewayCallers(callers, () => routes.hasInvalidRules),
+  };
   const gateway = await openGateway(port, embedding, log);
   return {
     port: gateway.port,
@@ -108,6 +111,10 @@ class Routes {
   constructor(odgm: RunningOdgm, table: RouteTable) {
     this.#odgm = odgm;
     this.table = table;
+  }
+
+  get hasInvalidRules(): boolean {
+    return this.#rules === "invalid";
   }
 
   serve(served: ServedClass): Promise<void> {

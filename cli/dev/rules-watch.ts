@@ -2,7 +2,9 @@
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { Problem } from "../problem.ts";
-import { entryNotes, readRules, RULES_FILE } from "../rules/file.ts";
+import type { KnownClass } from "../rules/entries.ts";
+import { entryProblems, entryWarnings } from "../rules/entries.ts";
+import { readRules, RULES_FILE } from "../rules/file.ts";
 import type { ServedClass } from "./collection.ts";
 import type { DevRules } from "./route.ts";
 
@@ -20,17 +22,23 @@ export async function loadRules(folder: string): Promise<ReadRules> {
     return { rules: "open", message: `there is no ${RULES_FILE}: the classes are open` };
   } catch (cause: unknown) {
     if (!(cause instanceof Problem)) throw cause;
-    const message = `${cause.message}\n  all calls are refused until the file is corrected`;
-    return { rules: "invalid", message };
+    return refused(cause.message);
   }
 }
 
-/** Applies each change of the file once. */
+function refused(problem: string): ReadRules {
+  const message = `${problem}\n  all calls are refused until the file is corrected`;
+  return { rules: "invalid", message };
+}
+
+/** Applies each change of the file once, and checks its entries against the classes. */
 export class RulesWatch {
   readonly #folder: string;
   readonly #enforce: (rules: DevRules) => Promise<void>;
   readonly #tell: (line: string) => void;
   readonly #updates = new SerialQueue();
+  readonly #classes = new Map<string, KnownClass>();
+  #isComplete = false;
   #last: ReadRules | undefined;
 
   constructor(
@@ -43,23 +51,42 @@ export class RulesWatch {
     this.#tell = tell;
   }
 
-  /** Updates run in order, so that an older reading never replaces a newer one. */
-  update(): Promise<void> {
+  /**
+   * Reads the file again. `isComplete`: every class file has loaded. Until then, an entry for an
+   * unknown class may belong to a file that does not compile yet.
+   */
+  update(isComplete: boolean): Promise<void> {
+    this.#isComplete = isComplete;
+    return this.#check();
+  }
+
+  /** Call this before a version is served, so that no method runs under the wrong rule. */
+  noteClass({ name: id, url, methods }: ServedClass): Promise<void> {
+    const name = id.slice(id.lastIndexOf(".") + 1);
+    if (url === "") this.#classes.delete(name);
+    else this.#classes.set(name, { name, methods });
+    return this.#check();
+  }
+
+  /** Warnings about classes without an entry. */
+  warnings(): readonly string[] {
+    const rules = this.#last?.rules;
+    return typeof rules === "object" ? entryWarnings(rules, [...this.#classes.values()]) : [];
+  }
+
+  /** Checks run in order, so that an older reading never replaces a newer one. */
+  #check(): Promise<void> {
     return this.#updates.run(async () => {
-      const read = await loadRules(this.#folder);
+      const loaded = await loadRules(this.#folder);
+      const problems =
+        typeof loaded.rules === "object"
+          ? entryProblems(loaded.rules, [...this.#classes.values()], this.#isComplete)
+          : [];
+      const read = problems.length === 0 ? loaded : refused(problems.join("\n"));
       if (JSON.stringify(read) === JSON.stringify(this.#last)) return;
       await this.#enforce(read.rules);
       this.#last = read;
       this.#tell(read.message);
     });
-  }
-
-  /** Warnings about the entries of these classes. */
-  warnings(classes: readonly Pick<ServedClass, "name" | "methods">[]): readonly string[] {
-    const rules = this.#last?.rules;
-    if (typeof rules !== "object") return [];
-    return classes.flatMap(({ name, methods }) =>
-      entryNotes(rules, name.slice(name.lastIndexOf(".") + 1), methods),
-    );
   }
 }

@@ -1,6 +1,6 @@
 // The file that says who may call the classes of a project. A project with this file is protected
 // as a whole, whatever the file holds; a project without it is open.
-import { readFile, writeFile } from "node:fs/promises";
+import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { isSeq, parseDocument } from "yaml";
@@ -10,13 +10,14 @@ import { plan } from "#controllers/opackage/plan.ts";
 
 import { Problem } from "../problem.ts";
 import type { ProjectRules, RuledClass } from "./parse.ts";
-import { parseRules } from "./parse.ts";
+import { lineOf, parseRules } from "./parse.ts";
 
 /** Name of the file in the project's folder. */
 export const RULES_FILE = "oaas-rules.yaml";
 /** The guide to rules, in the repository of oaas-operator. */
 export const RULES_GUIDE = "docs/guides/identity.md";
 
+const SIMILAR_FILE = /^\.?oaas[-_.]?rules?\.ya?ml$/i;
 const OWN_NAMESPACE = "caller.namespace == object.namespace";
 
 const HEADER = `\
@@ -36,27 +37,12 @@ export function rulesOf({ classes }: ProjectRules, name: string): RuledClass {
   return classes.find((cls) => cls.name === name) ?? closedClass(name);
 }
 
-/** Warnings for a class without an entry, and for rules of methods that the class lacks. */
-export function entryNotes(
-  { classes }: ProjectRules,
-  name: string,
-  methods: readonly { readonly name: string }[],
-): readonly string[] {
-  const entry = classes.find((cls) => cls.name === name);
-  if (entry === undefined) {
-    return [`${RULES_FILE} has no entry for class ${name}, so it admits only its own namespace`];
-  }
-  return (entry.functions ?? [])
-    .filter((ruled) => !methods.some((method) => method.name === ruled.name))
-    .map((ruled) => `${RULES_FILE} has a rule for ${name}.${ruled.name}, which is not a method`);
-}
-
 /** The valid rules of a folder; undefined if it has no such file. Throws Problem. */
 export async function readRules(folder: string): Promise<ProjectRules | undefined> {
   const text = await readText(folder);
   if (text === undefined) return undefined;
   const parsed = parseRules(text);
-  const problems = parsed.kind === "ok" ? operatorProblems(parsed.rules) : parsed.problems;
+  const problems = parsed.kind === "ok" ? operatorProblems(parsed.rules, text) : parsed.problems;
   if (parsed.kind === "ok" && problems.length === 0) return parsed.rules;
   const message = problems.map((problem) => `${RULES_FILE}:${problem}`).join("\n");
   throw new Problem(message, `correct the file; ${RULES_GUIDE} describes it`);
@@ -76,6 +62,12 @@ export async function addEntry(
 }
 
 async function readText(folder: string): Promise<string | undefined> {
+  const misnamed = (await readdir(folder)).find(
+    (name) => name !== RULES_FILE && SIMILAR_FILE.test(name),
+  );
+  if (misnamed !== undefined) {
+    throw new Problem(`${misnamed}: rules are read only from ${RULES_FILE}`, "rename the file");
+  }
   return await readFile(join(folder, RULES_FILE), "utf8").catch((cause: NodeJS.ErrnoException) => {
     if (cause.code === "ENOENT") return undefined;
     throw new Problem(`${RULES_FILE}: ${errorMessage(cause)}`, "make the file readable", { cause });
@@ -83,7 +75,7 @@ async function readText(folder: string): Promise<string | undefined> {
 }
 
 /** The problems that the operator would report for a package with these rules. */
-function operatorProblems(rules: ProjectRules): readonly string[] {
+function operatorProblems(rules: ProjectRules, text: string): readonly string[] {
   // Settings such as apiKeys are valid only beside a class with rules.
   const listed = rules.classes.length === 0 ? [closedClass("Unlisted")] : rules.classes;
   const classes = listed.map((cls) => ({ ...cls, code: { source: "" } }));
@@ -98,5 +90,8 @@ function operatorProblems(rules: ProjectRules): readonly string[] {
     environments: new Map(),
     runtimes: [],
   });
-  return problems.map(({ path, message }) => ` ${path.replace(/^spec\./, "")}: ${message}`);
+  return problems.map(({ path, message }) => {
+    const inFile = path.replace(/^spec\./, "");
+    return `${lineOf(text, inFile)}: ${inFile}: ${message}`;
+  });
 }

@@ -32,7 +32,39 @@ audit: All
   });
 });
 
+const withRule = (rule: string): string =>
+  `classes:\n  - name: A\n    allow:\n      call: ${rule}\n`;
+
 it.each([
+  "!caller.claims.banned && caller.id == object.id",
+  '! caller.id.startsWith("x")',
+  "!caller.claims.banned",
+  "!(caller.claims.a || caller.claims.b)",
+  "&& caller.id == object.id",
+  "*missing",
+  'caller.id == "a #b"',
+  "caller.claims.a ? true : false",
+  '"admins" in caller.claims.groups',
+])("asks for quotes around %s, and then reads it unchanged", (rule) => {
+  expect(parseRules(withRule(rule))).toEqual({
+    kind: "invalid",
+    problems: [expect.stringMatching(/^4: .*put the rule in quotes/)],
+  });
+  expect(parseRules(withRule(`'${rule}'`))).toMatchObject({
+    rules: { classes: [{ allow: { call: rule } }] },
+  });
+});
+
+it("keeps comments and aliases of rules", () => {
+  const rule = 'caller.id == "a"';
+  expect(parseRules(`${withRule(`&own ${rule} # it's a`)}      read: *own`)).toMatchObject({
+    rules: { classes: [{ allow: { call: rule, read: rule } }] },
+  });
+});
+
+it.each([
+  ["classes: [{ name: A, allow: {}, functions: [{ name: f, allow: ! true }] }]", "as a tag"],
+  [withRule(">\n        true // all\n        && false"), '"//" hides the rest'],
   ["classes: [{ name: Cart, allow: { cal: x } }]", "1: classes[0].allow.cal is not a known field"],
   ["classes:\n  - name: Cart\n    allow:", "2: classes[0] needs the field allow"],
   ["classes: [{ name: Cart, allow: true }]", "classes[0].allow must be a map"],

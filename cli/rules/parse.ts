@@ -3,8 +3,11 @@
 import { present } from "#api/convert/parts.ts";
 import { Field, Notes } from "#api/convert/reader.ts";
 import type { Fields } from "#api/convert/reader.ts";
-import { parseSource } from "#api/convert/source.ts";
+import { entryOf, parseSource } from "#api/convert/source.ts";
+import type { Source, SyntaxProblem } from "#api/convert/source.ts";
 import type { ApiKey, CallerSettings, ClassRules, RateLimit } from "#api/oaas/v1alpha1/index.ts";
+
+import { misreadRules, withQuotingAdvice } from "./quoting.ts";
 
 /** The rules of one class, and of those methods that have their own. */
 export interface RuledClass {
@@ -30,16 +33,16 @@ const RULE = /^.{1,1024}$/s;
 const RATE = { min: 1, max: 1_000_000 };
 
 /** Checks the shape only; the operator's validation checks the rules themselves. */
-export function parseRules(text: string): RulesResult {
+export function parseRules(written: string): RulesResult {
+  const text = written.replaceAll(/\r\n?/g, "\n");
   const parsed = parseSource(text);
-  if ("problems" in parsed) {
-    const problems = parsed.problems.map(({ line, message }) => `${line}: ${message}`);
-    return { kind: "invalid", problems };
-  }
+  if ("problems" in parsed) return invalid(withQuotingAdvice(text, parsed.problems));
   const [document, second] = parsed.documents;
   if (second !== undefined) {
-    return { kind: "invalid", problems: [`${second.line}: the file must hold one document`] };
+    return invalid([{ line: second.line, message: "the file must hold one document" }]);
   }
+  const misread = misreadRules(text);
+  if (misread.length > 0) return invalid(misread);
   const notes = new Notes();
   const rules = document && readMap(new Field("", document, notes), readPackage);
   const unknown = notes.warnings.map((note) => ({ ...note, message: "is not a known field" }));
@@ -48,6 +51,23 @@ export function parseRules(text: string): RulesResult {
   );
   if (problems.length > 0) return { kind: "invalid", problems };
   return { kind: "ok", rules: rules ?? { classes: [] } };
+}
+
+/** The line of a path such as `classes[0].allow.call`, or of its nearest parent in the text. */
+export function lineOf(text: string, path: string): number {
+  const parsed = parseSource(text);
+  let source = "documents" in parsed ? parsed.documents[0] : undefined;
+  for (const step of path.match(/\w+/g) ?? []) source = childOf(source, step) ?? source;
+  return source?.line ?? 1;
+}
+
+function childOf(source: Source | undefined, step: string): Source | undefined {
+  if (source?.kind === "list") return source.items[Number(step)];
+  return source?.kind === "map" ? entryOf(source.entries, step) : undefined;
+}
+
+function invalid(problems: readonly SyntaxProblem[]): RulesResult {
+  return { kind: "invalid", problems: problems.map(({ line, message }) => `${line}: ${message}`) };
 }
 
 function readPackage(fields: Fields): ProjectRules {

@@ -45,6 +45,13 @@ it("a call comes again under its key while the class is not there", async () => 
   expect(keys[0]).toMatch(/^[0-9a-f-]{36}$/);
 });
 
+it("for a class that is not served, the advice is to check its package", async () => {
+  const { client } = await gateway([404, '{"error":{"code":"NO_CLASS","message":"not served"}}']);
+  await expect(client.invoke(ANNA, "add", "{}")).rejects.toMatchObject({
+    advice: expect.stringContaining("kubectl get opackages"),
+  });
+});
+
 it("a call that has timed out is not sent again", async () => {
   const { keys, client } = await gateway([504, "too late"], [200, "3"]);
   await expect(client.invoke(ANNA, "add", "{}")).rejects.toThrow("too late");

@@ -176,3 +176,27 @@ it("opens without the file, and refuses every call while the file is invalid", a
   await saveRules(RULES, IN_FORCE);
   expect(await call("Ledger/main", "who")).toBe(ACCOUNT);
 }, 120_000);
+
+it("refuses every call, and says why, while a rule names no method", async () => {
+  await saveRules(RULES.replace("whoAlone", "whoalone"), "did you mean whoAlone?");
+  const answer = await request("Ledger/objects/main/invokes/who", { method: "POST" });
+  expect([answer.status, await answer.text()]).toEqual([
+    403,
+    expect.stringContaining(`${RULES_FILE} is invalid`),
+  ]);
+  await saveRules(RULES, IN_FORCE);
+}, 120_000);
+
+it("refuses every call while an entry names no class, until its file is written", async () => {
+  await saveRules(`${RULES}  - { name: Note, allow: { call: true } }`, "has no class Note");
+  expect(await call("Ledger/main", "who")).toBe(403);
+  await writeFile(join(folder, "note.ts"), `${source("Note")} }`);
+  await dev.prints(IN_FORCE);
+  expect(await call("Ledger/main", "who")).toBe(ACCOUNT);
+  await writeFile(join(folder, "note.ts"), source("Notes"));
+  await dev.prints("did you mean Notes?");
+  expect(await call("Notes/a", "who")).toBe(403);
+  await writeFile(join(folder, "note.ts"), source("Note"));
+  await dev.prints("bank.Note is live");
+  expect(await call("Note/a", "who", ALICE)).toBe('"login:alice"');
+}, 120_000);

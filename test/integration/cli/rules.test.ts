@@ -3,7 +3,7 @@
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -67,11 +67,26 @@ it("an entry for a class that does not exist is an error", () => {
   expect(() => checkEntries(rules, CART)).toThrow("no class Kart");
 });
 
-it("a rule for a method that does not exist gets a warning", () => {
-  const functions = [{ name: "refnud", allow: "false" }];
-  expect(checkEntries({ classes: [{ name: "Cart", allow: {}, functions }] }, CART)).toEqual([
-    expect.stringContaining("Cart.refnud, which is not a method"),
-  ]);
+it("a rule for a method that does not exist is an error, also with --print", async () => {
+  const text = "classes: [{ name: Cart, allow: {}, functions: [{ name: Add, allow: false }] }]";
+  await writeFile(join(folder, RULES_FILE), text);
+  expect(await oaas("deploy", "--print")).toEqual({
+    stdout: "",
+    stderr: expect.stringMatching(/^error: .*Cart has no method Add; did you mean add\?/),
+  });
+}, 120_000);
+
+it.each(["oaas-rules.yml", "OaaS-Rules.yaml"])("%s is an error", async (name) => {
+  await rename(join(folder, RULES_FILE), join(folder, name));
+  await expect(readRules(folder)).rejects.toThrow(
+    `${name}: rules are read only from ${RULES_FILE}`,
+  );
+});
+
+it("an error in a rule names its line", async () => {
+  const text = "classes:\n  - name: Cart\n    allow:\n      read: true\n      call: caller.di\n";
+  await writeFile(join(folder, RULES_FILE), text);
+  await expect(readRules(folder)).rejects.toThrow(`${RULES_FILE}:5: classes[0].allow.call`);
 });
 
 describe("key create", () => {

@@ -38,8 +38,11 @@ export interface Presented {
   readonly header: (name: string) => string | undefined;
 }
 
-/** Result of {@link authenticate}. */
-export type Authenticated = Identity | RefusedToken;
+/** Result of {@link authenticate}. Only its replacement in `oaas dev` denies access. */
+export type Authenticated =
+  | Identity
+  | RefusedToken
+  | { readonly kind: "refused"; readonly reason: "ACCESS_DENIED"; readonly message: string };
 
 const NOBODY: Identity = { kind: "anonymous", principal: undefined, header: ANONYMOUS };
 const BEARER = /^bearer +/i;

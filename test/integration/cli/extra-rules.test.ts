@@ -1,0 +1,105 @@
+// `oaas deploy` against a real API server, with keys and rules that other field managers own.
+import { KubeConfig } from "@kubernetes/client-node";
+import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
+
+import type { PackageObject } from "#cli/cluster/deploy.ts";
+import { deploy, packageOf, packageText } from "#cli/cluster/deploy.ts";
+import type { ProjectRules } from "#cli/rules/parse.ts";
+import type { Cluster } from "#hack/cluster/index.ts";
+import { openControlPlane } from "#hack/cluster/index.ts";
+
+jest.setTimeout(180_000);
+
+const CART = [{ name: "Cart", source: "class", methods: [] }];
+const key = (name: string, digit: string) => ({ name, sha256: digit.repeat(64) });
+const NARROW: ProjectRules = {
+  apiKeys: [key("kept", "1")],
+  rateLimit: { perSecond: 5 },
+  classes: [{ name: "Cart", allow: { call: "false" } }],
+};
+const WIDE: ProjectRules = {
+  apiKeys: [key("old", "2"), key("kept", "1"), key("older", "3")],
+  origins: ["https://shop.example"],
+  rateLimit: { perSecond: 5, burst: 9 },
+  audit: "All",
+  classes: [
+    { name: "Cart", allow: { call: "false" }, functions: [{ name: "add", allow: "true" }] },
+  ],
+};
+
+const config = new KubeConfig();
+let cluster: Cluster;
+
+beforeAll(async () => {
+  cluster = await openControlPlane("cli", false);
+  await cluster.kubectl(["apply", "--server-side", "-f", "crds/opackages.oaas.io.yaml"]);
+  await cluster.kubectl(["wait", "--for=condition=Established", "crd/opackages.oaas.io"]);
+  config.loadFromFile(cluster.kubeconfigPath);
+});
+
+afterAll(() => cluster.down());
+
+/** Applies the wide rules with kubectl, patches in more, and reports every generation as ready. */
+async function writeWithKubectl(name: string): Promise<void> {
+  const input = packageText(packageOf(name, "default", CART, WIDE));
+  await cluster.kubectl(["apply", "--server-side", "-f", "-"], { input });
+  const patch = (body: object, ...flags: readonly string[]) =>
+    cluster.kubectl(["patch", "opackage", name, ...flags, "-p", JSON.stringify(body)]);
+  const other = { name: "Other", allow: { read: "true" } };
+  await patch(
+    [
+      { op: "add", path: "/spec/classes/0/allow/write", value: "true" },
+      { op: "add", path: "/spec/classes/-", value: other },
+      { op: "add", path: "/spec/description", value: "stays" },
+    ],
+    "--type=json",
+  );
+  const ready = { type: "Ready", status: "True", reason: "Ready", message: "" };
+  const conditions = [{ ...ready, lastTransitionTime: "2000-01-01T00:00:00Z" }];
+  const status = { observedGeneration: 100, conditions };
+  await patch({ status }, "--type=merge", "--subresource=status");
+}
+
+function run(
+  name: string,
+  rules: ProjectRules | undefined,
+  flags: { readonly force?: boolean; readonly open?: boolean } = {},
+): Promise<PackageObject> {
+  const options = { classes: CART, timeoutMs: 30_000, force: false, open: false, ...flags };
+  const document = packageOf(name, "default", CART, rules);
+  return deploy(config, document, { ...options, tell: () => undefined });
+}
+
+it("names each extra field and its manager, and --force removes only those", async () => {
+  await writeWithKubectl("shop");
+  await expect(run("shop", NARROW)).rejects.toThrow(
+    [
+      "spec.audit, managed by kubectl",
+      "spec.rateLimit.burst, managed by kubectl",
+      "spec.apiKeys[old], managed by kubectl",
+      "spec.apiKeys[older], managed by kubectl",
+      "spec.origins[https://shop.example], managed by kubectl",
+      "spec.classes[Cart].allow.write, managed by kubectl-patch",
+      "spec.classes[Cart].functions[add], managed by kubectl",
+      "spec.classes[Other].allow.read, managed by kubectl-patch",
+    ].join("\n  "),
+  );
+  await run("shop", NARROW, { force: true });
+  expect((await run("shop", NARROW)).spec).toEqual({
+    ...NARROW,
+    description: "stays",
+    origins: [],
+    classes: [
+      { name: "Cart", allow: { call: "false" }, code: { source: "class" }, functions: [] },
+      { name: "Other", allow: {} },
+    ],
+  });
+});
+
+it("leaves the rules of others without a rules file, unless --open is given", async () => {
+  await writeWithKubectl("stall");
+  expect((await run("stall", undefined)).spec?.apiKeys).toEqual(WIDE.apiKeys);
+  await expect(run("stall", undefined, { open: true })).rejects.toThrow("classes[Cart].allow,");
+  const { spec } = await run("stall", undefined, { open: true, force: true });
+  expect(JSON.stringify(spec)).not.toMatch(/allow|sha256|rateLimit|audit|https/);
+});
