@@ -409,3 +409,28 @@ describe("an Environment that requires rules", () => {
     expect(condition("Protected")?.message).toContain("keeps its last accepted rules");
   });
 });
+
+describe("the column DEPLOYMENTS of a refused package", () => {
+  const column = () => server.readAll(PACKAGES)[0]?.status?.deploymentConditions;
+
+  it.each<[string, OPackageSpec]>([
+    ["loses its class", { ...OPEN, classes: [] }],
+    ["is disabled", { ...TYPO, state: "Disabled" }],
+    ["drops its deployment", { ...TYPO, deployments: [] }],
+  ])("is Running after an invalid edit in which it %s", async (_name, spec) => {
+    await apply(OPEN);
+    await run();
+    await apply(spec);
+    expect([condition("Valid")?.status, column()]).toEqual(["False", "Running"]);
+  });
+
+  it("is Running under requireRules, and Down once it is disabled", async () => {
+    await apply(OPEN);
+    await run();
+    await applyEnvironment({ requireRules: true });
+    expect([condition("Ready")?.status, column()]).toEqual(["False", "Running"]);
+    await apply({ ...OPEN, state: "Disabled" });
+    await apply(OPEN);
+    expect([condition("Ready")?.status, column()]).toEqual(["False", "Down"]);
+  });
+});

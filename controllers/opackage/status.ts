@@ -28,6 +28,7 @@ import type { ObservedPackage } from "./plan/observed.ts";
 import { dependentsOf } from "./plan/observed.ts";
 import { runtimeOrigins } from "./plan/field-origins.ts";
 import { protectionOf } from "./status/protection.ts";
+import { asRunning, stalledCondition } from "./status/running.ts";
 
 /** Status fields besides conditions and observedGeneration. */
 export type OPackageFields = Omit<OPackageStatus, "observedGeneration" | "conditions">;
@@ -66,8 +67,11 @@ export function computeStatus(
   const valid = validCondition(plan);
   const planned = plannedCondition(plan, outcome);
   const deployed = deployedCondition(judged, leaving);
-  const deployments = [...judged.map((one) => one.status), ...leaving];
   const isHalted = outcome.kind === "refused" || plan.halt !== undefined;
+  const wanted = judged.map((one) => one.status);
+  const deployments = isHalted
+    ? asRunning(wanted, observed.runtimes, runningCondition)
+    : [...wanted, ...leaving];
   const { conditions: protection, awaited: rules } = protectionOf(observed, plan, isHalted);
   return {
     fields: present({
@@ -215,7 +219,7 @@ function judgeRuntime(
   const found = conditionOf(runtime, types.STALLED);
   if (found?.status === "True" && !ofPods.has(found.reason)) {
     const told = tell({ reason: REASONS.ChildStalled, message: whyStalled(found, problems) });
-    return { condition: "Down", trouble: { ...told, stalled: told } };
+    return { condition: stalledCondition(runtime), trouble: { ...told, stalled: told } };
   }
   if (ready === undefined) {
     const message = "its runtime has not reported yet";
@@ -229,17 +233,27 @@ function judgeRuntime(
     return { condition: plan.disabled ? "Down" : "Running", trouble: undefined };
   }
   const outage = isOutage(runtime);
-  const down = (runtime.status?.functions ?? []).some(
-    (fn) => fn.condition === "Down" && fn.reason !== REASONS.Disabled,
-  );
   return {
-    condition: outage || down ? "Down" : "Deploying",
+    condition: runningCondition(runtime),
     trouble: {
       ...tell({ reason: ready.reason, message: whyNotReady(runtime, ready, problems) }),
       ...(outage ? { isOutage: true } : {}),
       ...(found?.status === "True" ? { stalled: tell(found) } : {}),
     },
   };
+}
+
+/** What is true of the runtime, whatever the spec of the package wants. */
+function runningCondition(runtime: ClassRuntime): DeploymentCondition {
+  const stalled = conditionOf(runtime, types.STALLED);
+  if (stalled?.status === "True" && !ofPods.has(stalled.reason)) return stalledCondition(runtime);
+  if (conditionOf(runtime, types.READY)?.status === "True") {
+    return runtime.spec.state === "Disabled" ? "Down" : "Running";
+  }
+  const hasFailed = (runtime.status?.functions ?? []).some(
+    (fn) => fn.condition === "Down" && fn.reason !== REASONS.Disabled,
+  );
+  return hasFailed || isOutage(runtime) ? "Down" : "Deploying";
 }
 
 /** The root cause as "Reason: message". */

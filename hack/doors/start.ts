@@ -19,6 +19,7 @@ import { applyManifest, deploySystem } from "./deploy.ts";
 import { writeToClaim } from "./first-claim.ts";
 import { ensureHostPrograms, STORAGE_PROGRAMS } from "./host-packages.ts";
 import { deployMonitoring } from "./monitoring.ts";
+import { postWhenRouted } from "./start-call.ts";
 import { deployStorage } from "./storage.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
@@ -208,17 +209,8 @@ function forwardedPort(child: ChildProcess): Promise<number> {
 }
 
 async function show(url: string, call: Call): Promise<void> {
-  const answer = await fetch(`${url}${call.path}`, {
-    method: "POST",
-    body: call.body,
-    headers: { "content-type": "application/json" },
-    signal: AbortSignal.timeout(30_000),
-  });
-  const body = await answer.text();
-  if (!answer.ok) throw new Error(`POST ${call.path}: ${answer.status} ${body}`);
-  process.stdout.write(
-    `\n${call.title}\n  POST ${call.path}  ${call.body}\n  ${answer.status} ${body}\n`,
-  );
+  const answer = await postWhenRouted(`${url}${call.path}`, call.body);
+  process.stdout.write(`\n${call.title}\n  POST ${call.path}  ${call.body}\n  ${answer}\n`);
 }
 
 async function farewell(

@@ -46,6 +46,17 @@ export function withAccess(
   });
 }
 
+/** The route, disabled for gateways of every version. */
+export function switchedOff(route: ClsRouting): ClsRouting {
+  const { exactIds, protection } = route;
+  return create(ClsRoutingSchema, {
+    ...route,
+    disabled: true,
+    exactIds: exactIds && create(ExactIdsSchema, { disabled: true }),
+    protection: protection && create(ProtectionSchema, { ...protection, disabled: true }),
+  });
+}
+
 /** Results by cached object, because the table is computed on every change of any class. */
 const VALID = new WeakMap<object, boolean>();
 

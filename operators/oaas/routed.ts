@@ -33,7 +33,8 @@ export interface UnknownClass {
   readonly namespace: string;
   /** It is switched off or rests: that is known, and takes effect at once. */
   readonly disabled: boolean;
-  readonly access: WantedAccess;
+  /** Undefined if its spec is not accepted: the entry then keeps its rules, and stays off if it is. */
+  readonly access: WantedAccess | undefined;
 }
 
 /** What the spec of a class says about its callers. */
@@ -107,17 +108,13 @@ export function routedClasses(
     } else routed.push({ kind: "collection", collection, committed, disabled });
   }
   for (const runtime of runtimes) {
-    if (effectiveClassRuntime(runtime.spec).collection !== undefined) continue;
-    if (isReconciled(runtime) && !wasNeverAccepted(runtime))
+    const disabled = runtime.spec.state === "Disabled";
+    const place = { ...placeOf(runtime, runtime.spec.class), disabled };
+    if (hasUnacceptedEdit(runtime)) unknown.push({ ...place, access: undefined });
+    else if (effectiveClassRuntime(runtime.spec).collection !== undefined) continue;
+    else if (isReconciled(runtime) && !wasNeverAccepted(runtime)) {
       routed.push({ kind: "functions", runtime });
-    else {
-      const disabled = runtime.spec.state === "Disabled";
-      unknown.push({
-        ...placeOf(runtime, runtime.spec.class),
-        disabled,
-        access: runtimeAccess(runtime),
-      });
-    }
+    } else unknown.push({ ...place, access: runtimeAccess(runtime) });
   }
   return { routed, unknown };
 }
@@ -126,6 +123,12 @@ export function routedClasses(
 function isReconciled({ spec, status }: ClassRuntime): boolean {
   const told = new Set(status?.functions?.map((fn) => fn.name));
   return (spec.functions ?? []).every((fn) => told.has(fn.name));
+}
+
+/** Both the spec and the functions in status may then be those of a refused generation. */
+function hasUnacceptedEdit({ metadata, status }: ClassRuntime): boolean {
+  const accepted = status?.acceptedGeneration;
+  return accepted !== undefined && accepted !== metadata.generation;
 }
 
 /** A refused class has no pods, but a route would still serve its functions at a staticUrl. */

@@ -494,6 +494,23 @@ describe("a class with rules", () => {
     ]);
   });
 
+  it.each<[string, Partial<ClassRuntime["spec"]>, Partial<ClassRuntime["spec"]>]>([
+    ["enables it", { state: "Disabled" }, {}],
+    ["loosens a rule", { resolvedClass }, { resolvedClass: { allow: { call: "true" } } }],
+    ["changes a function", {}, { constraints: { hardLatencyMs: 5 } }],
+    ["adds data", {}, { addons: ["Odgm"] }],
+  ])("keeps its entry if an edit that %s is not accepted", (_name, accepted, edit) => {
+    const before = table({ runtimes: [withoutData(accepted)] });
+    expect(table({ runtimes: [withoutData(edit, 2)] }, before)).toBe(before);
+  });
+
+  it("is disabled by an edit that is not accepted, and not routed from one", () => {
+    const before = table({ runtimes: [withoutData({ resolvedClass })] });
+    const off = table({ runtimes: [withoutData({ state: "Disabled" }, 2)] }, before);
+    expect(off.clss).toMatchObject([{ protection: { ...want.protection, disabled: true } }]);
+    expect(table({ runtimes: [withoutData({}, 2)] }).clss).toEqual([]);
+  });
+
   it("is not routed if it was refused from the start", () => {
     const stalled = { type: "Stalled", status: "True", reason: "Invalid" } as const;
     const conditions = [{ ...stalled, message: "", lastTransitionTime: "" }];

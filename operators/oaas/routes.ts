@@ -31,7 +31,7 @@ import { collectionIdentity } from "#controllers/odgm-collection/plan/san.ts";
 import type { ClassAddresses } from "./addresses.ts";
 import type { RouteSource } from "./grpc/routing-server.ts";
 import { sameIssuers } from "./issuers/routes.ts";
-import { withAccess } from "./route-access.ts";
+import { switchedOff, withAccess } from "./route-access.ts";
 import type { RoutedClass, RoutedClasses, RoutedCollection } from "./routed.ts";
 import { collectionAccess, runtimeAccess } from "./routed.ts";
 
@@ -165,8 +165,8 @@ function packageOf(className: string): string {
  * The table, sorted by name. The owner of the short address of a class has it there; the others are
  * named with their namespace, which gateways that know none do not find. Where two objects of one
  * namespace claim one class, the older one is served. Entries that did not change are the objects
- * of `before`. Unknown classes keep the entry that they had, but new rules and switching them off
- * take effect at once.
+ * of `before`. Unknown classes keep the entry that they had, but switching them off takes effect
+ * at once, and so do the rules of an accepted spec.
  */
 export function routingTable(
   { routed, unknown }: RoutedClasses,
@@ -199,10 +199,10 @@ export function routingTable(
     if (routes.has(key)) continue;
     const old = known.get(key);
     if (old === undefined && !disabled) continue;
-    routes.set(
-      key,
-      placed(withAccess(old ?? disabledRoute(cls), access, disabled, old), namespace),
-    );
+    const kept = old ?? disabledRoute(cls);
+    const unchanged = disabled ? switchedOff(kept) : kept;
+    const route = access === undefined ? unchanged : withAccess(kept, access, disabled, old);
+    routes.set(key, placed(route, namespace));
   }
   const clss = [...routes]
     .map(([key, route]) => {

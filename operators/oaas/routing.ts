@@ -174,6 +174,8 @@ export class Routing {
     pool.retain(collections.map(keyOf));
     const classes = routedClasses(reader.list(RUNTIME), collections, (collection) => {
       const key = keyOf(collection);
+      // The leader reports Ready from its own connections, while these may still be in backoff.
+      pool.catchUp(key, BigInt(collection.status?.assignmentGeneration ?? 0));
       pool.views(key, this.#voters(key));
       return pool.committed(key);
     });

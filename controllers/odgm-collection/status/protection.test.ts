@@ -58,3 +58,23 @@ it("refuses an invalid rule with its path", () => {
   const { refusal } = plan(observe(DOWN, "Pending", "caler.id"), new Date(0));
   expect(refusal).toMatchObject({ reason: "Invalid", path: "spec.resolvedClass.allow.call" });
 });
+
+it("names the data pods that it waits for, and their state", () => {
+  const pod = { uid: "", ready: false, revision: "", deleting: false };
+  const trouble = { reason: "Unschedulable", message: "" };
+  const pods = [
+    { ...pod, name: "orders-0", ordinal: 0 },
+    { ...pod, name: "orders-1", ordinal: 1 },
+    { ...pod, name: "orders-2", ordinal: 2, trouble },
+  ];
+  const observed = observe(DOWN, "Pending");
+  const decided = plan(observed, new Date(0));
+  const messages = [observed, { ...observed, pods }].map(
+    (one) => protectionConditions(one, decided)[0]?.message,
+  );
+  expect(messages).toEqual([
+    "waiting for the data pods to take up the rules: none exists yet",
+    "waiting for the data pods to take up the rules: pod orders-1 is starting, " +
+      "pod orders-2 does not run (Unschedulable), pod orders-0 is running",
+  ]);
+});

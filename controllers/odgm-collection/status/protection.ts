@@ -23,32 +23,65 @@ export function protectionConditions(
   const isConfirmed =
     before?.reason === REASONS.Protected && (committed === undefined || hasRules(committed));
   if (!isConfirmed && plan.nodes === 0 && observed.pods.length === 0) {
-    return [{ ...protectedCondition("Protected", "no member runs"), reason: REASONS.Disabled }];
+    return [{ ...protectedCondition("Protected", "no data pod runs"), reason: REASONS.Disabled }];
   }
   if (committed !== undefined && !hasRules(committed) && (plan.refusal || plan.suspended)) {
-    const message = "the members accept unchecked calls, because the spec is not applied";
+    const message = "the data pods accept unchecked calls, because the spec is not applied";
     return [protectedCondition("Open", message)];
   }
   const lack = outdatedMember(observed) ?? (isConfirmed ? undefined : unconfirmed(observed, plan));
   return [
     lack === undefined
-      ? protectedCondition("Protected", "every member refuses unchecked calls")
+      ? protectedCondition("Protected", "every data pod refuses unchecked calls")
       : protectedCondition("Pending", lack),
   ];
 }
 
-function outdatedMember({ members }: Observed): string | undefined {
+function outdatedMember(observed: Observed): string | undefined {
+  const { members } = observed;
   const found = [...members].find(([, one]) => one.kind === "known" && !one.status.enforcesRules);
-  return found && `member ${found[0]} runs an image that does not enforce rules`;
+  return (
+    found && `data pod ${podName(observed, found[0])} has an image that does not enforce rules`
+  );
 }
 
-function unconfirmed({ members }: Observed, { committed }: CollectionPlan): string | undefined {
+function unconfirmed(observed: Observed, { committed }: CollectionPlan): string | undefined {
+  const waiting = "waiting for the data pods to take up the rules";
   if (committed === undefined || !hasRules(committed)) {
-    return "the members have not committed a generation with rules yet";
+    const states = observed.pods.map(({ ordinal }) => podState(observed, ordinal));
+    return `${waiting}: ${summarized(states)}`;
   }
-  const behind = committed.members.find(({ ordinal }) => {
-    const seen = members.get(ordinal);
+  const behind = committed.members.filter(({ ordinal }) => {
+    const seen = observed.members.get(ordinal);
     return seen?.kind !== "known" || seen.status.generation < committed.generation;
   });
-  return behind && `member ${behind.ordinal} has not confirmed generation ${committed.generation}`;
+  if (behind.length === 0) return undefined;
+  return `${waiting}: ${summarized(behind.map(({ ordinal }) => podState(observed, ordinal)))}`;
+}
+
+const RUNNING = " is running";
+const NAMED_PODS_MAX = 3;
+
+/** Pods that do not run come first. */
+function summarized(states: readonly string[]): string {
+  if (states.length === 0) return "none exists yet";
+  const sorted = states.toSorted(
+    (a, b) => Number(a.endsWith(RUNNING)) - Number(b.endsWith(RUNNING)),
+  );
+  const more = states.length > NAMED_PODS_MAX ? [`${states.length - NAMED_PODS_MAX} more`] : [];
+  return [...sorted.slice(0, NAMED_PODS_MAX), ...more].join(", ");
+}
+
+function podState(observed: Observed, ordinal: number): string {
+  const pod = observed.pods.find((one) => one.ordinal === ordinal);
+  const name = `pod ${podName(observed, ordinal)}`;
+  if (pod === undefined) return `${name} does not exist`;
+  if (pod.deleting) return `${name} is terminating`;
+  if (pod.trouble !== undefined) return `${name} does not run (${pod.trouble.reason})`;
+  if (observed.members.get(ordinal)?.kind === "known") return name + RUNNING;
+  return pod.ready ? `${name} does not answer` : `${name} is starting`;
+}
+
+function podName({ pods }: Observed, ordinal: number): string {
+  return pods.find((pod) => pod.ordinal === ordinal)?.name ?? String(ordinal);
 }

@@ -107,6 +107,33 @@ describe("connections", () => {
   });
 });
 
+describe("catchUp", () => {
+  const REFUSED: MemberView = { kind: "unreachable", message: "refused" };
+  const closedAfter = (generation: bigint): readonly boolean[] => {
+    pool.catchUp(KEY, generation);
+    pool.views(KEY, [target(0), target(1)]);
+    return opened.map((member) => member.closed);
+  };
+
+  it("connects again to silent members, once for each generation that is missing", () => {
+    expect(closedAfter(0n)).toEqual([false, false]);
+    opened[0]?.says(REFUSED);
+    opened[1]?.says(status(0));
+    expect(closedAfter(1n)).toEqual([true, false, false]);
+    opened[2]?.says(REFUSED);
+    expect(closedAfter(1n)).toEqual([true, false, false]);
+    expect(closedAfter(2n)).toEqual([true, false, true, false]);
+  });
+
+  it("leaves the backoff alone if a member has reported the generation", () => {
+    closedAfter(0n);
+    opened[0]?.says(REFUSED);
+    const known = create(MemberStatusSchema, { committed: { generation: 1n } });
+    opened[1]?.says({ kind: "known", status: known });
+    expect(closedAfter(1n)).toEqual([false, false]);
+  });
+});
+
 describe("heard", () => {
   it("waits for first words, but not for ever", async () => {
     let views: ReadonlyMap<number, MemberView> | undefined;

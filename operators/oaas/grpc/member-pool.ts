@@ -39,6 +39,8 @@ export class MemberPool<Member extends PooledMember> {
   readonly #listeners = new Set<(key: CollectionKey) => void>();
   /** Collections whose counts have changed and are told soon. */
   readonly #counting = new Map<string, CancelTimer>();
+  /** The generation of the last {@link catchUp}, by collection. */
+  readonly #announced = new Map<string, bigint>();
 
   constructor(connect: Connect<Member>, timers: Timers = systemTimers) {
     this.#connect = connect;
@@ -123,6 +125,23 @@ export class MemberPool<Member extends PooledMember> {
     return newest;
   }
 
+  /**
+   * Call before {@link views} with a generation that is known to be committed. If no member has
+   * reported it, silent members are connected again without their backoff, once per generation.
+   */
+  catchUp(key: CollectionKey, generation: bigint): void {
+    const text = keyText(key);
+    if (this.#announced.get(text) === generation) return;
+    this.#announced.set(text, generation);
+    const clients = this.#clientsOf(key);
+    if ((this.committed(key)?.generation ?? 0n) >= generation) return;
+    for (const [id, { member }] of clients) {
+      if (member.view.kind === "known") continue;
+      member.close();
+      clients.delete(id);
+    }
+  }
+
   /** Closes all connections. */
   close(): void {
     this.retain([]);
@@ -131,6 +150,7 @@ export class MemberPool<Member extends PooledMember> {
   #end(text: string): void {
     for (const { member } of this.#clients.get(text)?.values() ?? []) member.close();
     this.#clients.delete(text);
+    this.#announced.delete(text);
     this.#counting.get(text)?.();
     this.#counting.delete(text);
   }

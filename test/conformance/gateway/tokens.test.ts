@@ -329,8 +329,9 @@ describe("the cache", () => {
   it("follows a changed or deleted Issuer, also during a check", async () => {
     const token = await sign();
     expect(await outcome(token)).toBe("login:alice");
-    verifier.setIssuers([fixed({ audiences: ["x"] })]);
-    expect(await outcome(token)).toMatch(/wrong audience/);
+    const elsewhere = fixed({ name: "other", audiences: ["z"], namespaces: ["other"] });
+    verifier.setIssuers([fixed({ audiences: ["x", "y"] }), elsewhere]);
+    expect(await outcome(token)).toMatch(/wrong audience: its "aud" must name "x" or "y"$/);
     verifier.setIssuers([fixed()]);
     const running = verifier.verify(token, "prod");
     verifier.setIssuers([]);

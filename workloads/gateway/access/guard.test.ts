@@ -160,3 +160,11 @@ it.each([
   for (const method of [Method.GET, Method.DELETE]) call(method, ofClass().text(4, "7"));
   expect(lines.map((line) => String(line["method"]).toLowerCase())).toEqual(want);
 });
+
+it.each([
+  ["caller.namespace == object.namespace", ["ACCESS_DENIED"]],
+  [OWNER, []],
+])("a route without a namespace and with the rule %s", (write, failures) => {
+  load({ namespace: "", protection: { write } });
+  expect(call(Method.DELETE, ofClass().text(4, "7"))).toEqual(failures);
+});

@@ -70,15 +70,21 @@ export function policyOf(entry: ClsRouting): ClassPolicy {
   };
 }
 
+/** Users and API keys have an empty namespace, which would equal that of a route without one. */
+const READS_NAMESPACE = /\bobject\b.*\bnamespace\b/s;
+const NO_NAMESPACE = "the rule needs object.namespace, but the route of the class has no namespace";
+
 function rulesOf(subject: Subject, { functions }: ClsRouting, protection: Protection): ClassRules {
   const withRule = functions.filter(({ allow }) => allow !== "");
   const { call, read, write, apiKeys } = protection;
   const ownRules = withRule.map(({ name, allow }) => [name, allow]);
+  const compile = (text: string): RuleCheck =>
+    subject.namespace === "" && READS_NAMESPACE.test(text) ? () => NO_NAMESPACE : compileRule(text);
   return {
-    call: compileRule(call),
-    read: compileRule(read),
-    write: compileRule(write),
-    functions: new Map(withRule.map(({ name, allow }) => [name, compileRule(allow)])),
+    call: compile(call),
+    read: compile(read),
+    write: compile(write),
+    functions: new Map(withRule.map(({ name, allow }) => [name, compile(allow)])),
     apiKeys: new Map(apiKeys.map(({ name, sha256 }) => [sha256, holderOf(name)])),
     auditAll: protection.auditAll,
     fingerprint: JSON.stringify([subject, call, read, write, ownRules, apiKeys]),

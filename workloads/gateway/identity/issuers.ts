@@ -22,9 +22,6 @@ export interface Issuer {
 const UNKNOWN_ISSUER = unauthenticated(
   'the token has an unknown issuer: no Issuer for this namespace has its "iss" as url',
 );
-const WRONG_AUDIENCE = unauthenticated(
-  'the token has the wrong audience: its "aud" names none of the audiences of its issuer',
-);
 
 /** The issuers that a gateway accepts. */
 export class Issuers {
@@ -66,15 +63,17 @@ export class Issuers {
 
   /** The first issuer that has the token's URL and one of its audiences, and serves `namespace`. */
   find(jwt: Jwt, namespace: string): Issuer | RefusedToken {
-    let refusal = UNKNOWN_ISSUER;
+    const expected: string[] = [];
     for (const issuer of this.#all) {
       const { url, namespaces, audiences } = issuer.spec;
       if (url !== jwt.issuerUrl) continue;
       if (!namespaces.includes("*") && !namespaces.includes(namespace)) continue;
       if (audiences.some((audience) => jwt.audiences.includes(audience))) return issuer;
-      refusal = WRONG_AUDIENCE;
+      expected.push(...audiences);
     }
-    return refusal;
+    if (expected.length === 0) return UNKNOWN_ISSUER;
+    const names = [...new Set(expected)].map((name) => JSON.stringify(name)).join(" or ");
+    return unauthenticated(`the token has the wrong audience: its "aud" must name ${names}`);
   }
 
   /** The callers of an issuer with an invalid name could have the ids of other callers. */
