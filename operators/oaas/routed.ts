@@ -33,7 +33,7 @@ export interface UnknownClass {
   readonly namespace: string;
   /** It is switched off or rests: that is known, and takes effect at once. */
   readonly disabled: boolean;
-  /** Undefined if its spec is not accepted: the entry then keeps its rules, and stays off if it is. */
+  /** Undefined if its spec is not accepted: the entry is then kept, and can only be disabled. */
   readonly access: WantedAccess | undefined;
 }
 
