@@ -2,7 +2,6 @@ import { expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { CLASS_RUNTIME } from "#api/oaas/v1alpha1/index.ts";
-import type { KubeObject } from "#controllers/runtime/index.ts";
 import { KINDS, Manager } from "#controllers/runtime/index.ts";
 import { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 import { fakeWorld } from "#controllers/runtime/testing/fake-clock.ts";
