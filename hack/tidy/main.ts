@@ -10,6 +10,6 @@ if (process.argv.includes("--help")) {
 } else {
   const findings = await tidyRepository(join(import.meta.dirname, "..", ".."));
   for (const finding of findings) console.log(formatFinding(finding));
-  console.log(findings.length === 0 ? "tidy" : `${findings.length} findings`);
+  console.log(findings.length === 0 ? "tidy" : `findings: ${findings.length}`);
   process.exitCode = findings.length === 0 ? 0 : 1;
 }

@@ -292,6 +292,13 @@ describe("comments", () => {
 });
 
 describe("places", () => {
+  it.each(["test/a.test.ts", "test/kernel/a.test.ts", "docs/a.test.ts", "api/a.spec.ts"])(
+    "refuses %s, which no suite runs",
+    (path) => {
+      expect(JSON.stringify(tidy({ [path]: "" }))).toContain("no suite runs this file");
+    },
+  );
+
   it.each(["api/utils.ts", "workloads/odgm/helpers/a.ts", "hack/common.ts", "api/BadName.ts"])(
     "refuses the name %s",
     (path) => {

@@ -21,7 +21,7 @@ describe("the command line", () => {
 
   it.each([
     ...["--only unit,e2e", "--only", "--only unit lint", "--fast"],
-    ...["--all --changed", "--all --minutes 5", "--changed --minutes soon"],
+    ...["--all --changed", "--all --minutes 5", "--minutes 5", "--changed --minutes soon"],
   ])("refuses '%s'", (line) => {
     expect(() => parse(line)).toThrow(/^error: /);
   });

@@ -40,7 +40,7 @@ export function parseOptions(
   say: (text: string) => void,
 ): Options {
   const minutes = new Option("--minutes <count>", `time budget; default ${BUDGET_MINUTES.changed}`);
-  const flags = new Command("npm test --")
+  const command = new Command("npm test --")
     .description("Without options: the quick suites. See docs/testing.md.")
     .option("--changed [revision]", "also the suites whose code changed since the revision")
     .addOption(
@@ -54,9 +54,14 @@ export function parseOptions(
     .configureOutput({ writeOut: say, writeErr: say })
     .showHelpAfterError()
     .exitOverride()
-    .parse(args, { from: "user" })
-    .opts<Flags>();
+    .parse(args, { from: "user" });
+  const flags = command.opts<Flags>();
   const form = formOf(flags);
+  if (form === "quick" && flags.minutes !== undefined) {
+    command.error(
+      "error: --minutes needs --changed or --only, because the quick suites always run",
+    );
+  }
   return {
     form,
     ...(typeof flags.changed === "string" ? { since: flags.changed } : {}),

@@ -92,7 +92,7 @@ function openProgress(tree: Tree, { steps }: Options): ProgressFile {
   const path = join(ROOT, ".build", "test-progress.json");
   const file = new ProgressFile(path, `${hashTree(tree)} ${steps.join(",")}`);
   const count = file.progress.finished.flatMap(({ names }) => names).length;
-  if (count > 0) say(`continuing an interrupted run, which finished ${count} suites`);
+  if (count > 0) say(`continuing an interrupted run; finished suites: ${count}`);
   return file;
 }
 

@@ -5,6 +5,12 @@ import type { FileFacts, Finding } from "../model.ts";
 const SOURCE_FOLDERS = ["api", "controllers", "operators", "workloads", "cli", "hack", "test"];
 const EMPTY_NAMES = /^(utils?|helpers?|common|misc|manager|impl|shared|lib)(\.|$)/;
 const KEBAB_CASE = /^[a-z0-9]+(-[a-z0-9]+)*(\.[a-z0-9]+)*$/;
+/** The folders of `test/` that a project of jest.config.mjs runs. */
+const SUITES = ["bench", "conformance", "e2e", "guides", "integration", "simulation", "support"];
+const TESTED_FOLDERS = [
+  ...["api", "cli", "config", "controllers", "hack", "operators", "workloads"],
+  ...SUITES.map((name) => `test/${name}`),
+];
 
 /** A path of one machine, or the host of a package index. Written so as not to match themselves. */
 const TRACES: readonly { readonly pattern: RegExp; readonly message: string }[] = [
@@ -22,7 +28,17 @@ const TRACES: readonly { readonly pattern: RegExp; readonly message: string }[] 
 
 /** File names that say nothing or not which one, and traces of one machine. */
 export function checkPlaces(files: readonly FileFacts[]): readonly Finding[] {
-  return files.flatMap((file) => [...badNames(file), ...traces(file)]);
+  return files.flatMap((file) => [...badNames(file), ...strayTests(file), ...traces(file)]);
+}
+
+/** Jest would ignore such a file without a word. */
+function strayTests({ path }: FileFacts): readonly Finding[] {
+  const isTest = /\.(test|spec)\.m?ts$/.test(path) && !path.includes("/testdata/");
+  const isInPlace = TESTED_FOLDERS.some((folder) => path.startsWith(`${folder}/`));
+  if (!isTest || (isInPlace && path.endsWith(".test.ts"))) return [];
+  const places = `beside its source, or in test/{${SUITES.join(",")}}`;
+  const message = `no suite runs this file: name it *.test.ts and put it ${places}`;
+  return [{ rule: "places", path, line: 1, message }];
 }
 
 function badNames(file: FileFacts): readonly Finding[] {

@@ -343,7 +343,9 @@ describe("an outside caller", () => {
       return (await rest("POST shop.Note/0/objects/alice/invokes/add", headers)).text();
     };
     expect(await answer(ResponseStatus.APP_ERROR, "sold out", alice)).toBe("sold out");
-    expect(await answer(ResponseStatus.SYSTEM_ERROR, "stack-1", alice)).not.toContain("stack-1");
+    expect(await answer(ResponseStatus.SYSTEM_ERROR, "stack-1", alice)).toBe(
+      "the call has failed; the gateway's log has the details",
+    );
     expect(await answer(ResponseStatus.SYSTEM_ERROR, "s", from("shop/shop.Cart"))).toBe("s");
     member.script = (_call, to) => to.fail(new GrpcFailure(13, "INTERNAL", "stack-2"));
     const failed = await rest("GET shop.Note/0/objects/alice", alice);

@@ -329,7 +329,7 @@ describe("a function", () => {
       ["gone", { status: status.UNAVAILABLE, code: "FUNCTION_UNAVAILABLE" }],
       ["slow", { status: status.DEADLINE_EXCEEDED }],
       ["off", { status: status.FAILED_PRECONDITION, code: "FUNCTION_DISABLED" }],
-      ["alone", { status: status.UNIMPLEMENTED, code: "UNSUPPORTED" }],
+      ["alone", { status: status.INVALID_ARGUMENT, code: "OBJECT_REQUIRED" }],
     ];
     for (const [fnId, failure] of want) {
       const call = client.invokeFn({ ...request, fnId }, options);

@@ -82,7 +82,12 @@ export class OutsideSink implements CallSink {
     const { status, payload, invocationId } = fromBinary(InvocationResponseSchema, response);
     if (OWN_STATUSES.has(status)) return response;
     this.#audit.hidden(this.#call, "SYSTEM_ERROR", Buffer.from(payload ?? NOTHING).toString());
-    const bare = create(InvocationResponseSchema, { status, invocationId });
+    const bare = create(InvocationResponseSchema, {
+      status,
+      invocationId,
+      payload: Buffer.from(HIDDEN),
+      headers: { "content-type": "text/plain; charset=utf-8" },
+    });
     return toBinary(InvocationResponseSchema, bare);
   }
 

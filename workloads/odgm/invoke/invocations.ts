@@ -551,7 +551,7 @@ function checkCallable(collection: ServedCollection, fn: CollectionFunction, cal
   if (fn.disabled) throw refuse("FUNCTION_DISABLED", `${name} is disabled`);
   if (needsObjectLock(fn) && call.method !== Method.INVOKE_OBJ) {
     const text = `${name}: concurrency ${fn.concurrency} applies only to calls on an object`;
-    throw refuse("UNSUPPORTED", text);
+    throw refuse("OBJECT_REQUIRED", text);
   }
   if (!hasWorkload(fn)) throw refuse("NO_FUNCTION", `${name} has no workload`);
 }
