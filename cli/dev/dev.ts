@@ -93,7 +93,7 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
   await files.update();
   const [first] = files.names;
   if (first !== undefined)
-    tell(`call a method: curl -d '{}' ${url}/api/class/${first}/objects/ID/invokes/METHOD`);
+    tell(`call a method: curl -d 'JSON' ${url}/api/class/${first}/objects/ID/invokes/METHOD`);
   else if (files.isEmpty) tell(`there is no class yet: write one with "${command("init NAME")}"`);
 }
 
