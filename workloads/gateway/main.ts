@@ -4,7 +4,7 @@ import { Command } from "commander";
 
 import { errorReasons } from "#api/base/index.ts";
 import { GATEWAY_ENV, GATEWAY_ENV_PREFIX, parseGatewayEnv } from "#api/workload/gateway.ts";
-import { createLogger } from "#workloads/platform/log/index.ts";
+import { batchedWrite, createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
 import { startGateway } from "./program.ts";
@@ -65,6 +65,7 @@ const log = createLogger({
   service: "gateway",
   level: config.logLevel,
   format: config.logFormat,
+  write: batchedWrite(),
 });
 try {
   const starting = startGateway(config, log);

@@ -1,5 +1,5 @@
-// Who makes a call of a protected class: a class by its credential, else the holder of an API key
-// or token, else nobody. An invalid credential is refused; it never counts as anonymous.
+// Identifies the caller of a protected class: by a class's credential, else by an API key or token.
+// A call with none of them is anonymous. An invalid credential is refused.
 import { hash } from "node:crypto";
 
 import type { Principal } from "#api/workload/principal.ts";

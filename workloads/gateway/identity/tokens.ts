@@ -11,7 +11,7 @@ export interface VerifiedToken {
   readonly expiresAtMs: number;
 }
 
-/** A token that identifies nobody. The message holds no part of the token and no namespace. */
+/** A token that was not accepted. The message holds no part of the token and no namespace. */
 export interface RefusedToken {
   readonly kind: "refused";
   readonly reason: "UNAUTHENTICATED" | "ISSUER_UNAVAILABLE" | "OVERLOADED";

@@ -16,7 +16,7 @@ export interface LogOptions {
   readonly write?: (line: string) => void;
 }
 
-/** A logger whose last line before an exit is never lost: writes are synchronous. */
+/** A logger whose last line before an exit is not lost: the default write is synchronous. */
 export function createLogger(options: LogOptions): Logger {
   const write = options.write ?? writeStderr;
   const destination = {
@@ -35,6 +35,24 @@ export function createLogger(options: LogOptions): Logger {
       destination,
     ),
   );
+}
+
+/**
+ * A `write` for programs that log a line per request. It joins the lines of one event-loop turn
+ * into one system call. An exit flushes them; SIGKILL loses those of the current turn.
+ */
+export function batchedWrite(write: (text: string) => void = writeStderr): (line: string) => void {
+  let waiting = "";
+  const flush = (): void => {
+    const text = waiting;
+    waiting = "";
+    if (text !== "") write(text);
+  };
+  process.on("exit", flush);
+  return (line) => {
+    if (waiting === "") setImmediate(flush);
+    waiting += line;
+  };
 }
 
 /** A logger that drops everything, for tests. */
@@ -72,12 +90,24 @@ function toPlain(line: string): string {
   return `${head} ${String(message)}${fields.join("")}\n`;
 }
 
-// A pipe that is full answers EAGAIN; a log line is not worth ending the process for.
-function writeStderr(line: string): void {
+// A full pipe takes only a part, or answers EAGAIN. The stream then queues the rest, and later text
+// must queue behind it.
+function writeStderr(text: string): void {
+  const bytes = Buffer.from(text);
+  let written = 0;
   try {
-    writeSync(2, line);
+    if (!isQueued()) written = writeSync(2, bytes);
   } catch (cause: unknown) {
     if (!(cause instanceof Error && "code" in cause && cause.code === "EAGAIN")) throw cause;
-    process.stderr.write(line);
   }
+  if (written === bytes.length) return;
+  queue = process.stderr;
+  queue.write(bytes.subarray(written));
+}
+
+/** Set by the first write that did not fit. Opening the stream makes a pipe non-blocking. */
+let queue: typeof process.stderr | undefined;
+
+function isQueued(): boolean {
+  return queue !== undefined && queue.writableLength > 0;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 
-import { createLogger } from "./index.ts";
+import { batchedWrite, createLogger } from "./index.ts";
 
 function written(format: "json" | "plain") {
   const lines: string[] = [];
@@ -34,4 +34,14 @@ test("a line break in a field does not begin another plain line", () => {
   const { lines, log } = written("plain");
   log.warn("refused", { object: "a\nERROR b" });
   expect(lines[0]).toContain('refused object="a\\nERROR b"\n');
+});
+
+test("batchedWrite joins the lines of one turn, in order", async () => {
+  const writes: string[] = [];
+  const write = batchedWrite((text) => void writes.push(text));
+  for (const turn of [["a\n", "b\n"], ["c\n"]]) {
+    for (const line of turn) write(line);
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  expect(writes).toEqual(["a\nb\n", "c\n"]);
 });
