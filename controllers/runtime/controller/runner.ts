@@ -248,6 +248,9 @@ export class ControllerRunner {
       });
       used.push(informer);
       informer.store.subscribe((change) => this.#watchedChanged(watched, change));
+      if (controller.children.some(({ kind }) => kindId(kind) === kindId(watched.kind))) {
+        informer.store.subscribe((change) => this.#childLeftSecondCache(change));
+      }
     }
     for (const informer of used) {
       informer.store.addIndex(ownerIndex(group), ownerIndexValues(group));
@@ -295,6 +298,20 @@ export class ControllerRunner {
       if (owner?.startsWith(`${kind}/`) !== true) continue;
       const key = parseKey(owner.slice(kind.length + 1));
       if (this.#primary.store.get(key) !== undefined) this.#wakeBy(change, key, "change");
+    }
+  }
+
+  /**
+   * A kind that is both owned and watched has two caches, and a pass reads from either. While this
+   * one lags, a child that was deleted or lost its label still looks intact, so its parent needs
+   * another pass when the cache catches up.
+   */
+  #childLeftSecondCache(change: StoreChange): void {
+    const label = stampNames(this.#options.controller.kind.group).ownerUid;
+    const before = change.previous?.metadata.labels?.[label];
+    if (before === undefined) return;
+    if (change.gone || change.object.metadata.labels?.[label] !== before) {
+      this.#childChanged(change, undefined);
     }
   }
 
