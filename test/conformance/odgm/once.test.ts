@@ -178,6 +178,6 @@ describe("exclusive calls of one object", () => {
 
   it("are refused where there is no object to be alone with", async () => {
     const call = member.invoker.invokeFn({ clsId: COLLECTION, fnId: "alone" }, options);
-    expect(await failureOf(call)).toMatchObject({ code: "UNSUPPORTED" });
+    expect(await failureOf(call)).toMatchObject({ code: "OBJECT_REQUIRED" });
   });
 });

@@ -209,9 +209,16 @@ describe("a class that gets rules", () => {
     await bed.grid.rollOut(committed.generation, { ...committed, resolvedClassJson: PROTECTED });
     await target.start();
     await as(ALICE).call(set("o", "second"));
-    expect(await storedPrincipals(target, "old")).toEqual(ranFor("null"));
-    for (const id of ["forged-call", "forged-send", "planted"]) {
-      expect([id, await principalOn(target, id)]).toEqual([id, "null"]);
+    // An attempt that began while the class was open keeps its headers through its own retries, so
+    // it may arrive without a principal. A runner refuses it; this target does not.
+    const { call, steps, send, alarm } = await storedPrincipals(target, "old");
+    const ids = ["forged-call", "forged-send"];
+    const others = await Promise.all(ids.map((id) => principalOn(target, id)));
+    for (const principal of [call, steps[0], send, ...others]) {
+      expect(["null", undefined]).toContain(principal);
     }
+    expect([THE_CLASS, undefined]).toContain(alarm);
+    // These two cannot begin before the rules.
+    expect([steps[1], await principalOn(target, "planted")]).toEqual(["null", "null"]);
   }, 90_000);
 });

@@ -415,7 +415,7 @@ describe("a write from outside", () => {
     }),
   );
 
-  it("differs from one of the package, whose triggers run as the class", async () => {
+  it("differs from one of the package, whose triggers run without a caller", async () => {
     const headers = {
       [PRINCIPAL_HEADER]: ALICE,
       [CALLER_HEADER]: cart.gateway.issue("shop/shop.Order"),
@@ -424,7 +424,7 @@ describe("a write from outside", () => {
       await send(cart.link, setOf(id, { a: "1" }, { event: TRIGGERS }), headers);
       await send(cart.link, setOf(id, { a: "2" }), { [PRINCIPAL_HEADER]: ALICE });
       const [told] = await target.whenTold(id, 1);
-      expect(told?.headers[PRINCIPAL_HEADER]).toBe(THE_CLASS);
+      expect(told?.headers[PRINCIPAL_HEADER]).toBe("null");
     }
   });
 });
