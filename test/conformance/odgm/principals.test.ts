@@ -25,7 +25,6 @@ import {
   LinkCaller,
   PRINCIPAL,
   principalOn,
-  ranFor,
   requestOf,
   storedPrincipals,
   THE_CLASS,
