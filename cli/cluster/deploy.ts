@@ -118,7 +118,7 @@ function headerOf(document: PackageObject): PackageObject & { metadata: { name: 
 /** Throws Problem if the live package has rules or caller settings that the document lacks. */
 function refuseExtraRules(live: PackageObject, document: PackageObject): void {
   const lines = extraRules(live.spec ?? {}, document.spec ?? {}).map(
-    (extra) => `\n  ${extra.name}, managed by ${managersOf(live, extra).join(", ") || "nobody"}`,
+    (extra) => `\n  ${extra.name}, managed by ${managersOf(live, extra).join(", ") || "(none)"}`,
   );
   if (lines.length === 0) return;
   const what = hasRules(document) ? `that ${RULES_FILE} does not have` : "despite --open";
