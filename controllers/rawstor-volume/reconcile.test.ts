@@ -477,6 +477,19 @@ it("with Delete a volume goes once nothing uses it and its map is gone", async (
   expect(world.server.readAll(VOLUMES)).toEqual([]);
 });
 
+it("a volume whose map was deleted stays Lost and gets no empty replacement", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  const key = { namespace: "", name: world.map().metadata.name ?? "" };
+  world.server.userPatch(RAWSTOR_MAP, key, { metadata: { finalizers: null } });
+  world.server.userDelete(RAWSTOR_MAP, key);
+  await world.clock.advance(120_000);
+  expect(world.server.readAll(MAPS)).toEqual([]);
+  expect(world.seen().conditions).toEqual(
+    expect.arrayContaining(["Ready=False Lost", "Redundant=False Lost"]),
+  );
+});
+
 it("fields and values that are not served are refused by path, and no map is made", async () => {
   const text = readFileSync(join(samples, "rawstor-volume-full.yaml"), "utf8");
   world.target("a", 100 * GIB);

@@ -10,7 +10,7 @@ import { canonicalQuantity, present, warningsOf } from "#controllers/objects/ind
 import { fullTargets, leastDiskFree } from "./plan/full-disks.ts";
 import { sizeText } from "./plan/placement.ts";
 import type { Observed, ObservedMap, VolumePlan } from "./plan/plan.ts";
-import { servedCopies, volumeIdOf } from "./plan/plan.ts";
+import { servedCopies, volumeIdOf, wasAllocated } from "./plan/plan.ts";
 
 /** Everything in status but what the framework adds. */
 export type VolumeFields = Omit<RawstorVolumeStatus, "conditions" | "observedGeneration">;
@@ -63,7 +63,11 @@ function mountFailed(map: ObservedMap | undefined): readonly ConditionDraft[] {
 }
 
 function fieldsOf({ volume, map, places }: Observed): VolumeFields {
-  if (map === undefined) return {};
+  if (map === undefined) {
+    // These two fields are the only record that the volume had data.
+    const { volumeId, sizeBytes } = volume.status ?? {};
+    return wasAllocated(volume) ? present({ volumeId, sizeBytes }) : {};
+  }
   const { copies, sizeBytes, policy, epoch } = map.spec;
   const { totalBytes, doneBytes } = map.status?.work ?? {};
   const current = epoch === 0 ? 0 : servedCopies({ places }, map).length;
@@ -120,7 +124,10 @@ function allocatedWord(map: ObservedMap | undefined, { trouble }: VolumePlan): W
 }
 
 function redundantWord(observed: Observed, shortage: string | undefined): Word {
-  const { map, places } = observed;
+  const { volume, map, places } = observed;
+  if (map === undefined && wasAllocated(volume)) {
+    return { status: "False", reason: REASONS.Lost, message: "its copies were deleted" };
+  }
   if (map === undefined || map.spec.epoch === 0) {
     return { status: "False", reason: REASONS.Pending, message: "it is not allocated yet" };
   }

@@ -31,6 +31,16 @@ export class MapRefusedError extends PlatformError {
   }
 }
 
+/** Whether an error says that the map does not exist. */
+export function isMissing(cause: unknown): boolean {
+  return cause instanceof MapRefusedError && cause.reason === "Missing";
+}
+
+/** Distinguishes a map from an earlier one of the same name. */
+export function uidOf({ metadata }: RawstorMap): string | undefined {
+  return (metadata as { readonly uid?: string }).uid;
+}
+
 /** The store of volume maps, as the gRPC services and the worker use it. */
 export interface MapStore {
   /** Returns a map from the watch cache, which may be stale. */
@@ -52,8 +62,11 @@ export interface MapStore {
   change(id: string, change: MapChange): Promise<RawstorMapSpec>;
   /** Writes progress or an error to the map's `status.work`. Undefined clears that field. */
   report(id: string, work: MapWork | undefined): Promise<void>;
-  /** Removes the finalizer of a deleted map, after its objects were deleted from the targets. */
-  finish(id: string): Promise<void>;
+  /**
+   * Removes the finalizer of a deleted map, after its objects were deleted from the targets. A map
+   * that is gone, or a new one with the same name and another `uid`, is left alone.
+   */
+  finish(id: string, uid: string | undefined): Promise<void>;
 }
 
 /** How many times a write is attempted on version conflicts before the error reaches the caller. */
@@ -178,11 +191,16 @@ export class KubeMaps implements MapStore {
     }
   }
 
-  async finish(id: string): Promise<void> {
-    await this.#compareAndSwap(id, ({ metadata, ...map }) => {
-      const finalizers = metadata.finalizers?.filter((name) => name !== MAP_FINALIZER) ?? [];
-      return { ...map, metadata: { ...metadata, finalizers } };
-    });
+  async finish(id: string, uid: string | undefined): Promise<void> {
+    try {
+      await this.#compareAndSwap(id, (map) => {
+        if (uidOf(map) !== uid) return undefined;
+        const finalizers = map.metadata.finalizers?.filter((name) => name !== MAP_FINALIZER) ?? [];
+        return { ...map, metadata: { ...map.metadata, finalizers } };
+      });
+    } catch (cause: unknown) {
+      if (!isMissing(cause) && !hasHttpStatus(cause, 404)) throw cause;
+    }
   }
 
   /**

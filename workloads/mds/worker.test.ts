@@ -7,6 +7,7 @@ import { changeMap, newMap } from "#api/workload/volume-map.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import type { MapStore } from "./maps.ts";
+import { MapRefusedError } from "./maps.ts";
 import type { TargetObjects } from "./ports.ts";
 import { Worker } from "./worker.ts";
 
@@ -96,6 +97,44 @@ it("releases the objects of a deleted map where there still is a target", async 
   await ended;
   stop();
   expect(log).toEqual(["release a", "finished"]);
+});
+
+it.each([
+  ["is gone", undefined, 1, ["a", "b"]],
+  ["is being deleted", { deletionTimestamp: "now" }, 1, ["a", "b"]],
+  ["is gone, but a client has opened the volume", undefined, 2, []],
+  ["still exists", {}, 1, []],
+])("after the objects are made, the stored map %s", async (_, stored, epoch, want) => {
+  const first = setUp({});
+  first.stop();
+  const cached = first.map() as RawstorMap;
+  const store = {
+    get: () => cached,
+    read: () =>
+      stored === undefined
+        ? Promise.reject(new MapRefusedError("Missing", "gone"))
+        : Promise.resolve({ ...cached, metadata: { name: ID, ...stored } }),
+    list: () => [cached],
+    watch: () => () => undefined,
+    change: () => Promise.resolve(),
+    report: () => Promise.resolve(),
+  } as unknown as MapStore;
+  const released: string[] = [];
+  const done = () => Promise.resolve();
+  const objects: TargetObjects = {
+    make: done,
+    epoch: () => Promise.resolve(epoch),
+    release: async ({ target }, _id, confirm) => {
+      await confirm(epoch);
+      released.push(target);
+    },
+  };
+  const repairs = { needs: () => false, run: done, takeOver: done };
+  const worker = new Worker(store, objects, repairs, silentLogger);
+  worker.start();
+  await new Promise((resolve) => setImmediate(resolve));
+  worker.stop();
+  expect(released).toEqual(want);
 });
 
 /** What differs from a cached map with a retired copy on "a" and a current copy on "b". */

@@ -8,6 +8,7 @@ import { copiesIn } from "#api/workload/volume-map.ts";
 
 import { Fencing } from "./fencing.ts";
 import type { MapStore } from "./maps.ts";
+import { isMissing, uidOf } from "./maps.ts";
 import type { Repairs, TargetObjects } from "./ports.ts";
 
 /**
@@ -181,10 +182,38 @@ export class Worker {
   async #createObjects(map: RawstorMap): Promise<void> {
     const id = nameOf(map);
     const copies = copiesIn(map.spec, "Current");
-    await forAllCopies(copies, (copy) => this.#objects.make(copy, id, map.spec));
+    try {
+      await forAllCopies(copies, (copy) => this.#objects.make(copy, id, map.spec));
+    } finally {
+      await this.#undoIfDeleted(id, copies);
+    }
     await this.#maps.change(id, { kind: "made", sizeBytes: map.spec.sizeBytes });
     await this.#maps.report(id, undefined);
     this.#log.info("volume is made", { volume: id, targets: copies.map(({ target }) => target) });
+  }
+
+  /**
+   * Deletes newly created objects if their map was deleted meanwhile, and then throws. Another mds
+   * instance may have found no objects to delete and removed the finalizer.
+   */
+  async #undoIfDeleted(id: string, copies: readonly MapCopy[]): Promise<void> {
+    if (await this.#isWanted(id)) return;
+    // Opening a volume raises its epoch above 1, so only objects without data are deleted here.
+    const confirm = async (epoch: number): Promise<void> => {
+      if (epoch > 1 || (await this.#isWanted(id))) throw new OutdatedError();
+    };
+    await forAllCopies(copies, (copy) => this.#objects.release(copy, id, confirm));
+    throw new OutdatedError();
+  }
+
+  /** Whether the API server has a map for the volume that is not being deleted. */
+  async #isWanted(id: string): Promise<boolean> {
+    try {
+      return !isBeingDeleted(await this.#maps.read(id));
+    } catch (cause: unknown) {
+      if (isMissing(cause)) return false;
+      throw cause;
+    }
   }
 
   async #fence(map: RawstorMap): Promise<void> {
@@ -249,10 +278,11 @@ export class Worker {
     // Skip targets whose OstTarget was deleted, because their disks can no longer be reached.
     const copies = map.spec.copies.filter(({ target }) => known.has(target));
     const confirm = async (): Promise<void> => {
-      if (!isBeingDeleted(await this.#maps.read(id))) throw new OutdatedError();
+      const stored = await this.#maps.read(id);
+      if (!isBeingDeleted(stored) || uidOf(stored) !== uidOf(map)) throw new OutdatedError();
     };
     await forAllCopies(copies, (copy) => this.#objects.release(copy, id, confirm));
-    await this.#maps.finish(id);
+    await this.#maps.finish(id, uidOf(map));
     this.#log.info("volume is released", { volume: id });
   }
 }

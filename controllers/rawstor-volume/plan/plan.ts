@@ -118,8 +118,8 @@ export function plan(observed: Observed, now: Date, defaults: VolumeDefaults): V
   const refusal = invalid(volume, effective) ?? foreign(observed);
   if (refusal !== undefined) return { refusal, calls: [] };
   if (volume.metadata.deletionTimestamp !== undefined) return { calls: [] };
-  if (map === undefined) return make(observed, effective);
-  if (map.isGoing) {
+  if (map === undefined && !wasAllocated(volume)) return make(observed, effective);
+  if (map === undefined || map.isGoing) {
     const message = "its map was deleted, and its data with it; make another RawstorVolume";
     return { calls: [], trouble: { reason: REASONS.Lost, message } };
   }
@@ -133,6 +133,15 @@ export function plan(observed: Observed, now: Date, defaults: VolumeDefaults): V
   const changes = [...changesOf(observed, map, effective), ...moves.changes];
   const calls = changes.map((change): VolumeCall => ({ kind: "change-map", id, change }));
   return { calls, ...(moves.shortage === undefined ? {} : { shortage: moves.shortage }) };
+}
+
+/**
+ * Whether the status records that this volume's own map was allocated. Such a volume never gets a
+ * second map, which would present an empty volume in place of the deleted data.
+ */
+export function wasAllocated({ spec, metadata, status }: ObservedVolume): boolean {
+  const isOwn = spec.volumeId === undefined && status?.volumeId === metadata.uid;
+  return isOwn && status.sizeBytes !== undefined;
 }
 
 /** Current copies on targets that serve the disk of the copy. */
