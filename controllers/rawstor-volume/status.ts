@@ -126,7 +126,7 @@ function allocatedWord(map: ObservedMap | undefined, { trouble }: VolumePlan): W
 function redundantWord(observed: Observed, shortage: string | undefined): Word {
   const { volume, map, places } = observed;
   if (map === undefined && wasAllocated(volume)) {
-    return { status: "False", reason: REASONS.Lost, message: "its copies were deleted" };
+    return { status: "False", reason: REASONS.Lost, message: "its map was deleted" };
   }
   if (map === undefined || map.spec.epoch === 0) {
     return { status: "False", reason: REASONS.Pending, message: "it is not allocated yet" };

@@ -58,6 +58,11 @@ export class OneMapStore implements MapStore {
     return Promise.resolve(this.map.spec);
   }
 
+  async confirmObjects(): Promise<boolean> {
+    await this.change(this.#id, { kind: "made" });
+    return true;
+  }
+
   report(_id: string, work: MapWork | undefined): Promise<void> {
     this.map = { ...this.map, ...(work === undefined ? {} : { status: { work } }) };
     return Promise.resolve();

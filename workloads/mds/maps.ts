@@ -41,6 +41,11 @@ export function uidOf({ metadata }: RawstorMap): string | undefined {
   return (metadata as { readonly uid?: string }).uid;
 }
 
+/** Whether a map has been deleted and waits for its finalizer. */
+export function isBeingDeleted({ metadata }: RawstorMap): boolean {
+  return (metadata as { readonly deletionTimestamp?: unknown }).deletionTimestamp !== undefined;
+}
+
 /** The store of volume maps, as the gRPC services and the worker use it. */
 export interface MapStore {
   /** Returns a map from the watch cache, which may be stale. */
@@ -60,6 +65,11 @@ export interface MapStore {
    * {@link MapRefusedError} if the map does not allow the change.
    */
   change(id: string, change: MapChange): Promise<RawstorMapSpec>;
+  /**
+   * Records that the objects of `made` exist. Returns false and changes nothing if the stored map
+   * is gone, is being deleted, has another uid, or has another size or other targets by now.
+   */
+  confirmObjects(made: RawstorMap): Promise<boolean>;
   /** Writes progress or an error to the map's `status.work`. Undefined clears that field. */
   report(id: string, work: MapWork | undefined): Promise<void>;
   /**
@@ -157,6 +167,26 @@ export class KubeMaps implements MapStore {
       if (outcome.kind === "refused") throw new MapRefusedError(outcome.reason, outcome.message);
       return outcome.kind === "same" ? undefined : { ...map, spec: outcome.spec };
     });
+  }
+
+  async confirmObjects(made: RawstorMap): Promise<boolean> {
+    const essenceOf = (map: RawstorMap): string =>
+      JSON.stringify([uidOf(map), map.spec.copies.map(({ target }) => target)]);
+    let isConfirmed = false;
+    try {
+      await this.#compareAndSwap(made.metadata.name ?? "", (map) => {
+        const outcome = changeMap(map.spec, { kind: "made", sizeBytes: made.spec.sizeBytes });
+        const isSame = essenceOf(map) === essenceOf(made) && outcome.kind !== "refused";
+        isConfirmed = isSame && !isBeingDeleted(map);
+        return isConfirmed && outcome.kind === "changed"
+          ? { ...map, spec: outcome.spec }
+          : undefined;
+      });
+    } catch (cause: unknown) {
+      if (isMissing(cause) || hasHttpStatus(cause, 404)) return false;
+      throw cause;
+    }
+    return isConfirmed;
   }
 
   /**

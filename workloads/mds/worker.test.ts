@@ -1,9 +1,8 @@
 // The worker over maps in memory: what it makes and releases, and what it says when it cannot.
-import { expect, it } from "@jest/globals";
+import { expect, it, jest } from "@jest/globals";
 
 import type { CopyState, MapWork, OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import type { MapChange } from "#api/workload/volume-map.ts";
-import { changeMap, newMap } from "#api/workload/volume-map.ts";
+import { newMap } from "#api/workload/volume-map.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import type { MapStore } from "./maps.ts";
@@ -34,12 +33,11 @@ function setUp(options: { readonly isDeleted?: boolean; readonly fails?: string 
     list: () => (map === undefined ? [] : [map]),
     targets: () => [{ metadata: { name: "a" } } as OstTarget],
     watch: () => () => undefined,
-    change: (_id, change: MapChange) => {
-      const outcome = changeMap(spec, change);
-      if (outcome.kind !== "changed" || map === undefined) throw new Error("not changed");
-      map = { ...map, spec: outcome.spec };
-      log.push(change.kind);
-      return Promise.resolve(outcome.spec);
+    change: () => Promise.reject(new Error("no change is expected")),
+    confirmObjects: (made) => {
+      map = { ...made, spec: { ...spec, epoch: 1 } };
+      log.push("made");
+      return Promise.resolve(true);
     },
     report: (_id, work: MapWork | undefined) => {
       log.push(work?.trouble ?? "well");
@@ -100,41 +98,47 @@ it("releases the objects of a deleted map where there still is a target", async 
 });
 
 it.each([
-  ["is gone", undefined, 1, ["a", "b"]],
-  ["is being deleted", { deletionTimestamp: "now" }, 1, ["a", "b"]],
-  ["is gone, but a client has opened the volume", undefined, 2, []],
-  ["still exists", {}, 1, []],
-])("after the objects are made, the stored map %s", async (_, stored, epoch, want) => {
-  const first = setUp({});
+  ["it is gone", false, 1, ["a", "b"]],
+  ["it is gone, but a client has opened the volume", false, 2, []],
+  ["it has been created again", true, 1, []],
+])("a map is deleted while its objects are made, and %s", async (_, isStored, epoch, want) => {
+  jest.useFakeTimers();
+  const first = setUp({ fails: "a" });
   first.stop();
-  const cached = first.map() as RawstorMap;
+  const map = first.map() as RawstorMap;
+  let cached: RawstorMap | undefined = map;
   const store = {
     get: () => cached,
     read: () =>
-      stored === undefined
-        ? Promise.reject(new MapRefusedError("Missing", "gone"))
-        : Promise.resolve({ ...cached, metadata: { name: ID, ...stored } }),
-    list: () => [cached],
+      isStored ? Promise.resolve(map) : Promise.reject(new MapRefusedError("Missing", "gone")),
+    list: () => [map],
+    targets: () => ["a", "b"].map((name) => ({ metadata: { name } })),
     watch: () => () => undefined,
-    change: () => Promise.resolve(),
+    confirmObjects: () => {
+      cached = undefined;
+      return Promise.resolve(false);
+    },
     report: () => Promise.resolve(),
   } as unknown as MapStore;
-  const released: string[] = [];
+  const released = new Set<string>();
+  let refusals = 1;
   const done = () => Promise.resolve();
   const objects: TargetObjects = {
     make: done,
     epoch: () => Promise.resolve(epoch),
     release: async ({ target }, _id, confirm) => {
+      if (refusals-- > 0) throw new Error("connection refused");
       await confirm(epoch);
-      released.push(target);
+      released.add(target);
     },
   };
   const repairs = { needs: () => false, run: done, takeOver: done };
   const worker = new Worker(store, objects, repairs, silentLogger);
   worker.start();
-  await new Promise((resolve) => setImmediate(resolve));
+  await jest.advanceTimersByTimeAsync(60_000);
   worker.stop();
-  expect(released).toEqual(want);
+  jest.useRealTimers();
+  expect([...released].sort()).toEqual(want);
 });
 
 /** What differs from a cached map with a retired copy on "a" and a current copy on "b". */

@@ -8,7 +8,7 @@ import { copiesIn } from "#api/workload/volume-map.ts";
 
 import { Fencing } from "./fencing.ts";
 import type { MapStore } from "./maps.ts";
-import { isMissing, uidOf } from "./maps.ts";
+import { isBeingDeleted, isMissing, uidOf } from "./maps.ts";
 import type { Repairs, TargetObjects } from "./ports.ts";
 
 /**
@@ -69,6 +69,11 @@ export class Worker {
   readonly #dirty = new Set<string>();
   /** The number of consecutive failed steps of each volume, which determines the retry backoff. */
   readonly #failureCounts = new Map<string, number>();
+  /**
+   * The replicas that this instance began to create, by volume. An entry is deleted when the map
+   * is allocated, or when the map is gone and the objects have been deleted again.
+   */
+  readonly #unconfirmed = new Map<string, readonly MapCopy[]>();
   readonly #timers = new Set<NodeJS.Timeout>();
   #unwatch: () => void = () => undefined;
   #stopped = false;
@@ -99,7 +104,7 @@ export class Worker {
       return;
     }
     const map = this.#maps.get(id);
-    const step = map === undefined ? undefined : this.#nextStep(map);
+    const step = map === undefined ? this.#stepWithoutMap(id) : this.#nextStep(map);
     if (step === undefined) {
       this.#failureCounts.delete(id);
       return;
@@ -108,10 +113,17 @@ export class Worker {
     void this.#run(id, step);
   }
 
+  #stepWithoutMap(id: string): (() => Promise<void>) | undefined {
+    const copies = this.#unconfirmed.get(id);
+    return copies === undefined ? undefined : () => this.#undoCreation(id, copies);
+  }
+
   /** Chooses the most urgent step for a volume, or undefined if there is nothing to do now. */
   #nextStep(map: RawstorMap): (() => Promise<void>) | undefined {
     if (isBeingDeleted(map)) return () => this.#deleteObjects(map);
     if (map.spec.epoch === 0) return () => this.#createObjects(map);
+    // The map is allocated, so the instance that deletes it will find its objects.
+    this.#unconfirmed.delete(nameOf(map));
     const { revocation } = map.spec;
     if (revocation !== undefined && revocation.fenced !== true) return () => this.#fence(map);
     const retired = map.spec.copies.find((copy) => this.#mayDeleteCopy(copy));
@@ -182,38 +194,45 @@ export class Worker {
   async #createObjects(map: RawstorMap): Promise<void> {
     const id = nameOf(map);
     const copies = copiesIn(map.spec, "Current");
-    try {
-      await forAllCopies(copies, (copy) => this.#objects.make(copy, id, map.spec));
-    } finally {
-      await this.#undoIfDeleted(id, copies);
-    }
-    await this.#maps.change(id, { kind: "made", sizeBytes: map.spec.sizeBytes });
+    this.#unconfirmed.set(id, copies);
+    await forAllCopies(copies, (copy) => this.#objects.make(copy, id, map.spec));
+    const isConfirmed = await this.#maps.confirmObjects(map);
+    if (!isConfirmed) throw new OutdatedError();
+    this.#unconfirmed.delete(id);
     await this.#maps.report(id, undefined);
     this.#log.info("volume is made", { volume: id, targets: copies.map(({ target }) => target) });
   }
 
   /**
-   * Deletes newly created objects if their map was deleted meanwhile, and then throws. Another mds
-   * instance may have found no objects to delete and removed the finalizer.
+   * Deletes objects whose map was deleted while they were being created. Another mds instance may
+   * have found nothing to delete and removed the map's finalizer.
    */
-  async #undoIfDeleted(id: string, copies: readonly MapCopy[]): Promise<void> {
-    if (await this.#isWanted(id)) return;
-    // Opening a volume raises its epoch above 1, so only objects without data are deleted here.
+  async #undoCreation(id: string, copies: readonly MapCopy[]): Promise<void> {
     const confirm = async (epoch: number): Promise<void> => {
-      if (epoch > 1 || (await this.#isWanted(id))) throw new OutdatedError();
+      // Opening a volume raises its epoch above 1, so only objects without data are deleted here.
+      if (epoch > 1) this.#unconfirmed.delete(id);
+      if (epoch > 1 || (await this.#hasMap(id))) throw new OutdatedError();
     };
-    await forAllCopies(copies, (copy) => this.#objects.release(copy, id, confirm));
-    throw new OutdatedError();
+    await forAllCopies(this.#onKnownTargets(copies), (copy) =>
+      this.#objects.release(copy, id, confirm),
+    );
+    this.#unconfirmed.delete(id);
   }
 
-  /** Whether the API server has a map for the volume that is not being deleted. */
-  async #isWanted(id: string): Promise<boolean> {
+  async #hasMap(id: string): Promise<boolean> {
     try {
-      return !isBeingDeleted(await this.#maps.read(id));
+      await this.#maps.read(id);
+      return true;
     } catch (cause: unknown) {
       if (isMissing(cause)) return false;
       throw cause;
     }
+  }
+
+  /** Skips targets whose OstTarget was deleted, because their disks can no longer be reached. */
+  #onKnownTargets(copies: readonly MapCopy[]): readonly MapCopy[] {
+    const known = new Set(this.#maps.targets().map((target) => target.metadata.name));
+    return copies.filter(({ target }) => known.has(target));
   }
 
   async #fence(map: RawstorMap): Promise<void> {
@@ -274,9 +293,7 @@ export class Worker {
 
   async #deleteObjects(map: RawstorMap): Promise<void> {
     const id = nameOf(map);
-    const known = new Set(this.#maps.targets().map((target) => target.metadata.name));
-    // Skip targets whose OstTarget was deleted, because their disks can no longer be reached.
-    const copies = map.spec.copies.filter(({ target }) => known.has(target));
+    const copies = this.#onKnownTargets(map.spec.copies);
     const confirm = async (): Promise<void> => {
       const stored = await this.#maps.read(id);
       if (!isBeingDeleted(stored) || uidOf(stored) !== uidOf(map)) throw new OutdatedError();
@@ -308,8 +325,4 @@ async function forAllCopies(
 
 function nameOf({ metadata }: RawstorMap): string {
   return metadata.name ?? "";
-}
-
-function isBeingDeleted({ metadata }: RawstorMap): boolean {
-  return (metadata as { readonly deletionTimestamp?: unknown }).deletionTimestamp !== undefined;
 }

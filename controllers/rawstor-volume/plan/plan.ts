@@ -120,7 +120,7 @@ export function plan(observed: Observed, now: Date, defaults: VolumeDefaults): V
   if (volume.metadata.deletionTimestamp !== undefined) return { calls: [] };
   if (map === undefined && !wasAllocated(volume)) return make(observed, effective);
   if (map === undefined || map.isGoing) {
-    const message = "its map was deleted, and its data with it; make another RawstorVolume";
+    const message = "its map was deleted; docs/runbooks/lost-maps.md says when its data remains";
     return { calls: [], trouble: { reason: REASONS.Lost, message } };
   }
   const id = volumeIdOf(volume);

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
+import { KubeConfig } from "@kubernetes/client-node";
 
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { parseOstSettings } from "#api/workload/ost.ts";
@@ -13,6 +14,7 @@ import type { Cluster } from "#hack/cluster/index.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { KubeMaps, uidOf } from "#workloads/mds/maps.ts";
 import type { RunningMds } from "#workloads/mds/program.ts";
 import { startMds } from "#workloads/mds/program.ts";
 import type { RunningOst } from "#workloads/ost/ost.ts";
@@ -111,6 +113,37 @@ it("makes the object of a new map, gives a lease, and releases both in the end",
 
   await cluster.kubectl(["delete", "rawstormap", ID, "--timeout=60s"]);
   expect(await target.spec(id)).toBeUndefined();
+});
+
+it("work on a deleted map does not change a new map of the same name", async () => {
+  const policy = { copies: 1, minCopies: 1, failureDomain: "Host" } as const;
+  // The running mds cannot allocate this map, because its name is no UUID.
+  const name = "recreated";
+  const copies = [{ target: "none", address: `127.0.0.1:${ost.port}` }];
+  const map = {
+    apiVersion: "rawstor.io/v1alpha1",
+    kind: "RawstorMap",
+    metadata: { name, finalizers: [MAP_FINALIZER] },
+    spec: newMap({ sizeBytes: SIZE_BYTES, policy, copies }),
+  };
+  const config = new KubeConfig();
+  config.loadFromFile(cluster.kubeconfigPath);
+  const maps = await KubeMaps.open(config, silentLogger);
+  try {
+    await apply(map);
+    const old = await maps.read(name);
+    await cluster.kubectl(["delete", "rawstormap", name, "--timeout=60s"]);
+    expect(await maps.confirmObjects(old)).toBe(false);
+    await apply(map);
+    expect(await maps.confirmObjects(old)).toBe(false);
+    await maps.finish(name, uidOf(old));
+    const stored = await maps.read(name);
+    expect(stored).toMatchObject({ metadata: { finalizers: [MAP_FINALIZER] }, spec: { epoch: 0 } });
+    expect(await maps.confirmObjects(stored)).toBe(true);
+    await cluster.kubectl(["delete", "rawstormap", name, "--timeout=60s"]);
+  } finally {
+    await maps.close();
+  }
 });
 
 it.each(["returns", "is-deleted"])("removes a retired copy when its target %s", async (name) => {
