@@ -141,6 +141,40 @@ it.each([
   expect([...released].sort()).toEqual(want);
 });
 
+it.each([
+  ["first", "released"],
+  ["second", "kept"],
+])("the first map is cached as deleted, and the %s one is stored as deleted", async (uid, want) => {
+  const first = setUp({ isDeleted: true });
+  first.stop();
+  const map = first.map() as RawstorMap;
+  const withUid = (one: string) => ({ ...map, metadata: { ...map.metadata, uid: one } });
+  const done = () => Promise.resolve();
+  const store = {
+    get: () => withUid("first"),
+    read: () => Promise.resolve(withUid(uid)),
+    list: () => [map],
+    targets: () => [{ metadata: { name: "a" } }],
+    watch: () => () => undefined,
+    finish: done,
+  } as unknown as MapStore;
+  let confirming: Promise<void> | undefined;
+  const objects: TargetObjects = {
+    make: done,
+    epoch: () => Promise.resolve(1),
+    release: (_copy, _id, confirm) => (confirming = confirm(1)),
+  };
+  const repairs = { needs: () => false, run: done, takeOver: done };
+  const worker = new Worker(store, objects, repairs, silentLogger);
+  worker.start();
+  worker.stop();
+  const outcome = await confirming?.then(
+    () => "released",
+    () => "kept",
+  );
+  expect(outcome).toBe(want);
+});
+
 /** What differs from a cached map with a retired copy on "a" and a current copy on "b". */
 interface RetiredCopy {
   /** The states of "a" and "b" in the stored map. */
