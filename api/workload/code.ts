@@ -5,7 +5,10 @@
 /** Most bytes of a termination message. */
 export const REPORT_BYTES_MAX = 4096;
 
-/** The entry in which the runner lists the alarms of an object. It is not a field of the class. */
+/**
+ * The entry in which the runner records an object's alarms, applied migrations and tables. It is
+ * not a field of the class.
+ */
 export const SYSTEM_ENTRY = "$oaas";
 
 /** Option of a call, and header of its result, with the type note of the JSON payload. */
@@ -26,6 +29,8 @@ export interface CodeMethod {
   readonly name: string;
   readonly stateless: boolean;
   readonly readonly: boolean;
+  /** Its calls are stored before they start, and retried until they end. */
+  readonly durable?: boolean;
   /** The method's own timeout, at most {@link METHOD_TIMEOUT_MS_MAX}. */
   readonly timeoutMs?: number;
 }
@@ -33,19 +38,24 @@ export interface CodeMethod {
 /** What a class offers. */
 export interface CodeReport {
   readonly methods: readonly CodeMethod[];
+  /** The class has a `Table` field. */
+  readonly hasTables?: boolean;
+  /** The length of the class's list of migrations; absent if that is 0. */
+  readonly migrations?: number;
 }
 
 const NAME = /^[A-Za-z_][A-Za-z0-9_]{0,127}$/;
 
 /**
- * Writes a report: a word per method, with `s` (stateless) or `r` (readonly) after a colon, and the
- * timeout after a second colon, which older operators ignore.
+ * Writes a report: a word `NAME:FLAGS:TIMEOUT:CLASS` per method, without empty parts at its end.
+ * The flags are `s` (stateless), `r` (readonly) and `d` (durable). Only the first word has the last
+ * part, with `t` (tables) and `mN` (migrations). Older operators ignore what they do not know.
  */
-export function encodeCodeReport(report: CodeReport): string {
-  const words = report.methods.map(({ name, stateless, readonly, timeoutMs }) => {
-    const flags = `${stateless ? "s" : ""}${readonly ? "r" : ""}`;
-    if (timeoutMs !== undefined) return `${name}:${flags}:${timeoutMs}`;
-    return flags === "" ? name : `${name}:${flags}`;
+export function encodeCodeReport({ methods, hasTables, migrations = 0 }: CodeReport): string {
+  const ofClass = `${hasTables === true ? "t" : ""}${migrations > 0 ? `m${migrations}` : ""}`;
+  const words = methods.map(({ name, stateless, readonly, durable, timeoutMs }, at) => {
+    const flags = `${stateless ? "s" : ""}${readonly ? "r" : ""}${durable === true ? "d" : ""}`;
+    return `${name}:${flags}:${timeoutMs ?? ""}:${at === 0 ? ofClass : ""}`.replace(/:+$/, "");
   });
   return `methods ${words.join(" ")}`;
 }
@@ -54,11 +64,25 @@ export function encodeCodeReport(report: CodeReport): string {
 export function parseCodeReport(text: string): CodeReport | undefined {
   const [head, ...words] = text.trim().split(" ");
   if (head !== "methods" || words.length === 0) return undefined;
-  const methods = words.map((word): CodeMethod => {
-    const [name = "", flags = "", timeout = ""] = word.split(":");
-    const method = { name, stateless: flags.includes("s"), readonly: flags.includes("r") };
-    if (!/^[1-9]\d*$/.test(timeout)) return method;
-    return { ...method, timeoutMs: Math.min(Number(timeout), METHOD_TIMEOUT_MS_MAX) };
-  });
-  return methods.every(({ name }) => NAME.test(name)) ? { methods } : undefined;
+  const methods = words.map(parseMethod);
+  if (!methods.every(({ name }) => NAME.test(name))) return undefined;
+  const ofClass = words[0]?.split(":")[3] ?? "";
+  const migrations = Number(/m(\d{1,9})/.exec(ofClass)?.[1] ?? 0);
+  return {
+    methods,
+    ...(ofClass.includes("t") ? { hasTables: true } : {}),
+    ...(migrations > 0 ? { migrations } : {}),
+  };
+}
+
+function parseMethod(word: string): CodeMethod {
+  const [name = "", flags = "", timeout = ""] = word.split(":");
+  const timeoutMs = Math.min(Number(timeout), METHOD_TIMEOUT_MS_MAX);
+  return {
+    name,
+    stateless: flags.includes("s"),
+    readonly: flags.includes("r"),
+    ...(flags.includes("d") ? { durable: true } : {}),
+    ...(/^[1-9]\d*$/.test(timeout) ? { timeoutMs } : {}),
+  };
 }

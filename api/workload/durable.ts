@@ -1,0 +1,38 @@
+// What the data pods, the runner and TestWorld agree on about durable methods.
+
+/**
+ * Header with which a member tells a function that the call is stored and will be retried. A runner
+ * refuses a durable method without it, because an older member would run the call only once.
+ */
+export const DURABLE_HEADER = "x-oprc-durable";
+
+/** A call that still fails this long after it was accepted becomes a dead letter. */
+export const DURABLE_RETRY_MS = 24 * 3_600_000;
+/** Steps that one call may record, including the results of its nested calls. */
+export const STEPS_MAX = 1_000;
+/** Bytes of one step's result. */
+export const STEP_BYTES_MAX = 256 * 1024;
+/** Bytes of all steps of one call, which a retry loads in one message. */
+export const STEPS_BYTES_MAX = 2 * 1024 * 1024;
+/** UTF-8 bytes of a step's name. */
+export const STEP_NAME_BYTES_MAX = 256;
+
+/** The content of {@link DURABLE_HEADER}. The call's id is in `x-oprc-invocation-id`. */
+export interface DurableAttempt {
+  /** When the call was first stored. It is the same in every attempt, also after a restore. */
+  readonly acceptedAtMs: number;
+  /** Counts from 1. The first attempt has no recorded steps. */
+  readonly attempt: number;
+}
+
+/** The value of {@link DURABLE_HEADER}. */
+export function renderDurableAttempt({ acceptedAtMs, attempt }: DurableAttempt): string {
+  return `${acceptedAtMs} ${attempt}`;
+}
+
+/** Reads the value of {@link DURABLE_HEADER}; undefined if it is absent or malformed. */
+export function parseDurableAttempt(text: string | undefined): DurableAttempt | undefined {
+  const [, acceptedAtMs, attempt] = /^(\d{1,15}) ([1-9]\d{0,9})$/.exec(text ?? "") ?? [];
+  if (attempt === undefined) return undefined;
+  return { acceptedAtMs: Number(acceptedAtMs), attempt: Number(attempt) };
+}
