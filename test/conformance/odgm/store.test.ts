@@ -185,12 +185,12 @@ describe("a program and stores of other formats", () => {
 
   it("refuses a newer one by its number and changes nothing", async () => {
     const dataDir = await stopped({ a: "1" });
-    const format = { ...readFormat(dataDir), formatVersion: 4 };
+    const format = { ...readFormat(dataDir), formatVersion: 5 };
     writeFileSync(join(dataDir, "format.json"), JSON.stringify(format));
     const before = filesOf(dataDir);
     expect(await refusalOf(dataDir)).toMatchObject({
       code: "STORE_REFUSED",
-      message: expect.stringMatching(/format version 4; this program knows up to 3/),
+      message: expect.stringMatching(/format version 5; this program knows up to 4/),
     });
     expect(await compact(dataDir)).toMatchObject({
       code: 3,

@@ -67,6 +67,8 @@ export interface CollectionHost {
   readonly groups: GroupHost;
   /** What the program says about events of classes that say nothing. */
   readonly events: EventDefaults;
+  /** See {@link DataDir.allowExtendedFormat}. */
+  readonly allowExtendedFormat: () => Promise<void>;
   /** A shard has another leader or standing. */
   readonly onChange: () => void;
 }

@@ -400,6 +400,7 @@ export class Member {
       log,
       groups,
       events,
+      allowExtendedFormat: () => dataDir.allowExtendedFormat(),
       onChange: () => this.#changed(),
     };
     const guard = new StorageGuard({

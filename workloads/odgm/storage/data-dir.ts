@@ -31,6 +31,7 @@ import {
   LOG_FOLDER,
   openLogStore,
 } from "#workloads/platform/kv/index.ts";
+import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { Ballast } from "./ballast.ts";
 
@@ -38,6 +39,11 @@ import { Ballast } from "./ballast.ts";
 export const FORMAT_VERSION = 2;
 /** The same layout with Exact object ids, which older releases would fold and so must refuse. */
 const FORMAT_VERSION_EXACT_IDS = 3;
+/**
+ * The same layout with records that a program of format 3 would misread: a partition that was
+ * converted to Raft, durable calls on Basic, or several classes.
+ */
+const FORMAT_VERSION_EXTENDED = 4;
 /** The layout without a log; such a store is upgraded to version 2 when it is opened. */
 const FORMAT_VERSION_LMDB = 1;
 
@@ -91,6 +97,10 @@ export class DataDir {
   readonly #log: Logger;
   readonly #ballast: Ballast;
   readonly #networkType: string | undefined;
+  /** Raises of the format version run one at a time, so that none undoes a higher one. */
+  readonly #raises = new SerialQueue();
+  /** The highest version that `#raiseTo` has seen on the disk; 0 before its first call. */
+  #raisedTo = 0;
   #store: KvEngine | undefined;
 
   private constructor(path: string, lockFd: number, log: Logger, networkType?: string) {
@@ -155,10 +165,16 @@ export class DataDir {
   }
 
   /** Durably marks a formatted store as one that may hold Exact object ids. */
-  async allowExactIds(): Promise<void> {
-    const format = JSON.parse(await readFile(this.#file(FORMAT_FILE), "utf8")) as FormatRecord;
-    if (format.formatVersion >= FORMAT_VERSION_EXACT_IDS) return;
-    await this.#migrate({ ...format, formatVersion: FORMAT_VERSION_EXACT_IDS });
+  allowExactIds(): Promise<void> {
+    return this.#raiseTo(FORMAT_VERSION_EXACT_IDS);
+  }
+
+  /**
+   * Durably raises a formatted store to format 4, which older releases refuse. Await it before the
+   * first write that they would misread. Calls after the first do no I/O.
+   */
+  allowExtendedFormat(): Promise<void> {
+    return this.#raiseTo(FORMAT_VERSION_EXTENDED);
   }
 
   /** Why the folder cannot be worked on while no member runs; undefined: it can. */
@@ -196,8 +212,9 @@ export class DataDir {
     if (!existsSync(this.#file(FORMAT_FILE))) return this.#openWithoutFormat();
     const text = await readFile(this.#file(FORMAT_FILE), "utf8");
     const version = readVersion(text);
-    if (![FORMAT_VERSION_LMDB, FORMAT_VERSION, FORMAT_VERSION_EXACT_IDS].includes(version)) {
-      const known = `this program knows up to ${FORMAT_VERSION_EXACT_IDS}`;
+    const isInRange = version >= FORMAT_VERSION_LMDB && version <= FORMAT_VERSION_EXTENDED;
+    if (!Number.isInteger(version) || !isInRange) {
+      const known = `this program knows up to ${FORMAT_VERSION_EXTENDED}`;
       return refused(`format version ${version}; ${known}`);
     }
     const format = JSON.parse(text) as FormatRecord;
@@ -237,6 +254,15 @@ export class DataDir {
     if (stored.formatVersion < FORMAT_VERSION) await this.#migrate(format);
     await this.#ballast.load();
     return { kind: "ready", format, store: opened.store };
+  }
+
+  async #raiseTo(formatVersion: number): Promise<void> {
+    if (this.#raisedTo >= formatVersion) return;
+    await this.#raises.run(async () => {
+      const format = JSON.parse(await readFile(this.#file(FORMAT_FILE), "utf8")) as FormatRecord;
+      if (format.formatVersion < formatVersion) await this.#migrate({ ...format, formatVersion });
+      this.#raisedTo = Math.max(format.formatVersion, formatVersion);
+    });
   }
 
   /** Runs before anything is written that a program of the old version would misread. */
