@@ -16,6 +16,7 @@ import {
   InvocationResponseSchema,
   ObjectInvocationRequestSchema,
 } from "#api/gen/oprc-invoke_pb.ts";
+import { TYPED_JSON } from "#api/workload/typed-json.ts";
 import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
 import { isIdempotencyKey, NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
 import type { RestScope } from "#workloads/core/net/rest/index.ts";
@@ -24,7 +25,6 @@ import {
   INVOCATION_HEADER,
   INVOCATION_STATE_HEADER,
   isHeaderValue,
-  optionsFromHeaders,
   payloadContentType,
   renderFault,
   restFault,
@@ -32,6 +32,8 @@ import {
   restFromResponseStatus,
   resultHeaders,
   STATUS_HEADER,
+  typedRequest,
+  typedWrapping,
 } from "#workloads/core/net/rest/index.ts";
 
 import type { ApiRoute, RestCall } from "./rest.ts";
@@ -61,17 +63,21 @@ export function serveInvoke(call: RestCall, route: Invoke): void {
   const said = call.headers ?? NOTHING_SAID;
   const headers = id === undefined ? said : { ...said, idempotencyKey: id, respondAsync: true };
   const answer = ([response]: readonly Response[]): void => {
-    const isAccepted = response !== undefined && headers.respondAsync;
-    if (isAccepted && INVOCATION_STATE_HEADER in response.headers) accepted(call, route, response);
+    if (response !== undefined && isAcceptance(response)) accepted(call, route, response);
     else answerInvocation(call, response);
   };
-  call.withBody((payload) => {
+  call.withBody((body) => {
+    const given = typedRequest(call.exchange.headers, body);
+    if (given.kind === "invalid") {
+      call.fault(given.fault);
+      return;
+    }
     const request = {
       partitionId: scope.partition ?? 0,
       clsId: scope.cls,
       fnId: fn,
-      options: optionsFromHeaders(call.exchange.headers),
-      payload,
+      options: given.options,
+      payload: given.payload,
     };
     const what = { route, fn, headers, read: readResponse };
     if (route.kind === "invoke-class") {
@@ -118,6 +124,14 @@ export function serveResult(call: RestCall, route: Result): void {
       }
     },
   );
+}
+
+/**
+ * Whether a member has answered in place of the function: to an asynchronous call, or to the call
+ * of a durable method that has not ended by the caller's deadline.
+ */
+function isAcceptance({ headers, payload, invocationId }: Response): boolean {
+  return INVOCATION_STATE_HEADER in headers && payload === undefined && invocationId !== "";
 }
 
 function accepted(call: RestCall, route: Invoke, response: Response): void {
@@ -179,12 +193,19 @@ function answerInvocation(call: RestCall, response: Response | undefined): void 
     call.respond(status, { ...JSON_TYPE, [INVOCATION_HEADER]: id, [STATUS_HEADER]: code }, body);
     return;
   }
-  const type = payloadContentType(headerOf(call.exchange, "accept"));
+  const accept = headerOf(call.exchange, "accept");
+  const type = payloadContentType(accept);
   const headers = {
     ...(type === undefined ? {} : { "content-type": type }),
     ...resultHeaders(response.headers),
     [INVOCATION_HEADER]: id,
     ...(status === 200 ? {} : { [STATUS_HEADER]: code }),
   };
-  call.respond(status, headers, payload);
+  const wrapping = status === 200 ? typedWrapping(accept, response) : undefined;
+  if (wrapping === undefined) {
+    call.respond(status, headers, payload);
+    return;
+  }
+  const typed = Buffer.concat([Buffer.from(wrapping.before), payload, Buffer.from(wrapping.after)]);
+  call.respond(status, { ...headers, "content-type": TYPED_JSON }, typed);
 }

@@ -1,6 +1,7 @@
 // The inverse of values.ts: gives parsed JSON its types, by the note or by a field's initial value.
 // A part that does not have the expected JSON form stays as it is: another client has written it.
-import { builtInOf, isPlainObject } from "./values.ts";
+import { bufferOf, builtInOf, decodeBase64 } from "./built-ins.ts";
+import { isPlainObject } from "./values.ts";
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 
@@ -95,15 +96,14 @@ function asSet(json: unknown): unknown {
 
 /** JSON.stringify writes a Uint8Array as an object with the indexes as keys. */
 function asBytes(json: unknown): unknown {
-  if (typeof json === "string")
-    return BASE64.test(json) ? new Uint8Array(Buffer.from(json, "base64")) : json;
+  if (typeof json === "string") return BASE64.test(json) ? decodeBase64(json) : json;
   const bytes = isPlainObject(json) ? Object.values(json) : json;
   return isByteList(bytes) ? Uint8Array.from(bytes) : json;
 }
 
 function asBuffer(json: unknown): unknown {
   const data = isPlainObject(json) ? json["data"] : undefined;
-  return isByteList(data) ? Buffer.from(data) : json;
+  return isByteList(data) ? bufferOf(data) : json;
 }
 
 function isByteList(json: unknown): json is number[] {

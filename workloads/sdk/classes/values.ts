@@ -7,7 +7,11 @@
 //
 // A note is JSON in the shape of the value: {"2":{"at":"Date"}} says that value[2].at is a Date,
 // and ["Set",{"0":"bigint"}] is a Set whose first member is a bigint.
-import { types } from "node:util";
+//
+// `oaas/client` uses this codec in browsers, so it imports none of Node's modules.
+import { builtInOf, encodeBase64 } from "./built-ins.ts";
+
+export { builtInOf };
 
 /** A value as it is stored or sent. `note` is empty if the JSON says everything. */
 export interface Encoded {
@@ -118,21 +122,21 @@ class Encoder {
       const becomes = builtIn === undefined ? "plain JSON" : `a plain ${builtIn}`;
       this.#warn(`is an instance of ${name} and returns as ${becomes}, without its methods`);
     }
-    if (types.isDate(value)) {
-      if (Number.isNaN(value.getTime())) throw this.#refusal("is an invalid Date");
-      return { json: value.toISOString(), note: "Date" };
+    if (builtIn === "Date") {
+      const date = value as Date;
+      if (Number.isNaN(date.getTime())) throw this.#refusal("is an invalid Date");
+      return { json: date.toISOString(), note: "Date" };
     }
-    if (Buffer.isBuffer(value)) return { json: value, note: "Buffer" };
-    if (types.isUint8Array(value)) {
-      return { json: Buffer.from(value).toString("base64"), note: "Uint8Array" };
-    }
+    if (builtIn === "Buffer") return { json: value, note: builtIn };
+    if (builtIn === "Uint8Array") return { json: encodeBase64(value as Uint8Array), note: builtIn };
     if (typeof toJSON === "function") {
       const json: unknown = toJSON.call(value);
       const replaced = json === value ? this.#properties(value) : this.replace(json);
       return replaced ?? { json, note: undefined };
     }
-    if (types.isMap(value)) return this.#collection("Map", [...value]);
-    if (types.isSet(value)) return this.#collection("Set", [...value]);
+    if (builtIn === "Map" || builtIn === "Set") {
+      return this.#collection(builtIn, [...(value as Iterable<unknown>)]);
+    }
     return Array.isArray(value) ? this.#items(value) : this.#properties(value);
   }
 
@@ -189,16 +193,6 @@ class Encoder {
     );
     return this.#name + steps.join("");
   }
-}
-
-/** The built-in class as which an object returns; undefined if it returns as plain JSON. */
-export function builtInOf(value: object): string | undefined {
-  if (Array.isArray(value)) return "Array";
-  if (types.isDate(value)) return "Date";
-  if (types.isMap(value)) return "Map";
-  if (types.isSet(value)) return "Set";
-  if (Buffer.isBuffer(value)) return "Buffer";
-  return types.isUint8Array(value) ? "Uint8Array" : undefined;
 }
 
 function noteOf(parts: readonly (readonly [string | number, Replaced])[]): Notes | undefined {

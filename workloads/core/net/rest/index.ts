@@ -56,3 +56,4 @@ export {
   withPartition,
 } from "./target.ts";
 export type { CallTarget } from "./target.ts";
+export { typedRequest, typedWrapping } from "./typed.ts";

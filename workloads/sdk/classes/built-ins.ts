@@ -1,0 +1,40 @@
+// Recognizes the built-in classes that the codec stores, and converts bytes to and from base64.
+// Browsers load this file, so it uses Buffer only where that exists.
+
+const HAS_BUFFER = typeof Buffer === "function";
+const BY_TAG: ReadonlyMap<string, string> = new Map(
+  ["Date", "Map", "Set", "Uint8Array"].map((name) => [`[object ${name}]`, name]),
+);
+/** Bytes per call of String.fromCharCode, which takes a limited number of arguments. */
+const CHUNK_BYTES = 8192;
+
+/**
+ * The built-in class as which an object returns; undefined if it returns as plain JSON. Tags are
+ * compared, because `instanceof` fails for values of another realm.
+ */
+export function builtInOf(value: object): string | undefined {
+  if (Array.isArray(value)) return "Array";
+  if (HAS_BUFFER && Buffer.isBuffer(value)) return "Buffer";
+  return BY_TAG.get(Object.prototype.toString.call(value));
+}
+
+/** Standard base64 with padding. */
+export function encodeBase64(bytes: Uint8Array): string {
+  if (HAS_BUFFER) return Buffer.from(bytes).toString("base64");
+  let text = "";
+  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
+    text += String.fromCharCode(...bytes.subarray(at, at + CHUNK_BYTES));
+  }
+  return btoa(text);
+}
+
+/** The inverse of {@link encodeBase64}. */
+export function decodeBase64(text: string): Uint8Array {
+  if (HAS_BUFFER) return new Uint8Array(Buffer.from(text, "base64"));
+  return Uint8Array.from(atob(text), (char) => char.charCodeAt(0));
+}
+
+/** A Buffer, or in a browser a Uint8Array. */
+export function bufferOf(bytes: readonly number[]): Uint8Array {
+  return HAS_BUFFER ? Buffer.from(bytes) : Uint8Array.from(bytes);
+}

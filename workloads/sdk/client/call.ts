@@ -1,0 +1,113 @@
+// Calls a method: sends it under an idempotency key, retries passing faults with the same key, and
+// follows a 202 to the result of a durable method.
+import { TYPED_JSON } from "#api/workload/typed-json.ts";
+
+import type { Fault } from "./errors.ts";
+import { CallError, faultOf, networkFault } from "./errors.ts";
+import type { Gateway, GatewayRequest } from "./gateway.ts";
+import { parseTyped } from "./gateway.ts";
+import { pause } from "./pause.ts";
+import type { CallOptions } from "./remote.ts";
+
+const KEY_HEADER = "idempotency-key";
+/** The answer was lost or late, or a proxy has answered in place of the gateway. */
+const UNDECIDED = /^(NETWORK|OUTCOME_UNKNOWN|TIMEOUT|HTTP_50[234])$/;
+
+type Outcome =
+  | { readonly kind: "answer"; readonly response: Response; readonly body: string }
+  | { readonly kind: "fault"; readonly fault: Fault };
+
+/** Resolves to the method's result. Rejects with a {@link CallError} or the signal's reason. */
+export async function call(
+  gateway: Gateway,
+  cls: string,
+  request: GatewayRequest,
+  { idempotencyKey, signal }: CallOptions,
+): Promise<unknown> {
+  let key = idempotencyKey ?? (gateway.keyless.has(cls) ? undefined : randomKey());
+  let outcome = await withRetries(gateway, withKey(request, key), signal);
+  const isKeyRefused = outcome.kind === "fault" && outcome.fault.code === "UNSUPPORTED";
+  if (isKeyRefused && key !== undefined && idempotencyKey === undefined) {
+    // The class has run nothing, so the call can be sent once more, without a key.
+    key = undefined;
+    outcome = await withRetries(gateway, request, signal);
+    if (outcome.kind === "answer") gateway.keyless.add(cls);
+  }
+  for (let polls = 0; outcome.kind === "answer" && outcome.response.status === 202; polls += 1) {
+    const path = outcome.response.headers.get("location") ?? "";
+    await pause(polls, 0, signal);
+    const poll: GatewayRequest = { method: "GET", path, headers: { accept: TYPED_JSON } };
+    outcome = await withRetries(gateway, poll, signal);
+  }
+  if (outcome.kind === "fault") throw new CallError(outcome.fault, key);
+  return resultOf(outcome.response, outcome.body);
+}
+
+async function withRetries(
+  gateway: Gateway,
+  request: GatewayRequest,
+  signal: AbortSignal | undefined,
+): Promise<Outcome> {
+  let endMs: number | undefined;
+  let mayRenew = gateway.canRenew;
+  for (let retries = 0; ; retries += 1) {
+    const outcome = await attempt(gateway, request, signal);
+    if (outcome.kind === "answer") return outcome;
+    const { fault } = outcome;
+    if (fault.status === 401 && mayRenew) {
+      mayRenew = false;
+      continue;
+    }
+    endMs ??= performance.now() + gateway.retryMs;
+    const isOver = performance.now() + (fault.retryAfterMs ?? 0) >= endMs;
+    if (isOver || !mayRetry(request, fault)) return outcome;
+    await pause(retries, fault.retryAfterMs, signal);
+  }
+}
+
+async function attempt(
+  gateway: Gateway,
+  request: GatewayRequest,
+  signal: AbortSignal | undefined,
+): Promise<Outcome> {
+  signal?.throwIfAborted();
+  const headers = await gateway.authorize(request);
+  try {
+    const response = await gateway.send(request, headers, signal);
+    const body = await response.text();
+    if (response.ok) return { kind: "answer", response, body };
+    return { kind: "fault", fault: faultOf(response, body) };
+  } catch (cause: unknown) {
+    signal?.throwIfAborted();
+    return { kind: "fault", fault: networkFault(gateway.url, cause) };
+  }
+}
+
+/** Without a key, only a refusal by a limit proves that the method has not run. */
+function mayRetry({ method, headers }: GatewayRequest, fault: Fault): boolean {
+  if (method === "POST" && !(KEY_HEADER in headers)) return fault.status === 429;
+  return fault.retryAfterMs !== undefined || UNDECIDED.test(fault.code);
+}
+
+function withKey(request: GatewayRequest, key: string | undefined): GatewayRequest {
+  if (key === undefined) return request;
+  return { ...request, headers: { ...request.headers, [KEY_HEADER]: key } };
+}
+
+/** `crypto.randomUUID` is missing in pages that are served without TLS. */
+function randomKey(): string {
+  const bytes = [...crypto.getRandomValues(new Uint8Array(16))];
+  return bytes.map((byte) => byte.toString(16).padStart(2, "0")).join("");
+}
+
+/** A function that is not a TypeScript class may answer plain JSON or text. */
+function resultOf({ headers, status }: Response, body: string): unknown {
+  if (!headers.has("x-oprc-invocation-id")) {
+    const message = "the answer did not come from a gateway: check the url";
+    throw new CallError({ status, code: "DECODE_ERROR", message });
+  }
+  const type = headers.get("content-type") ?? "";
+  if (body === "") return null;
+  if (type.startsWith(TYPED_JSON)) return parseTyped(body);
+  return type.startsWith("application/json") ? JSON.parse(body) : body;
+}

@@ -1,0 +1,100 @@
+// The connection to a gateway: addresses, credentials, and the bodies of requests and results.
+import { TYPED_JSON } from "#api/workload/typed-json.ts";
+
+import { decodeValue } from "../classes/revive.ts";
+import { encodeValue } from "../classes/values.ts";
+
+/** Where the gateway is, and who calls. */
+export interface ConnectOptions {
+  /** The gateway, such as "https://api.example.com". In a browser it may be relative. */
+  readonly url: string | URL;
+  /** A token or API key. A function is asked before every request, so it can renew a token. */
+  readonly token?: string | (() => string | undefined | Promise<string | undefined>) | undefined;
+  /** The namespace of the classes. Without it, their short addresses are used. */
+  readonly namespace?: string | undefined;
+  /** How long a call is retried after its first failure. Default 60,000; 0 turns retries off. */
+  readonly retryMs?: number | undefined;
+  /** Replaces the global `fetch`. */
+  readonly fetch?: typeof fetch | undefined;
+}
+
+/** One HTTP request. */
+export interface GatewayRequest {
+  readonly method: "GET" | "POST";
+  /** Begins with "/api/". */
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: string;
+}
+
+const RETRY_MS = 60_000;
+
+/** Sends requests to one gateway. */
+export class Gateway {
+  readonly url: string;
+  readonly retryMs: number;
+  /** Whether a refused token may be followed by a better one. */
+  readonly canRenew: boolean;
+  /** Classes that have refused an idempotency key, because their shards (Mst) store none. */
+  readonly keyless = new Set<string>();
+  readonly #options: ConnectOptions;
+
+  constructor(options: ConnectOptions) {
+    const page = (globalThis as { readonly location?: { readonly href: string } }).location?.href;
+    const url = URL.canParse(String(options.url), page) ? new URL(options.url, page) : undefined;
+    if (url === undefined || !/^https?:$/.test(url.protocol)) {
+      throw new TypeError(`url: "${String(options.url)}" must begin with http:// or https://`);
+    }
+    this.url = url.origin + url.pathname.replace(/\/$/, "");
+    this.retryMs = options.retryMs ?? RETRY_MS;
+    this.canRenew = typeof options.token === "function";
+    this.#options = options;
+  }
+
+  /** The base path of a class. */
+  classPath(cls: string): string {
+    const { namespace } = this.#options;
+    const scope = namespace === undefined ? "" : `/namespaces/${segment(namespace, "namespace")}`;
+    return `/api${scope}/class/${segment(cls, "class")}`;
+  }
+
+  /** The headers of a request with the current token. Rejects if the token function does. */
+  async authorize({ headers }: GatewayRequest): Promise<Headers> {
+    const { token } = this.#options;
+    const value = typeof token === "function" ? await token() : token;
+    return new Headers(value ? { ...headers, authorization: `Bearer ${value}` } : headers);
+  }
+
+  async send(request: GatewayRequest, headers: Headers, signal?: AbortSignal): Promise<Response> {
+    const { method, path, body = null } = request;
+    const send = this.#options.fetch ?? fetch;
+    return await send(this.url + path, { method, headers, body, signal: signal ?? null });
+  }
+}
+
+/** One segment of a path. Throws for text that a URL parser would drop or change. */
+export function segment(text: string, what: string): string {
+  if (typeof text === "string" && !/^\.{0,2}$|\p{Surrogate}/u.test(text)) {
+    return encodeURIComponent(text);
+  }
+  const rule = 'must be valid Unicode text other than "", "." and ".."';
+  throw new TypeError(`${what} ${JSON.stringify(text)}: ${rule}`);
+}
+
+/** A request that calls a method. Throws, with the path, for a value that cannot be sent. */
+export function requestOf(path: string, method: string, argument: unknown): GatewayRequest {
+  const headers = { "content-type": TYPED_JSON, accept: TYPED_JSON };
+  if (argument === undefined) return { method: "POST", path, headers, body: "{}" };
+  const { json, note } = encodeValue(argument, `argument of ${method}`);
+  const body = `{"value":${json}${note === "" ? "" : `,"types":${note}`}}`;
+  return { method: "POST", path, headers, body };
+}
+
+/** The value in a typed body or in the data of a watch's event. */
+export function parseTyped(text: string): unknown {
+  const { value, types } = JSON.parse(text) as {
+    readonly value: unknown;
+    readonly types?: unknown;
+  };
+  return types === undefined ? value : decodeValue(JSON.stringify(value), JSON.stringify(types));
+}

@@ -1,0 +1,121 @@
+// Follows a watch: reads its server-sent events, and reconnects until it is refused for good.
+import { createParser } from "eventsource-parser";
+import type { EventSourceMessage } from "eventsource-parser";
+
+import type { Fault } from "./errors.ts";
+import { CallError, faultOf, networkFault } from "./errors.ts";
+import type { Gateway, GatewayRequest } from "./gateway.ts";
+import { parseTyped } from "./gateway.ts";
+import { pause } from "./pause.ts";
+
+const EVENT_STREAM = "text/event-stream";
+/** The gateway sends a comment every 15 seconds, so a longer silence means a dead connection. */
+const SILENCE_MS = 45_000;
+
+/**
+ * Yields the method's result now and after each change. A slow reader skips results. Throws a
+ * {@link CallError} for a refusal that a retry cannot mend; ends quietly when the signal aborts.
+ */
+export async function* follow(
+  gateway: Gateway,
+  call: GatewayRequest,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<unknown, void> {
+  const request = { ...call, headers: { ...call.headers, accept: EVENT_STREAM } };
+  const progress: Progress = { last: undefined, failures: 0 };
+  const isAborted = (): boolean => signal?.aborted === true;
+  let firstFailureMs: number | undefined;
+  let wasUnauthenticated = false;
+  while (!isAborted()) {
+    const fault = yield* connection(gateway, request, progress, signal);
+    if (isAborted()) return;
+    if (fault !== undefined) {
+      // A token that is refused twice in a row will not get better.
+      const mayRenew = gateway.canRenew && (!wasUnauthenticated || progress.failures === 0);
+      // A watch that has never worked may have a wrong address, so it gives up like a call.
+      firstFailureMs ??= performance.now();
+      const isOver =
+        progress.last === undefined && performance.now() - firstFailureMs >= gateway.retryMs;
+      if (fault.status === 401 ? !mayRenew : isOver || !isPassing(fault))
+        throw new CallError(fault);
+    }
+    wasUnauthenticated = fault?.status === 401;
+    await pause(progress.failures, fault?.retryAfterMs, signal);
+    progress.failures += 1;
+  }
+}
+
+/** What the connections of one watch share. */
+interface Progress {
+  /** The data of the last result that was yielded. A new connection often repeats it. */
+  last: string | undefined;
+  /** Connections since the last result arrived, which determines the backoff. */
+  failures: number;
+}
+
+/** Yields the results of one connection. Returns its fault, or undefined if it just ended. */
+async function* connection(
+  gateway: Gateway,
+  request: GatewayRequest,
+  progress: Progress,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<unknown, Fault | undefined> {
+  const closing = new AbortController();
+  const close = (): void => closing.abort();
+  signal?.addEventListener("abort", close);
+  try {
+    const headers = await gateway.authorize(request);
+    const batches = eventsOf(gateway.send(request, headers, closing.signal), closing);
+    for (;;) {
+      const next = await batches.next().catch((cause: unknown) => ({
+        done: true as const,
+        value: networkFault(gateway.url, cause),
+      }));
+      if (next.done === true) return next.value;
+      const newest = next.value.findLast(({ event }) => event === "result")?.data;
+      if (newest !== undefined) progress.failures = 0;
+      if (newest !== undefined && newest !== progress.last) {
+        progress.last = newest;
+        yield parseTyped(newest);
+      }
+      const error = next.value.find(({ event }) => event === "error");
+      if (error !== undefined) return JSON.parse(error.data) as Fault;
+    }
+  } finally {
+    signal?.removeEventListener("abort", close);
+    close();
+  }
+}
+
+/** Yields the events of each chunk together. Aborts the request if the gateway stays silent. */
+async function* eventsOf(
+  answer: Promise<Response>,
+  closing: AbortController,
+): AsyncGenerator<readonly EventSourceMessage[], Fault | undefined> {
+  const inTime = async <T>(waiting: Promise<T>): Promise<T> => {
+    const timer = setTimeout(() => closing.abort(new Error("no sign of life")), SILENCE_MS);
+    return await waiting.finally(() => clearTimeout(timer));
+  };
+  const response = await inTime(answer);
+  if (!response.ok) return faultOf(response, await inTime(response.text()));
+  const { body, headers, status } = response;
+  if (body === null || headers.get("content-type")?.startsWith(EVENT_STREAM) !== true) {
+    const message = "the answer is not an event stream: check the url";
+    return { status, code: "DECODE_ERROR", message };
+  }
+  const events: EventSourceMessage[] = [];
+  const parser = createParser({ onEvent: (event) => void events.push(event) });
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  for (;;) {
+    const { done, value } = await inTime(reader.read());
+    if (done) return undefined;
+    parser.feed(value);
+    yield events.splice(0);
+  }
+}
+
+/** The method's own exception and a feature that is not served do not go away by waiting. */
+function isPassing({ status, code }: Fault): boolean {
+  if (status === 501 || code === "SYSTEM_ERROR") return false;
+  return status === 0 || status === 429 || status >= 500;
+}
