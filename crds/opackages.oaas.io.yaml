@@ -1188,6 +1188,14 @@ spec:
                         minItems: 1
                         maxItems: 32
                         x-kubernetes-list-type: set
+                      grid:
+                        description: "Deployments of this package with the same grid share data pods and volumes. They must
+                          agree in environment, shardType and storage.class. Cannot be changed.
+                          Default: data pods of its own."
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        minLength: 1
+                        maxLength: 63
                       members:
                         description: Alternative to environments, with settings for each environment. More than one is not
                           served yet.

@@ -37,6 +37,7 @@ export const OPACKAGE_SERVED: readonly string[] = [
   "deployments[].deletionPolicy",
   "deployments[].enforcement",
   "deployments[].environments",
+  "deployments[].grid",
   "deployments[].members[].disabledFunctions",
   "deployments[].members[].environment",
   "deployments[].members[].id",

@@ -261,6 +261,11 @@ export interface OPackageDeployment {
    */
   readonly availableEnvironments?: readonly DnsLabel[];
   /**
+   * Deployments of this package with the same grid share data pods and volumes. They must agree in
+   * environment, shardType and storage.class. Cannot be changed. Default: data pods of its own.
+   */
+  readonly grid?: DnsLabel;
+  /**
    * Partitions of the data. Default: chosen by the operator.
    *
    * @minimum 1
