@@ -573,6 +573,39 @@ spec:
                               OPackage: write `classes[].code` instead."
                             type: object
                             properties:
+                              bundle:
+                                description: Alternative to `source` for a class that imports files or npm packages. `oaas deploy`
+                                  writes it, together with its ConfigMaps.
+                                type: object
+                                properties:
+                                  methodTimeoutMs:
+                                    description: "Longest timeout that a method of the class sets. A terminating pod gets this much time
+                                      to finish its calls. Default: the timeout of the function."
+                                    type: integer
+                                    format: int32
+                                    minimum: 1
+                                    maximum: 900000
+                                  parts:
+                                    description: Names of the ConfigMaps in the same namespace that hold the parts, in order.
+                                    type: array
+                                    items:
+                                      description: A DNS subdomain (RFC 1123), as most object names are.
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                    minItems: 1
+                                    maxItems: 18
+                                    x-kubernetes-list-type: atomic
+                                  sha256:
+                                    description: SHA-256 of the uncompressed module. The previous version serves until the parts match
+                                      it.
+                                    type: string
+                                    pattern: ^[0-9a-f]{64}$
+                                    maxLength: 64
+                                required:
+                                  - parts
+                                  - sha256
                               configMapKeyRef:
                                 description: "Alternative to `source`: a ConfigMap in the same namespace, with the label
                                   oaas.io/class-source. A change of the ConfigMap is rolled out like
@@ -894,8 +927,8 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - name
                             x-kubernetes-validations:
-                              - rule: has(self.source) != has(self.configMapKeyRef)
-                                message: set exactly one of source, configMapKeyRef
+                              - rule: "[has(self.source), has(self.configMapKeyRef), has(self.bundle)].exists_one(x, x)"
+                                message: set exactly one of source, configMapKeyRef, bundle
                           deployment:
                             description: A Deployment of its own.
                             type: object
@@ -3299,6 +3332,17 @@ spec:
                             required:
                               - failedShare
                               - throughputRps
+                          migrations:
+                            description: Number of migrations of the version before. Default 0.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                          regression:
+                            description: How calls got worse with a version that has more migrations and is therefore not rolled
+                              back. Kept until the next edit.
+                            type: string
+                            maxLength: 512
                           replicaSet:
                             description: ReplicaSet of the version before.
                             type: string
@@ -3425,6 +3469,9 @@ spec:
                     description: A method of the class's code.
                     type: object
                     properties:
+                      durable:
+                        description: Its calls are stored before they start, and retried until they end.
+                        type: boolean
                       name:
                         description: Its name.
                         type: string

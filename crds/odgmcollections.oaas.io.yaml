@@ -930,6 +930,11 @@ spec:
                       disabled:
                         description: It is not served. Default false.
                         type: boolean
+                      durable:
+                        description: Every call is stored before it starts, and retried until the function succeeds or
+                          reports an application error. Not available on Mst shards, or for a
+                          stateless or immutable function. Default false.
+                        type: boolean
                       external:
                         description: The address is not a workload of the class. If the class has rules, the function is
                           told who calls, but gets no credential with which it could call as the

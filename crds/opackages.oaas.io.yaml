@@ -111,6 +111,39 @@ spec:
                           class that no deployment names is deployed under its name in lower case.
                         type: object
                         properties:
+                          bundle:
+                            description: Alternative to `source` for a class that imports files or npm packages. `oaas deploy`
+                              writes it, together with its ConfigMaps.
+                            type: object
+                            properties:
+                              methodTimeoutMs:
+                                description: "Longest timeout that a method of the class sets. A terminating pod gets this much time
+                                  to finish its calls. Default: the timeout of the function."
+                                type: integer
+                                format: int32
+                                minimum: 1
+                                maximum: 900000
+                              parts:
+                                description: Names of the ConfigMaps in the same namespace that hold the parts, in order.
+                                type: array
+                                items:
+                                  description: A DNS subdomain (RFC 1123), as most object names are.
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  minLength: 1
+                                  maxLength: 253
+                                minItems: 1
+                                maxItems: 18
+                                x-kubernetes-list-type: atomic
+                              sha256:
+                                description: SHA-256 of the uncompressed module. The previous version serves until the parts match
+                                  it.
+                                type: string
+                                pattern: ^[0-9a-f]{64}$
+                                maxLength: 64
+                            required:
+                              - parts
+                              - sha256
                           configMapKeyRef:
                             description: "Alternative to `source`: a ConfigMap in the same namespace, with the label
                               oaas.io/class-source. A change of the ConfigMap is rolled out like a
@@ -432,8 +465,8 @@ spec:
                             x-kubernetes-list-map-keys:
                               - name
                         x-kubernetes-validations:
-                          - rule: has(self.source) != has(self.configMapKeyRef)
-                            message: set exactly one of source, configMapKeyRef
+                          - rule: "[has(self.source), has(self.configMapKeyRef), has(self.bundle)].exists_one(x, x)"
+                            message: set exactly one of source, configMapKeyRef, bundle
                       consistency:
                         description: Guarantee for readers. Default None.
                         type: string
@@ -1603,6 +1636,39 @@ spec:
                               OPackage: write `classes[].code` instead."
                             type: object
                             properties:
+                              bundle:
+                                description: Alternative to `source` for a class that imports files or npm packages. `oaas deploy`
+                                  writes it, together with its ConfigMaps.
+                                type: object
+                                properties:
+                                  methodTimeoutMs:
+                                    description: "Longest timeout that a method of the class sets. A terminating pod gets this much time
+                                      to finish its calls. Default: the timeout of the function."
+                                    type: integer
+                                    format: int32
+                                    minimum: 1
+                                    maximum: 900000
+                                  parts:
+                                    description: Names of the ConfigMaps in the same namespace that hold the parts, in order.
+                                    type: array
+                                    items:
+                                      description: A DNS subdomain (RFC 1123), as most object names are.
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                    minItems: 1
+                                    maxItems: 18
+                                    x-kubernetes-list-type: atomic
+                                  sha256:
+                                    description: SHA-256 of the uncompressed module. The previous version serves until the parts match
+                                      it.
+                                    type: string
+                                    pattern: ^[0-9a-f]{64}$
+                                    maxLength: 64
+                                required:
+                                  - parts
+                                  - sha256
                               configMapKeyRef:
                                 description: "Alternative to `source`: a ConfigMap in the same namespace, with the label
                                   oaas.io/class-source. A change of the ConfigMap is rolled out like
@@ -1924,8 +1990,8 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - name
                             x-kubernetes-validations:
-                              - rule: has(self.source) != has(self.configMapKeyRef)
-                                message: set exactly one of source, configMapKeyRef
+                              - rule: "[has(self.source), has(self.configMapKeyRef), has(self.bundle)].exists_one(x, x)"
+                                message: set exactly one of source, configMapKeyRef, bundle
                           deployment:
                             description: A Deployment of its own.
                             type: object

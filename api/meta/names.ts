@@ -41,6 +41,10 @@ export const LABELS = {
   prometheusLogin: "oaas.io/prometheus-login",
   /** Marks the ConfigMaps with sources of classes: no others are watched. */
   classSource: "oaas.io/class-source",
+  /** On the parts of a bundle: the class, as `package.Class`. The operator reads no others. */
+  bundleOf: "oaas.io/bundle-of",
+  /** On the operator's copies of those parts: uid of the ClassRuntime whose pods mount them. */
+  bundleCopyFor: "oaas.io/bundle-copy-for",
   /** On the Deployment and the Service of a function that scales to zero: its idle time. */
   idleSeconds: "oaas.io/idle-seconds",
   /** In the selector of such a Service while it selects no pod: milliseconds since the epoch. */
@@ -81,6 +85,10 @@ export const ANNOTATIONS = {
   appliedEdit: "oaas.io/applied-edit",
   /** Source of a class, in the template of its pods: each revision keeps its own. */
   classSource: "oaas.io/class-source",
+  /** On a part of a bundle: the bundle's digest. */
+  bundleSha256: "oaas.io/bundle-sha256",
+  /** On the copy of a part: SHA-256 of the compressed bundle that the part was cut from. */
+  bundleGzipSha256: "oaas.io/bundle-gzip-sha256",
 } as const;
 
 /** Finalizers, one per kind that needs one. */

@@ -45,6 +45,7 @@ export const REASONS = {
   ProgressDeadlineExceeded: "ProgressDeadlineExceeded",
   RunFailed: "RunFailed",
   RolledBack: "RolledBack",
+  RollbackBlocked: "RollbackBlocked",
   // Data trouble.
   IdentityLost: "IdentityLost",
   StorageFull: "StorageFull",

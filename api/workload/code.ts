@@ -86,3 +86,22 @@ function parseMethod(word: string): CodeMethod {
     ...(/^[1-9]\d*$/.test(timeout) ? { timeoutMs } : {}),
   };
 }
+
+/**
+ * Why a class cannot run on Mst shards; undefined if it can. Mst shards record no calls, and they
+ * merge each entry separately, so a table's row count or a migrated object could become inconsistent.
+ */
+export function mstProblemOf({
+  methods,
+  hasTables,
+  migrations = 0,
+}: CodeReport): string | undefined {
+  const used = [
+    ...(methods.some(({ durable }) => durable === true) ? ["durable methods"] : []),
+    ...(hasTables === true ? ["tables"] : []),
+    ...(migrations > 0 ? ["migrations"] : []),
+  ];
+  if (used.length === 0) return undefined;
+  const fix = "remove them, or deploy a new class with shardType Basic or Raft";
+  return `Mst shards do not support ${used.join(", ")}: ${fix}`;
+}

@@ -21,6 +21,7 @@ export const served: readonly string[] = [
   "routes[].asyncResultTtlSeconds",
   "routes[].builtin",
   "routes[].disabled",
+  "routes[].durable",
   "routes[].external",
   "routes[].latencyGoalMs",
   "routes[].macro",

@@ -240,6 +240,8 @@ export interface MethodStatus {
   readonly stateless?: boolean;
   /** It changes nothing. */
   readonly readonly?: boolean;
+  /** Its calls are stored before they start, and retried until they end. */
+  readonly durable?: boolean;
   /** Timeout that the method sets for itself. */
   readonly timeoutMs?: Int32;
 }
@@ -301,6 +303,15 @@ export interface FunctionCanary {
   readonly startTime: Time;
   /** When the last old pod was replaced. */
   readonly rolledOutTime?: Time;
+  /** Number of migrations of the version before. Default 0. */
+  readonly migrations?: Int32;
+  /**
+   * How calls got worse with a version that has more migrations and is therefore not rolled back.
+   * Kept until the next edit.
+   *
+   * @maxLength 512
+   */
+  readonly regression?: string;
 }
 
 /** Calls in the minute before an edit. */

@@ -216,6 +216,12 @@ export interface FunctionRoute {
   /** It needs no object. Default false. */
   readonly stateless?: boolean;
   /**
+   * Every call is stored before it starts, and retried until the function succeeds or reports an
+   * application error. Not available on Mst shards, or for a stateless or immutable function.
+   * Default false.
+   */
+  readonly durable?: boolean;
+  /**
    * Only the first available replica of a partition calls the function. Exclusive and durable calls
    * are still made by the leader. Default false.
    */

@@ -17,8 +17,8 @@ import type { Scale } from "./scale.ts";
  *
  * @x-kubernetes-validations [
  *   {
- *     rule: "has(self.source) != has(self.configMapKeyRef)",
- *     message: "set exactly one of source, configMapKeyRef",
+ *     rule: "[has(self.source), has(self.configMapKeyRef), has(self.bundle)].exists_one(x, x)",
+ *     message: "set exactly one of source, configMapKeyRef, bundle",
  *   },
  * ]
  */
@@ -35,6 +35,11 @@ export interface ClassCode {
    * oaas.io/class-source. A change of the ConfigMap is rolled out like a change of `source`.
    */
   readonly configMapKeyRef?: SourceSelector;
+  /**
+   * Alternative to `source` for a class that imports files or npm packages. `oaas deploy` writes
+   * it, together with its ConfigMaps.
+   */
+  readonly bundle?: CodeBundle;
   /** Number of pods that run the code. */
   readonly scale?: Scale;
   /**
@@ -62,6 +67,33 @@ export interface ClassCode {
    * @x-kubernetes-list-map-keys ["name"]
    */
   readonly volumes?: readonly FunctionVolume[];
+}
+
+/** One ES module with a class and its imports, compressed with gzip and cut into ConfigMaps. */
+export interface CodeBundle {
+  /**
+   * SHA-256 of the uncompressed module. The previous version serves until the parts match it.
+   *
+   * @pattern ^[0-9a-f]{64}$
+   * @maxLength 64
+   */
+  readonly sha256: string;
+  /**
+   * Names of the ConfigMaps in the same namespace that hold the parts, in order.
+   *
+   * @minItems 1
+   * @maxItems 18
+   * @x-kubernetes-list-type atomic
+   */
+  readonly parts: readonly DnsName[];
+  /**
+   * Longest timeout that a method of the class sets. A terminating pod gets this much time to
+   * finish its calls. Default: the timeout of the function.
+   *
+   * @minimum 1
+   * @maximum 900000
+   */
+  readonly methodTimeoutMs?: Int32;
 }
 
 /** A key of a ConfigMap that has the source of a class. */

@@ -25,7 +25,7 @@ export function codeParts(
   { runnerImage, imagePullSecrets = [] }: RunnerDefaults,
 ): ContainerParts | undefined {
   if (runnerImage === undefined) return undefined;
-  const { source: _inTemplate, configMapKeyRef: __, volumes = [], ...rest } = code;
+  const { source: _inTemplate, configMapKeyRef: __, bundle: ___, volumes = [], ...rest } = code;
   const compiled = { name: COMPILED_VOLUME, mountPath: RUNNER_PATHS.compiled, emptyDir: {} };
   return {
     ...rest,

@@ -182,7 +182,7 @@ export const opackageRefusals: readonly Refusal[] = [
     name: "code without a source",
     spec: { classes: [{ name: "A", code: {} }] },
     field: "spec.classes[0].code",
-    says: "set exactly one of source, configMapKeyRef",
+    says: "set exactly one of source, configMapKeyRef, bundle",
   },
   {
     name: "a Macro without a macro",
