@@ -114,6 +114,8 @@ export const REASON_ROWS = {
   REQUEST_SETTLED: { code: failedPrecondition, http: 409 },
   /** The function has answered, with more bytes than are kept. */
   RESULT_NOT_KEPT: { code: failedPrecondition, http: 409 },
+  /** The object has too many rows to be read whole. */
+  TOO_MANY_ROWS: { code: failedPrecondition, http: 409 },
   /** What the session token speaks of is gone: another history of the partition is served. */
   SESSION_LOST: { code: failedPrecondition, http: 409 },
 

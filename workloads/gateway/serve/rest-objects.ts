@@ -40,10 +40,13 @@ import {
   parseBodyFormat,
   parseListQuery,
   parsePrecondition,
+  parseRangeQuery,
+  parseWithoutRows,
   readObjectResponse,
   renderJson,
   renderObject,
   restFault,
+  restFromCall,
   valDataToJson,
   withMetadata,
 } from "#workloads/core/net/rest/index.ts";
@@ -156,12 +159,17 @@ function conditionFailed(call: RestCall, conditional: boolean): (fault: CallFaul
 }
 
 function getObject(call: RestCall, route: ObjectRoute<"object">): void {
+  const withoutRows = parseWithoutRows(call.exchange.query);
+  if (withoutRows.kind === "fault") {
+    call.fault(withoutRows.fault);
+    return;
+  }
   const place = placeOf(route, undefined);
   const read = (response: Uint8Array): ObjectAnswer | undefined => {
     const found = readObjectResponse(response);
     return found === undefined ? undefined : answerOf(call, place, found);
   };
-  const request = encodeObjectRequest(place);
+  const request = encodeObjectRequest(place, withoutRows.value);
   call.call({ method: Method.GET, route, request, read }, ([answer]) => {
     if (answer === undefined) {
       call.fault(restFault(404, "NO_OBJECT", `object "${route.object}" does not exist`));
@@ -283,10 +291,21 @@ function nextCursor(cursor: Uint8Array | undefined): { readonly next_cursor?: st
   return cursor === undefined ? {} : { next_cursor: encodeCursor(cursor) };
 }
 
+const RANGE_IGNORED: CallFault = {
+  code: GrpcCode.unavailable,
+  reason: "SHARD_NOT_READY",
+  message: "start, end and reverse are served once the data pods are upgraded",
+};
+
 function listEntries(call: RestCall, route: ObjectRoute<"entries">): void {
   const parsed = parseListQuery(call.exchange.query, "entries");
   if (parsed.kind === "fault") {
     call.fault(parsed.fault);
+    return;
+  }
+  const range = parseRangeQuery(call.exchange.query);
+  if (range.kind === "fault") {
+    call.fault(range.fault);
     return;
   }
   const { prefix, limit, cursor } = parsed.value;
@@ -296,6 +315,7 @@ function listEntries(call: RestCall, route: ObjectRoute<"entries">): void {
       route,
       request: encoded(ListValuesRequestSchema, {
         ...scopeOf(route),
+        ...range.value,
         objectId: route.object,
         limit,
         ...(prefix === "" ? {} : { keyPrefix: prefix }),
@@ -304,6 +324,10 @@ function listEntries(call: RestCall, route: ObjectRoute<"entries">): void {
       read: reader(ValueEnvelopeSchema),
     },
     (envelopes) => {
+      if (Object.keys(range.value).length > 0 && envelopes.some(({ ranged }) => !ranged)) {
+        call.fault(restFromCall(RANGE_IGNORED));
+        return;
+      }
       const entries = envelopes.map((envelope) => ({
         key: envelope.key,
         value: envelope.value === undefined ? null : valDataToJson(envelope.value, base64),

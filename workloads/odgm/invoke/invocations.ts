@@ -46,7 +46,7 @@ import type { QueuedAt } from "./durable/queue.ts";
 import { InvocationQueue } from "./durable/queue.ts";
 import type { CallingHost, Job } from "./function-call.ts";
 import { callerIn, callFunction, isInner, needsObjectLock, refuseUnmet } from "./function-call.ts";
-import { refuseOwnFlow, withRun } from "./inner/macro.ts";
+import { objectForFlow, refuseOwnFlow, withRun } from "./inner/macro.ts";
 import { chained, isLockConflict, lockConflict, runUnconflicted } from "./lock-conflicts.ts";
 import type { ObjectLock, ReleaseLock } from "./object-locks.ts";
 import { lockNameOf, ObjectLocks } from "./object-locks.ts";
@@ -481,7 +481,7 @@ function bindToShard(
   { collection, shard, object }: LocalPartition & { readonly object: string | undefined },
 ): Pick<PlacedJob, "at"> & { readonly call: DataCall } {
   const at = { collection, partition: shard.partition, object };
-  return { call: withFlow({ call, fn }, collection, () => shard.get(object ?? "")), at };
+  return { call: withFlow({ call, fn }, collection, () => objectForFlow(shard, object ?? "")), at };
 }
 
 /**

@@ -13,7 +13,12 @@ import type {
   Term,
 } from "#workloads/core/grid/raft/index.ts";
 import { DIGEST_INTERVAL_ENTRIES } from "#workloads/core/grid/raft/index.ts";
-import type { StoreItem, StoreRange, StoreValue } from "#workloads/core/grid/store/index.ts";
+import type {
+  ScanOrder,
+  StoreItem,
+  StoreRange,
+  StoreValue,
+} from "#workloads/core/grid/store/index.ts";
 
 /**
  * The group id of a collection's meta group; the ids of partitions are lower. Every group uses two
@@ -31,7 +36,7 @@ export interface GroupReader {
   /** Returns the value of a key. Throws STORE_DAMAGED if the value is corrupt. */
   get(key: Uint8Array): StoreValue | undefined;
   /** Iterates in byte order of keys. The result must be consumed in the same event-loop turn. */
-  scan(range: StoreRange): Iterable<StoreItem>;
+  scan(range: StoreRange, order?: ScanOrder): Iterable<StoreItem>;
 }
 
 /** Read and write access to the state, given to the state machine while it applies a command. */

@@ -3,8 +3,8 @@ import { assert } from "#api/base/index.ts";
 import type { LogIndex } from "#workloads/core/grid/raft/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import type { Store, StoreItem, StoreRange, StoreValue } from "#workloads/core/grid/store/index.ts";
-import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
-import { shardKey } from "#workloads/core/grid/store/index.ts";
+import type { ScanOrder, StoreWrite } from "#workloads/core/grid/store/index.ts";
+import { scanWithChanges, shardKey } from "#workloads/core/grid/store/index.ts";
 
 import type { GroupWriter } from "./group.ts";
 import { copyOf, keyText } from "./keys.ts";
@@ -121,33 +121,14 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     return this.options.isVoid ? undefined : this.options.store.get(key);
   }
 
-  *scan(range: StoreRange): Iterable<StoreItem> {
-    if (this.options.isVoid) return;
-    const [start, end] = [keyText(range.start), keyText(range.end)];
-    const newer = [...this.pending.keys()].filter((key) => key >= start && key < end).sort();
-    if (newer.length === 0) {
-      yield* this.options.store.scan(range);
-      return;
-    }
-    let at = 0;
-    for (const item of this.options.store.scan(range)) {
-      const text = keyText(item.key);
-      for (; at < newer.length && (newer[at] ?? "") < text; at += 1) {
-        yield* this.pendingItem(newer[at]);
-      }
-      if (newer[at] === text) {
-        yield* this.pendingItem(text);
-        at += 1;
-      } else {
-        yield item;
-      }
-    }
-    for (; at < newer.length; at += 1) yield* this.pendingItem(newer[at]);
-  }
-
-  private *pendingItem(text: string | undefined): Iterable<StoreItem> {
-    const found = text === undefined ? undefined : this.pending.get(text);
-    if (found?.value !== undefined) yield { key: found.key, ...found.value };
+  scan(range: StoreRange, order?: ScanOrder): Iterable<StoreItem> {
+    if (this.options.isVoid) return [];
+    const itemOf = (text: string): StoreItem | undefined => {
+      const found = this.pending.get(text);
+      return found?.value === undefined ? undefined : { key: found.key, ...found.value };
+    };
+    const changes = { keys: () => this.pending.keys(), itemOf };
+    return scanWithChanges(this.options.store, changes, range, order);
   }
 
   /** Keys that were changed and are not durable yet. */

@@ -2,27 +2,33 @@
 import { assertNever } from "#api/base/index.ts";
 import type { HiddenEntries } from "#workloads/core/grid/entries/index.ts";
 import {
+  hiddenAccess,
   pageWithDefaults,
   withDefaults,
   withoutHidden,
 } from "#workloads/core/grid/entries/index.ts";
 import type { Addressed, Entry, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import {
+  ALL_TABLES,
   EMPTY_RESPONSE,
   encodeCursor,
   encodeObjectResponse,
   encodeValueEnvelope,
   encodeValueResponse,
   responseWithNumbers,
+  tableBounds,
+  tableOf,
 } from "#workloads/core/grid/store/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import { refuse, toFailure } from "../base/errors.ts";
 import type { ServedCollection } from "../member/collection.ts";
+import { tooManyRows } from "../shards/objects.ts";
 import type {
   ObjectView,
   Shard,
   StoredObject,
+  ValuesPage,
   WriteOptions,
   WriteOutcome,
 } from "../shards/shard.ts";
@@ -36,12 +42,15 @@ export interface ObjectAccess<View = ObjectView> {
   readonly hidden: HiddenEntries;
 }
 
-/** The responses of a read. Throws NO_OBJECT, ACCESS_DENIED. */
+/** The responses of a read. Throws NO_OBJECT, ACCESS_DENIED, TOO_MANY_ROWS. */
 export function answerRead(access: ObjectAccess, read: ObjectRead): readonly Uint8Array[] {
   switch (read.kind) {
     case "object": {
-      const object = access.shard.get(read.id);
+      const { shard, hidden } = access;
+      const omitsHidden = hidden.size === 0 ? undefined : (table: string) => hidden.has(table);
+      const object = shard.get(read.id, read.withoutRows ? ALL_TABLES : omitsHidden);
       if (object === undefined) throw refuse("NO_OBJECT", "object not found");
+      if (object.hasTooManyRows === true) throw tooManyRows(read.id);
       return [encodeObject(access, { id: read.id, object })];
     }
     case "value":
@@ -150,7 +159,7 @@ function readValue(
   { collection, shard, hidden }: ObjectAccess,
   { id, key }: Extract<ObjectRead, { kind: "value" }>,
 ): ReturnType<ObjectView["getValue"]> {
-  if (hidden.has(key)) throw refuseHidden(collection.name, key, hidden);
+  if (hiddenAccess(key, hidden) !== undefined) throw refuseHidden(collection.name, key, hidden);
   const found = shard.getValue(id, key);
   if (found.value !== undefined || found.version === undefined) return found;
   const value = defaultsOf(collection).find((entry) => entry.key === key)?.value;
@@ -172,11 +181,22 @@ function listValues(
   const after = entries.at(-1)?.key;
   // An empty page has no cursor: it would be the last one.
   if (seen.length === 0 && more && after !== undefined) {
-    return listValues(access, { ...read, page: { ...page, after } });
+    return listValues(access, { ...read, page: pageAfterHidden(page, after) });
   }
   const last = seen.length - 1;
+  const { start, end, reverse } = page;
+  const ranged = start !== undefined || end !== undefined || reverse === true;
   return seen.map(({ key, value }, at) => {
-    const nextCursor = more && at === last ? encodeCursor({ kind: "values", id }, key) : undefined;
-    return encodeValueEnvelope({ key, value, version, nextCursor });
+    const hasCursor = more && at === last;
+    const nextCursor = hasCursor ? encodeCursor({ kind: "values", id, reverse }, key) : undefined;
+    return encodeValueEnvelope({ key, value, version, nextCursor, ranged });
   });
+}
+
+/** The page after this hidden entry. If it is a row, the page skips the rest of its table. */
+function pageAfterHidden(page: ValuesPage, key: string): ValuesPage {
+  const table = tableOf(key);
+  if (table === undefined) return { ...page, after: key };
+  const { start, end } = tableBounds(table);
+  return page.reverse === true ? { ...page, end: start } : { ...page, start: end };
 }

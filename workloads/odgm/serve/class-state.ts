@@ -6,6 +6,7 @@ import type { ClassState, HiddenEntries } from "#workloads/core/grid/entries/ind
 import {
   checkWrite,
   classStateOf,
+  hiddenAccess,
   hiddenFrom,
   hiddenIn,
   NOTHING_HIDDEN,
@@ -59,8 +60,9 @@ export function hiddenFromCaller(
 
 /** The refusal of an entry that is {@link hiddenFromCaller}. */
 export function refuseHidden(cls: string, key: string, hidden: HiddenEntries): GrpcFailure {
-  const only = hidden.get(key) === "Internal" ? "package" : "class";
-  const text = `it is ${hidden.get(key) ?? "Private"}, for functions of its ${only}`;
+  const access = hiddenAccess(key, hidden) ?? "Private";
+  const only = access === "Internal" ? "package" : "class";
+  const text = `it is ${access}, for functions of its ${only}`;
   return refuse("ACCESS_DENIED", `class ${cls}, entry "${key}": ${text}`);
 }
 

@@ -13,6 +13,7 @@ import type {
   ListRequest,
   ObjectRequest,
   ObjectWrite,
+  ValuesRequest,
 } from "#workloads/core/grid/store/index.ts";
 import {
   decodeBatchRequest,
@@ -30,6 +31,7 @@ import {
 import { refuse } from "../base/errors.ts";
 import type { NameSettings } from "../base/request-checks.ts";
 import { checkedId, wellFormed } from "../base/request-checks.ts";
+import type { ValuesPage } from "../shards/shard.ts";
 
 const NO_KEYS: readonly string[] = [];
 
@@ -48,9 +50,9 @@ export interface Page {
 
 /** A read of one object. `id` is checked, `request` as it came. */
 export type ObjectRead = { readonly request: Addressed; readonly id: string } & (
-  | { readonly kind: "object" }
+  | { readonly kind: "object"; readonly withoutRows: boolean }
   | { readonly kind: "value"; readonly key: string }
-  | { readonly kind: "values"; readonly page: Page }
+  | { readonly kind: "values"; readonly page: ValuesPage }
 );
 
 /** A write to one object; `view` = the answer holds the object afterwards. */
@@ -68,7 +70,8 @@ export function decodeRead(
 ): ObjectRead {
   if (method === Method.GET) {
     const request = wellFormed(decodeObjectRequest(bytes));
-    return { kind: "object", request, id: idOf(request, settings) };
+    const withoutRows = request.withoutRows === true;
+    return { kind: "object", request, id: idOf(request, settings), withoutRows };
   }
   requireEntryKeys(settings);
   if (method === Method.GET_VALUE) {
@@ -78,7 +81,13 @@ export function decodeRead(
   }
   const request = wellFormed(decodeListValuesRequest(bytes));
   const id = idOf(request, settings);
-  return { kind: "values", request, id, page: pageOf(request, { kind: "values", id }) };
+  return { kind: "values", request, id, page: valuesPageOf(request, id) };
+}
+
+function valuesPageOf(request: ValuesRequest, id: string): ValuesPage {
+  const { start, end, reverse } = request;
+  for (const bound of [start, end]) if (bound !== undefined && bound !== "") checkedKey(bound);
+  return { ...pageOf(request, { kind: "values", id, reverse }), start, end, reverse };
 }
 
 /** Decodes ListObjects. Throws the refusal. */

@@ -40,7 +40,7 @@ export function timedSource(
       return group.state.number;
     },
     get: (key) => group.state.get(key),
-    scan: (range) => group.state.scan(range),
+    scan: (range, order) => group.state.scan(range, order),
     get nowMs() {
       return machine.nowMs;
     },

@@ -1,21 +1,26 @@
 // Reading the objects of a shard out of records, whatever holds these: records, entries and
 // triggers under the keys of workloads/core/grid/store.
 import { assert, assertNever } from "#api/base/index.ts";
+import { WHOLE_READ_BYTES_MAX, WHOLE_READ_ROWS_MAX } from "#api/workload/tables.ts";
 import type { RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import type {
   Entry,
+  EntryBounds,
   ObjectChange,
   ObjectItem,
   ObjectReader,
   ObjectRecord,
   ObjectWrite,
+  ScanOrder,
   StoreItem,
   StoreRange,
   StoreValue,
+  TableFilter,
 } from "#workloads/core/grid/store/index.ts";
 import {
   afterObject,
   afterShard,
+  ALL_TABLES,
   compareText,
   decodeRecord,
   dueKey,
@@ -25,20 +30,26 @@ import {
   eventKey,
   firstObject,
   hasEnded,
+  isInBounds,
   objectKey,
   parseKey,
   RECORD_KIND,
   recordAsOf,
+  tableBounds,
+  tableOf,
+  withoutTables,
 } from "#workloads/core/grid/store/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
 
-import type { PageOf, StoredObject } from "./shard.ts";
+import { refuse } from "../base/errors.ts";
+import type { ObjectView, PageOf, StoredObject, ValuesPage } from "./shard.ts";
 import { PAGE_BYTES_MAX } from "./shard.ts";
 
 /** What holds the records; `number` is the shard in their keys. */
 export interface ObjectSource {
   readonly number: number;
   get(key: Uint8Array): StoreValue | undefined;
-  scan(range: StoreRange): Iterable<StoreItem>;
+  scan(range: StoreRange, order?: ScanOrder): Iterable<StoreItem>;
   /** What ended up to now is not there for readers. Never goes back. */
   readonly nowMs: number;
 }
@@ -52,13 +63,75 @@ export function objectReader(source: Records): ObjectReader {
   };
 }
 
-/** The object, or undefined if it does not exist. */
-export function readObject(source: ObjectSource, id: string): StoredObject | undefined {
+/** See `Shard.get`. Reads a bounded number of rows, however many the object has. */
+export function readObject(
+  source: ObjectSource,
+  id: string,
+  omits?: TableFilter,
+): StoredObject | undefined {
   const { record, isThere } = presentRecord(source, id);
   if (record === undefined || record.tombstone) return undefined;
-  const entries = record.inline ?? [...entriesOf(source, id, { isThere })];
+  const { version, inline } = record;
   const event = record.hasEvent ? source.get(eventKey(source.number, id))?.value : undefined;
-  return { version: record.version, entries, event };
+  if (inline !== undefined) return { version, entries: withoutTables(inline, omits), event };
+  const entries = withinLimits(entriesWithout(source, id, { omits, isThere }));
+  if (entries !== undefined) return { version, entries, event };
+  const fields = [...entriesWithout(source, id, { omits: ALL_TABLES, isThere })];
+  return { version, entries: fields, event, hasTooManyRows: true };
+}
+
+/** The refusal of a read of a whole object whose rows exceed the limits. */
+export function tooManyRows(id: string): GrpcFailure {
+  const limits = `${WHOLE_READ_ROWS_MAX} rows or ${WHOLE_READ_BYTES_MAX / 2 ** 20} MiB of rows`;
+  const advice =
+    "read it with rows=false (gRPC: without_rows), and list its entries in pages for the rows";
+  return refuse("TOO_MANY_ROWS", `object "${id}" has more than ${limits}: ${advice}`);
+}
+
+/** The object for the answer to a Merge, which has no rows if there are too many. */
+export function readMerged(source: ObjectSource, id: string): StoredObject | undefined {
+  const count = storedRecord(source, id)?.entryCount ?? 0;
+  return readObject(source, id, count > WHOLE_READ_ROWS_MAX ? ALL_TABLES : undefined);
+}
+
+/** The version of the object; 0 if it does not exist. */
+export function readVersion(source: ObjectSource, id: string): number {
+  const { record } = presentRecord(source, id);
+  return record === undefined || record.tombstone ? 0 : record.version;
+}
+
+/** The entries; undefined as soon as their rows exceed the limits of a whole read. */
+function withinLimits(all: Iterable<Entry>): readonly Entry[] | undefined {
+  const entries: Entry[] = [];
+  let [rows, bytes] = [0, 0];
+  for (const entry of all) {
+    entries.push(entry);
+    if (tableOf(entry.key) === undefined) continue;
+    rows += 1;
+    bytes += entry.key.length + entry.value.byteLength;
+    if (rows > WHOLE_READ_ROWS_MAX || bytes > WHOLE_READ_BYTES_MAX) return undefined;
+  }
+  return entries;
+}
+
+/** Seeks past an omitted table at its second row, because a seek costs more than one row. */
+function* entriesWithout(
+  source: Records,
+  id: string,
+  { omits, isThere }: { readonly omits: TableFilter | undefined } & Pick<Wanted, "isThere">,
+): Iterable<Entry> {
+  for (let start: string | undefined = ""; start !== undefined;) {
+    const rest: Iterable<Entry> = entriesOf(source, id, { start, isThere });
+    let omitted: string | undefined;
+    start = undefined;
+    for (const entry of rest) {
+      const table = tableOf(entry.key);
+      if (table === undefined || omits?.(table) !== true) yield entry;
+      else if (table !== omitted) omitted = table;
+      else start = tableBounds(table).end;
+      if (start !== undefined) break;
+    }
+  }
 }
 
 /** An entry, and the version of the object or its tombstone if there is one. */
@@ -77,27 +150,36 @@ export function readValue(
   return { value, version: record.version };
 }
 
-/** Entries after `after` that start with `prefix`, in byte order; `more` if the page is full. */
-export function listValues(
-  source: ObjectSource,
-  id: string,
-  page: PageOf,
-): { readonly version: number; readonly entries: readonly Entry[]; readonly more: boolean } {
+type ListedValues = ReturnType<ObjectView["listValues"]>;
+
+/** See `Shard.listValues`. */
+export function listValues(source: ObjectSource, id: string, page: ValuesPage): ListedValues {
   const { record, isThere } = presentRecord(source, id);
   if (record === undefined || record.tombstone) return { version: 0, entries: [], more: false };
-  const candidates = record.inline ?? entriesOf(source, id, { ...page, isThere });
+  const { version, inline } = record;
+  if (inline !== undefined) return listSorted({ version, entries: inline }, page);
+  return firstPage(version, entriesOf(source, id, { ...page, isThere }), page.limit);
+}
+
+/** As {@link listValues}, of an object whose entries are in memory, sorted by key. */
+export function listSorted(
+  { version, entries }: Pick<StoredObject, "version" | "entries">,
+  page: ValuesPage,
+): ListedValues {
+  const inside = entries.filter(({ key }) => isInBounds(key, page));
+  return firstPage(version, page.reverse === true ? inside.reverse() : inside, page.limit);
+}
+
+function firstPage(version: number, candidates: Iterable<Entry>, limit: number): ListedValues {
   const entries: Entry[] = [];
   let bytes = 0;
   for (const entry of candidates) {
-    if (!entry.key.startsWith(page.prefix)) continue;
-    if (page.after !== undefined && compareText(entry.key, page.after) <= 0) continue;
     entries.push(entry);
     bytes += entry.value.byteLength;
-    if (entries.length === page.limit || bytes >= PAGE_BYTES_MAX) {
-      return { version: record.version, entries, more: true };
-    }
+    if (entries.length === limit || bytes >= PAGE_BYTES_MAX)
+      return { version, entries, more: true };
   }
-  return { version: record.version, entries, more: false };
+  return { version, entries, more: false };
 }
 
 /** At most `limit` objects after `after` whose id starts with `prefix`, in byte order. */
@@ -157,20 +239,13 @@ function presentRecord(
   return { record: recordAsOf(stored, nowMs), isThere };
 }
 
-function* entriesOf(
-  source: Records,
-  id: string,
-  page: {
-    readonly prefix?: string;
-    readonly after?: string | undefined;
-    readonly isThere?: ((key: string) => boolean) | undefined;
-  },
-): Iterable<Entry> {
-  const range = entryRange(source.number, id, {
-    ...(page.prefix === undefined ? {} : { prefix: page.prefix }),
-    ...(page.after === undefined ? {} : { after: page.after }),
-  });
-  for (const item of source.scan(range)) {
+interface Wanted extends EntryBounds {
+  readonly isThere?: ((key: string) => boolean) | undefined;
+}
+
+function* entriesOf(source: Records, id: string, page: Wanted): Iterable<Entry> {
+  const range = entryRange(source.number, id, page);
+  for (const item of source.scan(range, { reverse: page.reverse === true })) {
     const key = parseKey(item.key).entryKey;
     if (page.isThere?.(key) !== false) yield { key, value: item.value };
   }

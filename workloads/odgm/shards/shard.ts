@@ -3,8 +3,10 @@ import type { ExclusiveToken, ReadDemand, SessionMark } from "#workloads/core/gr
 import type { RequestIdentity } from "#workloads/core/grid/raft/index.ts";
 import type {
   Entry,
+  EntryBounds,
   ObjectItem,
   ObjectWrite,
+  TableFilter,
   WritePlan,
 } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
@@ -20,6 +22,8 @@ export interface StoredObject {
   readonly event: Uint8Array | undefined;
   /** Names the content together with the version, where replicas may differ in it. */
   readonly digest?: Uint8Array | undefined;
+  /** Its rows exceed the limits of a whole read, so `entries` holds none of them. */
+  readonly hasTooManyRows?: true | undefined;
 }
 
 /** How a write ended. */
@@ -88,6 +92,9 @@ export interface PageOf {
   readonly has?: ((id: string) => boolean) | undefined;
 }
 
+/** One page of a listing of entries. */
+export type ValuesPage = Omit<PageOf, "has"> & Pick<EntryBounds, "start" | "end" | "reverse">;
+
 /** One partition on one member. */
 export interface Shard {
   readonly partition: number;
@@ -130,8 +137,8 @@ export interface Shard {
   closeSession(session: string, done: (failure: GrpcFailure | undefined) => void): void;
   /** A token for an exclusive call of this object, later than all that were given out for it. */
   issueToken(id: string, done: (result: ExclusiveToken | GrpcFailure) => void): void;
-  /** The object, or undefined if it does not exist. */
-  get(id: string): StoredObject | undefined;
+  /** The object without the tables that `omits` selects, or undefined if it does not exist. */
+  get(id: string, omits?: TableFilter): StoredObject | undefined;
   /** An entry, and the version of the object or its tombstone if there is one. */
   getValue(
     id: string,
@@ -141,10 +148,10 @@ export interface Shard {
     readonly version: number | undefined;
     readonly digest?: Uint8Array | undefined;
   };
-  /** Entries after `after` that start with `prefix`, in byte order; `more` if the page is full. */
+  /** Entries within the bounds of the page, in its order; `more` if the page is full. */
   listValues(
     id: string,
-    page: PageOf,
+    page: ValuesPage,
   ): { readonly version: number; readonly entries: readonly Entry[]; readonly more: boolean };
   /** At most `limit` objects after `after` whose id starts with `prefix`, in byte order. */
   listObjects(page: PageOf): readonly ObjectItem[];

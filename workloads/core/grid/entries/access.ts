@@ -1,8 +1,10 @@
 // Entries with restricted access. A function's credential identifies the caller; entries that it
-// may not use are left out of whole objects, and refused where they are named.
+// may not use are left out of whole objects, and refused where they are named. The access of an
+// entry also covers the rows of the table with that name.
 import type { Access } from "#api/oaas/v1alpha1/index.ts";
 import { mayCall } from "#workloads/core/grid/demand/index.ts";
 import type { Entry, ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import { tableOf } from "#workloads/core/grid/store/index.ts";
 
 import type { ClassState } from "./class-state.ts";
 
@@ -18,13 +20,20 @@ export function hiddenFrom(state: ClassState, caller: string | undefined): Hidde
   return hidden.length === 0 ? NOTHING_HIDDEN : new Map(hidden);
 }
 
+/** The access that closes this entry or row to the caller; undefined if the caller may use it. */
+export function hiddenAccess(key: string, hidden: HiddenEntries): Access | undefined {
+  return hidden.get(tableOf(key) ?? key);
+}
+
 /** What is left to see, in the same order. */
 export function withoutHidden(entries: readonly Entry[], hidden: HiddenEntries): readonly Entry[] {
-  return hidden.size === 0 ? entries : entries.filter(({ key }) => !hidden.has(key));
+  if (hidden.size === 0) return entries;
+  return entries.filter(({ key }) => hiddenAccess(key, hidden) === undefined);
 }
 
 /** An entry that the write names and must not; undefined if there is none. */
 export function hiddenIn(write: ObjectWrite, hidden: HiddenEntries): string | undefined {
   if (hidden.size === 0 || write.kind === "delete") return undefined;
-  return [...write.sets.map(({ key }) => key), ...write.deletes].find((key) => hidden.has(key));
+  const keys = [...write.sets.map(({ key }) => key), ...write.deletes];
+  return keys.find((key) => hiddenAccess(key, hidden) !== undefined);
 }

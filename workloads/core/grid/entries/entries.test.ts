@@ -104,6 +104,13 @@ describe("defaults", () => {
       }),
     );
   });
+
+  it("keep to the bounds and the direction of a listing", () => {
+    const defaults = toEntries(["a", "c", "e", "g"], "default");
+    const page = { entries: toEntries(["d"], "stored"), more: true };
+    const { entries } = pageWithDefaults(page, defaults, { end: "g", reverse: true, limit: 5 });
+    expect(entries.map(({ key }) => key)).toEqual(["e", "d"]);
+  });
 });
 
 describe("access", () => {
@@ -127,6 +134,15 @@ describe("access", () => {
     }));
     const seen = withoutHidden(entries, hidden).map(({ key }) => key);
     expect(seen).toEqual(["free", "inner", "open", "own"].filter((key) => !closed.includes(key)));
+  });
+
+  it("covers the rows of the table with the entry's name", () => {
+    const hidden = hiddenFrom(state, undefined);
+    const value = val(utf8Encode("1"));
+    const entries = ["open/own", "own/1", "own/a/b", "owner/1"].map((key) => ({ key, value }));
+    expect(withoutHidden(entries, hidden).map(({ key }) => key)).toEqual(["open/own", "owner/1"]);
+    expect(hiddenIn(write({ "own/1": value }), hidden)).toBe("own/1");
+    expect(hiddenIn(write({}, ["inner/1"]), hidden)).toBe("inner/1");
   });
 
   it("is asked of everything that a write names, and of no deletion of a whole object", () => {

@@ -1,5 +1,5 @@
 // Public face of what a class says about the entries of its objects.
-export { hiddenFrom, hiddenIn, NOTHING_HIDDEN, withoutHidden } from "./access.ts";
+export { hiddenAccess, hiddenFrom, hiddenIn, NOTHING_HIDDEN, withoutHidden } from "./access.ts";
 export type { HiddenEntries } from "./access.ts";
 export { checkWrite } from "./check.ts";
 export type { CheckedWrite } from "./check.ts";

@@ -1,6 +1,11 @@
 import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
-import type { StoreItem, StoreRange, StoreValue } from "#workloads/core/grid/store/index.ts";
-import { byteText, textBytes } from "#workloads/core/grid/store/index.ts";
+import type {
+  ScanOrder,
+  StoreItem,
+  StoreRange,
+  StoreValue,
+} from "#workloads/core/grid/store/index.ts";
+import { byteText, scanWithChanges, textBytes } from "#workloads/core/grid/store/index.ts";
 
 /**
  * Changes over records that others hold, read as one with them: what is decided and not durable
@@ -23,21 +28,12 @@ export class RecordLayer implements RecordWriter {
     return value === undefined ? undefined : { value, index: 0 };
   }
 
-  *scan(range: StoreRange): Iterable<StoreItem> {
-    const [start, end] = [byteText(range.start), byteText(range.end)];
-    const newer = [...this.changed.keys()].filter((key) => key >= start && key < end).sort();
-    let at = 0;
-    for (const item of this.base.scan(range)) {
-      const text = byteText(item.key);
-      for (; at < newer.length && (newer[at] ?? "") < text; at += 1) yield* this.item(newer[at]);
-      if (newer[at] !== text) yield item;
-    }
-    for (; at < newer.length; at += 1) yield* this.item(newer[at]);
-  }
-
-  private *item(text = ""): Iterable<StoreItem> {
-    const value = this.changed.get(text);
-    if (value !== undefined) yield { key: textBytes(text), value, index: 0 };
+  scan(range: StoreRange, order?: ScanOrder): Iterable<StoreItem> {
+    const itemOf = (text: string): StoreItem | undefined => {
+      const value = this.changed.get(text);
+      return value === undefined ? undefined : { key: textBytes(text), value, index: 0 };
+    };
+    return scanWithChanges(this.base, { keys: () => this.changed.keys(), itemOf }, range, order);
   }
 
   set(key: Uint8Array, value: Uint8Array | undefined): void {

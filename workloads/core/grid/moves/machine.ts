@@ -1,7 +1,12 @@
 import type { Hasher } from "#api/base/index.ts";
 import { assertNever, utf8Encode } from "#api/base/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
-import type { StoreItem, StoreRange, StoreValue } from "#workloads/core/grid/store/index.ts";
+import type {
+  ScanOrder,
+  StoreItem,
+  StoreRange,
+  StoreValue,
+} from "#workloads/core/grid/store/index.ts";
 import {
   afterObject,
   afterShard,
@@ -23,7 +28,7 @@ export interface RecordReader {
   readonly number: number;
   get(key: Uint8Array): StoreValue | undefined;
   /** Iterates in byte order of keys. The result must be consumed in the same event-loop turn. */
-  scan(range: StoreRange): Iterable<StoreItem>;
+  scan(range: StoreRange, order?: ScanOrder): Iterable<StoreItem>;
 }
 
 /** Read and write access to a partition's records while a command is applied. */

@@ -1,16 +1,18 @@
 // Cursors of listings: opaque to the caller, a position and not an item, so that they survive the
 // deletion of what they point at. A cursor is good for the listing that gave it, nothing else.
 //
-//   | 0x01 | kind u8: 'o' or 'v' | length of scope u8 | scope | position, UTF-8 |
+//   | 0x01 | kind u8: 'o', 'v' or 'r' | length of scope u8 | scope | position, UTF-8 |
 //
-// Scope is the object id of ListValues and empty for ListObjects.
+// Scope is the object id of ListValues and empty for ListObjects. Kind 'r' is a ListValues in
+// reverse order.
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 
 const VERSION = 1;
 
 /** Which listing a cursor belongs to. */
 export type CursorScope =
-  { readonly kind: "objects" } | { readonly kind: "values"; readonly id: string };
+  | { readonly kind: "objects" }
+  | { readonly kind: "values"; readonly id: string; readonly reverse?: boolean | undefined };
 
 /** The bytes for a listing that goes on after `position`. */
 export function encodeCursor(scope: CursorScope, position: string): Uint8Array {
@@ -42,5 +44,5 @@ export function pageLimit(asked: number): number {
 
 function parts(scope: CursorScope): { readonly kind: number; readonly name: Uint8Array } {
   if (scope.kind === "objects") return { kind: 0x6f, name: new Uint8Array(0) };
-  return { kind: 0x76, name: utf8Encode(scope.id) };
+  return { kind: scope.reverse === true ? 0x72 : 0x76, name: utf8Encode(scope.id) };
 }

@@ -68,15 +68,19 @@ export function planEnding(
   if (stored === undefined || record === undefined || record === stored) return undefined;
   const changes: ObjectChange[] = [{ kind: "record", id, record }];
   if (stored.inline === undefined) {
-    const { expiry } = stored;
-    for (const { key } of reader.entries(id)) {
-      if (!record.tombstone && !hasEnded(expiry, key, nowMs)) continue;
+    for (const key of record.tombstone
+      ? [...reader.entries(id)].map((entry) => entry.key)
+      : endedKeys(stored.expiry, nowMs)) {
       changes.push({ kind: "entry", id, key, value: undefined });
     }
   }
   if (record.tombstone && stored.hasEvent) changes.push({ kind: "event", id, value: undefined });
   changes.push(...dueChanges(id, stored.expiry, record.expiry));
   return { changes, objects: record.tombstone ? -1 : 0 };
+}
+
+function endedKeys(expiry: Expiry | undefined, nowMs: number): readonly string[] {
+  return [...(expiry?.entries.keys() ?? [])].filter((key) => hasEnded(expiry, key, nowMs));
 }
 
 /** What a reader reads once these changes are made. */

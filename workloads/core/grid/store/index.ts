@@ -1,4 +1,7 @@
 // Public face of object storage: keys, records, semantics and wire forms. Pure.
+export { ALL_TABLES, isInBounds, tableBounds, tableOf, withoutTables } from "./bounds.ts";
+export type { TableFilter } from "./bounds.ts";
+export { scanWithChanges } from "./changed-scan.ts";
 export { decodeCursor, encodeCursor, pageLimit } from "./cursor.ts";
 export type { CursorScope } from "./cursor.ts";
 export type { ObjectChange, ObjectReader } from "./changes.ts";
@@ -23,7 +26,7 @@ export {
   SYSTEM_SHARD,
   systemKey,
 } from "./keys.ts";
-export type { ParsedKey } from "./keys.ts";
+export type { EntryBounds, ParsedKey } from "./keys.ts";
 export { ENTRY_KEY_BYTES_MAX, parseEntryKey } from "./names.ts";
 export type { NameResult } from "./names.ts";
 export { invocationWithNumber, responseWithNumbers, withNumbers } from "./numbers.ts";
@@ -43,6 +46,7 @@ export type {
   KvEngine,
   KvStats,
   ScanOptions,
+  ScanOrder,
   ScrubReport,
   Store,
   StoreCondition,

@@ -90,18 +90,38 @@ export function afterShard(shard: number): Uint8Array {
   return shard === SYSTEM_SHARD ? new Uint8Array(6).fill(0xff) : shardPrefix(shard + 1);
 }
 
-/** The keys of the entries of an object that start with `prefix`, from after `after` if given. */
+/** The entries that a listing includes. All bounds apply together. */
+export interface EntryBounds {
+  readonly prefix?: string;
+  /** Only keys that the listing reaches after this one: with `reverse`, the lower ones. */
+  readonly after?: string | undefined;
+  /** Only keys from this one on. */
+  readonly start?: string | undefined;
+  /** Only keys below this one. */
+  readonly end?: string | undefined;
+  readonly reverse?: boolean;
+}
+
+/** The keys of an object's entries within the bounds. `start` is never above `end`. */
 export function entryRange(
   shard: number,
   id: string,
-  options: { readonly prefix?: string; readonly after?: string },
+  bounds: EntryBounds,
 ): { readonly start: Uint8Array; readonly end: Uint8Array } {
-  const prefix = recordKey(shard, id, RECORD_KIND.entry, options.prefix ?? "");
-  const end = successor(prefix);
-  if (options.after === undefined) return { start: prefix, end };
+  let start = entryKey(shard, id, bounds.prefix ?? "");
+  let end = successor(start);
+  const { after, reverse = false } = bounds;
   // The next key in byte order is the same key with a zero byte added.
-  const next = concat(recordKey(shard, id, RECORD_KIND.entry, options.after), new Uint8Array(1));
-  return { start: compareBytes(next, prefix) > 0 ? next : prefix, end };
+  const next = after === undefined || reverse ? undefined : `${after}\u0000`;
+  for (const bound of [bounds.start, next]) {
+    const key = bound === undefined ? start : entryKey(shard, id, bound);
+    if (compareBytes(key, start) > 0) start = key;
+  }
+  for (const bound of [bounds.end, reverse ? after : undefined]) {
+    const key = bound === undefined ? end : entryKey(shard, id, bound);
+    if (compareBytes(key, end) < 0) end = key;
+  }
+  return { start, end: compareBytes(start, end) > 0 ? start : end };
 }
 
 /** What the key names; asserts that it is one of ours. */

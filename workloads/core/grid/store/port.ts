@@ -48,6 +48,9 @@ export interface ScanOptions {
   readonly limit?: number;
 }
 
+/** The direction of a scan. */
+export type ScanOrder = Pick<ScanOptions, "reverse">;
+
 /** Sizes, for the refusal of growth and for status. */
 export interface StoreUsage {
   /** Bytes that live data takes where it rests, or will; without free pages and the log. */

@@ -62,10 +62,13 @@ export function encodeValueEnvelope(item: {
   readonly value: Uint8Array;
   readonly version: number;
   readonly nextCursor: Uint8Array | undefined;
+  /** The listing had bounds or was reversed. */
+  readonly ranged?: boolean;
 }): Uint8Array {
   const writer = new WireWriter(item.value.byteLength + item.key.length * 2 + 64);
   writer.text(1, item.key).bytes(2, item.value).varint(3, item.version);
   if (item.nextCursor !== undefined) writer.bytes(4, item.nextCursor);
+  if (item.ranged === true) writer.varint(1000, 1);
   return writer.finish();
 }
 

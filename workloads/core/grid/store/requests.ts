@@ -19,11 +19,17 @@ export interface Addressed {
   readonly isNumbered: true | undefined;
 }
 
-/** Get, Delete. */
+/** A request that may expect a version of its object. */
 export interface ObjectRequest extends Addressed {
   readonly expectedVersion: number | undefined;
   /** Counts with the version only. */
   readonly expectedDigest: Uint8Array | undefined;
+}
+
+/** Get, Delete. */
+export interface SingleObjectRequest extends ObjectRequest {
+  /** Set only by a Get that asks for it. */
+  readonly withoutRows?: true | undefined;
 }
 
 /** GetValue, DeleteValue, SetValue (`value`: encoded ValData). */
@@ -60,18 +66,26 @@ export interface ListRequest extends Addressed {
   readonly slots: Uint8Array | undefined;
 }
 
+/** ListValues. */
+export interface ValuesRequest extends ListRequest {
+  readonly start: string | undefined;
+  readonly end: string | undefined;
+  readonly reverse: boolean;
+}
+
 /** InvokeFn (without id), InvokeObj. */
 export interface InvokeRequest extends Addressed {
   readonly fn: string;
 }
 
 /** oprc.SingleObjectRequest */
-export function decodeObjectRequest(bytes: Uint8Array): ObjectRequest | undefined {
+export function decodeObjectRequest(bytes: Uint8Array): SingleObjectRequest | undefined {
   const fields = new WireReader(bytes);
-  const request = emptyRequest();
+  const request: Draft<SingleObjectRequest> = emptyRequest();
   while (fields.next()) {
     if (readClass(fields, request) || readExpected(fields, request)) continue;
     if (fields.number === 4) nameObject(request, fields);
+    else if (fields.number === 1002) request.withoutRows = fields.varint === 0 ? undefined : true;
     else if (fields.number === 3) numberObject(request, fields);
   }
   return fields.isWhole ? request : undefined;
@@ -158,9 +172,14 @@ function readLater(fields: WireReader): LaterCall {
 }
 
 /** oprc.ListValuesRequest */
-export function decodeListValuesRequest(bytes: Uint8Array): ListRequest | undefined {
+export function decodeListValuesRequest(bytes: Uint8Array): ValuesRequest | undefined {
   const fields = new WireReader(bytes);
-  const request = emptyList();
+  const request: Draft<ValuesRequest> = {
+    ...emptyList(),
+    start: undefined,
+    end: undefined,
+    reverse: false,
+  };
   while (fields.next()) {
     if (readClass(fields, request)) continue;
     if (fields.number === 4) nameObject(request, fields);
@@ -168,6 +187,9 @@ export function decodeListValuesRequest(bytes: Uint8Array): ListRequest | undefi
     else if (fields.number === 5) request.prefix = fields.text();
     else if (fields.number === 6) request.limit = fields.varint;
     else if (fields.number === 7) request.cursor = fields.bytes();
+    else if (fields.number === 1000) request.start = fields.text();
+    else if (fields.number === 1001) request.end = fields.text();
+    else if (fields.number === 1002) request.reverse = fields.varint !== 0;
   }
   return fields.isWhole ? request : undefined;
 }

@@ -39,6 +39,8 @@ export {
   parseListQuery,
   parsePrecondition,
   parseQuery,
+  parseRangeQuery,
+  parseWithoutRows,
 } from "./query.ts";
 export type { EntityTag, ListQuery, Parsed, Precondition } from "./query.ts";
 export type { FoundObject } from "./object-json.ts";

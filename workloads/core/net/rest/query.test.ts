@@ -8,7 +8,34 @@ import {
   isUnchanged,
   parseListQuery,
   parsePrecondition,
+  parseRangeQuery,
+  parseWithoutRows,
 } from "./query.ts";
+
+describe("rows", () => {
+  const refused = { kind: "fault", fault: { status: 400, code: "INVALID_REQUEST" } };
+
+  it.each([
+    ["", {}],
+    ["start=&end=&reverse=false", {}],
+    ["start=a%2F1&end=a%2F9&reverse=true", { startKey: "a/1", endKey: "a/9", reverse: true }],
+  ])("the range of %j is %j", (query, value) => {
+    expect(parseRangeQuery(query)).toEqual({ kind: "ok", value });
+  });
+
+  it.each([
+    ["", false],
+    ["rows=true", false],
+    ["other=%zz&rows=false", true],
+  ])("%j leaves out rows: %s", (query, value) => {
+    expect(parseWithoutRows(query)).toEqual({ kind: "ok", value });
+  });
+
+  it("a flag is true or false", () => {
+    expect(parseRangeQuery("reverse=1")).toMatchObject(refused);
+    expect(parseWithoutRows("rows=no")).toMatchObject(refused);
+  });
+});
 
 describe("cursor", () => {
   it("round-trips any bytes as base64url without padding", () => {

@@ -85,6 +85,43 @@ export function parseListQuery(query: string, of: ObjectIds | "entries"): Parsed
   return { kind: "ok", value: { ...value, cursor } };
 }
 
+/** The bounds and direction of a listing of entries, named as in oprc.ListValuesRequest. */
+export interface RangeQuery {
+  readonly startKey?: string;
+  readonly endKey?: string;
+  readonly reverse?: true;
+}
+
+/** `start`, `end` and `reverse`. The result has only those that are given and not empty. */
+export function parseRangeQuery(query: string): Parsed<RangeQuery> {
+  const parsed = parseQuery(query);
+  if (parsed.kind === "fault") return parsed;
+  const reverse = parseFlag(parsed.value, "reverse");
+  if (reverse.kind === "fault") return reverse;
+  const [start = "", end = ""] = [parsed.value.get("start"), parsed.value.get("end")];
+  const value: RangeQuery = {
+    ...(start === "" ? {} : { startKey: start }),
+    ...(end === "" ? {} : { endKey: end }),
+    ...(reverse.value === true ? { reverse: true } : {}),
+  };
+  return { kind: "ok", value };
+}
+
+/** Whether a read of an object says `rows=false`. It ignores other parameters, even malformed. */
+export function parseWithoutRows(query: string): Parsed<boolean> {
+  const own = query.split("&").filter((part) => part.split("=", 1)[0] === "rows");
+  const parsed = parseQuery(own.join("&"));
+  const rows = parsed.kind === "fault" ? parsed : parseFlag(parsed.value, "rows");
+  return rows.kind === "fault" ? rows : { kind: "ok", value: rows.value === false };
+}
+
+function parseFlag(values: ReadonlyMap<string, string>, name: string): Parsed<boolean | undefined> {
+  const text = values.get(name);
+  if (text === undefined) return { kind: "ok", value: undefined };
+  if (text === "true" || text === "false") return { kind: "ok", value: text === "true" };
+  return fault("INVALID_REQUEST", `the parameter "${name}" must be true or false`);
+}
+
 /** The content of an object: its version, and a digest where equal versions may differ. */
 export interface EntityTag {
   readonly version: bigint;

@@ -13,10 +13,11 @@ const FIELDS_BYTES = 96;
 const [OBJECT, OBJECT_ID] = [4, 5];
 
 /** oprc.SingleObjectRequest */
-export function encodeObjectRequest(place: ObjectPlace): Uint8Array {
+export function encodeObjectRequest(place: ObjectPlace, withoutRows = false): Uint8Array {
   const { cls, object, partition } = place;
   const request = new WireWriter(cls.length + object.length + FIELDS_BYTES);
   request.text(1, cls).varint(2, partition).text(4, object);
+  if (withoutRows) request.varint(1002, 1);
   return withTag(request, place.tag).finish();
 }
 

@@ -2,7 +2,7 @@ import { EFFECT_BYTES_MAX } from "#api/workload/write-limits.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
 import type { RequestIdentity } from "#workloads/core/grid/raft/index.ts";
-import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import type { ObjectWrite, TableFilter } from "#workloads/core/grid/store/index.ts";
 import { planWrite } from "#workloads/core/grid/store/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 
@@ -13,10 +13,12 @@ import {
   keepChange,
   listValues,
   objectReader,
+  readMerged,
   readObject,
   readValue,
+  readVersion,
 } from "../../shards/objects.ts";
-import type { ObjectView, PageOf, StoredObject, WriteOutcome } from "../../shards/shard.ts";
+import type { ObjectView, StoredObject, ValuesPage, WriteOutcome } from "../../shards/shard.ts";
 
 const WALL_TIME = {
   get nowMs() {
@@ -31,8 +33,8 @@ const WALL_TIME = {
  */
 export class StagedCall implements ObjectView {
   readonly partition: number;
-  readonly #layer: RecordLayer;
-  readonly #source: ObjectSource;
+  /** The staged changes over the stored object. A deletion replaces it with an empty one. */
+  #layer: RecordLayer;
   /** The object's version when the call began; 0 if the object did not exist. */
   readonly #baseVersion: number;
   /** The writes to commit, in order and without their preconditions. `#write` appends to it. */
@@ -54,19 +56,22 @@ export class StagedCall implements ObjectView {
   }) {
     this.partition = at.partition;
     this.#layer = new RecordLayer(at.reader);
-    this.#source = timedSource({ state: this.#layer }, WALL_TIME);
-    this.#baseVersion = readObject(this.#source, at.object)?.version ?? 0;
+    this.#baseVersion = readVersion(this.#source, at.object);
   }
 
-  get(id: string): StoredObject | undefined {
-    return readObject(this.#source, id);
+  get #source(): ObjectSource {
+    return timedSource({ state: this.#layer }, WALL_TIME);
+  }
+
+  get(id: string, omits?: TableFilter): StoredObject | undefined {
+    return readObject(this.#source, id, omits);
   }
 
   getValue(id: string, key: string): ReturnType<ObjectView["getValue"]> {
     return readValue(this.#source, id, key);
   }
 
-  listValues(id: string, page: PageOf): ReturnType<ObjectView["listValues"]> {
+  listValues(id: string, page: ValuesPage): ReturnType<ObjectView["listValues"]> {
     return listValues(this.#source, id, page);
   }
 
@@ -104,19 +109,27 @@ export class StagedCall implements ObjectView {
       const text = `one call writes at most ${EFFECT_BYTES_MAX} bytes to its object`;
       return { kind: "refused", failure: refuse("INVALID_REQUEST", text) };
     }
-    const plan = planWrite(objectReader(this.#layer), write, this.#source.nowMs);
+    const stored = objectReader(this.#layer);
+    // A deletion need not list the entries, because it drops the whole layer.
+    const reader = write.kind === "delete" ? { ...stored, entries: () => [] } : stored;
+    const plan = planWrite(reader, write, this.#source.nowMs);
     if (plan.kind !== "planned") return plan;
     const { expectedVersion, expectedDigest: _, ...plain } = write;
     this.#isConditional ||= expectedVersion !== undefined || dependsOnCurrentState(write);
     const queuesCalls = write.kind === "mutate" && write.terms?.later !== undefined;
     if (plan.changes.length > 0 || queuesCalls) {
+      if (write.kind === "delete") this.#layer = emptyLayer(this.#layer.number);
       for (const change of plan.changes) keepChange(change, this.#layer);
       this.#effects.push(withoutConditions(plain));
       this.#bytes += bytes;
     }
-    const object = view ? this.get(write.id) : undefined;
+    const object = view ? readMerged(this.#source, write.id) : undefined;
     return { kind: "done", version: plan.version, object };
   }
+}
+
+function emptyLayer(number: number): RecordLayer {
+  return new RecordLayer({ number, get: () => undefined, scan: () => [] });
 }
 
 function dependsOnCurrentState(write: ObjectWrite): boolean {

@@ -2,6 +2,7 @@ import { assert, joined } from "#api/base/index.ts";
 import type { CancelTimer, Logger, Rng } from "#api/base/index.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import type {
+  ScanOptions,
   StoreItem,
   StoreRange,
   StoreValue,
@@ -89,9 +90,10 @@ export class TestDisk {
     return this.values.get(text);
   }
 
-  *scan(range: StoreRange, options: { readonly limit?: number } = {}): Iterable<StoreItem> {
+  *scan(range: StoreRange, options: ScanOptions = {}): Iterable<StoreItem> {
     const [start, end] = [keyText(range.start), keyText(range.end)];
     const keys = [...this.values.keys()].filter((key) => key >= start && key < end).sort();
+    if (options.reverse === true) keys.reverse();
     for (const text of keys.slice(0, options.limit)) {
       const value = this.get(keyBytes(text));
       if (value !== undefined) yield { key: keyBytes(text), ...value };

@@ -1,5 +1,10 @@
 // A state in memory for tests of machines: what was set can be read at once.
-import type { StoreItem, StoreRange, StoreValue } from "#workloads/core/grid/store/index.ts";
+import type {
+  ScanOrder,
+  StoreItem,
+  StoreRange,
+  StoreValue,
+} from "#workloads/core/grid/store/index.ts";
 
 import type { GroupWriter } from "../group.ts";
 import { keyBytes, keyText } from "../keys.ts";
@@ -20,9 +25,10 @@ export class MemoryState implements GroupWriter {
     return value === undefined ? undefined : { value, index: 1 };
   }
 
-  *scan(range: StoreRange): Iterable<StoreItem> {
+  *scan(range: StoreRange, order: ScanOrder = {}): Iterable<StoreItem> {
     const [start, end] = [keyText(range.start), keyText(range.end)];
-    for (const key of [...this.values.keys()].sort()) {
+    const keys = [...this.values.keys()].sort();
+    for (const key of order.reverse === true ? keys.reverse() : keys) {
       if (key < start || key >= end) continue;
       yield { key: keyBytes(key), value: this.values.get(key) ?? new Uint8Array(0), index: 1 };
     }

@@ -7,10 +7,16 @@ import { shardKey } from "#workloads/core/grid/store/index.ts";
 /** An object that was written and is not durable yet. */
 export interface PendingObject {
   record: ObjectRecord | undefined;
-  /** Those of its entries that were. */
-  entries: Map<string, Uint8Array | undefined> | undefined;
+  /** Its entries that are not durable yet, in the order of their batches. */
+  entries: Map<string, PendingEntry> | undefined;
   event: { readonly value: Uint8Array | undefined } | undefined;
   lastBatch: number;
+}
+
+interface PendingEntry {
+  /** Undefined: it is removed. */
+  readonly value: Uint8Array | undefined;
+  readonly batch: number;
 }
 
 /** One of which nothing is remembered yet. */
@@ -25,7 +31,9 @@ export function remember(pending: PendingObject, change: ObjectChange): void {
       pending.record = change.record;
       return;
     case "entry":
-      (pending.entries ??= new Map()).set(change.key, change.value);
+      pending.entries ??= new Map();
+      pending.entries.delete(change.key);
+      pending.entries.set(change.key, { value: change.value, batch: pending.lastBatch });
       return;
     case "event":
       pending.event = { value: change.value };
@@ -33,6 +41,21 @@ export function remember(pending: PendingObject, change: ObjectChange): void {
     case "due":
       return;
   }
+}
+
+/** Forgets the entries that are durable with this batch. A busy object is pending all the time. */
+export function forgetDurable({ entries }: PendingObject, durableBatch: number): void {
+  for (const [key, { batch }] of entries ?? []) {
+    if (batch > durableBatch) return;
+    entries?.delete(key);
+  }
+}
+
+/** The changes that lead from the durable state of the object to its newest. */
+export function* changesOf(id: string, pending: PendingObject | undefined): Iterable<ObjectChange> {
+  if (pending?.record !== undefined) yield { kind: "record", id, record: pending.record };
+  for (const [key, { value }] of pending?.entries ?? []) yield { kind: "entry", id, key, value };
+  if (pending?.event !== undefined) yield { kind: "event", id, value: pending.event.value };
 }
 
 /** What the record of the shard says; zeros if there is none. */

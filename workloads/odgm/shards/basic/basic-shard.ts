@@ -3,8 +3,8 @@
 import { assert } from "#api/base/index.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
 import { entriesBefore, hasTriggers } from "#workloads/core/grid/events/index.ts";
+import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
 import type {
-  Entry,
   ObjectChange,
   ObjectItem,
   ObjectReader,
@@ -12,20 +12,18 @@ import type {
   ObjectWrite,
   Store,
   StoreWrite,
+  TableFilter,
   WritePlan,
 } from "#workloads/core/grid/store/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import {
-  compareText,
   dueKey,
   encodeRecord,
   entryKey,
   eventKey,
-  hasEnded,
   objectKey,
   planEnding,
   planWrite,
-  recordAsOf,
   shardKey,
 } from "#workloads/core/grid/store/index.ts";
 
@@ -34,11 +32,19 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import type { CommitMember, Committer } from "../../storage/committer.ts";
-import { dueObjects, EXPIRED_MAX } from "../expiry.ts";
+import { dueObjects, EXPIRED_MAX, timedSource } from "../expiry.ts";
 import type { EventWrite } from "../local-events.ts";
 import { LocalEvents } from "../local-events.ts";
 import type { ObjectSource } from "../objects.ts";
-import { listObjects, listValues, objectReader, readObject, readValue } from "../objects.ts";
+import {
+  keepChange,
+  listObjects,
+  listValues,
+  objectReader,
+  readMerged,
+  readObject,
+  readValue,
+} from "../objects.ts";
 import type {
   Lead,
   PageOf,
@@ -46,13 +52,14 @@ import type {
   Shard,
   Standing,
   StoredObject,
+  ValuesPage,
   WriteOptions,
   WriteOutcome,
 } from "../shard.ts";
 import { hasHere, refusalOfMark } from "../slots.ts";
 import { BasicInvocations } from "./basic-invocations.ts";
 import type { PendingObject } from "./basic-records.ts";
-import { newPending, readCounters, remember } from "./basic-records.ts";
+import { changesOf, forgetDurable, newPending, readCounters, remember } from "./basic-records.ts";
 import { BasicSlots } from "./basic-slots.ts";
 import { ExclusiveTokens } from "./exclusive.ts";
 import type { DecidedOutcome, KeyedIdentity, IdempotencyRecord } from "./idempotency-records.ts";
@@ -69,7 +76,6 @@ export class BasicShard implements Shard, CommitMember {
   readonly number: number;
   readonly #store: Store;
   readonly #committer: Committer;
-  /** In the order of the batches that they were written in last. */
   readonly #pending = new Map<string, PendingObject>();
   readonly #sealed = new Map<number, { readonly index: number; readonly objects: number }>();
   readonly #source: ObjectSource;
@@ -116,7 +122,7 @@ export class BasicShard implements Shard, CommitMember {
     this.#source = {
       number,
       get: (key) => store.get(key),
-      scan: (range) => store.scan(range),
+      scan: (range, order) => store.scan(range, order),
       // What has ended stays so when the clock is set back.
       get nowMs() {
         newestMs = Math.max(newestMs, systemClock.nowMs());
@@ -150,7 +156,7 @@ export class BasicShard implements Shard, CommitMember {
     this.#reader = {
       record: (id) => this.#newestRecord(id),
       entry: (id, key) => this.#newestEntry(id, key),
-      entries: (id) => this.#newestEntries(id),
+      entries: (id) => objectReader(this.#newestState(id)).entries(id),
     };
   }
 
@@ -247,9 +253,8 @@ export class BasicShard implements Shard, CommitMember {
     else this.#answerAgain(identity, known, done);
   }
 
-  /** The object, or undefined if it does not exist. */
-  get(id: string): StoredObject | undefined {
-    return readObject(this.#source, id);
+  get(id: string, omits?: TableFilter): StoredObject | undefined {
+    return readObject(this.#source, id, omits);
   }
 
   /** An entry, and the version of the object or its tombstone if there is one. */
@@ -260,8 +265,7 @@ export class BasicShard implements Shard, CommitMember {
     return readValue(this.#source, id, key);
   }
 
-  /** Entries after `after` that start with `prefix`, in byte order; `more` if the page is full. */
-  listValues(id: string, page: PageOf): ReturnType<Shard["listValues"]> {
+  listValues(id: string, page: ValuesPage): ReturnType<Shard["listValues"]> {
     return listValues(this.#source, id, page);
   }
 
@@ -278,9 +282,9 @@ export class BasicShard implements Shard, CommitMember {
   }
 
   batchDurable(batch: number): void {
-    for (const [id, { lastBatch }] of this.#pending) {
-      if (lastBatch > batch) break;
-      this.#pending.delete(id);
+    for (const [id, pending] of this.#pending) {
+      if (pending.lastBatch <= batch) this.#pending.delete(id);
+      else forgetDurable(pending, batch);
     }
     this.#idempotency.batchDurable(batch);
     const sealed = this.#sealed.get(batch);
@@ -317,7 +321,7 @@ export class BasicShard implements Shard, CommitMember {
         : {
             kind: "done",
             version: plan.version,
-            object: view ? this.#newestObject(write.id) : undefined,
+            object: view ? readMerged(this.#newestState(write.id), write.id) : undefined,
           };
     if (identity?.kind === "key") this.#remember(identity, outcome);
     this.#committer.whenDurable(() => done(outcome));
@@ -405,10 +409,7 @@ export class BasicShard implements Shard, CommitMember {
 
   #pendingOf(id: string, batch: number): PendingObject {
     const known = this.#pending.get(id);
-    if (known?.lastBatch === batch) return known;
     const pending = known ?? newPending(batch);
-    // Behind all that were written before.
-    if (known !== undefined) this.#pending.delete(id);
     pending.lastBatch = batch;
     this.#pending.set(id, pending);
     return pending;
@@ -439,23 +440,8 @@ export class BasicShard implements Shard, CommitMember {
   }
 
   #newestEntry(id: string, key: string): Uint8Array | undefined {
-    const pending = this.#pending.get(id)?.entries;
-    if (pending?.has(key) === true) return pending.get(key);
-    return this.#durable.entry(id, key);
-  }
-
-  #newestEntries(id: string): readonly Entry[] {
-    const pending = this.#pending.get(id)?.entries;
-    if (pending === undefined) return [...this.#durable.entries(id)];
-    const all = new Map<string, Uint8Array>();
-    for (const { key, value } of this.#durable.entries(id)) all.set(key, value);
-    for (const [key, value] of pending) {
-      if (value === undefined) all.delete(key);
-      else all.set(key, value);
-    }
-    return [...all]
-      .map(([key, value]) => ({ key, value }))
-      .sort((a, b) => compareText(a.key, b.key));
+    const pending = this.#pending.get(id)?.entries?.get(key);
+    return pending === undefined ? this.#durable.entry(id, key) : pending.value;
   }
 
   #newestTriggers(id: string, record: ObjectRecord | undefined): Uint8Array | undefined {
@@ -465,15 +451,10 @@ export class BasicShard implements Shard, CommitMember {
     return this.#store.get(eventKey(this.number, id))?.value;
   }
 
-  #newestObject(id: string): StoredObject | undefined {
-    const stored = this.#newestRecord(id);
-    const { nowMs } = this.#source;
-    const record = stored === undefined ? undefined : recordAsOf(stored, nowMs);
-    if (record === undefined || record.tombstone) return undefined;
-    const event = this.#newestTriggers(id, record);
-    const entries =
-      record.inline ??
-      this.#newestEntries(id).filter(({ key }) => !hasEnded(stored?.expiry, key, nowMs));
-    return { version: record.version, entries, event };
+  /** The records with the newest state of this one object. */
+  #newestState(id: string): ObjectSource {
+    const state = new RecordLayer(this.#source);
+    for (const change of changesOf(id, this.#pending.get(id))) keepChange(change, state);
+    return timedSource({ state }, this.#source);
   }
 }

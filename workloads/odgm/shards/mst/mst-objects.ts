@@ -40,8 +40,8 @@ import { keyAfter } from "../../raft/keys.ts";
 import type { CommitMember, Committer } from "../../storage/committer.ts";
 import type { EventWrite } from "../local-events.ts";
 import { LocalEvents } from "../local-events.ts";
-import type { PageOf, StoredObject } from "../shard.ts";
-import { PAGE_BYTES_MAX } from "../shard.ts";
+import { listSorted } from "../objects.ts";
+import type { PageOf, StoredObject, ValuesPage } from "../shard.ts";
 import { automergeDocuments } from "./documents.ts";
 import type { MstCounters } from "./mst-records.ts";
 import { BLANK_MARK, decodeCounters, encodeCounters, storedView } from "./mst-records.ts";
@@ -372,7 +372,7 @@ export class MstObjects implements CommitMember {
   /** See `Shard.listValues`. */
   listValues(
     id: string,
-    page: PageOf,
+    page: ValuesPage,
   ): {
     readonly version: number;
     readonly entries: StoredObject["entries"];
@@ -381,18 +381,7 @@ export class MstObjects implements CommitMember {
     const state = this.present(this.stored(id));
     const view = state === undefined ? undefined : storedView(state);
     if (view === undefined) return { version: 0, entries: [], more: false };
-    const entries: StoredObject["entries"][number][] = [];
-    let bytes = 0;
-    for (const entry of view.entries) {
-      if (!entry.key.startsWith(page.prefix)) continue;
-      if (page.after !== undefined && compareText(entry.key, page.after) <= 0) continue;
-      entries.push(entry);
-      bytes += entry.value.byteLength;
-      if (entries.length === page.limit || bytes >= PAGE_BYTES_MAX) {
-        return { version: view.version, entries, more: true };
-      }
-    }
-    return { version: view.version, entries, more: false };
+    return listSorted(view, page);
   }
 
   /** See `Shard.listObjects`. */

@@ -15,7 +15,8 @@ import {
   MST_TIMES,
   MstReplica,
 } from "#workloads/core/grid/mst/index.ts";
-import type { ObjectItem, ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import type { ObjectItem, ObjectWrite, TableFilter } from "#workloads/core/grid/store/index.ts";
+import { withoutTables } from "#workloads/core/grid/store/index.ts";
 import { xxh128Text } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -31,6 +32,7 @@ import type {
   Shard,
   Standing,
   StoredObject,
+  ValuesPage,
   WriteOptions,
   WriteOutcome,
 } from "../shard.ts";
@@ -264,10 +266,12 @@ export class MstShard implements Shard {
     this.#write({ write, ...options, stamp: issued.stamp }, done);
   }
 
-  get(id: string): StoredObject | undefined {
+  get(id: string, omits?: TableFilter): StoredObject | undefined {
     const state = this.#objects.present(this.#objects.stored(id));
     const view = state === undefined ? undefined : storedView(state);
-    return view === undefined ? undefined : { ...view, digest: this.#digestOf(id) };
+    return (
+      view && { ...view, entries: withoutTables(view.entries, omits), digest: this.#digestOf(id) }
+    );
   }
 
   getValue(id: string, key: string): ReturnType<Shard["getValue"]> {
@@ -277,7 +281,7 @@ export class MstShard implements Shard {
     return { value, version: state.modified.time, digest: this.#digestOf(id) };
   }
 
-  listValues(id: string, page: PageOf): ReturnType<Shard["listValues"]> {
+  listValues(id: string, page: ValuesPage): ReturnType<Shard["listValues"]> {
     return this.#objects.listValues(id, page);
   }
 

@@ -22,9 +22,9 @@ export function damageReportingReader(group: Pick<Group, "state" | "stateDamaged
       return group.state.number;
     },
     get: (key) => reportingDamage(group, () => group.state.get(key)),
-    *scan(range) {
+    *scan(range, order) {
       try {
-        yield* group.state.scan(range);
+        yield* group.state.scan(range, order);
       } catch (cause: unknown) {
         tell(group, cause);
         throw cause;

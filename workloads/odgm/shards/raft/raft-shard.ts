@@ -4,7 +4,7 @@ import { assertNever, utf8Encode } from "#api/base/index.ts";
 import type { Scheduler } from "#api/base/index.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
 import type { LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";
-import type { ObjectItem, ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import type { ObjectItem, ObjectWrite, TableFilter } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
@@ -20,7 +20,7 @@ import { dueObjects, EXPIRED_MAX, timedSource } from "../expiry.ts";
 import type { ShardInvocations } from "../invocations.ts";
 import { effectsOutdated } from "../invocations.ts";
 import type { ObjectSource } from "../objects.ts";
-import { listObjects, listValues, mayGrow, readObject, readValue } from "../objects.ts";
+import { listObjects, listValues, mayGrow, readMerged, readObject, readValue } from "../objects.ts";
 import type {
   Lead,
   PageOf,
@@ -28,6 +28,7 @@ import type {
   Shard,
   Standing,
   StoredObject,
+  ValuesPage,
   WhenReadable,
   WriteOptions,
   WriteOutcome,
@@ -357,7 +358,7 @@ export class RaftShard implements Shard {
       case "done": {
         // The state is that after this very write; of a repeated one, whatever has come of it
         // since.
-        const object = asked.view ? readObject(this.source, asked.id) : undefined;
+        const object = asked.view ? readMerged(this.source, asked.id) : undefined;
         return { ...outcome, object };
       }
       case "version-mismatch":
@@ -426,8 +427,8 @@ export class RaftShard implements Shard {
       : refusalOfCommand(outcome, this.at);
   }
 
-  get(id: string): StoredObject | undefined {
-    return reportingDamage(this.group, () => readObject(this.source, id));
+  get(id: string, omits?: TableFilter): StoredObject | undefined {
+    return reportingDamage(this.group, () => readObject(this.source, id, omits));
   }
 
   getValue(
@@ -437,7 +438,7 @@ export class RaftShard implements Shard {
     return reportingDamage(this.group, () => readValue(this.source, id, key));
   }
 
-  listValues(id: string, page: PageOf): ReturnType<Shard["listValues"]> {
+  listValues(id: string, page: ValuesPage): ReturnType<Shard["listValues"]> {
     return reportingDamage(this.group, () => listValues(this.source, id, page));
   }
 

@@ -1,0 +1,192 @@
+// Objects with tables: what reads return, and that no cost depends on the number of rows.
+import { create } from "@bufbuild/protobuf";
+import { beforeAll, describe, expect, it } from "@jest/globals";
+import fc from "fast-check";
+
+import { utf8Encode } from "#api/base/index.ts";
+import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { SYSTEM_ENTRY } from "#api/workload/code.ts";
+import { ROWS_MAX, WHOLE_READ_BYTES_MAX, WHOLE_READ_ROWS_MAX } from "#api/workload/tables.ts";
+import type { HiddenEntries } from "#workloads/core/grid/entries/index.ts";
+import { NOTHING_HIDDEN } from "#workloads/core/grid/entries/index.ts";
+import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import { ALL_TABLES } from "#workloads/core/grid/store/index.ts";
+
+import { objectForFlow } from "../invoke/inner/macro.ts";
+import type { ServedCollection } from "../member/collection.ts";
+import { answerRead } from "../serve/answers.ts";
+import type { ObjectView, ValuesPage } from "./shard.ts";
+import type { RowBed, Traffic } from "./testing/row-beds.ts";
+import { basicBed, raftBed, stagedOn } from "./testing/row-beds.ts";
+
+const VALUE = new Uint8Array(200);
+const PAGE = { prefix: "", after: undefined, limit: 5 };
+const HIDDEN: HiddenEntries = new Map([["log", "Private"]]);
+
+function mutation(id: string, sets: readonly string[], deletes: readonly string[] = []) {
+  const entries = sets.map((key) => ({ key, value: VALUE }));
+  return { kind: "mutate", id, sets: entries, deletes, create: true } satisfies ObjectWrite;
+}
+
+function row(at: number): string {
+  return `log/${String(at).padStart(6, "0")}`;
+}
+
+function listAll(view: ObjectView, id: string, first: ValuesPage): readonly string[] {
+  const keys: string[] = [];
+  for (let more = true; more;) {
+    const page = view.listValues(id, { ...first, after: keys.at(-1) });
+    keys.push(...page.entries.map(({ key }) => key));
+    ({ more } = page);
+  }
+  return keys;
+}
+
+/** The responses to a Get, or to a listing of this page. */
+function answer(bed: RowBed, id: string, hidden: HiddenEntries, page?: ValuesPage) {
+  const collection = { name: "c", spec: create(CollectionSpecSchema) } as ServedCollection;
+  const request = { cls: "c", partition: 0, id, isNumbered: undefined };
+  return answerRead(
+    { collection, shard: bed.view, hidden },
+    page === undefined
+      ? { kind: "object", request, id, withoutRows: false }
+      : { kind: "values", request, id, page },
+  );
+}
+
+describe.each([
+  ["Basic", basicBed],
+  ["Raft", raftBed],
+])("%s", (_name, makeBed) => {
+  it("lists and reads as a sorted list does, also with staged writes", async () => {
+    const letter = fc.constantFrom("a", "/", "0", ".", "\u0000", "\uffff", "\u{1f600}");
+    const key = fc.string({ unit: letter, minLength: 1, maxLength: 3 });
+    const keys = fc.array(key, { maxLength: 40, size: "max" });
+    const bound = fc.option(key, { nil: undefined });
+    const pages = fc.record({
+      prefix: fc.string({ unit: letter, maxLength: 1 }),
+      start: bound,
+      end: bound,
+      reverse: fc.boolean(),
+      limit: fc.integer({ min: 1, max: 6 }),
+    });
+    const order = (a: string, b: string): number => Buffer.compare(utf8Encode(a), utf8Encode(b));
+    const bed = await makeBed();
+    let run = 0;
+    const property = fc.asyncProperty(keys, keys, keys, pages, async (stored, set, gone, page) => {
+      const id = `object-${(run += 1)}`;
+      await bed.write(mutation(id, stored));
+      const staged = stagedOn(bed, id);
+      staged.write(mutation(id, set, gone), undefined, false);
+      const after = [...stored, ...set].filter((one) => !gone.includes(one));
+      for (const [view, written] of [
+        [bed.view, stored],
+        [staged, after],
+      ] as const) {
+        const all = [...new Set(written)].sort(order);
+        const want = all
+          .filter((one) => one.startsWith(page.prefix) && order(one, page.start ?? "") >= 0)
+          .filter((one) => page.end === undefined || order(one, page.end) < 0);
+        const listed = listAll(view, id, { ...page, after: undefined });
+        expect(listed).toEqual(page.reverse ? want.reverse() : want);
+        const fields = view.get(id, ALL_TABLES)?.entries.map((entry) => entry.key);
+        expect(fields).toEqual(all.filter((one) => !one.includes("/")));
+      }
+    });
+    await fc.assert(property, { numRuns: 150 });
+  }, 60_000);
+
+  it("refuses a whole read of rows that would not fit into a message", async () => {
+    const bed = await makeBed();
+    const value = new Uint8Array(512 * 1024);
+    for (let at = 0; at * value.byteLength <= WHOLE_READ_BYTES_MAX; at += 1) {
+      await bed.write({ ...mutation("wide", []), sets: [{ key: row(at), value }] });
+    }
+    expect(() => answer(bed, "wide", NOTHING_HIDDEN)).toThrow("12 MiB of rows");
+  }, 60_000);
+
+  describe("at 10 and at 100,000 rows", () => {
+    let bed: RowBed;
+
+    beforeAll(async () => {
+      bed = await makeBed();
+      for (const [id, rows] of [
+        ["small", 10],
+        ["large", ROWS_MAX],
+      ] as const) {
+        await bed.write(mutation(id, [SYSTEM_ENTRY, "count", "title"]));
+        for (let from = 0; from < rows; from += 2_000) {
+          const length = Math.min(2_000, rows - from);
+          await bed.write(
+            mutation(
+              id,
+              Array.from({ length }, (_, at) => row(from + at)),
+            ),
+          );
+        }
+      }
+    }, 240_000);
+
+    async function trafficOf(run: () => unknown): Promise<Traffic> {
+      const { records, bytes } = bed.traffic;
+      await run();
+      return { records: bed.traffic.records - records, bytes: bed.traffic.bytes - bytes };
+    }
+
+    const expiring = { entryTtls: [{ key: "title", ttlMs: 0 }] };
+    const newest = { ...PAGE, prefix: "log/", reverse: true };
+
+    it.each<readonly [string, (id: string) => unknown]>([
+      ["an append", (id) => bed.write(mutation(id, [SYSTEM_ENTRY, "log/new"]))],
+      ["a change of a row", (id) => bed.write(mutation(id, [row(3)]))],
+      ["a removal of a row", (id) => bed.write(mutation(id, [], [row(4)]))],
+      [
+        "a write after a field has expired",
+        async (id) => {
+          await bed.write({ ...mutation(id, ["title"]), terms: expiring });
+          await bed.write(mutation(id, [row(5)]));
+        },
+      ],
+      ["a read without rows", (id) => bed.view.get(id, ALL_TABLES)],
+      ["a listing of the newest rows", (id) => bed.view.listValues(id, newest)],
+      ["a listing from a key", (id) => bed.view.listValues(id, { ...PAGE, start: row(2) })],
+      ["the state for a macro", (id) => objectForFlow(bed.view, id)],
+      ["a read by a caller who may not see the table", (id) => answer(bed, id, HIDDEN)],
+      ["a listing by that caller", (id) => answer(bed, id, HIDDEN, { ...PAGE, prefix: "l" })],
+      ["a reverse listing by that caller", (id) => answer(bed, id, HIDDEN, newest)],
+      [
+        "a staged append and its listing",
+        (id) => {
+          const staged = stagedOn(bed, id);
+          staged.write(mutation(id, ["log/staged"]), undefined, false);
+          expect(staged.listValues(id, newest).entries[0]?.key).toBe("log/staged");
+        },
+      ],
+      [
+        "a staged deletion, after which no row returns",
+        (id) => {
+          const staged = stagedOn(bed, id);
+          const fresh = Array.from({ length: 20 }, (_, at) => `new/${at}`).sort();
+          staged.write({ kind: "delete", id }, undefined, false);
+          staged.write(mutation(id, fresh), undefined, false);
+          expect(listAll(staged, id, PAGE)).toEqual(fresh);
+        },
+      ],
+    ])("%s costs the same", async (_what, run) => {
+      const small = await trafficOf(() => run("small"));
+      const large = await trafficOf(() => run("large"));
+      expect(small.records).toBeGreaterThan(0);
+      expect(large.records).toBe(small.records);
+      // The object's record holds its number of entries, which is two bytes longer.
+      expect(large.bytes - small.bytes).toBeLessThanOrEqual(2 * small.records);
+    });
+
+    it("a whole read is refused with advice, without reading all rows", async () => {
+      expect(answer(bed, "small", NOTHING_HIDDEN)).toHaveLength(1);
+      const { records } = await trafficOf(() => {
+        expect(() => answer(bed, "large", NOTHING_HIDDEN)).toThrow("read it with rows=false");
+      });
+      expect(records).toBeLessThan(WHOLE_READ_ROWS_MAX + 20);
+    }, 60_000);
+  });
+});
