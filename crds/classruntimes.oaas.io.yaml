@@ -104,6 +104,15 @@ spec:
                           - owners
                       maxItems: 4096
                       x-kubernetes-list-type: atomic
+                    grid:
+                      description: "Name of an OdgmCollection with `gridOf` whose data pods hold this collection. That
+                        object decides storage, placement and the number of pods; `nodes: 0` here
+                        stops serving this collection only. Cannot be changed. Default: data pods of
+                        its own."
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      minLength: 1
+                      maxLength: 63
                     group:
                       description: "Members in several environments. Default: this one alone. Not served yet: setting it
                         stalls the object with reason Unsupported."
@@ -3160,6 +3169,11 @@ spec:
                     oldSelf.environment : 'default')"
                   message: "environment is immutable: make another ClassRuntime there"
                   fieldPath: .environment
+                - rule: "(has(self.collection) && has(self.collection.grid) ? self.collection.grid : '') ==
+                    (has(oldSelf.collection) && has(oldSelf.collection.grid) ?
+                    oldSelf.collection.grid : '')"
+                  message: "collection.grid is immutable: move the objects by backup and restore"
+                  fieldPath: .collection.grid
                 - rule: "(has(self.collection) && has(self.collection.partitioning) ? self.collection.partitioning :
                     (has(self.resolvedClass) && has(self.resolvedClass.partitioning) ?
                     self.resolvedClass.partitioning : 'Hashed')) == (has(oldSelf.collection) &&

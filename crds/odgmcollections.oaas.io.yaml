@@ -101,6 +101,21 @@ spec:
                   enum:
                     - Retain
                     - Delete
+                grid:
+                  description: "Name of an OdgmCollection with `gridOf` whose data pods hold this collection. That
+                    object decides storage, placement and the number of pods; `nodes: 0` here stops
+                    serving this collection only. Cannot be changed. Default: data pods of its own."
+                  type: string
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                  minLength: 1
+                  maxLength: 63
+                gridOf:
+                  description: "Makes this object a grid of the named package: it has data pods but no objects of its
+                    own, and holds the collections of that package that name it in `grid`. Cannot be
+                    changed."
+                  type: string
+                  minLength: 1
+                  maxLength: 63
                 group:
                   description: "Members in several environments. Default: this one alone. Not served yet: setting it
                     stalls the object with reason Unsupported."
@@ -1245,6 +1260,12 @@ spec:
                     oldSelf.shardType : 'Basic')"
                   message: "shardType is immutable: copy the objects into a new collection"
                   fieldPath: .shardType
+                - rule: "(has(self.grid) ? self.grid : '') == (has(oldSelf.grid) ? oldSelf.grid : '')"
+                  message: "grid is immutable: move the objects by backup and restore"
+                  fieldPath: .grid
+                - rule: "(has(self.gridOf) ? self.gridOf : '') == (has(oldSelf.gridOf) ? oldSelf.gridOf : '')"
+                  message: "gridOf is immutable: create another OdgmCollection"
+                  fieldPath: .gridOf
                 - rule: "(has(self.storage) && has(self.storage.provider) ? self.storage.provider : 'Volume') ==
                     (has(oldSelf.storage) && has(oldSelf.storage.provider) ?
                     oldSelf.storage.provider : 'Volume')"
@@ -1286,6 +1307,44 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                classes:
+                  description: "For a grid: the classes whose data it holds, including removed ones."
+                  type: array
+                  items:
+                    description: A class whose data a grid holds.
+                    type: object
+                    properties:
+                      collection:
+                        description: Its wire name.
+                        type: string
+                        maxLength: 192
+                      deletionPolicy:
+                        description: Whether its data is kept when the class is removed.
+                        type: string
+                        enum:
+                          - Retain
+                          - Delete
+                      position:
+                        description: Its permanent place in the stores.
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                      state:
+                        description: "Resting: the class is disabled or was removed, and its data is kept."
+                        type: string
+                        enum:
+                          - Serving
+                          - Resting
+                    required:
+                      - collection
+                      - deletionPolicy
+                      - position
+                      - state
+                  maxItems: 2047
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - collection
                 conditions:
                   description: Ready is always present; Reconciling and Stalled only while they are true.
                   type: array
@@ -1533,6 +1592,10 @@ spec:
           type: integer
           priority: 1
           jsonPath: .status.lagEntries
+        - name: Grid
+          type: string
+          priority: 1
+          jsonPath: .spec.grid
         - name: Type
           type: string
           priority: 1

@@ -13,7 +13,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file oaas-admin.proto.
  */
 export const file_oaas_admin: GenFile = /*@__PURE__*/
-  fileDesc("ChBvYWFzLWFkbWluLnByb3RvEgRvYWFzIhIKEEdldFN0YXR1c1JlcXVlc3Qi/wMKDE1lbWJlclN0YXR1cxISCgpjb2xsZWN0aW9uGAEgASgJEg8KB29yZGluYWwYAiABKA0SJQoLc3RvcmVfc3RhdGUYAyABKA4yEC5vYWFzLlN0b3JlU3RhdGUSFQoNc3RvcmVfbWVzc2FnZRgEIAEoCRITCgtpbmNhcm5hdGlvbhgFIAEoCRIWCg5mb3JtYXRfdmVyc2lvbhgGIAEoDRISCgpnZW5lcmF0aW9uGAcgASgEEhcKD21ldGFfZ2VuZXJhdGlvbhgIIAEoBBIhCgZzaGFyZHMYCSADKAsyES5vYWFzLlNoYXJkU3RhdHVzEhYKDmNhcGFjaXR5X2J5dGVzGAogASgEEhIKCnVzZWRfYnl0ZXMYCyABKAQSFwoPcHJvZ3JhbV92ZXJzaW9uGAwgASgJEhYKDmNvbnRlbnRfZGlnZXN0GA0gASgJEicKCWNvbW1pdHRlZBgOIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMSEAoIaWRlbnRpdHkYDyABKAkSHgoEbWV0YRgQIAEoCzIQLm9hYXMuUmFmdFN0YXR1cxIQCghyZXNpZ25lZBgRIAEoCBISCgpvYmplY3RfaWRzGBIgASgJEhkKEXdhbnRlZF9vYmplY3RfaWRzGBMgASgJEhYKDmVuZm9yY2VzX3J1bGVzGBQgASgIIqMCCgtTaGFyZFN0YXR1cxIRCglwYXJ0aXRpb24YASABKA0SHwoFc3RhdGUYAiABKA4yEC5vYWFzLlNoYXJkU3RhdGUSDgoGbGVhZGVyGAMgASgIEg8KB29iamVjdHMYBCABKAQSDQoFYnl0ZXMYBSABKAQSFQoNYXBwbGllZF9pbmRleBgGIAEoBBIPCgdtZXNzYWdlGAcgASgJEg4KBmxhZ19tcxgIIAEoBBIeCgRyYWZ0GAkgASgLMhAub2Fhcy5SYWZ0U3RhdHVzEiMKBW1vdmVzGAogAygLMhQub2Fhcy5TbG90TW92ZVN0YXR1cxIPCgd1bmhlYXJkGAsgAygJEg8KB3JldGlyZWQYDCABKAgSEQoJaW5oZXJpdGVkGA0gAygJIkYKDlNsb3RNb3ZlU3RhdHVzEgoKAmlkGAEgASgEEigKCHByb2dyZXNzGAIgASgOMhYub2Fhcy5TbG90TW92ZVByb2dyZXNzItcBCgpSYWZ0U3RhdHVzEhwKBHJvbGUYASABKA4yDi5vYWFzLlJhZnRSb2xlEgwKBHRlcm0YAiABKAQSDgoGbGVhZGVyGAMgASgJEg4KBnZvdGVycxgEIAMoCRIQCghsZWFybmVycxgFIAMoCRIQCghvdXRnb2luZxgGIAMoCRIUCgxjb21taXRfaW5kZXgYByABKAQSJwoHbWVtYmVycxgIIAMoCzIWLm9hYXMuUmFmdE1lbWJlclN0YXR1cxIaChJyZWFjaGVkX2dlbmVyYXRpb24YCSABKAQicQoQUmFmdE1lbWJlclN0YXR1cxITCgtpbmNhcm5hdGlvbhgBIAEoCRITCgtsYWdfZW50cmllcxgCIAEoBBIOCgZhY3RpdmUYAyABKAgSEQoJY2F1Z2h0X3VwGAQgASgIEhAKCHNuYXBzaG90GAUgASgIIkYKDUZvcm1hdFJlcXVlc3QSEgoKY29sbGVjdGlvbhgBIAEoCRIPCgdvcmRpbmFsGAIgASgNEhAKCGlkZW50aXR5GAMgASgJIiUKDkZvcm1hdFJlc3BvbnNlEhMKC2luY2FybmF0aW9uGAEgASgJIqIECg5Db2xsZWN0aW9uU3BlYxISCgpjb2xsZWN0aW9uGAEgASgJEg8KB3BhY2thZ2UYAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBIUCgxwYXJ0aXRpb25pbmcYBCABKAkSFAoMaGFzaF92ZXJzaW9uGAUgASgNEicKB21lbWJlcnMYBiADKAsyFi5vYWFzLkNvbGxlY3Rpb25NZW1iZXISLQoKcGFydGl0aW9ucxgHIAMoCzIZLm9hYXMuUGFydGl0aW9uQXNzaWdubWVudBIjCgVzbG90cxgIIAMoCzIULm9hYXMuU2xvdEFzc2lnbm1lbnQSKwoJZnVuY3Rpb25zGAkgAygLMhgub2Fhcy5Db2xsZWN0aW9uRnVuY3Rpb24SMgoHb3B0aW9ucxgKIAMoCzIhLm9hYXMuQ29sbGVjdGlvblNwZWMuT3B0aW9uc0VudHJ5EhIKCnNoYXJkX3R5cGUYCyABKAkSEgoKcGVyc2lzdGVudBgMIAEoCBIQCghkaXNhYmxlZBgNIAEoCBIbChNyZXNvbHZlZF9jbGFzc19qc29uGA4gASgJEhMKC21ldGFfdm90ZXJzGA8gAygEEh0KBW1vdmVzGBAgAygLMg4ub2Fhcy5TbG90TW92ZRISCgpvYmplY3RfaWRzGBEgASgJGi4KDE9wdGlvbnNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBInMKCFNsb3RNb3ZlEgoKAmlkGAEgASgEEgwKBGZyb20YAiABKA0SCgoCdG8YAyABKA0SHQoFc2xvdHMYBCADKAsyDi5vYWFzLlNsb3RTcGFuEiIKBXN0YXRlGAUgASgOMhMub2Fhcy5TbG90TW92ZVN0YXRlIicKCFNsb3RTcGFuEg0KBWZpcnN0GAEgASgNEgwKBGxhc3QYAiABKA0igQEKEENvbGxlY3Rpb25NZW1iZXISCgoCaWQYASABKAQSEwoLZW52aXJvbm1lbnQYAiABKAkSDwoHb3JkaW5hbBgDIAEoDRITCgtpbmNhcm5hdGlvbhgEIAEoCRIUCgxsaW5rX2FkZHJlc3MYBSABKAkSEAoIZGF0YV91cmwYBiABKAki9QEKE1BhcnRpdGlvbkFzc2lnbm1lbnQSEQoJcGFydGl0aW9uGAEgASgNEg8KB21lbWJlcnMYAiADKAQSDwoHZm91bmRlZBgDIAEoBBIQCghmb3VuZGVycxgEIAMoCRIRCgl1bnNsb3R0ZWQYBSABKAgSEAoIcmV0aXJpbmcYBiADKAQSDwoHcmV0aXJlZBgHIAMoCRIzCgVzaW5jZRgIIAMoCzIkLm9hYXMuUGFydGl0aW9uQXNzaWdubWVudC5TaW5jZUVudHJ5GiwKClNpbmNlRW50cnkSCwoDa2V5GAEgASgEEg0KBXZhbHVlGAIgASgEOgI4ASJACg5TbG90QXNzaWdubWVudBINCgVmaXJzdBgBIAEoDRIMCgRsYXN0GAIgASgNEhEKCXBhcnRpdGlvbhgDIAEoDSKJBAoSQ29sbGVjdGlvbkZ1bmN0aW9uEgwKBG5hbWUYASABKAkSCwoDdXJsGAIgASgJEhEKCXN0YXRlbGVzcxgDIAEoCBIPCgdzdGFuZGJ5GAQgASgIEhQKDGFjdGl2ZV9ncm91cBgFIAMoBBIQCghkaXNhYmxlZBgGIAEoCBIOCgZhY2Nlc3MYByABKAkSEgoKdGltZW91dF9tcxgIIAEoDRIRCglpbW11dGFibGUYCSABKAgSEwoLY29uY3VycmVuY3kYCiABKAkSGgoScmVzdWx0X3R0bF9zZWNvbmRzGAsgASgNEj8KDGRlZmF1bHRfYXJncxgMIAMoCzIpLm9hYXMuQ29sbGVjdGlvbkZ1bmN0aW9uLkRlZmF1bHRBcmdzRW50cnkSFwoPbWF4X2NvbmN1cnJlbmN5GA0gASgNEhUKDWRlZmF1bHRfcm91dGUYDiABKAgSEQoJY29uZGl0aW9uGA8gASgJEhAKCHByb3RvY29sGBAgASgJEg0KBW1hY3JvGBEgASgJEg8KB2J1aWx0aW4YEiABKAkSFwoPd2FrZV90aW1lb3V0X21zGBMgASgNEhAKCGV4dGVybmFsGBQgASgIEg8KB2R1cmFibGUYFSABKAgaMgoQRGVmYXVsdEFyZ3NFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIlMKDlByb3Bvc2VSZXF1ZXN0EhsKE2V4cGVjdGVkX2dlbmVyYXRpb24YASABKAQSJAoGd2FudGVkGAIgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIlCg9Qcm9wb3NlUmVzcG9uc2USEgoKZ2VuZXJhdGlvbhgBIAEoBCIyCgxBcHBseVJlcXVlc3QSIgoEc3BlYxgBIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMiIwoNQXBwbHlSZXNwb25zZRISCgpnZW5lcmF0aW9uGAEgASgEIjIKDEFkb3B0UmVxdWVzdBIiCgRzcGVjGAEgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIjCg1BZG9wdFJlc3BvbnNlEhIKCmdlbmVyYXRpb24YASABKAQiEgoQR2V0U2VydmVkUmVxdWVzdCI3ChFHZXRTZXJ2ZWRSZXNwb25zZRIiCgRzcGVjGAEgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIgCg1SZXNpZ25SZXF1ZXN0Eg8KB3NlY29uZHMYASABKA0iEAoOUmVzaWduUmVzcG9uc2UqiQEKClN0b3JlU3RhdGUSGwoXU1RPUkVfU1RBVEVfVU5TUEVDSUZJRUQQABIVChFTVE9SRV9TVEFURV9FTVBUWRABEhUKEVNUT1JFX1NUQVRFX1JFQURZEAISFwoTU1RPUkVfU1RBVEVfRk9SRUlHThADEhcKE1NUT1JFX1NUQVRFX1JFRlVTRUQQBCqQAQoKU2hhcmRTdGF0ZRIbChdTSEFSRF9TVEFURV9VTlNQRUNJRklFRBAAEhgKFFNIQVJEX1NUQVRFX1NUQVJUSU5HEAESFQoRU0hBUkRfU1RBVEVfUkVBRFkQAhIWChJTSEFSRF9TVEFURV9GQUlMRUQQAxIcChhTSEFSRF9TVEFURV9TVE9SQUdFX0ZVTEwQBCrYAQoQU2xvdE1vdmVQcm9ncmVzcxIiCh5TTE9UX01PVkVfUFJPR1JFU1NfVU5TUEVDSUZJRUQQABIeChpTTE9UX01PVkVfUFJPR1JFU1NfQ09QWUlORxABEh0KGVNMT1RfTU9WRV9QUk9HUkVTU19DT1BJRUQQAhIfChtTTE9UX01PVkVfUFJPR1JFU1NfQ1VUX09WRVIQAxIgChxTTE9UX01PVkVfUFJPR1JFU1NfQUNUSVZBVEVEEAQSHgoaU0xPVF9NT1ZFX1BST0dSRVNTX0NMRUFORUQQBSpqCghSYWZ0Um9sZRIZChVSQUZUX1JPTEVfVU5TUEVDSUZJRUQQABIWChJSQUZUX1JPTEVfRk9MTE9XRVIQARIUChBSQUZUX1JPTEVfTEVBREVSEAISFQoRUkFGVF9ST0xFX0xFQVJORVIQAyqKAQoNU2xvdE1vdmVTdGF0ZRIfChtTTE9UX01PVkVfU1RBVEVfVU5TUEVDSUZJRUQQABIbChdTTE9UX01PVkVfU1RBVEVfQ09QWUlORxABEhwKGFNMT1RfTU9WRV9TVEFURV9DVVRfT1ZFUhACEh0KGVNMT1RfTU9WRV9TVEFURV9BQ1RJVkFURUQQAzLFAwoJT2RnbUFkbWluEjcKCUdldFN0YXR1cxIWLm9hYXMuR2V0U3RhdHVzUmVxdWVzdBoSLm9hYXMuTWVtYmVyU3RhdHVzEjsKC1dhdGNoU3RhdHVzEhYub2Fhcy5HZXRTdGF0dXNSZXF1ZXN0GhIub2Fhcy5NZW1iZXJTdGF0dXMwARIzCgZGb3JtYXQSEy5vYWFzLkZvcm1hdFJlcXVlc3QaFC5vYWFzLkZvcm1hdFJlc3BvbnNlEjYKB1Byb3Bvc2USFC5vYWFzLlByb3Bvc2VSZXF1ZXN0GhUub2Fhcy5Qcm9wb3NlUmVzcG9uc2USMAoFQWRvcHQSEi5vYWFzLkFkb3B0UmVxdWVzdBoTLm9hYXMuQWRvcHRSZXNwb25zZRIwCgVBcHBseRISLm9hYXMuQXBwbHlSZXF1ZXN0GhMub2Fhcy5BcHBseVJlc3BvbnNlEjwKCUdldFNlcnZlZBIWLm9hYXMuR2V0U2VydmVkUmVxdWVzdBoXLm9hYXMuR2V0U2VydmVkUmVzcG9uc2USMwoGUmVzaWduEhMub2Fhcy5SZXNpZ25SZXF1ZXN0GhQub2Fhcy5SZXNpZ25SZXNwb25zZWIGcHJvdG8z");
+  fileDesc("ChBvYWFzLWFkbWluLnByb3RvEgRvYWFzIhIKEEdldFN0YXR1c1JlcXVlc3QiuAQKDE1lbWJlclN0YXR1cxISCgpjb2xsZWN0aW9uGAEgASgJEg8KB29yZGluYWwYAiABKA0SJQoLc3RvcmVfc3RhdGUYAyABKA4yEC5vYWFzLlN0b3JlU3RhdGUSFQoNc3RvcmVfbWVzc2FnZRgEIAEoCRITCgtpbmNhcm5hdGlvbhgFIAEoCRIWCg5mb3JtYXRfdmVyc2lvbhgGIAEoDRISCgpnZW5lcmF0aW9uGAcgASgEEhcKD21ldGFfZ2VuZXJhdGlvbhgIIAEoBBIhCgZzaGFyZHMYCSADKAsyES5vYWFzLlNoYXJkU3RhdHVzEhYKDmNhcGFjaXR5X2J5dGVzGAogASgEEhIKCnVzZWRfYnl0ZXMYCyABKAQSFwoPcHJvZ3JhbV92ZXJzaW9uGAwgASgJEhYKDmNvbnRlbnRfZGlnZXN0GA0gASgJEicKCWNvbW1pdHRlZBgOIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMSEAoIaWRlbnRpdHkYDyABKAkSHgoEbWV0YRgQIAEoCzIQLm9hYXMuUmFmdFN0YXR1cxIQCghyZXNpZ25lZBgRIAEoCBISCgpvYmplY3RfaWRzGBIgASgJEhkKEXdhbnRlZF9vYmplY3RfaWRzGBMgASgJEhYKDmVuZm9yY2VzX3J1bGVzGBQgASgIEg8KB2lzX2dyaWQYKCABKAgSJgoHY2xhc3NlcxgpIAMoCzIVLm9hYXMuR3JpZENsYXNzU3RhdHVzInoKD0dyaWRDbGFzc1N0YXR1cxISCgpjb2xsZWN0aW9uGAEgASgJEhAKCHBvc2l0aW9uGAIgASgNEhIKCmdlbmVyYXRpb24YAyABKAQSEgoKb2JqZWN0X2lkcxgEIAEoCRIZChF3YW50ZWRfb2JqZWN0X2lkcxgFIAEoCSK3AgoLU2hhcmRTdGF0dXMSEQoJcGFydGl0aW9uGAEgASgNEh8KBXN0YXRlGAIgASgOMhAub2Fhcy5TaGFyZFN0YXRlEg4KBmxlYWRlchgDIAEoCBIPCgdvYmplY3RzGAQgASgEEg0KBWJ5dGVzGAUgASgEEhUKDWFwcGxpZWRfaW5kZXgYBiABKAQSDwoHbWVzc2FnZRgHIAEoCRIOCgZsYWdfbXMYCCABKAQSHgoEcmFmdBgJIAEoCzIQLm9hYXMuUmFmdFN0YXR1cxIjCgVtb3ZlcxgKIAMoCzIULm9hYXMuU2xvdE1vdmVTdGF0dXMSDwoHdW5oZWFyZBgLIAMoCRIPCgdyZXRpcmVkGAwgASgIEhEKCWluaGVyaXRlZBgNIAMoCRISCgpjb2xsZWN0aW9uGCggASgJIkYKDlNsb3RNb3ZlU3RhdHVzEgoKAmlkGAEgASgEEigKCHByb2dyZXNzGAIgASgOMhYub2Fhcy5TbG90TW92ZVByb2dyZXNzItcBCgpSYWZ0U3RhdHVzEhwKBHJvbGUYASABKA4yDi5vYWFzLlJhZnRSb2xlEgwKBHRlcm0YAiABKAQSDgoGbGVhZGVyGAMgASgJEg4KBnZvdGVycxgEIAMoCRIQCghsZWFybmVycxgFIAMoCRIQCghvdXRnb2luZxgGIAMoCRIUCgxjb21taXRfaW5kZXgYByABKAQSJwoHbWVtYmVycxgIIAMoCzIWLm9hYXMuUmFmdE1lbWJlclN0YXR1cxIaChJyZWFjaGVkX2dlbmVyYXRpb24YCSABKAQicQoQUmFmdE1lbWJlclN0YXR1cxITCgtpbmNhcm5hdGlvbhgBIAEoCRITCgtsYWdfZW50cmllcxgCIAEoBBIOCgZhY3RpdmUYAyABKAgSEQoJY2F1Z2h0X3VwGAQgASgIEhAKCHNuYXBzaG90GAUgASgIIkYKDUZvcm1hdFJlcXVlc3QSEgoKY29sbGVjdGlvbhgBIAEoCRIPCgdvcmRpbmFsGAIgASgNEhAKCGlkZW50aXR5GAMgASgJIiUKDkZvcm1hdFJlc3BvbnNlEhMKC2luY2FybmF0aW9uGAEgASgJIs0ECg5Db2xsZWN0aW9uU3BlYxISCgpjb2xsZWN0aW9uGAEgASgJEg8KB3BhY2thZ2UYAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBIUCgxwYXJ0aXRpb25pbmcYBCABKAkSFAoMaGFzaF92ZXJzaW9uGAUgASgNEicKB21lbWJlcnMYBiADKAsyFi5vYWFzLkNvbGxlY3Rpb25NZW1iZXISLQoKcGFydGl0aW9ucxgHIAMoCzIZLm9hYXMuUGFydGl0aW9uQXNzaWdubWVudBIjCgVzbG90cxgIIAMoCzIULm9hYXMuU2xvdEFzc2lnbm1lbnQSKwoJZnVuY3Rpb25zGAkgAygLMhgub2Fhcy5Db2xsZWN0aW9uRnVuY3Rpb24SMgoHb3B0aW9ucxgKIAMoCzIhLm9hYXMuQ29sbGVjdGlvblNwZWMuT3B0aW9uc0VudHJ5EhIKCnNoYXJkX3R5cGUYCyABKAkSEgoKcGVyc2lzdGVudBgMIAEoCBIQCghkaXNhYmxlZBgNIAEoCBIbChNyZXNvbHZlZF9jbGFzc19qc29uGA4gASgJEhMKC21ldGFfdm90ZXJzGA8gAygEEh0KBW1vdmVzGBAgAygLMg4ub2Fhcy5TbG90TW92ZRISCgpvYmplY3RfaWRzGBEgASgJEhgKBGdyaWQYKCABKAsyCi5vYWFzLkdyaWQSDwoHcmVzdGluZxgpIAEoCBouCgxPcHRpb25zRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASI/CgRHcmlkEiAKB2NsYXNzZXMYASADKAsyDy5vYWFzLkdyaWRDbGFzcxIVCg1uZXh0X3Bvc2l0aW9uGAIgASgNIrcBCglHcmlkQ2xhc3MSEAoIcG9zaXRpb24YASABKA0SIgoEc3BlYxgCIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMSFQoNd2l0aG91dF96ZW5vaBgDIAEoCBINCgVvd25lchgEIAEoCRIaChJkZWxldGVkX3dpdGhfb3duZXIYBSABKAgSFwoPd2FudGVkX3JlcGxpY2FzGAYgASgNEhkKEXdhbnRlZF9zaGFyZF90eXBlGAcgASgJInMKCFNsb3RNb3ZlEgoKAmlkGAEgASgEEgwKBGZyb20YAiABKA0SCgoCdG8YAyABKA0SHQoFc2xvdHMYBCADKAsyDi5vYWFzLlNsb3RTcGFuEiIKBXN0YXRlGAUgASgOMhMub2Fhcy5TbG90TW92ZVN0YXRlIicKCFNsb3RTcGFuEg0KBWZpcnN0GAEgASgNEgwKBGxhc3QYAiABKA0igQEKEENvbGxlY3Rpb25NZW1iZXISCgoCaWQYASABKAQSEwoLZW52aXJvbm1lbnQYAiABKAkSDwoHb3JkaW5hbBgDIAEoDRITCgtpbmNhcm5hdGlvbhgEIAEoCRIUCgxsaW5rX2FkZHJlc3MYBSABKAkSEAoIZGF0YV91cmwYBiABKAki9QEKE1BhcnRpdGlvbkFzc2lnbm1lbnQSEQoJcGFydGl0aW9uGAEgASgNEg8KB21lbWJlcnMYAiADKAQSDwoHZm91bmRlZBgDIAEoBBIQCghmb3VuZGVycxgEIAMoCRIRCgl1bnNsb3R0ZWQYBSABKAgSEAoIcmV0aXJpbmcYBiADKAQSDwoHcmV0aXJlZBgHIAMoCRIzCgVzaW5jZRgIIAMoCzIkLm9hYXMuUGFydGl0aW9uQXNzaWdubWVudC5TaW5jZUVudHJ5GiwKClNpbmNlRW50cnkSCwoDa2V5GAEgASgEEg0KBXZhbHVlGAIgASgEOgI4ASJACg5TbG90QXNzaWdubWVudBINCgVmaXJzdBgBIAEoDRIMCgRsYXN0GAIgASgNEhEKCXBhcnRpdGlvbhgDIAEoDSKJBAoSQ29sbGVjdGlvbkZ1bmN0aW9uEgwKBG5hbWUYASABKAkSCwoDdXJsGAIgASgJEhEKCXN0YXRlbGVzcxgDIAEoCBIPCgdzdGFuZGJ5GAQgASgIEhQKDGFjdGl2ZV9ncm91cBgFIAMoBBIQCghkaXNhYmxlZBgGIAEoCBIOCgZhY2Nlc3MYByABKAkSEgoKdGltZW91dF9tcxgIIAEoDRIRCglpbW11dGFibGUYCSABKAgSEwoLY29uY3VycmVuY3kYCiABKAkSGgoScmVzdWx0X3R0bF9zZWNvbmRzGAsgASgNEj8KDGRlZmF1bHRfYXJncxgMIAMoCzIpLm9hYXMuQ29sbGVjdGlvbkZ1bmN0aW9uLkRlZmF1bHRBcmdzRW50cnkSFwoPbWF4X2NvbmN1cnJlbmN5GA0gASgNEhUKDWRlZmF1bHRfcm91dGUYDiABKAgSEQoJY29uZGl0aW9uGA8gASgJEhAKCHByb3RvY29sGBAgASgJEg0KBW1hY3JvGBEgASgJEg8KB2J1aWx0aW4YEiABKAkSFwoPd2FrZV90aW1lb3V0X21zGBMgASgNEhAKCGV4dGVybmFsGBQgASgIEg8KB2R1cmFibGUYFSABKAgaMgoQRGVmYXVsdEFyZ3NFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIlMKDlByb3Bvc2VSZXF1ZXN0EhsKE2V4cGVjdGVkX2dlbmVyYXRpb24YASABKAQSJAoGd2FudGVkGAIgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIlCg9Qcm9wb3NlUmVzcG9uc2USEgoKZ2VuZXJhdGlvbhgBIAEoBCIyCgxBcHBseVJlcXVlc3QSIgoEc3BlYxgBIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMiIwoNQXBwbHlSZXNwb25zZRISCgpnZW5lcmF0aW9uGAEgASgEIjIKDEFkb3B0UmVxdWVzdBIiCgRzcGVjGAEgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIjCg1BZG9wdFJlc3BvbnNlEhIKCmdlbmVyYXRpb24YASABKAQiEgoQR2V0U2VydmVkUmVxdWVzdCI3ChFHZXRTZXJ2ZWRSZXNwb25zZRIiCgRzcGVjGAEgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIgCg1SZXNpZ25SZXF1ZXN0Eg8KB3NlY29uZHMYASABKA0iEAoOUmVzaWduUmVzcG9uc2UqiQEKClN0b3JlU3RhdGUSGwoXU1RPUkVfU1RBVEVfVU5TUEVDSUZJRUQQABIVChFTVE9SRV9TVEFURV9FTVBUWRABEhUKEVNUT1JFX1NUQVRFX1JFQURZEAISFwoTU1RPUkVfU1RBVEVfRk9SRUlHThADEhcKE1NUT1JFX1NUQVRFX1JFRlVTRUQQBCqQAQoKU2hhcmRTdGF0ZRIbChdTSEFSRF9TVEFURV9VTlNQRUNJRklFRBAAEhgKFFNIQVJEX1NUQVRFX1NUQVJUSU5HEAESFQoRU0hBUkRfU1RBVEVfUkVBRFkQAhIWChJTSEFSRF9TVEFURV9GQUlMRUQQAxIcChhTSEFSRF9TVEFURV9TVE9SQUdFX0ZVTEwQBCrYAQoQU2xvdE1vdmVQcm9ncmVzcxIiCh5TTE9UX01PVkVfUFJPR1JFU1NfVU5TUEVDSUZJRUQQABIeChpTTE9UX01PVkVfUFJPR1JFU1NfQ09QWUlORxABEh0KGVNMT1RfTU9WRV9QUk9HUkVTU19DT1BJRUQQAhIfChtTTE9UX01PVkVfUFJPR1JFU1NfQ1VUX09WRVIQAxIgChxTTE9UX01PVkVfUFJPR1JFU1NfQUNUSVZBVEVEEAQSHgoaU0xPVF9NT1ZFX1BST0dSRVNTX0NMRUFORUQQBSpqCghSYWZ0Um9sZRIZChVSQUZUX1JPTEVfVU5TUEVDSUZJRUQQABIWChJSQUZUX1JPTEVfRk9MTE9XRVIQARIUChBSQUZUX1JPTEVfTEVBREVSEAISFQoRUkFGVF9ST0xFX0xFQVJORVIQAyqKAQoNU2xvdE1vdmVTdGF0ZRIfChtTTE9UX01PVkVfU1RBVEVfVU5TUEVDSUZJRUQQABIbChdTTE9UX01PVkVfU1RBVEVfQ09QWUlORxABEhwKGFNMT1RfTU9WRV9TVEFURV9DVVRfT1ZFUhACEh0KGVNMT1RfTU9WRV9TVEFURV9BQ1RJVkFURUQQAzLFAwoJT2RnbUFkbWluEjcKCUdldFN0YXR1cxIWLm9hYXMuR2V0U3RhdHVzUmVxdWVzdBoSLm9hYXMuTWVtYmVyU3RhdHVzEjsKC1dhdGNoU3RhdHVzEhYub2Fhcy5HZXRTdGF0dXNSZXF1ZXN0GhIub2Fhcy5NZW1iZXJTdGF0dXMwARIzCgZGb3JtYXQSEy5vYWFzLkZvcm1hdFJlcXVlc3QaFC5vYWFzLkZvcm1hdFJlc3BvbnNlEjYKB1Byb3Bvc2USFC5vYWFzLlByb3Bvc2VSZXF1ZXN0GhUub2Fhcy5Qcm9wb3NlUmVzcG9uc2USMAoFQWRvcHQSEi5vYWFzLkFkb3B0UmVxdWVzdBoTLm9hYXMuQWRvcHRSZXNwb25zZRIwCgVBcHBseRISLm9hYXMuQXBwbHlSZXF1ZXN0GhMub2Fhcy5BcHBseVJlc3BvbnNlEjwKCUdldFNlcnZlZBIWLm9hYXMuR2V0U2VydmVkUmVxdWVzdBoXLm9hYXMuR2V0U2VydmVkUmVzcG9uc2USMwoGUmVzaWduEhMub2Fhcy5SZXNpZ25SZXF1ZXN0GhQub2Fhcy5SZXNpZ25SZXNwb25zZWIGcHJvdG8z");
 
 /**
  * @generated from message oaas.GetStatusRequest
@@ -154,6 +154,20 @@ export type MemberStatus = Message<"oaas.MemberStatus"> & {
    * @generated from field: bool enforces_rules = 20;
    */
   enforcesRules: boolean;
+
+  /**
+   * It was started as a member of a grid. False from releases that know no grids.
+   *
+   * @generated from field: bool is_grid = 40;
+   */
+  isGrid: boolean;
+
+  /**
+   * On a member of a grid: the classes that it holds. `generation` is then that of the grid.
+   *
+   * @generated from field: repeated oaas.GridClassStatus classes = 41;
+   */
+  classes: GridClassStatus[];
 };
 
 /**
@@ -162,6 +176,45 @@ export type MemberStatus = Message<"oaas.MemberStatus"> & {
  */
 export const MemberStatusSchema: GenMessage<MemberStatus> = /*@__PURE__*/
   messageDesc(file_oaas_admin, 1);
+
+/**
+ * The fields of MemberStatus that differ between the classes of a grid.
+ *
+ * @generated from message oaas.GridClassStatus
+ */
+export type GridClassStatus = Message<"oaas.GridClassStatus"> & {
+  /**
+   * @generated from field: string collection = 1;
+   */
+  collection: string;
+
+  /**
+   * @generated from field: uint32 position = 2;
+   */
+  position: number;
+
+  /**
+   * @generated from field: uint64 generation = 3;
+   */
+  generation: bigint;
+
+  /**
+   * @generated from field: string object_ids = 4;
+   */
+  objectIds: string;
+
+  /**
+   * @generated from field: string wanted_object_ids = 5;
+   */
+  wantedObjectIds: string;
+};
+
+/**
+ * Describes the message oaas.GridClassStatus.
+ * Use `create(GridClassStatusSchema)` to create a new message.
+ */
+export const GridClassStatusSchema: GenMessage<GridClassStatus> = /*@__PURE__*/
+  messageDesc(file_oaas_admin, 2);
 
 /**
  * @generated from message oaas.ShardStatus
@@ -253,6 +306,13 @@ export type ShardStatus = Message<"oaas.ShardStatus"> & {
    * @generated from field: repeated string inherited = 13;
    */
   inherited: string[];
+
+  /**
+   * On a member of a grid: the class of this partition.
+   *
+   * @generated from field: string collection = 40;
+   */
+  collection: string;
 };
 
 /**
@@ -260,7 +320,7 @@ export type ShardStatus = Message<"oaas.ShardStatus"> & {
  * Use `create(ShardStatusSchema)` to create a new message.
  */
 export const ShardStatusSchema: GenMessage<ShardStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 2);
+  messageDesc(file_oaas_admin, 3);
 
 /**
  * @generated from message oaas.SlotMoveStatus
@@ -284,7 +344,7 @@ export type SlotMoveStatus = Message<"oaas.SlotMoveStatus"> & {
  * Use `create(SlotMoveStatusSchema)` to create a new message.
  */
 export const SlotMoveStatusSchema: GenMessage<SlotMoveStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 3);
+  messageDesc(file_oaas_admin, 4);
 
 /**
  * One replica of a Raft group as it knows itself. Members are named by their incarnation.
@@ -353,7 +413,7 @@ export type RaftStatus = Message<"oaas.RaftStatus"> & {
  * Use `create(RaftStatusSchema)` to create a new message.
  */
 export const RaftStatusSchema: GenMessage<RaftStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 4);
+  messageDesc(file_oaas_admin, 5);
 
 /**
  * A member as its group's leader sees it.
@@ -400,7 +460,7 @@ export type RaftMemberStatus = Message<"oaas.RaftMemberStatus"> & {
  * Use `create(RaftMemberStatusSchema)` to create a new message.
  */
 export const RaftMemberStatusSchema: GenMessage<RaftMemberStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 5);
+  messageDesc(file_oaas_admin, 6);
 
 /**
  * @generated from message oaas.FormatRequest
@@ -429,7 +489,7 @@ export type FormatRequest = Message<"oaas.FormatRequest"> & {
  * Use `create(FormatRequestSchema)` to create a new message.
  */
 export const FormatRequestSchema: GenMessage<FormatRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 6);
+  messageDesc(file_oaas_admin, 7);
 
 /**
  * @generated from message oaas.FormatResponse
@@ -446,7 +506,7 @@ export type FormatResponse = Message<"oaas.FormatResponse"> & {
  * Use `create(FormatResponseSchema)` to create a new message.
  */
 export const FormatResponseSchema: GenMessage<FormatResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 7);
+  messageDesc(file_oaas_admin, 8);
 
 /**
  * The content of a generation: everything that a member needs to serve.
@@ -553,6 +613,21 @@ export type CollectionSpec = Message<"oaas.CollectionSpec"> & {
    * @generated from field: string object_ids = 17;
    */
   objectIds: string;
+
+  /**
+   * Set in the generation of a grid, which has members and voters but no partitions of its own.
+   *
+   * @generated from field: oaas.Grid grid = 40;
+   */
+  grid?: Grid | undefined;
+
+  /**
+   * A class of a grid that was removed or disabled: its replicas are kept, but it answers no calls
+   * and runs no events, timers or queued calls.
+   *
+   * @generated from field: bool resting = 41;
+   */
+  resting: boolean;
 };
 
 /**
@@ -560,7 +635,92 @@ export type CollectionSpec = Message<"oaas.CollectionSpec"> & {
  * Use `create(CollectionSpecSchema)` to create a new message.
  */
 export const CollectionSpecSchema: GenMessage<CollectionSpec> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 8);
+  messageDesc(file_oaas_admin, 9);
+
+/**
+ * The classes that share the members of one generation.
+ *
+ * @generated from message oaas.Grid
+ */
+export type Grid = Message<"oaas.Grid"> & {
+  /**
+   * Sorted by position.
+   *
+   * @generated from field: repeated oaas.GridClass classes = 1;
+   */
+  classes: GridClass[];
+
+  /**
+   * The position of the next new class. A lower position that no class has belongs to a deleted
+   * class: members erase its records, and it is never used again.
+   *
+   * @generated from field: uint32 next_position = 2;
+   */
+  nextPosition: number;
+};
+
+/**
+ * Describes the message oaas.Grid.
+ * Use `create(GridSchema)` to create a new message.
+ */
+export const GridSchema: GenMessage<Grid> = /*@__PURE__*/
+  messageDesc(file_oaas_admin, 10);
+
+/**
+ * @generated from message oaas.GridClass
+ */
+export type GridClass = Message<"oaas.GridClass"> & {
+  /**
+   * Part of every key of the class, and so permanent.
+   *
+   * @generated from field: uint32 position = 1;
+   */
+  position: number;
+
+  /**
+   * The generation of the class, which counts independently of the grid's.
+   *
+   * @generated from field: oaas.CollectionSpec spec = 2;
+   */
+  spec?: CollectionSpec | undefined;
+
+  /**
+   * Another namespace owns the Zenoh keys of this class.
+   *
+   * @generated from field: bool without_zenoh = 3;
+   */
+  withoutZenoh: boolean;
+
+  /**
+   * The remaining fields are the operator's memory of the class's OdgmCollection; members ignore
+   * them. `owner` identifies the object, and differs for a later one of the same name.
+   *
+   * @generated from field: string owner = 4;
+   */
+  owner: string;
+
+  /**
+   * @generated from field: bool deleted_with_owner = 5;
+   */
+  deletedWithOwner: boolean;
+
+  /**
+   * @generated from field: uint32 wanted_replicas = 6;
+   */
+  wantedReplicas: number;
+
+  /**
+   * @generated from field: string wanted_shard_type = 7;
+   */
+  wantedShardType: string;
+};
+
+/**
+ * Describes the message oaas.GridClass.
+ * Use `create(GridClassSchema)` to create a new message.
+ */
+export const GridClassSchema: GenMessage<GridClass> = /*@__PURE__*/
+  messageDesc(file_oaas_admin, 11);
 
 /**
  * Slots that go from one partition to another, with everything that is in them.
@@ -603,7 +763,7 @@ export type SlotMove = Message<"oaas.SlotMove"> & {
  * Use `create(SlotMoveSchema)` to create a new message.
  */
 export const SlotMoveSchema: GenMessage<SlotMove> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 9);
+  messageDesc(file_oaas_admin, 12);
 
 /**
  * Slots first..last, both included.
@@ -627,7 +787,7 @@ export type SlotSpan = Message<"oaas.SlotSpan"> & {
  * Use `create(SlotSpanSchema)` to create a new message.
  */
 export const SlotSpanSchema: GenMessage<SlotSpan> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 10);
+  messageDesc(file_oaas_admin, 13);
 
 /**
  * Everybody who holds a replica, shall hold one, or is to be reached until it holds none any more.
@@ -675,7 +835,7 @@ export type CollectionMember = Message<"oaas.CollectionMember"> & {
  * Use `create(CollectionMemberSchema)` to create a new message.
  */
 export const CollectionMemberSchema: GenMessage<CollectionMember> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 11);
+  messageDesc(file_oaas_admin, 14);
 
 /**
  * @generated from message oaas.PartitionAssignment
@@ -749,7 +909,7 @@ export type PartitionAssignment = Message<"oaas.PartitionAssignment"> & {
  * Use `create(PartitionAssignmentSchema)` to create a new message.
  */
 export const PartitionAssignmentSchema: GenMessage<PartitionAssignment> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 12);
+  messageDesc(file_oaas_admin, 15);
 
 /**
  * @generated from message oaas.SlotAssignment
@@ -776,7 +936,7 @@ export type SlotAssignment = Message<"oaas.SlotAssignment"> & {
  * Use `create(SlotAssignmentSchema)` to create a new message.
  */
 export const SlotAssignmentSchema: GenMessage<SlotAssignment> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 13);
+  messageDesc(file_oaas_admin, 16);
 
 /**
  * @generated from message oaas.CollectionFunction
@@ -920,7 +1080,7 @@ export type CollectionFunction = Message<"oaas.CollectionFunction"> & {
  * Use `create(CollectionFunctionSchema)` to create a new message.
  */
 export const CollectionFunctionSchema: GenMessage<CollectionFunction> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 14);
+  messageDesc(file_oaas_admin, 17);
 
 /**
  * @generated from message oaas.ProposeRequest
@@ -942,7 +1102,7 @@ export type ProposeRequest = Message<"oaas.ProposeRequest"> & {
  * Use `create(ProposeRequestSchema)` to create a new message.
  */
 export const ProposeRequestSchema: GenMessage<ProposeRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 15);
+  messageDesc(file_oaas_admin, 18);
 
 /**
  * @generated from message oaas.ProposeResponse
@@ -959,7 +1119,7 @@ export type ProposeResponse = Message<"oaas.ProposeResponse"> & {
  * Use `create(ProposeResponseSchema)` to create a new message.
  */
 export const ProposeResponseSchema: GenMessage<ProposeResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 16);
+  messageDesc(file_oaas_admin, 19);
 
 /**
  * @generated from message oaas.ApplyRequest
@@ -976,7 +1136,7 @@ export type ApplyRequest = Message<"oaas.ApplyRequest"> & {
  * Use `create(ApplyRequestSchema)` to create a new message.
  */
 export const ApplyRequestSchema: GenMessage<ApplyRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 17);
+  messageDesc(file_oaas_admin, 20);
 
 /**
  * @generated from message oaas.ApplyResponse
@@ -993,7 +1153,7 @@ export type ApplyResponse = Message<"oaas.ApplyResponse"> & {
  * Use `create(ApplyResponseSchema)` to create a new message.
  */
 export const ApplyResponseSchema: GenMessage<ApplyResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 18);
+  messageDesc(file_oaas_admin, 21);
 
 /**
  * @generated from message oaas.AdoptRequest
@@ -1010,7 +1170,7 @@ export type AdoptRequest = Message<"oaas.AdoptRequest"> & {
  * Use `create(AdoptRequestSchema)` to create a new message.
  */
 export const AdoptRequestSchema: GenMessage<AdoptRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 19);
+  messageDesc(file_oaas_admin, 22);
 
 /**
  * @generated from message oaas.AdoptResponse
@@ -1027,7 +1187,7 @@ export type AdoptResponse = Message<"oaas.AdoptResponse"> & {
  * Use `create(AdoptResponseSchema)` to create a new message.
  */
 export const AdoptResponseSchema: GenMessage<AdoptResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 20);
+  messageDesc(file_oaas_admin, 23);
 
 /**
  * @generated from message oaas.GetServedRequest
@@ -1040,7 +1200,7 @@ export type GetServedRequest = Message<"oaas.GetServedRequest"> & {
  * Use `create(GetServedRequestSchema)` to create a new message.
  */
 export const GetServedRequestSchema: GenMessage<GetServedRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 21);
+  messageDesc(file_oaas_admin, 24);
 
 /**
  * @generated from message oaas.GetServedResponse
@@ -1059,7 +1219,7 @@ export type GetServedResponse = Message<"oaas.GetServedResponse"> & {
  * Use `create(GetServedResponseSchema)` to create a new message.
  */
 export const GetServedResponseSchema: GenMessage<GetServedResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 22);
+  messageDesc(file_oaas_admin, 25);
 
 /**
  * @generated from message oaas.ResignRequest
@@ -1078,7 +1238,7 @@ export type ResignRequest = Message<"oaas.ResignRequest"> & {
  * Use `create(ResignRequestSchema)` to create a new message.
  */
 export const ResignRequestSchema: GenMessage<ResignRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 23);
+  messageDesc(file_oaas_admin, 26);
 
 /**
  * @generated from message oaas.ResignResponse
@@ -1091,7 +1251,7 @@ export type ResignResponse = Message<"oaas.ResignResponse"> & {
  * Use `create(ResignResponseSchema)` to create a new message.
  */
 export const ResignResponseSchema: GenMessage<ResignResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 24);
+  messageDesc(file_oaas_admin, 27);
 
 /**
  * @generated from enum oaas.StoreState

@@ -36,6 +36,14 @@ export function collectionNames(namespace: string, name: string): CollectionName
   };
 }
 
+/** Name of the OdgmCollection whose data pods hold this one: that of its grid, or its own. */
+export function podOwnerName(collection: {
+  readonly metadata: { readonly name?: string };
+  readonly spec: { readonly grid?: string };
+}): string {
+  return collection.spec.grid ?? collection.metadata.name ?? "";
+}
+
 /** Addresses of the member with this ordinal inside the cluster. */
 export function memberAddresses(
   namespace: string,

@@ -35,9 +35,13 @@ export const ODGM_PATHS = { data: "/data", tls: "/tls" } as const;
 /** How ids of a hashed collection become slots: XXH3-64 (id bytes, seed 0) modulo the count. */
 export const ODGM_SLOTS = { count: 4096, hashVersion: 1 } as const;
 
+/** Classes that one grid can hold over its life: keys have room for so many positions. */
+export const GRID_POSITIONS_MAX = 2047;
+
 /** Every environment name that the program reads. */
 export const ODGM_ENV = {
   collectionName: "ODGM_COLLECTION_NAME",
+  gridOf: "ODGM_GRID_OF",
   ordinal: "ODGM_ORDINAL",
   dataDir: "ODGM_DATA_DIR",
   tlsDir: "ODGM_TLS_DIR",
@@ -112,6 +116,8 @@ export const ODGM_ENV_NOT_SERVED: Readonly<Record<string, string>> = {
 export interface OdgmPodConfig {
   /** Wire name, "package.Class". */
   readonly collection: string;
+  /** For a grid: the package whose classes it holds. */
+  readonly gridOf?: string | undefined;
   /** URI SAN that a client of 8082 must have. */
   readonly adminIdentity: string;
   /** URI SANs that a client of 8081 may have: the collection's own, always first; the gateway's. */
@@ -137,6 +143,7 @@ export function renderOdgmEnv(config: OdgmPodConfig): readonly OdgmEnvVar[] {
   const podIndex = "metadata.labels['apps.kubernetes.io/pod-index']";
   return [
     { name: ODGM_ENV.collectionName, value: config.collection },
+    ...(config.gridOf === undefined ? [] : [{ name: ODGM_ENV.gridOf, value: config.gridOf }]),
     { name: ODGM_ENV.ordinal, valueFrom: { fieldRef: { fieldPath: podIndex } } },
     { name: ODGM_ENV.dataDir, value: ODGM_PATHS.data },
     { name: ODGM_ENV.tlsDir, value: ODGM_PATHS.tls },
@@ -158,6 +165,8 @@ export type OdgmRole =
       /** A member of one collection; the operator formats it and hands it generations. */
       readonly kind: "member";
       readonly collection: string;
+      /** For a member of a grid: the package whose classes it holds. */
+      readonly gridOf?: string;
       readonly ordinal: number;
       readonly linkListen: HostPort;
       readonly adminListen: HostPort;
@@ -321,9 +330,11 @@ function parseRole(reader: EnvReader, env: Env): OdgmRole {
     port: ODGM_PORTS.admin,
   });
   const ordinal = parseOrdinal(reader, env);
+  const gridOf = reader.text(ODGM_ENV.gridOf);
   return {
     kind: "member",
     collection,
+    ...(gridOf === undefined ? {} : { gridOf }),
     ordinal,
     linkListen,
     adminListen,

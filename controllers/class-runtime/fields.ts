@@ -56,6 +56,7 @@ export const CLASS_RUNTIME_SERVED: readonly string[] = [
 /** Fields that the kind has and that are not served yet, as in the table above. */
 export const CLASS_RUNTIME_UNSERVED: readonly string[] = [
   "collection.assignments",
+  "collection.grid",
   "collection.group",
   "constraints.budget",
   "functions[].outputClass",

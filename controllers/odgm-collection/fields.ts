@@ -42,6 +42,8 @@ export const served: readonly string[] = [
 /** Fields that the kind has and that are not served yet, as in the table above. */
 export const unserved: readonly string[] = [
   "assignments",
+  "grid",
+  "gridOf",
   "group",
   "resolvedClass.functions[].outputClass",
   "resolvedClass.references",

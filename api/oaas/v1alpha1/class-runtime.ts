@@ -68,6 +68,7 @@ export interface ClassRuntime extends KubeResource<ClassRuntimeSpec, ClassRuntim
  * @immutable [
  *   {field: "class", mend: "delete this ClassRuntime and make one for the other class"},
  *   {field: "environment", default: "default", mend: "make another ClassRuntime there"},
+ *   {field: "collection.grid", default: "", mend: "move the objects by backup and restore"},
  *   {
  *     field: "collection.partitioning",
  *     or: ["resolvedClass.partitioning"],

@@ -30,6 +30,12 @@ export interface CollectionShape {
    */
   readonly nodes?: Int32;
   /**
+   * Name of an OdgmCollection with `gridOf` whose data pods hold this collection. That object
+   * decides storage, placement and the number of pods; `nodes: 0` here stops serving this
+   * collection only. Cannot be changed. Default: data pods of its own.
+   */
+  readonly grid?: DnsLabel;
+  /**
    * Replication protocol. Basic: one replica. Mst: merging replicas. Raft: a replicated log. Cannot
    * be changed. Default Basic.
    */

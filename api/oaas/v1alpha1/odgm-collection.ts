@@ -40,6 +40,7 @@ import type { DeletionPolicy, Telemetry } from "./requirements.ts";
  *   {name: "Balanced", type: "boolean", jsonPath: ".status.leadersBalanced", priority: 1},
  *   {name: "Moving", condition: "Rebalancing", priority: 1},
  *   {name: "Lag", type: "integer", jsonPath: ".status.lagEntries", priority: 1},
+ *   {name: "Grid", type: "string", jsonPath: ".spec.grid", priority: 1},
  *   {name: "Type", type: "string", jsonPath: ".spec.shardType", priority: 1},
  *   {name: "Ids", type: "string", jsonPath: ".status.objectIds", priority: 1},
  *   {name: "Objects", type: "integer", jsonPath: ".status.objects", priority: 1},
@@ -70,6 +71,8 @@ export interface OdgmCollection extends KubeResource<OdgmCollectionSpec, OdgmCol
  *     mend: "ids would be looked for in other partitions; copy the objects into a new collection",
  *   },
  *   {field: "shardType", default: "Basic", mend: "copy the objects into a new collection"},
+ *   {field: "grid", default: "", mend: "move the objects by backup and restore"},
+ *   {field: "gridOf", default: "", mend: "create another OdgmCollection"},
  *   {field: "storage.provider", default: "Volume", mend: "copy the objects into a new collection"},
  *   {
  *     field: "storage.class",
@@ -134,6 +137,14 @@ export interface OdgmCollectionSpec extends CollectionShape {
    * @maxLength 192
    */
   readonly collection: string;
+  /**
+   * Makes this object a grid of the named package: it has data pods but no objects of its own, and
+   * holds the collections of that package that name it in `grid`. Cannot be changed.
+   *
+   * @minLength 1
+   * @maxLength 63
+   */
+  readonly gridOf?: string;
   /** The class of its objects: keys, triggers, timers, bindings, consistency. */
   readonly resolvedClass?: ResolvedClass;
   /**
@@ -323,6 +334,30 @@ export interface OdgmCollectionStatus extends StatusBase {
   readonly lagMs?: Int64;
   /** Service in front of the data pods. */
   readonly service?: DnsLabel;
+  /**
+   * For a grid: the classes whose data it holds, including removed ones.
+   *
+   * @maxItems 2047
+   * @x-kubernetes-list-type map
+   * @x-kubernetes-list-map-keys ["collection"]
+   */
+  readonly classes?: readonly GridClassSummary[];
+}
+
+/** A class whose data a grid holds. */
+export interface GridClassSummary {
+  /**
+   * Its wire name.
+   *
+   * @maxLength 192
+   */
+  readonly collection: string;
+  /** Its permanent place in the stores. */
+  readonly position: Int32;
+  /** Resting: the class is disabled or was removed, and its data is kept. */
+  readonly state: "Serving" | "Resting";
+  /** Whether its data is kept when the class is removed. */
+  readonly deletionPolicy: DeletionPolicy;
 }
 
 /** Partitions by state. */

@@ -94,7 +94,7 @@ function outdatedMember({ members }: Observed): number | undefined {
 }
 
 /** Hands this generation to its members that serve an older one. */
-function behind(
+export function behind(
   observed: Observed,
   { record, inTrouble }: GenerationInput,
   spec: CollectionSpec,

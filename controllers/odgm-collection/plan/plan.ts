@@ -64,8 +64,19 @@ export interface CollectionPlan {
 
 type Refusal = NonNullable<CollectionPlan["refusal"]>;
 
+/** The steps of a plan that a grid and its classes replace (`../grid`). */
+export interface PlanSteps {
+  readonly metaSeen: typeof metaSeen;
+  readonly groupsSeen: typeof groupsSeen;
+  readonly planGeneration: typeof planGeneration;
+}
+
+/** The steps for a collection with data pods of its own. */
+export const OWN_STEPS: PlanSteps = { metaSeen, groupsSeen, planGeneration };
+
 /** Decides what happens next. */
-export function plan(observed: Observed, now: Date): CollectionPlan {
+export function plan(observed: Observed, now: Date, steps = OWN_STEPS): CollectionPlan {
+  const { metaSeen, groupsSeen, planGeneration } = steps;
   const { collection } = observed;
   const effective = effectiveOdgmCollection(collection.spec);
   const lost =

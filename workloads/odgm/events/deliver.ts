@@ -19,8 +19,8 @@ import { Invoker } from "./invoker.ts";
 
 /** The two routes to a target function: within this member, or through the gateway. */
 export interface DeliveryRoutes {
-  /** Whether this member serves the class, so that the `local` route applies. */
-  readonly serves: (cls: string) => boolean;
+  /** Whether the `local` route applies to a call of the class `caller` to the class `cls`. */
+  readonly serves: (cls: string, caller?: string) => boolean;
   readonly local: Pick<Invoker, "invoke">;
   /** The route to all other classes; undefined if no gateway address is configured. */
   readonly gateway: Pick<Invoker, "invoke"> | undefined;
@@ -88,7 +88,7 @@ export function deliver(
   done: DeliveryCallback,
 ): void {
   const { target, depth } = stored.event;
-  const invoker = routes.serves(target.cls) ? routes.local : routes.gateway;
+  const invoker = routes.serves(target.cls, source.cls) ? routes.local : routes.gateway;
   if (invoker === undefined) {
     done("refused", `class ${target.cls} is not served here, and no gateway is known`);
     return;

@@ -20,7 +20,7 @@ export function eventPrincipal(
   routes: Pick<DeliveryRoutes, "namespace" | "serves">,
 ): string | undefined {
   const isDeclared = event.kind === "Timer" || isDeclaredTarget(targets, event);
-  if (!isDeclared && !routes.serves(event.target.cls)) return OBJECT_TRIGGER;
+  if (!isDeclared && !routes.serves(event.target.cls, spec.collection)) return OBJECT_TRIGGER;
   if (!isProtected(spec)) return undefined;
   return isDeclared ? ownPrincipal(spec, routes.namespace) : ANONYMOUS;
 }

@@ -22,7 +22,7 @@ export function answerGroup(member: Member, call: DataCall, respond: Responder):
     member.receiveForGroups(from, payload, (answer) => respond.ok([answer]));
     return;
   }
-  const served = member.collection(collection);
+  const served = member.replicated(collection);
   const owner = served.ownerOf(partition);
   if (owner.kind === "remote") {
     throw served.wrongPartition(`partition ${partition} has no replica here`, partition);

@@ -21,6 +21,8 @@ export interface MemberObserver extends CommitObserver, GroupObserver {
 export interface MemberOptions {
   readonly dataDir: DataDir;
   readonly owner: Owner;
+  /** For a member of a grid: the package whose classes it holds. */
+  readonly gridOf?: string | undefined;
   readonly peers: Peers;
   readonly metrics: MemberObserver;
   readonly log: Logger;

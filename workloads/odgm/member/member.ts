@@ -1,5 +1,6 @@
 import { assert, errorReasons } from "#api/base/index.ts";
-import type { CollectionSpec, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
+import type { CollectionSpec, Grid, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
+import { packageOf } from "#workloads/core/grid/demand/index.ts";
 import { checkSpec } from "#workloads/core/grid/meta/index.ts";
 import type { KvEngine, StoreRange, StoreSnapshot } from "#workloads/core/grid/store/index.ts";
 import { systemKey } from "#workloads/core/grid/store/index.ts";
@@ -23,6 +24,8 @@ import { guardStore, StorageGuard } from "../storage/disk-guard.ts";
 import { observeStore } from "../storage/store-metrics.ts";
 import type { CollectionHost } from "./collection.ts";
 import { ServedCollection } from "./collection.ts";
+import type { HeldClass } from "./grid-classes.ts";
+import { GridClasses } from "./grid-classes.ts";
 import { groupLinks } from "./group-links.ts";
 import type { MemberOptions } from "./member-options.ts";
 import type { Peers } from "./peers.ts";
@@ -61,6 +64,8 @@ export class Member {
   readonly peers: Peers;
   readonly #options: MemberOptions;
   readonly #collections = new Map<string, ServedCollection>();
+  /** Set by the first generation of a grid. `#collections` then mirrors its classes. */
+  #grid: { readonly spec: CollectionSpec; readonly classes: GridClasses } | undefined;
   readonly #watchers = new Set<() => void>();
   #state: DataDirState = { kind: "empty" };
   #open: OpenStore | undefined;
@@ -96,9 +101,24 @@ export class Member {
     }
   }
 
-  /** Collections in force, by name. */
+  /** Collections in force, by name. Resting classes of a grid are left out. */
   get collections(): readonly ServedCollection[] {
-    return [...this.#collections.values()];
+    return [...this.#collections.values()].filter(({ spec }) => !spec.resting);
+  }
+
+  /** Whether it was started as a member of a grid. */
+  get isGrid(): boolean {
+    return this.#options.gridOf !== undefined;
+  }
+
+  /** The classes of its grid, including resting ones. */
+  get gridClasses(): readonly HeldClass[] {
+    return this.#grid?.classes.held ?? [];
+  }
+
+  /** The generation that was applied last: that of its grid, or else of its first collection. */
+  get served(): CollectionSpec | undefined {
+    return this.#grid?.spec ?? this.collections[0]?.spec;
   }
 
   /** The newest generation in the meta group; 0 = none, or this member has no part in it. */
@@ -140,12 +160,18 @@ export class Member {
     if (view.kind === "foreign") throw refuse("STORE_FOREIGN", view.message);
     if (view.kind === "refused") throw refuse("STORE_REFUSED", view.message);
     const found = this.#collections.get(name);
-    if (found !== undefined && !found.spec.disabled) return found;
+    if (found !== undefined && !found.spec.disabled && !found.spec.resting) return found;
     if (found !== undefined) throw refuse("CLASS_DISABLED", `class ${name} is disabled`);
-    if (name === this.owner.collection) {
+    if (name === this.owner.collection || packageOf(name) === this.#options.gridOf) {
       throw refuse("NO_GENERATION", `class ${name} has no generation here yet`);
     }
     throw refuse("NO_CLASS", `class "${name}" is not here`);
+  }
+
+  /** As {@link Member.collection}, for messages between replicas: a resting class has them, too. */
+  replicated(name: string): ServedCollection {
+    const found = this.#closing ? undefined : this.#collections.get(name);
+    return found?.spec.resting === true ? found : this.collection(name);
   }
 
   /** Throws OVERLOADED while too much waits for the disk. */
@@ -203,14 +229,14 @@ export class Member {
   /** See {@link MetaLog.propose}. Throws NOT_META_VOTER. */
   async propose(expected: bigint, wanted: CollectionSpec): Promise<ProposeOutcome> {
     const meta = this.#requireMeta();
-    this.#requireName(wanted.collection);
+    this.#requireOwn(wanted);
     return await meta.propose(expected, wanted);
   }
 
   /** See {@link MetaLog.adopt}. Throws NOT_META_VOTER. */
   async adoptGeneration(spec: CollectionSpec): Promise<ProposeOutcome> {
     const meta = this.#requireMeta();
-    this.#requireName(spec.collection);
+    this.#requireOwn(spec);
     return await meta.adopt(spec);
   }
 
@@ -241,13 +267,13 @@ export class Member {
   apply(spec: CollectionSpec): Promise<bigint> {
     return this.#changes.run(async () => {
       const { host, format, meta } = this.#requireStore();
-      this.#requireName(spec.collection);
-      const served = this.#collections.get(spec.collection);
-      const current = served?.spec.generation ?? 0n;
+      this.#requireOwn(spec);
+      const served = this.#grid?.spec ?? this.#collections.get(spec.collection)?.spec;
+      const current = served?.generation ?? 0n;
       if (spec.generation === 0n) throw refuse("INVALID_SPEC", "generation is 0");
       if (spec.generation < current) return current;
       if (served !== undefined && spec.generation === current) {
-        if (contentDigest(spec) === served.digest) return current;
+        if (contentDigest(spec) === contentDigest(served)) return current;
         throw refuse(
           "GENERATION_CONFLICT",
           `generation ${current} has different content on this member`,
@@ -258,6 +284,7 @@ export class Member {
       this.#checkIncarnation(spec, format);
       await prepare(spec);
       if (spec.objectIds === "Exact") await this.#options.dataDir.allowExactIds();
+      if (spec.grid !== undefined) await host.allowExtendedFormat();
       const key = systemKey(`applied/${spec.collection}`);
       await host.store.commit([
         { key, value: encodeSpec(spec), index: 0 },
@@ -328,7 +355,8 @@ export class Member {
   async close(): Promise<void> {
     this.#closing = true;
     await this.#changes.drained();
-    for (const collection of this.collections) collection.close();
+    for (const collection of this.#collections.values()) collection.close();
+    await this.#grid?.classes.close();
     this.#open?.host.groups.close();
     await this.#open?.host.committer.drain();
     this.#open?.guard.close();
@@ -437,25 +465,36 @@ export class Member {
     const onChange = (): void => this.#changed();
     const meta = new MetaGroup({ host: groups, store, collection, ordinal, onChange });
     await meta.start();
-    const served = this.#collections.get(collection)?.spec;
+    const { served } = this;
     if (served !== undefined) await meta.serve(served);
     return meta;
   }
 
   #serve(host: CollectionHost, spec: CollectionSpec): void {
     const served = this.#collections.get(spec.collection);
-    if (served !== undefined) served.apply(spec);
+    if (spec.grid !== undefined) this.#serveGrid(host, spec, spec.grid);
+    else if (served !== undefined) served.apply(spec);
     else {
       const position = this.#collections.size;
       this.#collections.set(spec.collection, new ServedCollection(host, position, spec));
     }
-    this.peers.retain(this.collections.flatMap((collection) => collection.members));
+    const members = this.collections.flatMap((collection) => collection.members);
+    this.peers.retain([...members, ...(this.#grid?.spec.members ?? [])]);
     this.#options.log.info("generation in force", {
       collection: spec.collection,
       generation: String(spec.generation),
       partitions: spec.partitions.length,
       functions: spec.functions.length,
     });
+  }
+
+  #serveGrid(host: CollectionHost, spec: CollectionSpec, grid: Grid): void {
+    const classes = this.#grid?.classes ?? new GridClasses(host);
+    this.#grid = { spec, classes };
+    this.peers.learn(spec.members);
+    classes.apply(grid);
+    this.#collections.clear();
+    for (const { collection } of classes.held) this.#collections.set(collection.name, collection);
   }
 
   #checkIncarnation(spec: CollectionSpec, format: FormatRecord): void {
@@ -481,8 +520,13 @@ export class Member {
     throw refuse("NOT_META_VOTER", `ordinal ${this.owner.ordinal} has no vote`);
   }
 
-  #requireName(name: string): void {
+  #requireOwn({ collection: name, grid, package: packageName }: CollectionSpec): void {
     const { collection } = this.owner;
+    const { gridOf } = this.#options;
+    if (gridOf !== (grid && packageName)) {
+      const what = gridOf === undefined ? "no member of a grid" : `a member of a grid of ${gridOf}`;
+      throw refuse("WRONG_MEMBER", `this is ${what}`);
+    }
     if (collection === name || collection === STANDALONE_OWNER.collection) return;
     throw refuse("WRONG_MEMBER", `this is a member of ${collection}, not of ${name}`);
   }
@@ -494,5 +538,6 @@ export class Member {
 
 /** Loads what shards of this generation need. */
 async function prepare(spec: CollectionSpec): Promise<void> {
-  if (spec.shardType === "Mst") await loadDocuments();
+  const specs = spec.grid?.classes.map((one) => one.spec) ?? [spec];
+  if (specs.some((one) => one?.shardType === "Mst")) await loadDocuments();
 }

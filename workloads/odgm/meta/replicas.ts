@@ -23,6 +23,11 @@ export function canLearnAnew(spec: CollectionSpec, ordinal: number): boolean {
   const self = spec.members.find((member) => member.ordinal === ordinal)?.id;
   const [voter, ...others] = spec.metaVoters;
   if (voter !== undefined && voter === self && others.length === 0) return false;
+  if (spec.grid !== undefined) {
+    return spec.grid.classes.every(
+      (one) => one.spec === undefined || canLearnAnew(one.spec, ordinal),
+    );
+  }
   return spec.partitions.every((entry) => {
     const holding = [...entry.members, ...entry.retiring];
     return self === undefined || !holding.includes(self) || holding.length > 1;

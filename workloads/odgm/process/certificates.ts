@@ -28,7 +28,7 @@ export async function openTls(role: OdgmRole, log: Logger): Promise<MemberTls | 
   return { ...role.tls, folder, peers: { folder, identity } };
 }
 
-/** Members vouch for their own class, gateways for those whose functions they call. */
+/** Members vouch for their own classes, gateways for those whose functions they call. */
 export function callersOf({ folder, linkIdentities }: MemberTls, member: Member): Callers {
   const credentials = new CallerCredentials(folder, systemClock);
   const [own = "", ...gateways] = linkIdentities;
@@ -41,7 +41,10 @@ export function callersOf({ folder, linkIdentities }: MemberTls, member: Member)
       if (said === undefined) return undefined;
       const [cls = "", namespace] = said.cls.split("/").reverse();
       if (namespace !== undefined && namespace !== ownNamespace) return undefined;
-      if (cls === member.owner.collection && said.signers.includes(own)) return cls;
+      const isOwn = member.isGrid
+        ? member.collections.some(({ name }) => name === cls)
+        : cls === member.owner.collection;
+      if (isOwn && said.signers.includes(own)) return cls;
       if (!gateways.some((name) => said.signers.includes(name))) return undefined;
       // A gateway omits the namespace for an open package that exists in only one. Such a
       // credential may have been issued to a class of the same name in another namespace.

@@ -82,6 +82,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   const member = await Member.start({
     dataDir,
     owner: ownerOf(config.role),
+    gridOf: config.role.kind === "member" ? config.role.gridOf : undefined,
     peers: new Peers({ tls: tls?.peers, log }),
     metrics,
     log,
@@ -202,7 +203,9 @@ function routesOf(
   calls: () => Calls,
 ): DeliveryRoutes {
   return {
-    serves: (cls) => member.collections.some(({ name }) => name === cls),
+    // Local calls skip the rules, so the classes of a grid call each other through the gateway.
+    serves: (cls, caller) =>
+      (!member.isGrid || cls === caller) && member.collections.some(({ name }) => name === cls),
     gateway: gateway && gatewayInvoker(`${gateway.host}:${gateway.port}`, functions),
     local: { invoke: (...one) => calls().invoker.invoke(...one) },
     credentialOf: callers && ((cls) => callers.issue(cls)),
@@ -248,7 +251,7 @@ function observeMember(metrics: OdgmMetrics, member: Member): void {
       }),
     ),
     storage: member.storageLevel,
-    generation: member.collections[0]?.spec.generation ?? 0n,
+    generation: member.served?.generation ?? 0n,
     full: member.storeView.kind === "ready" && !member.mayGrow,
     groups: member.groupStats,
   }));

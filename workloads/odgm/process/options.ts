@@ -58,6 +58,12 @@ const FLAGS: readonly Flag[] = [
     help: "run as a member of this collection, managed by an operator",
   },
   {
+    flags: "--grid-of <package>",
+    key: "gridOf",
+    env: ODGM_ENV.gridOf,
+    help: "with --member: hold several classes of this package",
+  },
+  {
     flags: "--ordinal <number>",
     key: "ordinal",
     env: ODGM_ENV.ordinal,

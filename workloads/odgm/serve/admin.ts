@@ -60,7 +60,7 @@ export function addAdmin(services: GrpcServices, member: Member, version: string
       return create(ApplyResponseSchema, { generation: await member.apply(spec) });
     },
     getServed: () => {
-      const spec = member.collections[0]?.spec;
+      const spec = member.served;
       return Promise.resolve(create(GetServedResponseSchema, spec === undefined ? {} : { spec }));
     },
     resign: ({ seconds }) => {
@@ -93,7 +93,7 @@ function committed(outcome: ProposeOutcome): bigint {
 /** The member as the operator sees it. */
 export function statusOf(member: Member, version: string): MemberStatus {
   const view = member.storeView;
-  const [collection] = member.collections;
+  const [collection] = member.isGrid ? [] : member.collections;
   const { capacityBytes, usedBytes } = member.storageLevel;
   return create(MemberStatusSchema, {
     collection: member.owner.collection,
@@ -103,12 +103,17 @@ export function statusOf(member: Member, version: string): MemberStatus {
     incarnation: view.kind === "ready" ? view.format.incarnation : "",
     identity: view.kind === "ready" ? view.format.identity : "",
     formatVersion: view.kind === "ready" ? view.format.formatVersion : FORMAT_VERSION,
-    generation: collection?.spec.generation ?? 0n,
+    generation: member.served?.generation ?? 0n,
     metaGeneration: member.metaGeneration,
-    shards: member.collections.flatMap((each) => {
-      const { bytesPerObject, shards } = each;
-      return shards.map((shard) => shardStatus(member, shard, bytesPerObject));
-    }),
+    shards: shardsOf(member),
+    isGrid: member.isGrid,
+    classes: member.gridClasses.map(({ position, collection: one }) => ({
+      collection: one.name,
+      position,
+      generation: one.spec.generation,
+      objectIds: one.objectIds,
+      wantedObjectIds: one.wantedObjectIds ?? "",
+    })),
     capacityBytes: BigInt(Math.max(0, Math.round(capacityBytes))),
     usedBytes: BigInt(Math.max(0, Math.round(usedBytes))),
     programVersion: version,
@@ -120,6 +125,18 @@ export function statusOf(member: Member, version: string): MemberStatus {
     ...(member.committed === undefined ? {} : { committed: member.committed }),
     ...(member.metaStatus === undefined ? {} : { meta: member.metaStatus }),
   });
+}
+
+function shardsOf(member: Member): ShardStatus[] {
+  if (!member.isGrid) {
+    return member.collections.flatMap(({ bytesPerObject, shards }) =>
+      shards.map((shard) => shardStatus(member, shard, bytesPerObject)),
+    );
+  }
+  // The size of a shared store says nothing about one class, so only Raft shards report bytes.
+  return member.gridClasses.flatMap(({ collection: { name, shards } }) =>
+    shards.map((shard) => ({ ...shardStatus(member, shard, 0), collection: name })),
+  );
 }
 
 function shardStatus(member: Member, shard: Shard, bytesPerObject: number): ShardStatus {
@@ -198,7 +215,7 @@ function fingerprint(status: MemberStatus): string {
   const { generation, metaGeneration, resigned, meta, shards } = status;
   return JSON.stringify([
     [status.storeState, status.storeMessage, `${generation}/${metaGeneration}`, resigned],
-    status.wantedObjectIds,
+    [status, ...status.classes].map(({ wantedObjectIds }) => wantedObjectIds),
     groupPrint(meta),
     shards.map(({ partition, state, leader, unheard, retired, inherited, raft, moves }) => [
       [partition, state, leader, unheard, retired, inherited],

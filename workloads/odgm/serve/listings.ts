@@ -72,7 +72,9 @@ export function answerStats(member: Member, call: DataCall, respond: Responder):
   const local = encodeStats(
     member.stats().filter(({ collection }) => shown.some(({ name }) => name === collection)),
   );
-  const peers = call.forwarded ? [] : shown.flatMap((collection) => collection.peers);
+  // The classes of a grid have the same members, and each member answers for all of them.
+  const holders = call.forwarded ? [] : shown.flatMap((collection) => collection.peers);
+  const peers = [...new Map(holders.map((peer) => [peer.ordinal, peer])).values()];
   if (peers.length === 0) {
     respond.ok([local]);
     return undefined;

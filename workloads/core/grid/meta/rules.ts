@@ -4,6 +4,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
 import { makeSlotTable } from "#workloads/core/grid/slots/index.ts";
 
+import { checkGrid, checkGridTransition } from "./grid-rules.ts";
 import { checkMoves, checkMoveSteps } from "./moves.ts";
 import type { SpecProblem } from "./problem.ts";
 import { invalid, unsupported } from "./problem.ts";
@@ -17,6 +18,10 @@ const SHARD_TYPES: ReadonlySet<string> = new Set(["Basic", "Mst", "Raft"]);
 export function checkSpec(spec: CollectionSpec): SpecProblem | undefined {
   const count = spec.partitions.length;
   if (spec.collection === "") return invalid("collection is empty");
+  if (spec.grid !== undefined) {
+    if (count > 0) return invalid("a grid has no partitions of its own");
+    return checkMembers(spec) ?? checkVoters(spec) ?? checkGrid(spec.grid, spec.package, checkSpec);
+  }
   if (!SHARD_TYPES.has(spec.shardType)) return unsupported(`shard type "${spec.shardType}"`);
   if (spec.objectIds !== "" && spec.objectIds !== "Exact") {
     return unsupported(`object ids "${spec.objectIds}"`);
@@ -40,6 +45,10 @@ export function checkTransition(
   wanted: CollectionSpec,
 ): SpecProblem | undefined {
   if (wanted.collection !== current.collection) return invalid("the collection has another name");
+  if (current.grid !== undefined && wanted.grid !== undefined) {
+    return checkGridTransition(current.grid, wanted.grid, checkTransition);
+  }
+  if (current.grid !== wanted.grid) return unsupported("changing between a grid and a collection");
   if (wanted.shardType !== current.shardType) return unsupported("changing the shard type");
   if (wanted.partitioning !== current.partitioning) return unsupported("changing the partitioning");
   // The operator disables a collection and sees that it is empty before it changes the rule.

@@ -17,7 +17,7 @@ export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => voi
   const { routes, log } = host;
   const { clsId: cls, partitionId: partition, objectId, fnId: fn, payload, options } = job.request;
   const { [KEY_OPTION]: id = crypto.randomUUID(), ...others } = options;
-  const invoker = routes.serves(cls) ? routes.local : routes.gateway;
+  const invoker = routes.serves(cls, job.spec.collection) ? routes.local : routes.gateway;
   const target = { cls, function: fn, object: objectId };
   if (invoker === undefined) {
     log.error("a sent call was dropped: no gateway is known", target);

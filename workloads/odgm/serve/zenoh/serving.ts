@@ -69,8 +69,11 @@ export class ZenohServing {
   #declare(): void {
     // Zenoh carries no identity. Until the keys of a class that has just received rules are
     // withdrawn, the door refuses its calls.
-    const { collections } = this.#host.member;
-    const served = collections.filter(({ spec }) => !spec.disabled && !isProtected(spec));
+    const { collections, gridClasses } = this.#host.member;
+    const elsewhere = gridClasses.flatMap((one) => (one.withoutZenoh ? [one.collection] : []));
+    const served = collections
+      .filter(({ spec }) => !spec.disabled && !isProtected(spec))
+      .filter((collection) => !elsewhere.includes(collection));
     this.#client.declare(
       served.flatMap(({ name, ownShards }) =>
         ownShards.filter(isUpToDate).flatMap(({ partition }) => declarationsOf(name, partition)),
