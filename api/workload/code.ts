@@ -89,7 +89,7 @@ function parseMethod(word: string): CodeMethod {
 
 /**
  * Why a class cannot run on Mst shards; undefined if it can. Mst shards record no calls, and they
- * merge each entry separately, so a table's row count or a migrated object could become inconsistent.
+ * merge each entry separately, which could leave a table or a migrated object inconsistent.
  */
 export function mstProblemOf({
   methods,

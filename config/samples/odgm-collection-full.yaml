@@ -62,6 +62,7 @@ spec:
       url: http://submit.shop.svc:80
       protocol: Grpc
       stateless: false
+      durable: false
       standby: true
       activeGroup: [1, 3]
       timeoutMs: 30000

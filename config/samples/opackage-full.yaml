@@ -153,6 +153,14 @@ spec:
         configMapKeyRef:
           name: poster
           key: poster.ts
+    - name: Invoice
+      allow: {}
+      description: Imports npm packages; oaas deploy writes the bundle and its ConfigMaps.
+      code:
+        bundle:
+          sha256: 3b1f0c52a9d47e86b05c2f7d914a6e38c7d20f5b8a1e9463d07c5b2fa8e41d96
+          parts: [media-invoice-bundle-0, media-invoice-bundle-1]
+          methodTimeoutMs: 120000
   functions:
     - name: describe
       type: Logical

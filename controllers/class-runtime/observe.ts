@@ -21,6 +21,9 @@ import { classAddressName, parseClassAddress } from "#api/workload/class-address
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
+import type { BundlePort } from "./bundle-port.ts";
+import { NO_BUNDLES } from "./bundle-port.ts";
+import { observeBundles, PART_INDEX } from "./observe-bundles.ts";
 import type { ClassRuntimeDefaults, ObservedEnvironment, ObservedRuntime } from "./plan.ts";
 import { firstClaimant } from "./plan/claim.ts";
 import type { ObservedRules, Sibling } from "./plan/observed.ts";
@@ -94,6 +97,7 @@ export function observe(
   { systemNamespace }: ClassRuntimeDefaults,
   port: GoalsPort = NOTHING_MEASURED,
   rules: RulesPort = offlineRules(),
+  bundles: BundlePort = NO_BUNDLES,
 ): ObservedRuntime | undefined {
   const runtime = reader.get(RUNTIMES, key);
   if (runtime === undefined) return undefined;
@@ -138,6 +142,7 @@ export function observe(
     }),
     collection: reader.owned(COLLECTIONS, uid)[0],
     sources: observeSources(runtime, reader),
+    bundles: observeBundles(runtime, reader, bundles),
     siblings: observeSiblings(runtime, reader),
     rules: runtime.spec.resolvedClass?.allow && observeRules(runtime, reader, rules),
   };
@@ -206,6 +211,15 @@ export function runtimesOfSource(source: Live<ConfigMap>, reader: Reader): reado
   return keysOf(reader.list(RUNTIMES).filter(isOurs));
 }
 
+/** The runtimes whose bundle has this part. */
+export function runtimesOfPart(
+  { metadata }: Live<ConfigMap>,
+  reader: Reader,
+): readonly ObjectKey[] {
+  const value = `${metadata.namespace ?? ""}/${metadata.name}`;
+  return keysOf(reader.list(RUNTIMES, { index: { name: PART_INDEX, value } }));
+}
+
 /** The autoscalers, ours or the user's, that are pointed at this Deployment. */
 function autoscalersOf(value: string, reader: Reader): readonly Live<HorizontalPodAutoscaler>[] {
   return reader.list(KINDS.HorizontalPodAutoscaler, { index: { name: SCALED_INDEX, value } });
@@ -222,8 +236,11 @@ function observeEnvironment(runtime: ClassRuntime, reader: Reader): ObservedEnvi
   return name === DEFAULT_ENVIRONMENT ? { kind: "implied" } : { kind: "missing" };
 }
 
-/** The runtime that a function's pod belongs to. */
-export function runtimeOfPod(pod: Live<Pod>, reader: Reader): readonly ObjectKey[] {
+/** The runtime that a function's pod or ReplicaSet belongs to. */
+export function runtimeOfPod(
+  pod: Live<Pod> | Live<ReplicaSet>,
+  reader: Reader,
+): readonly ObjectKey[] {
   return podLabelKeys(pod).flatMap((value) =>
     keysOf(reader.list(RUNTIMES, { index: { name: RUNTIME_LABEL_INDEX, value } })),
   );

@@ -35,6 +35,8 @@ import {
 } from "#controllers/objects/index.ts";
 
 import { unsupportedValues } from "./fields.ts";
+import type { BundleCall, BundlePlan } from "./plan/bundle.ts";
+import { planBundles } from "./plan/bundle.ts";
 import { methodsOf, withMethods } from "./plan/methods.ts";
 import type { FunctionPlan, ObservedEnvironment, ObservedRuntime } from "./plan/observed.ts";
 import type { ClassGoals } from "./plan/goals/class-goals.ts";
@@ -82,6 +84,8 @@ export interface RuntimePlan {
   /** In whose network the objects are served, too. */
   readonly zenohRouters: readonly string[];
   readonly goals: ClassGoals;
+  /** Copies of bundles to make or delete. A copy is made while `halt` holds the edit for it. */
+  readonly bundleCalls: readonly BundleCall[];
 }
 
 const NO_LIMIT = Number.POSITIVE_INFINITY;
@@ -95,11 +99,14 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
   const environment = environmentOf(observed);
   const choice = chooseTemplate(spec, environment);
   const template = choice.template === "Knative" ? "Dev" : choice.template;
-  const halt = haltOf(observed, choice.template);
+  const wanted = (spec.functions ?? []).map((fn) => planFunction(observed.runtime, fn, template));
+  const first = haltOf(observed, choice.template);
+  const { halt, calls }: BundlePlan =
+    first === undefined ? planBundles(observed, wanted) : { halt: first, calls: [] };
   const methods = methodsOf(observed.runtime, observed.pods);
   const names = namesOfFunctions(observed.runtime, methods);
-  const functions = (spec.functions ?? [])
-    .map((fn) => withGoals(observed, planFunction(observed.runtime, fn, template)))
+  const functions = wanted
+    .map((fn) => withGoals(observed, fn))
     .map((fn) => planVersion(observed, fn, names.get(fn.spec.name) ?? [], now))
     .map((fn) => withSleep(observed, fn, halt !== undefined, now));
   return {
@@ -112,6 +119,7 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
     nodeSelector: environment.nodeSelector,
     zenohRouters: environment.zenohRouters,
     goals: planGoals(observed, functions, names, now),
+    bundleCalls: calls,
   };
 }
 

@@ -5,9 +5,16 @@ import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 import { ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_ADDRESS_SELECTOR } from "#api/workload/class-address.ts";
 import { refusalAtOrigins } from "#controllers/objects/index.ts";
-import type { AnyController, ChildKind } from "#controllers/runtime/index.ts";
+import type {
+  AnyController,
+  ChildKind,
+  PermissionRule,
+  WatchedKind,
+} from "#controllers/runtime/index.ts";
 import { defineController, index, KINDS, watch } from "#controllers/runtime/index.ts";
 
+import type { BundlePort } from "./bundle-port.ts";
+import { NO_BUNDLES } from "./bundle-port.ts";
 import { CLASS_RUNTIME_SERVED, CLASS_RUNTIME_UNSERVED } from "./fields.ts";
 import {
   CLAIM_INDEX,
@@ -28,12 +35,22 @@ import {
   RUNTIMES,
   runtimesInEnvironment,
   runtimesOfPackage,
+  runtimesOfPart,
   runtimesOfRecord,
   runtimesOfSource,
   SCALED_INDEX,
   scaledKeys,
 } from "./observe.ts";
+import {
+  COPY_INDEX,
+  copyKeys,
+  PART_INDEX,
+  partKeys,
+  runtimeOfCopy,
+  withDigestOnly,
+} from "./observe-bundles.ts";
 import { plan } from "./plan.ts";
+import type { BundleCall } from "./plan/bundle.ts";
 import { hasPendingScaling } from "./plan/goals/class-goals.ts";
 import { hasPendingRollback } from "./plan/rollback.ts";
 import { wakingRecheckMs } from "./plan/sleep.ts";
@@ -47,6 +64,8 @@ import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
 
 /** Delay before the pass that carries out a scaling or rollback that status has recorded. */
 const CARRY_OUT_MS = 100;
+/** Delay before the pass that checks the result of a call, such as a rejected bundle. */
+const AFTER_CALL_MS = 1_000;
 
 const CHILDREN: readonly ChildKind[] = [
   { kind: KINDS.ConfigMap },
@@ -72,20 +91,35 @@ const INDEXES = [
   index({ kind: KINDS.HorizontalPodAutoscaler, name: SCALED_INDEX, values: scaledKeys }),
   index({ kind: RUNTIMES, name: PACKAGE_INDEX, values: (one) => [packageKey(one)] }),
   index({ kind: COLLECTIONS, name: PACKAGE_INDEX, values: (one) => [packageKey(one)] }),
+  index({ kind: RUNTIMES, name: PART_INDEX, values: partKeys }),
+  index({ kind: KINDS.ConfigMap, name: COPY_INDEX, values: copyKeys }),
 ];
 
-/** The controller. Without `port` goals are not judged; without `rules` rules stay Pending. */
+const PERMISSIONS: readonly PermissionRule[] = [
+  {
+    apiGroups: [""],
+    resources: ["configmaps"],
+    verbs: ["create", "delete", "get"],
+    reason: "the parts of bundles, and the copies of them that pods mount",
+  },
+];
+
+/**
+ * The controller. Without `port` goals are not judged, without `rules` rules stay Pending, and
+ * without `bundles` no bundle is copied.
+ */
 export function classRuntimeController(
   defaults: ClassRuntimeDefaults,
   port: GoalsPort = NOTHING_MEASURED,
   rules: RulesPort = offlineRules(),
+  bundles: BundlePort = NO_BUNDLES,
 ): AnyController {
   return defineController<
     ClassRuntime,
     ObservedRuntime,
     RuntimePlan,
     ClassRuntimeFields,
-    never,
+    BundleCall,
     GoalsPort,
     ClassRuntimeDefaults
   >({
@@ -93,48 +127,78 @@ export function classRuntimeController(
     kind: RUNTIMES,
     fieldManager: FIELD_MANAGERS.classRuntime,
     children: CHILDREN,
-    watches: [
-      watch({ kind: ENVIRONMENTS, wakes: runtimesInEnvironment }),
-      watch({ kind: KINDS.Pod, labelSelector: FUNCTION_PODS, wakes: runtimeOfPod }),
-      // Their Deployment wakes the runtime; they hold the template of the last good version.
-      watch({ kind: KINDS.ReplicaSet, labelSelector: FUNCTION_PODS }),
-      watch({
-        kind: RUNTIMES,
-        wakes: (one, reader) => [...rivals(one, reader), ...runtimesOfPackage(one, reader)],
-      }),
-      watch({ kind: COLLECTIONS, wakes: runtimesOfPackage }),
-      // Of children only those with our label are watched, and users bring their own autoscalers.
-      watch({ kind: KINDS.HorizontalPodAutoscaler, wakes: runtimeOfAutoscaler }),
-      watch({
-        kind: KINDS.ConfigMap,
-        namespaces: [defaults.systemNamespace],
-        labelSelector: CLASS_ADDRESS_SELECTOR,
-        wakes: runtimesOfRecord,
-      }),
-      watch({
-        kind: KINDS.ConfigMap,
-        labelSelector: LABELS.classSource,
-        wakes: runtimesOfSource,
-      }),
-    ],
+    watches: watchesOf(defaults),
     indexes: INDEXES,
-    permissions: [],
+    permissions: PERMISSIONS,
     served: CLASS_RUNTIME_SERVED,
     unserved: CLASS_RUNTIME_UNSERVED,
     port,
     sources: [port, rules],
     defaults,
-    observe: (key, reader) => observe(key, reader, defaults, port, rules),
+    observe: (key, reader) => observe(key, reader, defaults, port, rules, bundles),
     plan,
     render: renderChildren,
     explain: (_observed, _plan, refusal) =>
       refusal.child?.kind === ODGM_COLLECTION.kind
         ? refusalAtOrigins(refusal, COLLECTION_ORIGINS)
         : refusal,
+    calls: (decided) => decided.bundleCalls,
+    actsWhileHeld: true,
+    act: async (calls, _port, signal) => {
+      for (const call of calls) await bundles.call(call, signal);
+    },
     computeStatus,
-    requeueAfterMs: (_observed, decided) =>
-      hasPendingScaling(decided) || hasPendingRollback(decided)
-        ? CARRY_OUT_MS
-        : wakingRecheckMs(decided.functions),
+    requeueAfterMs: (_observed, decided) => recheckMsOf(decided),
   });
+}
+
+function recheckMsOf(decided: RuntimePlan): number | undefined {
+  if (hasPendingScaling(decided) || hasPendingRollback(decided)) return CARRY_OUT_MS;
+  return decided.bundleCalls.length > 0 ? AFTER_CALL_MS : wakingRecheckMs(decided.functions);
+}
+
+function watchesOf(defaults: ClassRuntimeDefaults): readonly WatchedKind<never>[] {
+  return [
+    watch({ kind: ENVIRONMENTS, wakes: runtimesInEnvironment }),
+    watch({ kind: KINDS.Pod, labelSelector: FUNCTION_PODS, wakes: runtimeOfPod }),
+    // They hold the template of the last good version. Their Deployment reports their changes, but
+    // one that comes or goes decides which copies of bundles are still needed.
+    watch({
+      kind: KINDS.ReplicaSet,
+      labelSelector: FUNCTION_PODS,
+      wakes: runtimeOfPod,
+      matters: () => false,
+    }),
+    watch({
+      kind: RUNTIMES,
+      wakes: (one, reader) => [...rivals(one, reader), ...runtimesOfPackage(one, reader)],
+    }),
+    watch({ kind: COLLECTIONS, wakes: runtimesOfPackage }),
+    // Of children only those with our label are watched, and users bring their own autoscalers.
+    watch({ kind: KINDS.HorizontalPodAutoscaler, wakes: runtimeOfAutoscaler }),
+    watch({
+      kind: KINDS.ConfigMap,
+      namespaces: [defaults.systemNamespace],
+      labelSelector: CLASS_ADDRESS_SELECTOR,
+      wakes: runtimesOfRecord,
+    }),
+    watch({
+      kind: KINDS.ConfigMap,
+      labelSelector: LABELS.classSource,
+      wakes: runtimesOfSource,
+    }),
+    watch({
+      kind: KINDS.ConfigMap,
+      labelSelector: LABELS.bundleOf,
+      metadataOnly: true,
+      transform: withDigestOnly,
+      wakes: runtimesOfPart,
+    }),
+    watch({
+      kind: KINDS.ConfigMap,
+      labelSelector: LABELS.bundleCopyFor,
+      metadataOnly: true,
+      wakes: runtimeOfCopy,
+    }),
+  ];
 }

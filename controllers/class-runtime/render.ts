@@ -11,6 +11,7 @@ import type {
 import { builtinOf, effectiveBinding, effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 import { apiVersionOf, LABELS, REASONS } from "#api/meta/index.ts";
 import { ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
+import { callTimeoutOf } from "#api/workload/code.ts";
 import { renderFunctionEnv } from "#api/workload/function.ts";
 import { dataServiceAddress } from "#api/workload/odgm-names.ts";
 import type { Rendered, RenderedHalt, RenderResult } from "#controllers/objects/index.ts";
@@ -37,6 +38,7 @@ import { sourceOf } from "./plan/source.ts";
 import { codeParts, runnerEnv } from "./render/code.ts";
 import { functionPort } from "./render/container.ts";
 import {
+  bundleCopyNames,
   collectionName,
   functionChildName,
   functionLabels,
@@ -120,6 +122,9 @@ function renderFunction(
   if (fn.scale === undefined || parts === undefined) return [];
   const { runtime } = observed;
   const deploymentName = functionChildName(runtime, "Deployment", fn.spec.name);
+  const source = sourceOf(code, observed.sources);
+  const bundle = code?.bundle;
+  const shardType = effectiveClassRuntime(runtime.spec).collection?.shardType;
   const objects = TEMPLATES[plan.template]({
     namespace: namespaceOf(runtime),
     nameOf: (kind) => functionChildName(runtime, kind, fn.spec.name),
@@ -127,9 +132,11 @@ function renderFunction(
     annotations: inheritedAnnotations(runtime),
     selector: functionSelector(runtime, fn.spec.name),
     parts: partsOfVersion(parts, fn, functionChildName(runtime, "ServiceAccount", fn.spec.name)),
-    source: sourceOf(code, observed.sources),
+    source: bundle === undefined ? source : { bundle, copies: bundleCopyNames(runtime, bundle) },
     env: {
-      ...(code === undefined ? {} : runnerEnv(namespaceOf(runtime), defaults.systemNamespace)),
+      ...(code === undefined
+        ? {}
+        : runnerEnv(namespaceOf(runtime), defaults.systemNamespace, shardType)),
       ...renderFunctionEnv(
         present({
           port: functionPort(parts),
@@ -142,7 +149,7 @@ function renderFunction(
         }),
       ),
     },
-    timeoutMs: drainTimeoutOf(fn.timeoutMs, sourceOf(code, observed.sources)),
+    timeoutMs: drainTimeoutOf(callTimeoutOf(bundle?.methodTimeoutMs, fn.timeoutMs), source),
     scale: fn.scale,
     liveReplicas: observed.deployments.get(deploymentName)?.spec?.replicas,
     hasAutoscaler: observed.autoscaled.has(deploymentName),
@@ -230,6 +237,7 @@ function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRo
     const way = wayOf(target);
     if (!target.served || way === undefined) return [{ name: binding.name, disabled: true }];
     const method = plan.methods.find(({ name }) => name === binding.name);
+    const isDurable = method?.durable === true && target.spec.provision?.code !== undefined;
     const { maxConcurrency } = target;
     const { asyncResultTtlSeconds } = target.spec;
     const latencyGoalMs = latencyGoalOf(target.spec, runtime.spec.requirements);
@@ -237,6 +245,7 @@ function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRo
       {
         name: binding.name,
         stateless: binding.stateless,
+        ...(isDurable ? { durable: true } : {}),
         ...routeTimeouts(runtime, target, method),
         ...way,
         ...(target.protocol === "Grpc" ? {} : { protocol: target.protocol }),

@@ -46,6 +46,8 @@ export interface ClassRuntimeStatusDraft {
 export interface PassOutcome {
   readonly kind: "applied" | "refused" | "held" | "failed" | "finalizing";
   readonly refusal?: FieldRefusal;
+  /** Of `failed`: the error. */
+  readonly message?: string;
 }
 
 /** Computes the status. */
@@ -80,13 +82,25 @@ export function computeStatus(
       nfr: goals.nfr,
     }),
     conditions: [
-      ...summary(observed, plan, functions, waits ? [rules.condition] : troubles),
+      ...summary(
+        observed,
+        withFailedCopy(plan, outcome),
+        functions,
+        waits ? [rules.condition] : troubles,
+      ),
       functionsReady,
       dataReady,
       ...goals.conditions,
       ...(rules === undefined ? [] : [rules.condition, ...rules.warnings]),
     ],
   };
+}
+
+/** The owning package shows only Ready, so Ready must say why a bundle could not be copied. */
+function withFailedCopy(plan: RuntimePlan, { kind, message }: PassOutcome): RuntimePlan {
+  if (plan.halt === undefined || plan.bundleCalls.length === 0 || kind !== "failed") return plan;
+  const why = `${plan.halt.message} failed: ${message ?? ""}`;
+  return { ...plan, halt: { ...plan.halt, reason: REASONS.ApplyFailed, message: why } };
 }
 
 interface JudgedFunction {
@@ -118,7 +132,7 @@ function judgeFunction(observed: ObservedRuntime, fn: FunctionPlan): JudgedFunct
     functionChildName(observed.runtime, "Deployment", name),
   );
   const seen = healthInSleep(judgeWorkload(deployment, podsOf(observed, name)), fn.sleep);
-  const health = withRollback(withCanary(seen, fn), fn);
+  const health = withBlockedRollback(withRollback(withCanary(seen, fn), fn), fn);
   return {
     health,
     status: present({
@@ -153,6 +167,16 @@ function withRollback(health: WorkloadHealth, { rollback }: FunctionPlan): Workl
   const message = `the last good version runs until the next edit; the present one failed: ${why}`;
   const trouble = { reason: REASONS.RolledBack, message, failing: true, stalled: true } as const;
   return { ...health, settled: false, trouble };
+}
+
+/** A failed version that must stay needs a fix from the user, even if its pods are ready. */
+function withBlockedRollback(health: WorkloadHealth, fn: FunctionPlan): WorkloadHealth {
+  if (fn.blockedRollback === undefined) return health;
+  const message =
+    "the present version is not rolled back, because the previous one lacks its migrations; " +
+    `deploy a fix that keeps them. It failed: ${fn.blockedRollback}`;
+  const reason = REASONS.RollbackBlocked;
+  return { ...health, settled: false, trouble: { reason, message, failing: true, stalled: true } };
 }
 
 function conditionOf(
@@ -273,7 +297,8 @@ function summary(
   if (halt?.kind === "held") {
     const status = unready === undefined && halt.reason === REASONS.Suspended ? "True" : "False";
     const also = unready === undefined ? "" : `; ${message}`;
-    return [ready(status, halt.reason, halt.message + also)];
+    const held = ready(status, halt.reason, halt.message + also);
+    return isFailing(held) ? [held] : [held, { ...held, type: types.RECONCILING, status: "True" }];
   }
   const stalled = stalledBelow(observed.collection);
   if (stalled !== undefined) {

@@ -11,6 +11,7 @@ import type { ClassBody, ClassRuntime, Environment, OPackage } from "#api/oaas/v
 import { CLASS_RUNTIME_SERVED, CLASS_RUNTIME_UNSERVED } from "#controllers/class-runtime/fields.ts";
 import { plan as planRuntime } from "#controllers/class-runtime/plan.ts";
 import { render as renderRuntime } from "#controllers/class-runtime/render.ts";
+import { bundleCopyNames } from "#controllers/class-runtime/render/names.ts";
 import { computeStatus as runtimeStatus } from "#controllers/class-runtime/status.ts";
 import { ENVIRONMENT_SERVED, ENVIRONMENT_UNSERVED } from "#controllers/environment/fields.ts";
 import { observe as observeEnvironment } from "#controllers/environment/observe.ts";
@@ -147,6 +148,14 @@ function document<T>(path: string): T {
   return first;
 }
 
+const BUNDLE = { sha256: "0a".repeat(32), parts: ["part"], methodTimeoutMs: 120_000 };
+
+/** The spec with one more function, whose code is a bundle. */
+function withBundle(spec: ClassRuntime["spec"]): ClassRuntime["spec"] {
+  const bundled = { name: "bundled", provision: { code: { bundle: BUNDLE } } };
+  return { ...spec, functions: [...(spec.functions ?? []), bundled] };
+}
+
 /** What a user can see of a runtime: its children, or why there are none, and its status. */
 function runtimeEffect(spec: ClassRuntime["spec"]): string {
   const whole = document<ClassRuntime>("class-runtime/testdata/full.yaml");
@@ -163,6 +172,13 @@ function runtimeEffect(spec: ClassRuntime["spec"]): string {
     autoscaled: new Set<string>(),
     collection: undefined,
     sources: new Map([["shelf/shelf.ts", "export default class Shelf {}"]]),
+    bundles: {
+      parts: new Map(),
+      copies: bundleCopyNames(whole, BUNDLE).map((name) => {
+        return { name, uid: name, gzipSha256: "0b", isTerminating: false };
+      }),
+      rejections: new Map(),
+    },
   };
   const decided = planRuntime(observed);
   const objects = renderRuntime(observed, decided, {
@@ -223,7 +239,7 @@ const honoured = [
     crd: "classruntimes.oaas.io.yaml",
     table: CLASS_RUNTIME_SERVED,
     spec: withIdleTime(
-      runtimeWithRules(document<ClassRuntime>("class-runtime/testdata/full.yaml").spec),
+      runtimeWithRules(withBundle(document<ClassRuntime>("class-runtime/testdata/full.yaml").spec)),
     ),
     effect: runtimeEffect as (spec: never) => string,
     // The three probes are one shape, and rendered by one function.

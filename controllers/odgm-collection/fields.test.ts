@@ -175,6 +175,7 @@ describe("every served field", () => {
   const silent = new Map([
     ["defaultObjectIds", "only new data has it: plan/object-ids.test.ts"],
     ["routes[].disabled", "false is the default; another test has true"],
+    ["routes[].durable", "false is the default; the test below has true"],
     ["routes[].latencyGoalMs", "only gateways hear of it: operators/oaas/routes.test.ts"],
     ["storage.provider", "Volume is the default; another test has Memory"],
     ["suspend", "false is the default; another test has true"],
@@ -195,4 +196,11 @@ describe("every served field", () => {
       expect(seen(without as OdgmCollection["spec"])).not.toBe(whole);
     },
   );
+});
+
+it("a durable route reaches the members' generation, but is refused on Mst shards", () => {
+  const routes = [{ name: "pay", url: "http://pay:80", durable: true }];
+  const spec = { collection: "shop.Order", routes };
+  expect(effect(spec)).toContain('"durable":true');
+  expect(effect({ ...spec, shardType: "Mst" })).toMatch(/"refused".*Mst shards record no calls/);
 });

@@ -285,6 +285,7 @@ const ofPods: ReadonlySet<string> = new Set([
   REASONS.PodsRejected,
   REASONS.ProgressDeadlineExceeded,
   REASONS.QuotaExceeded,
+  REASONS.RollbackBlocked,
   REASONS.RolledBack,
   REASONS.Unschedulable,
 ]);

@@ -7,6 +7,8 @@ import { exposeExpiry } from "#controllers/certificates/expiry.ts";
 import { defaultAuthorityPolicy } from "#controllers/certificates/authority.ts";
 import { SYSTEM_CERTIFICATE } from "#controllers/certificates/keeper.ts";
 import { KubeSecretStore } from "#controllers/certificates/secret-store.ts";
+import type { BundlePort } from "#controllers/class-runtime/bundle-port.ts";
+import { KubeBundlePort } from "#controllers/class-runtime/bundle-port.ts";
 import { ENVIRONMENTS, RUNTIMES } from "#controllers/class-runtime/observe.ts";
 import type { GoalsPort, RulesPort } from "#controllers/class-runtime/port.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
@@ -67,6 +69,8 @@ export interface ControllerSettings extends Pick<
   readonly clusterUid: string;
   /** Absent where the controllers are only listed. */
   readonly rules?: RulesPort;
+  /** Absent where the controllers are only listed. */
+  readonly bundles?: BundlePort;
 }
 
 interface Certificates {
@@ -245,6 +249,7 @@ export function controllersOf(
       { systemNamespace, runnerImage, imagePullSecrets },
       goals,
       settings.rules,
+      settings.bundles,
     ),
     odgmCollectionController(
       { image: settings.odgmImage, systemNamespace, imagePullSecrets, storageClass },
@@ -276,7 +281,11 @@ async function settingsOf({ manager, options, clusterUid }: Parts): Promise<Cont
 export async function start(parts: Parts): Promise<void> {
   const { manager, log, signal } = parts;
   const held = certificates(parts);
-  const settings = { ...(await settingsOf(parts)), rules: gatewayRules(parts, held) };
+  const settings = {
+    ...(await settingsOf(parts)),
+    rules: gatewayRules(parts, held),
+    bundles: new KubeBundlePort(manager.client),
+  };
   log.info("images", { odgm: settings.odgmImage, runner: settings.runnerImage ?? "none" });
   const pool = memberPool(held.own);
   const port = new OperatorCollectionPort(pool, held.keeper, manager.client);

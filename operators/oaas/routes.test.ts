@@ -91,7 +91,7 @@ const routeOf = (found: ClsRoutingTable, name: string) =>
 describe("a class with data", () => {
   const spec: Partial<OdgmCollection["spec"]> = {
     routes: [
-      { name: "add", url: "http://add:80", timeoutMs: 5000, latencyGoalMs: 80 },
+      { name: "add", url: "http://add:80", timeoutMs: 5000, latencyGoalMs: 80, durable: true },
       { name: "off", disabled: true },
     ],
     resolvedClass: { functions: [{ name: "add", access: "Internal" }] },
@@ -125,6 +125,7 @@ describe("a class with data", () => {
           url: "http://add:80",
           timeoutMs: 5000,
           latencyGoalMs: 80,
+          durable: true,
           access: AccessModifier.INTERNAL,
         },
         { name: "off", disabled: true, access: AccessModifier.PUBLIC },

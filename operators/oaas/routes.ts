@@ -69,6 +69,7 @@ function collectionRoute(routed: RoutedCollection, clusterUid: string): ClsRouti
       protocol: fn.protocol,
       external: fn.external,
       stateless: fn.stateless,
+      durable: fn.durable,
       access: ACCESS[fn.access],
       disabled: fn.disabled,
       timeoutMs: fn.timeoutMs,

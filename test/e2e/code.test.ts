@@ -1,9 +1,17 @@
 // A class in TypeScript, from `kubectl apply` to calls: the sample, new code under load, broken code
-// that replaces nothing, and increments that count once while their pods die.
+// that replaces nothing, bundles, and increments that count once while their pods die.
+import { execFile } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+import { parseAllDocuments } from "yaml";
 
+import { LABELS } from "#api/meta/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 import { GridWorld } from "#workloads/sdk/classes/grid-world.ts";
@@ -143,6 +151,117 @@ describe("a source in a ConfigMap", () => {
       (await add()) > 1_000 ? true : undefined,
     );
   }, 300_000);
+});
+
+describe("a bundle", () => {
+  const OAAS = join(import.meta.dirname, "../../bin/oaas.mjs");
+  const BUNDLED = { kind: "opackage", name: "bundled" };
+  const CLASS_FILE = `import { method, OaaSObject } from "oaas";
+
+import { padding, version } from "./version.ts";
+
+export default class Box extends OaaSObject {
+  @method({ readonly: true })
+  version() {
+    return { version, padding: padding.length };
+  }
+}
+`;
+  /** Random text does not compress, so the bundle has several parts. */
+  const PADDING = randomBytes(200_000).toString("base64");
+  let folder: string;
+
+  beforeAll(async () => {
+    folder = await mkdtemp(join(tmpdir(), "oaas-e2e-"));
+    await writeFile(join(folder, "package.json"), '{"name": "bundled", "type": "module"}');
+    await writeFile(join(folder, "box.ts"), CLASS_FILE);
+    // The nodes have few disks of the default size.
+    const settings = { spec: { classes: [{ name: "Box", storage: { size: "128Mi" } }] } };
+    await writeFile(join(folder, "oaas.yaml"), JSON.stringify(settings));
+  });
+  afterAll(() => rm(folder, { recursive: true, force: true }));
+
+  /** What a user would commit to Git for this version. */
+  async function print(version: number, more = "") {
+    const module = `export const version = ${version};\nexport const padding = "${PADDING}";\n${more}`;
+    await writeFile(join(folder, "version.ts"), module);
+    const args = [OAAS, "deploy", "--print"];
+    const options = { cwd: folder, maxBuffer: 8 * 1024 * 1024 };
+    const { stdout } = await promisify(execFile)(process.execPath, args, options);
+    const all = parseAllDocuments(stdout).map((document) => document.toJS() as { kind: string });
+    const parts = all.filter(({ kind }) => kind === "ConfigMap");
+    return { parts, spec: all.filter(({ kind }) => kind === "OPackage") };
+  }
+
+  /** Client-side, as Argo CD applies by default: the content is repeated in an annotation. */
+  async function apply(items: readonly object[]): Promise<void> {
+    const input = JSON.stringify({ apiVersion: "v1", kind: "List", items });
+    await world.cluster.kubectl(["-n", world.kube.namespace, "apply", "-f", "-"], { input });
+  }
+
+  async function running(): Promise<number> {
+    const answer = await world.gateway.invokeOn("bundled.Box", "a", "version", "null");
+    if (answer.status !== 200) throw new Error(answer.text);
+    return (JSON.parse(answer.text) as { version: number }).version;
+  }
+
+  async function runningAfterRestart(): Promise<number> {
+    await world.kube.run("delete", "pods", "-l", `${LABELS.function}=Box.code`, "--wait=true");
+    return eventually("a call after the restart", 120_000, running);
+  }
+
+  it("is served once its last part arrives", async () => {
+    const { parts, spec } = await print(1);
+    expect(parts.length).toBeGreaterThan(1);
+    await apply([...spec, ...parts.slice(0, -1)]);
+    await waitCondition(
+      world.kube,
+      BUNDLED,
+      { type: "Ready", status: "False", reason: "NotFound" },
+      60_000,
+    );
+    const ready = condition(await world.kube.get(BUNDLED.kind, BUNDLED.name), "Ready");
+    expect(ready?.message).toContain(
+      `code.bundle.parts[${parts.length - 1}]: there is no ConfigMap`,
+    );
+    await apply(parts.slice(-1));
+    expect(await eventually("the first call", 180_000, running)).toBe(1);
+  }, 300_000);
+
+  it("keeps its version in a restarted pod after the parts have moved on", async () => {
+    const { parts, spec } = await print(2);
+    await apply(parts);
+    expect(await runningAfterRestart()).toBe(1);
+    await apply(spec);
+    await waitCondition(world.kube, BUNDLED, READY, 120_000);
+    await eventually("the new code", 60_000, async () =>
+      (await running()) === 2 ? true : undefined,
+    );
+  }, 400_000);
+
+  it("is rolled back to a version whose parts are gone", async () => {
+    const fault = 'if (process.env.OAAS_NAMESPACE === "e2e-code") throw new Error("broken");';
+    const { parts, spec } = await print(3, fault);
+    await apply([...parts, ...spec]);
+    await waitCondition(
+      world.kube,
+      BUNDLED,
+      { type: "Stalled", status: "True", reason: "RolledBack" },
+      240_000,
+    );
+    await world.kube.run("delete", "configmaps", "-l", LABELS.bundleOf);
+    expect(await runningAfterRestart()).toBe(2);
+  }, 450_000);
+
+  it("leaves no copy behind when its package is deleted", async () => {
+    const copies = () =>
+      world.kube.run("get", "configmaps", "-l", LABELS.bundleCopyFor, "-o", "name");
+    expect(await copies()).not.toBe("");
+    await world.kube.run("delete", BUNDLED.kind, BUNDLED.name, "--wait=false");
+    await eventually("no copies", 120_000, async () =>
+      (await copies()) === "" ? true : undefined,
+    );
+  }, 150_000);
 });
 
 function packageOf(name: string, spec: object): string {

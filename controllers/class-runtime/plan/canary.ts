@@ -9,9 +9,13 @@
 //   keep their connections and may never have reached the first new pod.
 // - Rolled back: the record stays for FOLLOW_UP_MS, so that a further edit can reuse its baseline.
 //
+// A version with more migrations is never held, because old pods refuse the objects that it has
+// migrated. Its calls are compared after the rollout, and a regression is only recorded.
+//
 // A function without metrics, or whose calls already fail, gets no canary: the edit may be the fix.
 
 import type { FunctionCanary } from "#api/oaas/v1alpha1/index.ts";
+import { present } from "#controllers/objects/index.ts";
 
 import { readySinceMs } from "../status/workload.ts";
 import type { CallFigures } from "./goals/figures.ts";
@@ -19,6 +23,7 @@ import type { Goals } from "./goals/judge.ts";
 import { formatTime } from "./goals/memory.ts";
 import { baselineOf, regressionOf } from "./goals/regression.ts";
 import { byRevision, endpointOf, podsOfVersion, revisionOf, templateOf } from "./replica-sets.ts";
+import { migrationsOf } from "./reports.ts";
 import type { Versions } from "./rollback.ts";
 
 /** The decision of one reconcile pass about a function's canary. */
@@ -98,9 +103,9 @@ function startCanary(input: CanaryInput, nowMs: number): FunctionCanary | undefi
   if (canary !== undefined && (canary.rolledOutTime === undefined || rollback !== undefined)) {
     // The previous edit was rolled back or is still rolling out, so its pods and metrics are no
     // valid baseline. Reuse its baseline, and compare once its calls have left the metrics window.
-    const { replicaSet, baseline } = canary;
+    const { replicaSet, baseline, migrations } = canary;
     const startTime = formatTime(nowMs + WINDOW_CLEAR_MS + input.lagMs);
-    return { version, replicaSet, baseline, startTime };
+    return present({ version, replicaSet, baseline, startTime, migrations });
   }
   const ready = byRevision(input.replicaSets).filter(({ status }) => status?.readyReplicas);
   // Once the rollout has begun, the newest ready ReplicaSet may be the canary; take the oldest.
@@ -108,7 +113,8 @@ function startCanary(input: CanaryInput, nowMs: number): FunctionCanary | undefi
   const replicaSet = serving?.metadata?.name;
   const baseline = baselineOf(input.calls?.seen);
   if (replicaSet === undefined || baseline === undefined) return undefined;
-  return { version, replicaSet, baseline, startTime: formatTime(nowMs) };
+  const migrations = migrationsOf(podsOfVersion(serving, input.pods)) || undefined;
+  return present({ version, replicaSet, baseline, startTime: formatTime(nowMs), migrations });
 }
 
 /**
@@ -120,6 +126,7 @@ function advanceCanary(
   input: CanaryInput,
   nowMs: number,
 ): CanaryPlan | undefined {
+  if (canary.regression !== undefined) return { record: canary, isHeld: false };
   const { deployment, replicaSets, lagMs } = input;
   const goodTemplate = templateOf(replicaSets, canary.replicaSet);
   if (deployment?.spec === undefined || goodTemplate === undefined) return undefined;
@@ -138,18 +145,20 @@ function advanceCanary(
   if (newest.metadata?.name === canary.replicaSet) return undefined;
   const isRolledOut = (status.updatedReplicas ?? 0) >= (status.replicas ?? 0);
   const [oldEndpoint, newEndpoint] = [endpointOf(goodTemplate), endpointOf(spec.template)];
-  // After a change of port or protocol, calls that reach old pods fail. Those failures must not
-  // count against the new version, so the comparison starts only after the rollout.
-  const hasSameEndpoint =
-    oldEndpoint.port === newEndpoint.port && oldEndpoint.protocol === newEndpoint.protocol;
+  const addsMigrations = migrationsOf(input.pods) > (canary.migrations ?? 0);
+  // After a change of port or protocol or a new migration, calls that reach old pods fail. Those
+  // failures must not count against the new version, so the comparison starts after the rollout.
+  const isCompatible =
+    !addsMigrations &&
+    oldEndpoint.port === newEndpoint.port &&
+    oldEndpoint.protocol === newEndpoint.protocol;
   if (canary.rolledOutTime === undefined && isRolledOut) {
-    const startTime = hasSameEndpoint
-      ? canary.startTime
-      : formatTime(nowMs + WINDOW_CLEAR_MS + lagMs);
+    const startTime = isCompatible ? canary.startTime : formatTime(nowMs + WINDOW_CLEAR_MS + lagMs);
     return { record: { ...canary, startTime, rolledOutTime: formatTime(nowMs) }, isHeld: false };
   }
-  if (!hasSameEndpoint && !isRolledOut) return { record: canary, isHeld: false };
+  if (!isCompatible && !isRolledOut) return { record: canary, isHeld: false };
   const { regression, isObservationOver } = compareWithBaseline(canary, input, nowMs);
+  if (addsMigrations) return { record: present({ ...canary, regression }), isHeld: false };
   // A regression keeps the hold, so that the bad version does not spread before the rollback.
   return {
     record: canary,

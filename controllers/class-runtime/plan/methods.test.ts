@@ -1,9 +1,11 @@
 import { describe, expect, it } from "@jest/globals";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
-import type { ClassRuntime, MethodStatus } from "#api/oaas/v1alpha1/index.ts";
+import type { ClassRuntime, MethodStatus, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 
-import { bindingsOf } from "../plan.ts";
+import type { ObservedRuntime } from "../plan.ts";
+import { bindingsOf, plan } from "../plan.ts";
+import { render } from "../render.ts";
 import { methodsOf, withMethods } from "./methods.ts";
 
 function runtime(methods?: readonly MethodStatus[]): ClassRuntime {
@@ -79,5 +81,78 @@ describe("methods of a class's code", () => {
       { name: "list", immutable: true, function: "Cart.code" },
     ]);
     expect(bindingsOf(runtime(methods)).map(({ name }) => name)).toEqual(["add", "list", "now"]);
+  });
+});
+
+describe("during a rollout", () => {
+  const [old, durable] = [pod("methods pay"), pod("methods pay:d")];
+  const starting = pod("methods pay:d", "False");
+  const draining = { ...durable, metadata: { ...durable.metadata, deletionTimestamp: "2030" } };
+  const state = { waiting: { reason: "CrashLoopBackOff" } };
+  const container = {
+    name: "function",
+    image: "",
+    imageID: "",
+    ready: false,
+    restartCount: 3,
+    state,
+  };
+  const crashing = { ...starting, status: { ...starting.status, containerStatuses: [container] } };
+
+  it.each([
+    { name: "a new pod that serves", pods: [old, durable], want: { durable: true } },
+    { name: "a new pod that starts", pods: [old, starting], want: { durable: true } },
+    { name: "an old pod that drains", pods: [draining, old], want: { durable: true } },
+    {
+      name: "a readonly old version",
+      pods: [pod("methods pay:r"), durable],
+      want: { durable: true },
+    },
+    {
+      name: "a stateless old version",
+      pods: [pod("methods pay:s"), starting],
+      want: { durable: true },
+    },
+    { name: "a new pod that crashes", pods: [old, crashing], want: {} },
+    { name: "a version that starts to write", pods: [pod("methods pay:r"), old], want: {} },
+  ])("$name makes a method $want", ({ pods, want }) => {
+    expect(methodsOf(runtime(), pods)).toEqual([{ name: "pay", ...want }]);
+    expect(methodsOf(runtime(), pods.toReversed())).toEqual([{ name: "pay", ...want }]);
+  });
+});
+
+describe("the children of a class with code", () => {
+  function children(spec: Partial<ClassRuntime["spec"]>): string {
+    const observed: ObservedRuntime = {
+      runtime: { ...runtime(), spec: { ...runtime().spec, ...spec } },
+      environment: { kind: "implied" },
+      claimedBy: undefined,
+      deployments: new Map(),
+      pods: [pod("methods pay:d list:r")],
+      autoscaled: new Set(),
+      collection: undefined,
+    };
+    return JSON.stringify(
+      render(observed, plan(observed), { systemNamespace: "s", runnerImage: "r" }),
+    );
+  }
+  const routes = (spec: Partial<ClassRuntime["spec"]>): unknown =>
+    (JSON.parse(children(spec)) as readonly OdgmCollection[])
+      .flatMap((child) => child.spec?.routes ?? [])
+      .filter((route) => route.durable === true)
+      .map(({ name }) => name);
+
+  it("have a durable route for a durable method, unless another function replaces it", () => {
+    expect(routes({})).toEqual(["pay"]);
+    const other = { name: "other", provision: { staticUrl: "http://other:80" } };
+    const functions = [...(runtime().spec.functions ?? []), other];
+    const resolvedClass = { functions: [{ name: "pay", function: "other" }] };
+    expect(routes({ functions, resolvedClass })).toEqual([]);
+  });
+
+  it("tell the runner of Mst shards, and of no others", () => {
+    const variable = JSON.stringify({ name: "OAAS_SHARD_TYPE", value: "Mst" });
+    expect(children({ collection: { shardType: "Mst" } })).toContain(variable);
+    expect(children({ collection: { shardType: "Raft" } })).not.toContain("OAAS_SHARD_TYPE");
   });
 });

@@ -1,41 +1,46 @@
 // Methods of a class that runs from its source. Each pod reports those of its own revision when it
 // starts; a method is called once every pod that serves has it, so that no call meets a pod without
 // it while new code rolls out.
+//
+// A method is durable as soon as one pod says so, because that pod refuses other calls of it. Old
+// code in which the method is not durable ignores the difference, but its failed calls are retried.
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { LABELS, labelValue } from "#api/meta/index.ts";
 import type { ClassRuntime, FunctionBinding, MethodStatus } from "#api/oaas/v1alpha1/index.ts";
-import { callTimeoutOf, METHOD_TIMEOUT_MS_MAX, parseCodeReport } from "#api/workload/code.ts";
-import type { CodeMethod } from "#api/workload/code.ts";
-import { present } from "#controllers/objects/index.ts";
+import { callTimeoutOf, METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
+import { podTrouble, present } from "#controllers/objects/index.ts";
 
 import type { FunctionPlan } from "./observed.ts";
+import { reportsOf } from "./reports.ts";
 import { wakeTimeoutOf } from "./sleep.ts";
-
-/** Name of the init container that reports. */
-export const CHECK_CONTAINER = "check";
 
 /** The methods that can be called; those of the last status while no pod serves. */
 export function methodsOf(runtime: ClassRuntime, pods: readonly Pod[]): readonly MethodStatus[] {
   const { spec, status } = runtime;
   const code = (spec.functions ?? []).find((fn) => fn.provision?.code !== undefined);
   if (code === undefined) return [];
-  const reports = pods
-    .filter((pod) => pod.metadata?.labels?.[LABELS.function] === labelValue(code.name))
-    .filter(isReady)
-    .flatMap((pod) => reportOf(pod) ?? []);
+  const own = pods.filter(
+    (pod) => pod.metadata?.labels?.[LABELS.function] === labelValue(code.name),
+  );
+  const reports = reportsOf(own.filter(isReady)).map(({ methods }) => methods);
   const [first, ...others] = reports;
   if (first === undefined) return status?.methods ?? [];
+  // A route takes a moment to reach the members, so starting and draining pods count, too.
+  const running = reportsOf(own.filter((pod) => podTrouble(pod) === undefined || isReady(pod)));
+  const durable = running.flatMap(({ methods }) => methods.filter((one) => one.durable === true));
   return first
     .filter(({ name }) => others.every((report) => report.some((method) => method.name === name)))
-    .map(({ name, stateless, readonly }) => {
-      // During a rollout the longest one counts; each pod enforces its own.
-      const timeouts = reports.flat().map((one) => (one.name === name ? (one.timeoutMs ?? 0) : 0));
+    .map(({ name }) => {
+      const versions = reports.flat().filter((one) => one.name === name);
+      const isDurable = durable.some((one) => one.name === name);
       return present({
         name,
-        stateless: stateless || undefined,
-        readonly: readonly || undefined,
-        timeoutMs: Math.max(...timeouts) || undefined,
+        stateless: (!isDurable && versions.every((one) => one.stateless)) || undefined,
+        readonly: (!isDurable && versions.every((one) => one.readonly)) || undefined,
+        durable: isDurable || undefined,
+        // During a rollout the longest one counts; each pod enforces its own.
+        timeoutMs: Math.max(...versions.map((one) => one.timeoutMs ?? 0)) || undefined,
       });
     })
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
@@ -105,10 +110,4 @@ function isReady(pod: Pod): boolean {
   const { deletionTimestamp } = pod.metadata ?? {};
   const ready = pod.status?.conditions?.find(({ type }) => type === "Ready");
   return deletionTimestamp === undefined && ready?.status === "True";
-}
-
-function reportOf(pod: Pod): readonly (readonly CodeMethod[])[] | undefined {
-  const check = pod.status?.initContainerStatuses?.find(({ name }) => name === CHECK_CONTAINER);
-  const report = parseCodeReport(check?.state?.terminated?.message ?? "");
-  return report === undefined ? undefined : [report.methods];
 }

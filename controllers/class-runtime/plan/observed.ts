@@ -48,6 +48,34 @@ export interface ObservedRules {
   readonly gateways: readonly SeenGateway[] | undefined;
 }
 
+/** The metadata of a ConfigMap with a part of a bundle. */
+export interface SeenPart {
+  readonly uid: string;
+  /** Its resourceVersion. */
+  readonly version: string;
+  /** Digest of the bundle that it claims to belong to. */
+  readonly sha256: string | undefined;
+}
+
+/** The metadata of the operator's copy of a part. */
+export interface SeenCopy {
+  readonly name: string;
+  readonly uid: string;
+  /** Digest of the compressed bundle that it was cut from. */
+  readonly gzipSha256: string | undefined;
+  readonly isTerminating: boolean;
+}
+
+/** What is known about the bundles of a runtime. */
+export interface ObservedBundles {
+  /** The parts that the spec names and that exist, by name. */
+  readonly parts: ReadonlyMap<string, SeenPart>;
+  /** The copies of all versions. */
+  readonly copies: readonly SeenCopy[];
+  /** Why parts failed verification, by `bundleStateOf`. */
+  readonly rejections: ReadonlyMap<string, string>;
+}
+
 /** All reads of one pass. */
 export interface ObservedRuntime {
   readonly runtime: ClassRuntime;
@@ -69,6 +97,7 @@ export interface ObservedRuntime {
   readonly collection: OdgmCollection | undefined;
   /** Sources of its code that lie in ConfigMaps, as {@link sourceKey} names them. */
   readonly sources?: ReadonlyMap<string, string>;
+  readonly bundles?: ObservedBundles;
   /** Those of `autoscaled` with an autoscaler that is not ours. */
   readonly foreignAutoscaled?: ReadonlySet<string>;
   /** Figures of its calls and pods; undefined: nothing is measured here. */
@@ -110,6 +139,8 @@ export interface FunctionPlan {
   readonly canary?: CanaryPlan | undefined;
   /** Instead of the present version. */
   readonly rollback?: RollbackPlan | undefined;
+  /** How the present version failed, if its migrations forbid a rollback. */
+  readonly blockedRollback?: string | undefined;
   /** Undefined: it does not scale to zero. */
   readonly sleep?: SleepPlan | undefined;
   /** Time for one call, within the hard limits. */

@@ -5,6 +5,8 @@
 // A rollback takes two reconcile passes, so that a restart of the operator cannot lose it:
 // - Pending: the first pass writes the refused version and the good ReplicaSet to status.
 // - In force: later passes find that record and render the good template.
+//
+// There is no rollback to code with fewer migrations, which would refuse every migrated object.
 
 import type { Deployment, ReplicaSet } from "kubernetes-types/apps/v1.js";
 import type { Pod, PodTemplateSpec } from "kubernetes-types/core/v1.js";
@@ -17,6 +19,7 @@ import { podTrouble, present } from "#controllers/objects/index.ts";
 import { judgeWorkload } from "../status/workload.ts";
 import { formatTime } from "./goals/memory.ts";
 import { byRevision, endpointOf, podsOfVersion, templateOf } from "./replica-sets.ts";
+import { migrationsOf } from "./reports.ts";
 
 /** A pending or completed rollback of a function to its last good version. */
 export interface RollbackPlan {
@@ -99,6 +102,15 @@ export function planRollback(
     record: present({ refused: wantedVersion, replicaSet, protocol, timeoutMs, message, time }),
     template: undefined,
   };
+}
+
+/**
+ * True if a pod has reported more migrations than the pods of this ReplicaSet. A pod that is not
+ * ready counts, because it may have served calls before it failed.
+ */
+export function hasNewerMigrations({ pods, replicaSets }: Versions, name: string): boolean {
+  const replicaSet = replicaSets.find(({ metadata }) => metadata?.name === name);
+  return migrationsOf(pods) > migrationsOf(podsOfVersion(replicaSet, pods));
 }
 
 /**

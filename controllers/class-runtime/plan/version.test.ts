@@ -2,6 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { Deployment, ReplicaSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
+import type { ConditionDraft } from "#api/meta/index.ts";
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { ClassRuntime, ContainerParts } from "#api/oaas/v1alpha1/index.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
@@ -30,6 +31,7 @@ function nameOf({ metadata, spec }: Version["template"]): string {
 /** Passes over one runtime; its Deployment rolls at once unless `minReadySeconds` holds it. */
 class World {
   objects: readonly Rendered[] = [];
+  stalled: ConditionDraft | undefined;
   #runtime: ClassRuntime | undefined;
   #nowMs = Date.parse("2026-01-01T12:00:00Z");
   /** The newest last. */
@@ -38,6 +40,8 @@ class World {
   /** The class's source in a ConfigMap; undefined for a function with an image. */
   source: string | undefined;
   scrapeMs = 15_000;
+  /** The version whose pods crash after their check. */
+  crashing: string | undefined;
 
   constructor(count = 2, source?: string) {
     this.#count = count;
@@ -88,7 +92,8 @@ class World {
       // Like the framework, which observes and plans again between its writes and the status.
       const written = this.#observe(this.#runtime, calls);
       const replanned = plan(written, new Date(this.#nowMs));
-      const { fields } = computeStatus(written, replanned, { kind: "applied" });
+      const { fields, conditions } = computeStatus(written, replanned, { kind: "applied" });
+      this.stalled = conditions.find(({ type }) => type === "Stalled");
       this.#runtime = { ...this.#runtime, status: fields };
       this.#roll();
     }
@@ -104,7 +109,7 @@ class World {
     const hash = nameOf(template);
     const next = this.#versions.find((one) => one.hash === hash) ?? { template, hash, pods: [] };
     const others = this.#versions.filter((one) => one !== next);
-    const isHeld = minReadySeconds !== undefined;
+    const isHeld = minReadySeconds !== undefined || hash === this.crashing;
     for (const other of others) if (!isHeld || other.pods.length < this.#count) other.pods = [];
     const length = isHeld ? Math.max(1, next.pods.length) : this.#count;
     next.pods = Array.from({ length }, (_, i) => next.pods[i] ?? this.#nowMs);
@@ -123,10 +128,22 @@ class World {
       version.pods.map((ms): Pod => {
         const lastTransitionTime = new Date(ms).toISOString();
         const conditions = [{ type: "Ready", status: "True", lastTransitionTime }];
-        return { metadata: { ...replicaSets[i]?.metadata }, status: { conditions } };
+        const metadata = { ...replicaSets[i]?.metadata };
+        // A name such as "v2+1" stands for a version with one migration.
+        const terminated = {
+          exitCode: 0,
+          message: `methods f:::m${version.hash.split("+")[1] ?? 0}`,
+        };
+        const container = { image: "", imageID: "", ready: false, restartCount: 5 };
+        const initContainerStatuses = [{ ...container, name: "check", state: { terminated } }];
+        const state = { waiting: { reason: "CrashLoopBackOff" } };
+        const containerStatuses = [{ ...container, name: "function", state }];
+        const health = version.hash === this.crashing ? { containerStatuses } : { conditions };
+        return { metadata, status: { initContainerStatuses, ...health } };
       }),
     );
     const status = {
+      observedGeneration: 0,
       replicas: pods.length,
       readyReplicas: pods.length,
       availableReplicas: this.#count,
@@ -230,6 +247,45 @@ it.each([
   world.source = "v2";
   expect(world.over(45, good).images).toBe("v1 v1 v2");
   expect(world.over(300, calls).images).toBe(end);
+});
+
+describe("a version with a new migration", () => {
+  function next(from: string, to: string, calls: CallFigures | undefined, crashes = false): World {
+    const world = new World(2, from);
+    world.source = to;
+    world.crashing = crashes ? to : undefined;
+    return world.edit({ image: "unused" }, calls);
+  }
+  const blocked = (why: string) => ({
+    reason: "RollbackBlocked",
+    message: expect.stringMatching(new RegExp(`lacks its migrations.*${why}`)),
+  });
+
+  it("is not held, and not blamed for the calls that old pods refuse", () => {
+    const world = next("v1", "v2+1", good).over(15, failing);
+    expect(world.images).toBe("v2+1 v2+1");
+    expect(world.over(75, failing).over(300, good).stalled).toBeUndefined();
+  });
+
+  it("stays although its calls fail, and status says why until the next edit", () => {
+    const world = next("v1+1", "v2+2", good).over(150, failing).over(600, good);
+    expect([world.images, world.status?.rollback]).toEqual(["v2+2 v2+2", undefined]);
+    expect(world.stalled).toMatchObject(blocked("33 % of calls failed"));
+    world.source = "v3+2";
+    expect(world.edit({ image: "unused" }, good).over(300, good).stalled).toBeUndefined();
+    expect(world.images).toBe("v3+2 v3+2");
+  });
+
+  it.each([good, undefined])("stays although its pods crash, after calls %j", (calls) => {
+    const world = next("v1", "v2+1", calls, true).over(120, calls);
+    expect([world.images, world.status?.rollback]).toEqual(["v1 v1 v2+1", undefined]);
+    expect(world.stalled).toMatchObject(blocked("CrashLooping"));
+  });
+
+  it("is rolled back like any other if the version before has that migration", () => {
+    expect(next("v1+1", "v2+1", good).over(150, good).over(30, failing).images).toBe("v1+1 v1+1");
+    expect(next("v1+1", "v2+1", undefined, true).over(60, undefined).images).toBe("v1+1 v1+1");
+  });
 });
 
 describe("with a scrape every 60 seconds", () => {

@@ -13,7 +13,7 @@ import { goalsOf } from "./goals/class-goals.ts";
 import { freshFigures, lagOf, sumCalls } from "./goals/figures.ts";
 import type { FunctionPlan, ObservedRuntime } from "./observed.ts";
 import type { Versions } from "./rollback.ts";
-import { planRollback, versionOf } from "./rollback.ts";
+import { hasNewerMigrations, planRollback, versionOf } from "./rollback.ts";
 import { sourceOf } from "./source.ts";
 
 /**
@@ -44,7 +44,14 @@ export function planVersion(
       : { message: canary.regression, replicaSet: canary.record.replicaSet };
   const rollback = planRollback(versions, now, regression);
   const planned = canary === undefined ? fn : { ...fn, canary };
+  const blockedRollback = canary?.record.regression;
+  if (blockedRollback !== undefined) return { ...planned, blockedRollback };
   if (rollback === undefined) return planned;
+  // The canary has checked the migrations of its own old version, whose pods may be gone.
+  const isPodFault = rollback.template === undefined && regression === undefined;
+  if (isPodFault && hasNewerMigrations(versions, rollback.record.replicaSet)) {
+    return { ...planned, blockedRollback: rollback.record.message };
+  }
   const { protocol = fn.protocol, timeoutMs = fn.timeoutMs } = rollback.template
     ? rollback.record
     : {};

@@ -1,21 +1,29 @@
 // Pods that run a class from its source. The source lies in an annotation of their template, so
 // that each revision keeps its own: a pod that starts again after an edit runs what it ran before.
+// For the same reason, the template of a bundle mounts immutable copies of its parts.
 import type { Container, Volume } from "kubernetes-types/core/v1.js";
 
 import { ANNOTATIONS } from "#api/meta/index.ts";
-import type { ClassCode, ContainerParts } from "#api/oaas/v1alpha1/index.ts";
-import { RUNNER_ENV, RUNNER_PATHS, runnerArgs } from "#api/workload/runner.ts";
+import type { ClassCode, CodeBundle, ContainerParts, ShardType } from "#api/oaas/v1alpha1/index.ts";
+import { BUNDLE_PART_KEY, bundlePartFile } from "#api/workload/bundle.ts";
+import { bundleCheckArgs, RUNNER_ENV, RUNNER_PATHS, runnerArgs } from "#api/workload/runner.ts";
 import type { PodInput } from "#controllers/objects/index.ts";
 import { container, present } from "#controllers/objects/index.ts";
 
 import type { ClassRuntimeDefaults } from "../plan.ts";
-import { CHECK_CONTAINER } from "../plan/methods.ts";
+import { CHECK_CONTAINER } from "../plan/reports.ts";
 
 const SOURCE_VOLUME = "oaas-source";
 const COMPILED_VOLUME = "oaas-compiled";
 const SOURCE_FILE = "class.ts";
 /** The gateway's Service declares this port as HTTP/2, so a service mesh keeps gRPC intact. */
 const GATEWAY_PORT = 8080;
+
+/** A bundle, with the names of the copies of its parts. */
+export interface MountedBundle {
+  readonly bundle: CodeBundle;
+  readonly copies: readonly string[];
+}
 
 type RunnerDefaults = Pick<ClassRuntimeDefaults, "runnerImage" | "imagePullSecrets">;
 
@@ -42,38 +50,54 @@ export function codeParts(
 export function runnerEnv(
   namespace: string,
   systemNamespace: string,
+  shardType: ShardType | undefined,
 ): Readonly<Record<string, string>> {
   return {
     [RUNNER_ENV.gateway]: `gateway.${systemNamespace}.svc:${GATEWAY_PORT}`,
     [RUNNER_ENV.namespace]: namespace,
+    // `check` then fails for code that Mst shards cannot serve, so such a pod never gets a call.
+    // Other types are left out, so that a conversion from Basic to Raft restarts no pod.
+    ...(shardType === "Mst" ? { [RUNNER_ENV.shardType]: shardType } : {}),
   };
 }
 
 /**
- * Containers and volumes of a function's pod: as given, or with a source, which an init container
- * compiles with the environment and mounts that the class will have.
+ * Containers and volumes of a function's pod: as given, or with a source or bundle, which an init
+ * container compiles with the environment and mounts that the class will have.
  */
 export function withSource(
-  source: string | undefined,
+  source: string | MountedBundle | undefined,
   serving: Container,
   volumes: readonly Volume[],
 ): Pick<PodInput, "annotations" | "containers" | "initContainers" | "volumes"> {
   if (source === undefined) return { containers: [serving], volumes };
-  const fieldPath = `metadata.annotations['${ANNOTATIONS.classSource}']`;
-  const file = { path: SOURCE_FILE, fieldRef: { apiVersion: "v1", fieldPath } };
+  const isText = typeof source === "string";
   const { image = "", env, envFrom, resources, volumeMounts } = serving;
   const mount = { name: SOURCE_VOLUME, mountPath: RUNNER_PATHS.source, readOnly: true };
   const check = container({
     name: CHECK_CONTAINER,
     image,
-    args: runnerArgs("check", SOURCE_FILE),
+    args: isText ? runnerArgs("check", SOURCE_FILE) : bundleCheckArgs(source.bundle),
     ...present({ env, envFrom, resources }),
     volumeMounts: [...(volumeMounts ?? []), mount],
   });
   return {
-    annotations: { [ANNOTATIONS.classSource]: source },
+    ...(isText ? { annotations: { [ANNOTATIONS.classSource]: source } } : {}),
     initContainers: [check],
     containers: [serving],
-    volumes: [...volumes, { name: SOURCE_VOLUME, downwardAPI: { items: [file] } }],
+    volumes: [...volumes, isText ? annotationVolume() : bundleVolume(source)],
   };
+}
+
+function annotationVolume(): Volume {
+  const fieldPath = `metadata.annotations['${ANNOTATIONS.classSource}']`;
+  const file = { path: SOURCE_FILE, fieldRef: { apiVersion: "v1", fieldPath } };
+  return { name: SOURCE_VOLUME, downwardAPI: { items: [file] } };
+}
+
+function bundleVolume({ copies }: MountedBundle): Volume {
+  const sources = copies.map((name, index) => ({
+    configMap: { name, items: [{ key: BUNDLE_PART_KEY, path: bundlePartFile(index) }] },
+  }));
+  return { name: SOURCE_VOLUME, projected: { sources } };
 }

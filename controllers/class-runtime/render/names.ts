@@ -2,7 +2,7 @@
 // functions' names, so that the same document gives the same objects after a loss of everything.
 
 import { ANNOTATIONS, childName, LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
-import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
+import type { ClassRuntime, CodeBundle } from "#api/oaas/v1alpha1/index.ts";
 import { DEFAULT_ENVIRONMENT, parseClassRef } from "#api/oaas/v1alpha1/index.ts";
 
 /** Component label of a function's pods. */
@@ -41,6 +41,21 @@ export function collectionName(runtime: ClassRuntime): string {
     parentName: nameOf(runtime),
     childKey: "",
   });
+}
+
+/** Names of the immutable copies of a bundle's parts, in order. Each version has its own. */
+export function bundleCopyNames(
+  runtime: ClassRuntime,
+  { sha256, parts }: CodeBundle,
+): readonly string[] {
+  const prefix = childName({
+    childKind: "ConfigMap",
+    namespace: namespaceOf(runtime),
+    parentKind: "ClassRuntime",
+    parentName: nameOf(runtime),
+    childKey: "bundle",
+  });
+  return parts.map((_, index) => `${prefix}-${sha256.slice(0, 16)}-${index + 1}of${parts.length}`);
 }
 
 /** Address of a function's Service. */

@@ -28,6 +28,7 @@ import {
   writesToClaims,
   FUNCTION_CONTAINER,
 } from "./container.ts";
+import type { MountedBundle } from "./code.ts";
 import { withSource } from "./code.ts";
 import type { FunctionChildKind } from "./names.ts";
 
@@ -39,8 +40,8 @@ export interface FunctionWorkload {
   readonly annotations: Readonly<Record<string, string>>;
   readonly selector: Readonly<Record<string, string>>;
   readonly parts: ContainerParts;
-  /** Source of a class that the pods compile before they serve it. */
-  readonly source?: string | undefined;
+  /** Source or bundle of a class that the pods compile before they serve it. */
+  readonly source?: string | MountedBundle | undefined;
   readonly env: Readonly<Record<string, string>>;
   /** Longest time of one call. */
   readonly timeoutMs: number;

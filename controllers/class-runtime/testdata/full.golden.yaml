@@ -526,6 +526,8 @@ spec:
               value: gateway.oaas-system.svc:8080
             - name: OAAS_NAMESPACE
               value: team-a
+            - name: OAAS_SHARD_TYPE
+              value: Mst
             - name: ODGM_ENABLED
               value: "true"
             - name: ODGM_SERVICE
@@ -633,6 +635,8 @@ spec:
               value: gateway.oaas-system.svc:8080
             - name: OAAS_NAMESPACE
               value: team-a
+            - name: OAAS_SHARD_TYPE
+              value: Mst
             - name: ODGM_ENABLED
               value: "true"
             - name: ODGM_SERVICE
@@ -1154,6 +1158,8 @@ spec:
               value: gateway.oaas-system.svc:8080
             - name: OAAS_NAMESPACE
               value: team-a
+            - name: OAAS_SHARD_TYPE
+              value: Mst
             - name: ODGM_ENABLED
               value: "true"
             - name: ODGM_SERVICE
@@ -1223,6 +1229,8 @@ spec:
               value: gateway.oaas-system.svc:8080
             - name: OAAS_NAMESPACE
               value: team-a
+            - name: OAAS_SHARD_TYPE
+              value: Mst
             - name: ODGM_ENABLED
               value: "true"
             - name: ODGM_SERVICE

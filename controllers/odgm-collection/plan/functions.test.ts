@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { routedFunctions } from "./functions.ts";
+import { durableProblems, routedFunctions } from "./functions.ts";
 
 it("leaves to gateways what needs no object, unless its end is heard of or it stands by", () => {
   const route = { url: "http://f:80", stateless: true };
@@ -26,4 +26,17 @@ it("leaves to gateways what needs no object, unless its end is heard of or it st
     ["heard", false],
     ["spare", false],
   ]);
+});
+
+it.each([
+  [{ shardType: "Raft" }, {}, []],
+  [{ shardType: "Mst" }, {}, [/Mst shards record no calls: .* shardType Basic or Raft$/]],
+  [{}, { stateless: true }, [/remove stateless$/]],
+  [{ resolvedClass: { functions: [{ name: "pay", immutable: true }] } }, {}, [/remove immutable$/]],
+] as const)("a durable route with %j and %j has the problems %s", (spec, route, want) => {
+  const routes = [{ name: "pay", url: "http://f:80", durable: true, ...route }];
+  const problems = durableProblems({ collection: "shop.Cart", routes, ...spec });
+  expect(problems.map(({ message }) => message)).toEqual(
+    want.map((one) => expect.stringMatching(one)),
+  );
 });

@@ -6,6 +6,8 @@ import type {
   OdgmCollectionSpec,
 } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveBinding, effectiveRoute } from "#api/oaas/v1alpha1/index.ts";
+import type { Problem } from "#controllers/objects/index.ts";
+import { invalid, unsupported } from "#controllers/objects/index.ts";
 
 /** One function: its route, and what its binding says. */
 export interface RoutedFunction {
@@ -22,6 +24,8 @@ export interface RoutedFunction {
   readonly external: boolean;
   /** The gateway calls it by itself. */
   readonly stateless: boolean;
+  /** Every call is stored before it starts, and retried until it ends. */
+  readonly durable: boolean;
   /** One replica of a partition calls it at a time. */
   readonly standby: boolean;
   /** Ordinals of the members that call it before the others. */
@@ -72,6 +76,7 @@ export function routedFunctions({
       protocol: routedProtocol(route.protocol),
       external: given.external ?? false,
       stateless: stateless && !isHeard && !standby && !isInner,
+      durable: given.durable ?? false,
       standby,
       activeOrdinals: standby ? (given.activeGroup ?? []).map((number) => number - 1) : [],
       disabled,
@@ -87,5 +92,22 @@ export function routedFunctions({
       // Unset stays unset, so that members keep the generation that they have.
       resultTtlSeconds: given.asyncResultTtlSeconds ?? 0,
     };
+  });
+}
+
+/** The durable routes that the members cannot serve. */
+export function durableProblems(spec: OdgmCollectionSpec): readonly Problem[] {
+  return (spec.routes ?? []).flatMap(({ name, durable, stateless }, at): readonly Problem[] => {
+    if (durable !== true) return [];
+    const path = `spec.routes[${at}]`;
+    if (spec.shardType === "Mst") {
+      const fix = "remove durable, or deploy a new class with shardType Basic or Raft";
+      return [unsupported(path, `${name} is durable, but Mst shards record no calls: ${fix}`)];
+    }
+    const binding = spec.resolvedClass?.functions?.find((one) => one.name === name);
+    if (stateless !== true && binding?.immutable !== true) return [];
+    const setting = stateless === true ? "stateless" : "immutable";
+    const why = `${name} is durable, so its calls are stored with an object that they may change`;
+    return [invalid(path, `${why}: remove ${setting}`)];
   });
 }

@@ -19,6 +19,7 @@ import {
 } from "#controllers/objects/index.ts";
 
 import type { CollectionCall } from "./calls.ts";
+import { durableProblems } from "./functions.ts";
 import { planGeneration } from "./generation.ts";
 import { maySpareUnready } from "./eviction.ts";
 import type { GroupSeen } from "./groups.ts";
@@ -205,6 +206,8 @@ function unsupportedValue(observed: Observed): Refusal | undefined {
   const bindings = observed.collection.spec.resolvedClass?.functions ?? [];
   const [binding] = bindingProblems(bindings, RESOLVED, effective.shardType);
   if (binding !== undefined) return binding;
+  const [durable] = durableProblems(observed.collection.spec);
+  if (durable !== undefined) return durable;
   const [timer] = timerProblems(observed.collection.spec.resolvedClass?.timers, RESOLVED);
   if (timer !== undefined) return timer;
   return accessProblems(observed.collection.spec.resolvedClass)[0] ?? sizeRefusal(observed);

@@ -135,6 +135,7 @@ spec:
       latencyGoalMs: 200
       wakeTimeoutMs: 60000
       external: true
+      durable: false
       standby: true
       activeGroup: [1]
       asyncResultTtlSeconds: 600

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 
 import type { Macro, OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
+import { testBundle } from "#controllers/class-runtime/testing/bundles.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 
 import { repositoryRoot } from "../kinds/api-server.ts";
@@ -132,6 +133,11 @@ const CODED = BASKET.flatMap(({ code }) =>
   }),
 );
 
+/** Code in a bundle, whose parts are among the fixtures. */
+const BUNDLED = testBundle("export default class Cart {}");
+const BUNDLE_CODE = { bundle: { ...BUNDLED.bundle, methodTimeoutMs: 120_000 } };
+const BUNDLE_FUNCTIONS = [{ name: "cart", provision: { code: BUNDLE_CODE } }];
+
 /** The list from this element on, and then those before it. */
 function turned(list: readonly object[], from: number): readonly object[] {
   const at = list.length === 0 ? 0 : from % list.length;
@@ -188,6 +194,14 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
     ...CODED.map((functions, index) =>
       base(`coded-${index}`, { ...sample("sample-minimal", "OPackage"), spec: { functions } }),
     ),
+    base("bundled-class", {
+      ...sample("sample-minimal", "OPackage"),
+      spec: { classes: [{ name: "Cart", code: BUNDLE_CODE }] },
+    }),
+    base("bundled", {
+      ...sample("sample-minimal", "OPackage"),
+      spec: { functions: BUNDLE_FUNCTIONS },
+    }),
     base("bank", GUARDED),
     base("quickstart", sample("quickstart", "OPackage")),
     base("listening", listening("entries")),
@@ -204,6 +218,7 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
     ...CODED.map((functions, index) =>
       base(`basket-${index}`, sample("sample-minimal", "ClassRuntime"), { functions }),
     ),
+    base("bundled", sample("sample-minimal", "ClassRuntime"), { functions: BUNDLE_FUNCTIONS }),
     base("guarded", sample("sample-minimal", "ClassRuntime"), {
       class: "bank.Account",
       functions: [{ name: "f", provision: { deployment: { image: "example.com/f:1" } } }],
@@ -308,6 +323,7 @@ export function fixtures(kind: string): readonly KubeObject[] {
       metadata: { name: "shelf", namespace: "default", labels: { "oaas.io/class-source": "" } },
       data: { "shelf.ts": "export default class Shelf {}" },
     } as KubeObject,
+    ...BUNDLED.parts,
     ...(kind === "Environment" ? PLACED : []),
     ...(kind === "OdgmBackup" || kind === "OdgmRestore" ? BACKED_UP : []),
   ];

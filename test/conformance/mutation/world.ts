@@ -4,7 +4,9 @@ import { ShardState, MemberStatusSchema, StoreState } from "#api/gen/oaas-admin_
 import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import type { Condition } from "#api/meta/index.ts";
 import { KINDS as OWN_KINDS } from "../kinds/api-server.ts";
+import { KubeBundlePort } from "#controllers/class-runtime/bundle-port.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
+import { digestAtOnce } from "#controllers/class-runtime/testing/bundles.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
 import type { IssuerPort } from "#controllers/issuer/port.ts";
 import { issuerController } from "#controllers/issuer/reconcile.ts";
@@ -309,7 +311,6 @@ export class MutationWorld {
       .add(environmentController({ operatorVersion: "test" }))
       .add(issuerController(PROVIDERS))
       .add(opackageController())
-      .add(classRuntimeController({ systemNamespace: "oaas-system", runnerImage: "runner:1" }))
       .add(
         odgmCollectionController(
           { image: "example.com/odgm:1", systemNamespace: "oaas-system" },
@@ -327,6 +328,9 @@ export class MutationWorld {
           new Targets(this.#server),
         ),
       );
+    const code = { systemNamespace: "oaas-system", runnerImage: "runner:1" };
+    const bundles = new KubeBundlePort(manager.client, digestAtOnce);
+    manager.add(classRuntimeController(code, undefined, undefined, bundles));
     const backups = { image: "example.com/odgm:1", clusterUid: "cluster" };
     const runs = new KubeRunPort(manager.client, "test");
     manager.add(odgmBackupController(backups, runs)).add(odgmRestoreController(backups, runs));

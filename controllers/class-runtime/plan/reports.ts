@@ -1,0 +1,21 @@
+// What the pods of a class report about their code, in an init container's termination message.
+import type { Pod } from "kubernetes-types/core/v1.js";
+
+import type { CodeReport } from "#api/workload/code.ts";
+import { parseCodeReport } from "#api/workload/code.ts";
+
+/** Name of the init container that reports. */
+export const CHECK_CONTAINER = "check";
+
+/** The reports of those pods whose check has succeeded. */
+export function reportsOf(pods: readonly Pod[]): readonly CodeReport[] {
+  return pods.flatMap(({ status }) => {
+    const check = status?.initContainerStatuses?.find(({ name }) => name === CHECK_CONTAINER);
+    return parseCodeReport(check?.state?.terminated?.message ?? "") ?? [];
+  });
+}
+
+/** The highest number of migrations that one of these pods has reported, ready or not. */
+export function migrationsOf(pods: readonly Pod[]): number {
+  return Math.max(0, ...reportsOf(pods).map(({ migrations = 0 }) => migrations));
+}
