@@ -15,7 +15,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file oaas-stream.proto.
  */
 export const file_oaas_stream: GenFile = /*@__PURE__*/
-  fileDesc("ChFvYWFzLXN0cmVhbS5wcm90bxIEb2FhcyImCglDYWxsQmF0Y2gSGQoFY2FsbHMYASADKAsyCi5vYWFzLkNhbGwilgMKBENhbGwSCgoCaWQYASABKAQSHAoGbWV0aG9kGAIgASgOMgwub2Fhcy5NZXRob2QSDwoHcmVxdWVzdBgDIAEoDBITCgtkZWFkbGluZV9tcxgEIAEoDRISCgpnZW5lcmF0aW9uGAUgASgEEhEKCWZvcndhcmRlZBgGIAEoCBIoCgdoZWFkZXJzGAcgAygLMhcub2Fhcy5DYWxsLkhlYWRlcnNFbnRyeRInCghpZGVudGl0eRgIIAEoCzIVLm9hYXMuUmVxdWVzdElkZW50aXR5EiAKBmRlbWFuZBgJIAEoCzIQLm9hYXMuUmVhZERlbWFuZBISCgp3YW50c19oaW50GAogASgIEiMKBXRva2VuGAsgASgLMhQub2Fhcy5FeGNsdXNpdmVUb2tlbhIPCgdwYXJ0aWFsGAwgASgIEhUKDXJlc3BvbmRfYXN5bmMYDSABKAgSEQoJZXhhY3RfaWRzGA4gASgIGi4KDEhlYWRlcnNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBImUKD1JlcXVlc3RJZGVudGl0eRIoCgdzZXNzaW9uGAEgASgLMhUub2Fhcy5TZXNzaW9uSWRlbnRpdHlIABIgCgNrZXkYAiABKAsyES5vYWFzLktleUlkZW50aXR5SABCBgoEa2luZCJLCg9TZXNzaW9uSWRlbnRpdHkSDwoHc2Vzc2lvbhgBIAEoCRIQCghzZXF1ZW5jZRgCIAEoBBIVCg1zZXR0bGVkX2JlbG93GAMgASgEIhoKC0tleUlkZW50aXR5EgsKA2tleRgBIAEoCSJyCgpSZWFkRGVtYW5kEiYKC2NvbnNpc3RlbmN5GAEgASgOMhEub2Fhcy5Db25zaXN0ZW5jeRIaChJzdGFsZW5lc3NfYm91bmRfbXMYAiABKA0SIAoFbWFya3MYAyADKAsyES5vYWFzLlNlc3Npb25NYXJrIjEKC1Nlc3Npb25NYXJrEhMKC2luY2FybmF0aW9uGAEgASgJEg0KBWluZGV4GAIgASgEImQKDkV4Y2x1c2l2ZVRva2VuEgwKBHRlcm0YASABKAQSEAoIc2VxdWVuY2UYAiABKAQSEgoKY29sbGVjdGlvbhgDIAEoCRIOCgZvYmplY3QYBCABKAkSDgoGc3RhZ2VkGAUgASgIIkgKDlNlc3Npb25SZXF1ZXN0EhIKCmNvbGxlY3Rpb24YASABKAkSEQoJcGFydGl0aW9uGAIgASgNEg8KB3Nlc3Npb24YAyABKAkiYAoMR3JvdXBNZXNzYWdlEhIKCmNvbGxlY3Rpb24YASABKAkSEQoJcGFydGl0aW9uGAIgASgNEgwKBGZyb20YAyABKAkSCgoCdG8YBCABKAkSDwoHcGF5bG9hZBgFIAEoDCIqCgpSZXBseUJhdGNoEhwKB3JlcGxpZXMYASADKAsyCy5vYWFzLlJlcGx5IvUBCgVSZXBseRIKCgJpZBgBIAEoBBIMCgRjb2RlGAIgASgNEg8KB21lc3NhZ2UYAyABKAkSEAoIcmVzcG9uc2UYBCABKAwSDAoEbW9yZRgFIAEoCBIOCgZyZWFzb24YBiABKAkSFwoPcmlnaHRfcGFydGl0aW9uGAcgASgNEhIKCmdlbmVyYXRpb24YCCABKAQSIAoGbGVhZGVyGAkgASgLMhAub2Fhcy5MZWFkZXJIaW50Eh8KBG1hcmsYCiABKAsyES5vYWFzLlNlc3Npb25NYXJrEhAKCHJlcGVhdGVkGAsgASgIEg8KB3BhcnRpYWwYDCABKAgiMgoKTGVhZGVySGludBIOCgZtZW1iZXIYASABKAQSFAoMbGlua19hZGRyZXNzGAIgASgJKp0BCgtDb25zaXN0ZW5jeRIbChdDT05TSVNURU5DWV9VTlNQRUNJRklFRBAAEhQKEENPTlNJU1RFTkNZX05PTkUQARIgChxDT05TSVNURU5DWV9SRUFEX1lPVVJfV1JJVEVTEAISIQodQ09OU0lTVEVOQ1lfQk9VTkRFRF9TVEFMRU5FU1MQAxIWChJDT05TSVNURU5DWV9TVFJPTkcQBCqKBAoGTWV0aG9kEhYKEk1FVEhPRF9VTlNQRUNJRklFRBAAEg4KCk1FVEhPRF9HRVQQARIRCg1NRVRIT0RfREVMRVRFEAISDgoKTUVUSE9EX1NFVBADEhAKDE1FVEhPRF9NRVJHRRAEEhcKE01FVEhPRF9MSVNUX09CSkVDVFMQBRIUChBNRVRIT0RfR0VUX1ZBTFVFEAYSFAoQTUVUSE9EX1NFVF9WQUxVRRAHEhcKE01FVEhPRF9ERUxFVEVfVkFMVUUQCBIbChdNRVRIT0RfQkFUQ0hfU0VUX1ZBTFVFUxAJEhYKEk1FVEhPRF9MSVNUX1ZBTFVFUxAKEhAKDE1FVEhPRF9TVEFUUxALEhcKE01FVEhPRF9DQVBBQklMSVRJRVMQDBIUChBNRVRIT0RfSU5WT0tFX0ZOEA0SFQoRTUVUSE9EX0lOVk9LRV9PQkoQDhIRCg1NRVRIT0RfQ0FOQ0VMEA8SEAoMTUVUSE9EX0dST1VQEBASFwoTTUVUSE9EX09QRU5fU0VTU0lPThAREhgKFE1FVEhPRF9DTE9TRV9TRVNTSU9OEBISFQoRTUVUSE9EX01PVkVfU0xPVFMQExIQCgxNRVRIT0RfRVZFTlQQFBIZChVNRVRIT0RfR0VUX0lOVk9DQVRJT04QFRIcChhNRVRIT0RfTElTVF9ERUFEX0xFVFRFUlMQFjI/CgpEYXRhU3RyZWFtEjEKCEV4Y2hhbmdlEg8ub2Fhcy5DYWxsQmF0Y2gaEC5vYWFzLlJlcGx5QmF0Y2goATABMjkKBExpbmsSMQoIRXhjaGFuZ2USDy5vYWFzLkNhbGxCYXRjaBoQLm9hYXMuUmVwbHlCYXRjaCgBMAFiBnByb3RvMw");
+  fileDesc("ChFvYWFzLXN0cmVhbS5wcm90bxIEb2FhcyImCglDYWxsQmF0Y2gSGQoFY2FsbHMYASADKAsyCi5vYWFzLkNhbGwilgMKBENhbGwSCgoCaWQYASABKAQSHAoGbWV0aG9kGAIgASgOMgwub2Fhcy5NZXRob2QSDwoHcmVxdWVzdBgDIAEoDBITCgtkZWFkbGluZV9tcxgEIAEoDRISCgpnZW5lcmF0aW9uGAUgASgEEhEKCWZvcndhcmRlZBgGIAEoCBIoCgdoZWFkZXJzGAcgAygLMhcub2Fhcy5DYWxsLkhlYWRlcnNFbnRyeRInCghpZGVudGl0eRgIIAEoCzIVLm9hYXMuUmVxdWVzdElkZW50aXR5EiAKBmRlbWFuZBgJIAEoCzIQLm9hYXMuUmVhZERlbWFuZBISCgp3YW50c19oaW50GAogASgIEiMKBXRva2VuGAsgASgLMhQub2Fhcy5FeGNsdXNpdmVUb2tlbhIPCgdwYXJ0aWFsGAwgASgIEhUKDXJlc3BvbmRfYXN5bmMYDSABKAgSEQoJZXhhY3RfaWRzGA4gASgIGi4KDEhlYWRlcnNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBImUKD1JlcXVlc3RJZGVudGl0eRIoCgdzZXNzaW9uGAEgASgLMhUub2Fhcy5TZXNzaW9uSWRlbnRpdHlIABIgCgNrZXkYAiABKAsyES5vYWFzLktleUlkZW50aXR5SABCBgoEa2luZCJLCg9TZXNzaW9uSWRlbnRpdHkSDwoHc2Vzc2lvbhgBIAEoCRIQCghzZXF1ZW5jZRgCIAEoBBIVCg1zZXR0bGVkX2JlbG93GAMgASgEIhoKC0tleUlkZW50aXR5EgsKA2tleRgBIAEoCSJyCgpSZWFkRGVtYW5kEiYKC2NvbnNpc3RlbmN5GAEgASgOMhEub2Fhcy5Db25zaXN0ZW5jeRIaChJzdGFsZW5lc3NfYm91bmRfbXMYAiABKA0SIAoFbWFya3MYAyADKAsyES5vYWFzLlNlc3Npb25NYXJrIjEKC1Nlc3Npb25NYXJrEhMKC2luY2FybmF0aW9uGAEgASgJEg0KBWluZGV4GAIgASgEImQKDkV4Y2x1c2l2ZVRva2VuEgwKBHRlcm0YASABKAQSEAoIc2VxdWVuY2UYAiABKAQSEgoKY29sbGVjdGlvbhgDIAEoCRIOCgZvYmplY3QYBCABKAkSDgoGc3RhZ2VkGAUgASgIIl0KE0F3YWl0VmVyc2lvblJlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYBCABKAkSDQoFc3RhbXAYBSABKAkiNgoUQXdhaXRWZXJzaW9uUmVzcG9uc2USDwoHdmVyc2lvbhgBIAEoBBINCgVzdGFtcBgCIAEoCSJICg5TZXNzaW9uUmVxdWVzdBISCgpjb2xsZWN0aW9uGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIPCgdzZXNzaW9uGAMgASgJImAKDEdyb3VwTWVzc2FnZRISCgpjb2xsZWN0aW9uGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIMCgRmcm9tGAMgASgJEgoKAnRvGAQgASgJEg8KB3BheWxvYWQYBSABKAwiKgoKUmVwbHlCYXRjaBIcCgdyZXBsaWVzGAEgAygLMgsub2Fhcy5SZXBseSL1AQoFUmVwbHkSCgoCaWQYASABKAQSDAoEY29kZRgCIAEoDRIPCgdtZXNzYWdlGAMgASgJEhAKCHJlc3BvbnNlGAQgASgMEgwKBG1vcmUYBSABKAgSDgoGcmVhc29uGAYgASgJEhcKD3JpZ2h0X3BhcnRpdGlvbhgHIAEoDRISCgpnZW5lcmF0aW9uGAggASgEEiAKBmxlYWRlchgJIAEoCzIQLm9hYXMuTGVhZGVySGludBIfCgRtYXJrGAogASgLMhEub2Fhcy5TZXNzaW9uTWFyaxIQCghyZXBlYXRlZBgLIAEoCBIPCgdwYXJ0aWFsGAwgASgIIjIKCkxlYWRlckhpbnQSDgoGbWVtYmVyGAEgASgEEhQKDGxpbmtfYWRkcmVzcxgCIAEoCSqdAQoLQ29uc2lzdGVuY3kSGwoXQ09OU0lTVEVOQ1lfVU5TUEVDSUZJRUQQABIUChBDT05TSVNURU5DWV9OT05FEAESIAocQ09OU0lTVEVOQ1lfUkVBRF9ZT1VSX1dSSVRFUxACEiEKHUNPTlNJU1RFTkNZX0JPVU5ERURfU1RBTEVORVNTEAMSFgoSQ09OU0lTVEVOQ1lfU1RST05HEAQqpAQKBk1ldGhvZBIWChJNRVRIT0RfVU5TUEVDSUZJRUQQABIOCgpNRVRIT0RfR0VUEAESEQoNTUVUSE9EX0RFTEVURRACEg4KCk1FVEhPRF9TRVQQAxIQCgxNRVRIT0RfTUVSR0UQBBIXChNNRVRIT0RfTElTVF9PQkpFQ1RTEAUSFAoQTUVUSE9EX0dFVF9WQUxVRRAGEhQKEE1FVEhPRF9TRVRfVkFMVUUQBxIXChNNRVRIT0RfREVMRVRFX1ZBTFVFEAgSGwoXTUVUSE9EX0JBVENIX1NFVF9WQUxVRVMQCRIWChJNRVRIT0RfTElTVF9WQUxVRVMQChIQCgxNRVRIT0RfU1RBVFMQCxIXChNNRVRIT0RfQ0FQQUJJTElUSUVTEAwSFAoQTUVUSE9EX0lOVk9LRV9GThANEhUKEU1FVEhPRF9JTlZPS0VfT0JKEA4SEQoNTUVUSE9EX0NBTkNFTBAPEhAKDE1FVEhPRF9HUk9VUBAQEhcKE01FVEhPRF9PUEVOX1NFU1NJT04QERIYChRNRVRIT0RfQ0xPU0VfU0VTU0lPThASEhUKEU1FVEhPRF9NT1ZFX1NMT1RTEBMSEAoMTUVUSE9EX0VWRU5UEBQSGQoVTUVUSE9EX0dFVF9JTlZPQ0FUSU9OEBUSHAoYTUVUSE9EX0xJU1RfREVBRF9MRVRURVJTEBYSGAoUTUVUSE9EX0FXQUlUX1ZFUlNJT04QGTI/CgpEYXRhU3RyZWFtEjEKCEV4Y2hhbmdlEg8ub2Fhcy5DYWxsQmF0Y2gaEC5vYWFzLlJlcGx5QmF0Y2goATABMjkKBExpbmsSMQoIRXhjaGFuZ2USDy5vYWFzLkNhbGxCYXRjaBoQLm9hYXMuUmVwbHlCYXRjaCgBMAFiBnByb3RvMw");
 
 /**
  * @generated from message oaas.CallBatch
@@ -332,6 +332,68 @@ export const ExclusiveTokenSchema: GenMessage<ExclusiveToken> = /*@__PURE__*/
   messageDesc(file_oaas_stream, 7);
 
 /**
+ * Answered when a durable change has given the object another stamp, or shortly before the deadline.
+ *
+ * @generated from message oaas.AwaitVersionRequest
+ */
+export type AwaitVersionRequest = Message<"oaas.AwaitVersionRequest"> & {
+  /**
+   * @generated from field: string cls_id = 1;
+   */
+  clsId: string;
+
+  /**
+   * @generated from field: uint32 partition_id = 2;
+   */
+  partitionId: number;
+
+  /**
+   * @generated from field: string object_id = 4;
+   */
+  objectId: string;
+
+  /**
+   * From the last response. Without one, the call is answered at once.
+   *
+   * @generated from field: string stamp = 5;
+   */
+  stamp: string;
+};
+
+/**
+ * Describes the message oaas.AwaitVersionRequest.
+ * Use `create(AwaitVersionRequestSchema)` to create a new message.
+ */
+export const AwaitVersionRequestSchema: GenMessage<AwaitVersionRequest> = /*@__PURE__*/
+  messageDesc(file_oaas_stream, 8);
+
+/**
+ * @generated from message oaas.AwaitVersionResponse
+ */
+export type AwaitVersionResponse = Message<"oaas.AwaitVersionResponse"> & {
+  /**
+   * 0 if the object does not exist.
+   *
+   * @generated from field: uint64 version = 1;
+   */
+  version: bigint;
+
+  /**
+   * Opaque and never empty. Unlike the version, it also changes when a restore replaces the object.
+   *
+   * @generated from field: string stamp = 2;
+   */
+  stamp: string;
+};
+
+/**
+ * Describes the message oaas.AwaitVersionResponse.
+ * Use `create(AwaitVersionResponseSchema)` to create a new message.
+ */
+export const AwaitVersionResponseSchema: GenMessage<AwaitVersionResponse> = /*@__PURE__*/
+  messageDesc(file_oaas_stream, 9);
+
+/**
  * @generated from message oaas.SessionRequest
  */
 export type SessionRequest = Message<"oaas.SessionRequest"> & {
@@ -358,7 +420,7 @@ export type SessionRequest = Message<"oaas.SessionRequest"> & {
  * Use `create(SessionRequestSchema)` to create a new message.
  */
 export const SessionRequestSchema: GenMessage<SessionRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 8);
+  messageDesc(file_oaas_stream, 10);
 
 /**
  * What one replica of a partition says to another.
@@ -401,7 +463,7 @@ export type GroupMessage = Message<"oaas.GroupMessage"> & {
  * Use `create(GroupMessageSchema)` to create a new message.
  */
 export const GroupMessageSchema: GenMessage<GroupMessage> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 9);
+  messageDesc(file_oaas_stream, 11);
 
 /**
  * @generated from message oaas.ReplyBatch
@@ -418,7 +480,7 @@ export type ReplyBatch = Message<"oaas.ReplyBatch"> & {
  * Use `create(ReplyBatchSchema)` to create a new message.
  */
 export const ReplyBatchSchema: GenMessage<ReplyBatch> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 10);
+  messageDesc(file_oaas_stream, 12);
 
 /**
  * @generated from message oaas.Reply
@@ -508,7 +570,7 @@ export type Reply = Message<"oaas.Reply"> & {
  * Use `create(ReplySchema)` to create a new message.
  */
 export const ReplySchema: GenMessage<Reply> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 11);
+  messageDesc(file_oaas_stream, 13);
 
 /**
  * @generated from message oaas.LeaderHint
@@ -534,7 +596,7 @@ export type LeaderHint = Message<"oaas.LeaderHint"> & {
  * Use `create(LeaderHintSchema)` to create a new message.
  */
 export const LeaderHintSchema: GenMessage<LeaderHint> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 12);
+  messageDesc(file_oaas_stream, 14);
 
 /**
  * @generated from enum oaas.Consistency
@@ -714,6 +776,13 @@ export const Method = {
    * @generated from enum value: METHOD_LIST_DEAD_LETTERS = 22;
    */
   LIST_DEAD_LETTERS: 22,
+
+  /**
+   * A gateway's long poll at the leader of an object; see AwaitVersionRequest. Refused on DataStream.
+   *
+   * @generated from enum value: METHOD_AWAIT_VERSION = 25;
+   */
+  AWAIT_VERSION: 25,
 } as const;
 
 /**

@@ -19,6 +19,7 @@ export const GATEWAY_ENV = {
   requestTimeoutMs: "REQUEST_TIMEOUT_MS",
   maxPayloadBytes: "MAX_PAYLOAD_BYTES",
   maxConnections: "MAX_CONNECTIONS",
+  maxWatches: "MAX_WATCHES",
   retryAttempts: "RETRY_ATTEMPTS",
   retryBackoffMs: "RETRY_BACKOFF_MS",
   metricsPort: "METRICS_PORT",
@@ -103,6 +104,8 @@ export interface GatewayConfig {
   readonly maxPayloadBytes: number;
   /** Client connections at a time, on both ports together; more are closed at once. */
   readonly maxConnections: number;
+  /** Streams of watches at a time; more are refused. */
+  readonly maxWatches: number;
   /**
    * Further attempts of a call that is idempotent or was surely not sent. Upstream's name; its
    * default is 0 and its retries never ran, ours is 2.
@@ -348,6 +351,7 @@ export function parseGatewayEnv(env: Env): GatewayEnvResult {
       max: 1_000_000,
       otherwise: 10_000,
     }),
+    maxWatches: read.integer(GATEWAY_ENV.maxWatches, { min: 1, max: 1_000_000, otherwise: 5_000 }),
     retryAttempts: read.integer(GATEWAY_ENV.retryAttempts, { min: 0, max: 10, otherwise: 2 }),
     retryBackoffMs: read.integer(GATEWAY_ENV.retryBackoffMs, {
       min: 1,

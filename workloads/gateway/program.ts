@@ -19,13 +19,14 @@ import { MemberPool } from "./calls/member-pool.ts";
 import type { DispatcherOptions, Targets } from "./calls/options.ts";
 import { callersOf } from "./callers.ts";
 import { openTokenVerifier } from "./identity/open.ts";
+import type { GaugeSources } from "./metrics.ts";
 import { GatewayMetrics } from "./metrics.ts";
 import { FileSource } from "./routing/file-source.ts";
 import { findClass } from "./routing/find-class.ts";
 import { identityFromFile, OperatorSource } from "./routing/operator-source.ts";
 import { reportRules } from "./routing/rules-report.ts";
 import { RouteTable } from "./routing/table.ts";
-import type { FrontHandlers } from "./serve/shared-port.ts";
+import type { Front, FrontHandlers } from "./serve/shared-port.ts";
 import { startFront } from "./serve/shared-port.ts";
 import { addServices } from "./serve/grpc-services.ts";
 import type { Exchange } from "./serve/exchange.ts";
@@ -35,6 +36,8 @@ import { serveApi } from "./serve/rest-objects.ts";
 import type { RestOptions } from "./serve/rest.ts";
 import { serveRest } from "./serve/rest.ts";
 import { openTlsPort } from "./serve/tls-port.ts";
+import type { WatchHub } from "./watch/hub.ts";
+import { startWatches } from "./watch/start.ts";
 
 /** A gateway that serves. */
 export interface Gateway {
@@ -137,6 +140,7 @@ function edges(
   config: GatewayConfig,
   parts: {
     readonly dispatcher: Dispatcher;
+    readonly watches: WatchHub;
     readonly table: RouteTable | undefined;
     readonly metrics: GatewayMetrics;
     readonly ready: () => string | undefined;
@@ -147,6 +151,7 @@ function edges(
   const { requestTimeoutMs, maxPayloadBytes } = config;
   const rest: RestOptions = {
     caller: dispatcher,
+    watches: parts.watches,
     maxPayloadBytes,
     ready,
     cors: { origins: config.corsOrigins, credentials: config.corsCredentials },
@@ -192,6 +197,15 @@ function callSettings(
   };
 }
 
+function gaugesOf(front: Front, table: RouteTable | undefined, members: MemberPool): GaugeSources {
+  return {
+    connections: () => front.connectionCount,
+    classes: () => table?.size ?? 0,
+    routes: () => table?.all() ?? [],
+    links: () => members.size,
+  };
+}
+
 /** Starts a gateway. Throws if an address cannot be bound or the certificates cannot be read. */
 export async function startGateway(
   config: GatewayConfig,
@@ -221,7 +235,9 @@ export async function startGateway(
     return sources.table?.loaded === false ? "no routing table was loaded yet" : undefined;
   };
   await sources.start();
-  const handlers = edges(config, { dispatcher, table: sources.table, metrics, ready, log });
+  const { table } = sources;
+  const watches = startWatches(dispatcher, metrics.registry, config.maxWatches);
+  const handlers = edges(config, { dispatcher, watches, table, metrics, ready, log });
   const front = await startFront(config.listen, handlers, {
     log,
     connectionsMax: config.maxConnections,
@@ -229,12 +245,7 @@ export async function startGateway(
     tls,
     onCut: (reason) => metrics.cuts.inc({ reason }),
   });
-  metrics.watch({
-    connections: () => front.connectionCount,
-    classes: () => sources.table?.size ?? 0,
-    routes: () => sources.table?.all() ?? [],
-    links: () => members.size,
-  });
+  metrics.watch(gaugesOf(front, table, members));
   const health =
     config.healthListen === undefined
       ? undefined
@@ -252,6 +263,7 @@ export async function startGateway(
     healthPort: health?.port,
     close: async (graceMs) => {
       ending = true;
+      watches.close();
       await front.close(graceMs);
       await sources.stop();
       tokens.close();

@@ -138,6 +138,11 @@ function gateway(pods: PodValues): Group {
       labels: value("Further labels of the Service.", TEXT_MAP, {}),
     }),
     tls: gatewayTls(),
+    maxWatches: value(
+      "Streams of watches per pod; 5000 if null.",
+      { type: ["integer", "null"], minimum: 1, maximum: 1_000_000 },
+      null,
+    ),
     cors: group("Calls from web pages of other origins.", {
       origins: value('Such as [https://shop.example], or ["*"] for all.', listOf(TEXT), []),
       credentials: value('Whether their cookies count; not with "*".', SWITCH, false),

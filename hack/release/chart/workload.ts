@@ -31,7 +31,10 @@ const FLAGS: Readonly<Record<string, readonly (readonly [flag: string, value: st
       'ternary "false" "" (eq (toString $.Values.rawstor.forceDeletePods) "false")',
     ],
   ],
-  gateway: [["cors-origins", 'join "," ($.Values.gateway.cors).origins']],
+  gateway: [
+    ["max-watches", '$.Values.gateway.maxWatches | int | toString | trimPrefix "0"'],
+    ["cors-origins", 'join "," ($.Values.gateway.cors).origins'],
+  ],
 };
 
 /** Flags without an argument, each with the condition under which it is given. */

@@ -196,6 +196,7 @@ describe("settings of pods and clusters", () => {
         podLabels: { team: "shop", "app.kubernetes.io/name": "other" },
         podSecurityContext: { runAsUser: 1000, fsGroup: null },
         extraArgs: ["--log-level=debug"],
+        maxWatches: 1_000_000,
         cors: { origins: ["https://a.example", "https://b.example"], credentials: true },
         service: { ...service, nodePort: 30080, labels: { team: "shop" } },
       },
@@ -214,7 +215,8 @@ describe("settings of pods and clusters", () => {
       runAsGroup: 65532,
       seccompProfile: { type: "RuntimeDefault" },
     });
-    expect(args("gateway").slice(-3)).toEqual([
+    expect(args("gateway").slice(-4)).toEqual([
+      "--max-watches=1000000",
       "--cors-origins=https://a.example,https://b.example",
       "--cors-credentials",
       "--log-level=debug",

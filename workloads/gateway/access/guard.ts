@@ -26,6 +26,8 @@ export interface Intent {
   readonly object: string;
   /** As the request names it; empty for raw state and for the default function. */
   readonly fn: string;
+  /** A running watch is checked again: it takes no token, and only a refusal is audited. */
+  readonly isRecheck?: boolean;
 }
 
 /** The guard's decision. `open`: the class has no rules, or does not exist. */
@@ -64,7 +66,9 @@ export class Guard {
   ): Admission | Promise<Admission> {
     if (policy === undefined) return OPEN;
     const { rules } = policy;
+    const { isRecheck = false } = intent;
     if (rules === undefined) {
+      if (isRecheck) return OPEN;
       if (policy.rateLimit === undefined || isFromPackage(policy, presented.caller)) return OPEN;
       return this.#overLimit({ ...intent, policy, callerId: "" }) ?? OPEN;
     }
@@ -74,8 +78,8 @@ export class Guard {
       const callerId = who.kind === "refused" ? "" : (who.principal?.id ?? "");
       const call = { policy, method, object, fn, callerId };
       if (who.kind === "refused") return this.#refuse(call, who.reason, who.message);
-      if (who.kind !== "inside") return this.#admitOutside(rules, call, who);
-      if (rules.auditAll) this.audit.allowed(call, presented.caller?.cls);
+      if (who.kind !== "inside") return this.#admitOutside(rules, call, who, isRecheck);
+      if (rules.auditAll && !isRecheck) this.audit.allowed(call, presented.caller?.cls);
       return { kind: "passed", policy, header: who.header };
     };
     const who = (this.#options.authenticate ?? authenticate)(
@@ -86,7 +90,12 @@ export class Guard {
     return "then" in who ? who.then(decide) : decide(who);
   }
 
-  #admitOutside(rules: ClassRules, named: AuditedCall, who: Identity): Admission {
+  #admitOutside(
+    rules: ClassRules,
+    named: AuditedCall,
+    who: Identity,
+    isRecheck: boolean,
+  ): Admission {
     const { policy, method, fn, callerId } = named;
     const id = named.object === "" ? undefined : parseId(policy.objectIds, named.object);
     // Not audited: runners send an invalid id to learn whether the target of a send exists.
@@ -111,9 +120,9 @@ export class Guard {
       return this.#refuse(call, callerId === "" ? "UNAUTHENTICATED" : "ACCESS_DENIED", message);
     }
     // Only admitted calls take a token, so refused ones cannot drain the anonymous bucket.
-    const limited = this.#overLimit(call);
+    const limited = isRecheck ? undefined : this.#overLimit(call);
     if (limited !== undefined) return limited;
-    if (rules.auditAll || rule === "write") this.audit.allowed(call, undefined);
+    if ((rules.auditAll || rule === "write") && !isRecheck) this.audit.allowed(call, undefined);
     const maySeeState = method !== Method.MERGE || rules.read(facts) === undefined;
     const { expiresAtMs = Infinity } = who;
     const isClass = who.kind === "class";

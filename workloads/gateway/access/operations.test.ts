@@ -13,6 +13,7 @@ import type { Exchange } from "../serve/exchange.ts";
 import { addServices } from "../serve/grpc-services.ts";
 import { serveApi } from "../serve/rest-objects.ts";
 import { serveRest } from "../serve/rest.ts";
+import type { WatchRequest } from "../watch/parts.ts";
 import type { Operation } from "./operations.ts";
 import { GRPC_OPERATIONS, METHOD_RULES, restOperation } from "./operations.ts";
 
@@ -40,7 +41,7 @@ function recorder(isRefusing: boolean): Caller & { readonly seen: string[] } {
 
 /** One request for each verb and template that the router matches, found by trying paths. */
 function restRequests(): readonly (readonly [string, string])[] {
-  const words = ["x", "objects", "entries", "batch-set", "invokes", "results", "async"];
+  const words = ["x", "objects", "entries", "batch-set", "invokes", "results", "async", "watches"];
   const found = new Map<string, readonly [string, string]>();
   const visit = (path: string, depth: number): void => {
     const match = matchRoute("OPTIONS", path);
@@ -70,11 +71,14 @@ function serve(method: string, path: string, isRefusing: boolean): readonly stri
       done({ kind: "body", bytes: Buffer.alloc(0) });
     },
     respond: () => undefined,
+    openStream: () => undefined,
     onGone: () => undefined,
   };
   const cors = { origins: [], credentials: false };
   const onFault = (cause: unknown): void => void caller.seen.push(String(cause));
-  const options = { caller, cors, onFault, maxPayloadBytes: 10, ready: () => undefined };
+  const sink = { reply: () => undefined, fail: () => undefined };
+  const watches = { open: ({ call }: WatchRequest) => caller.call(call, sink) };
+  const options = { caller, watches, cors, onFault, maxPayloadBytes: 10, ready: () => undefined };
   serveRest(exchange, options, serveApi);
   return caller.seen;
 }
@@ -82,8 +86,8 @@ function serve(method: string, path: string, isRefusing: boolean): readonly stri
 describe("REST", () => {
   const requests = restRequests();
 
-  it("the search finds the 17 routes under both bases, and the three of health", () => {
-    expect(requests).toHaveLength(2 * 17 + 3);
+  it("the search finds the 18 routes under both bases, and the three of health", () => {
+    expect(requests).toHaveLength(2 * 18 + 3);
   });
 
   it.each(requests)("%s %s", (method, path) => {

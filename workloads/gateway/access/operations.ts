@@ -32,6 +32,7 @@ export const METHOD_RULES: Readonly<Record<Method, RuleName>> = {
   [Method.UNSPECIFIED]: "never",
   [Method.CANCEL]: "never",
   [Method.GROUP]: "never",
+  [Method.AWAIT_VERSION]: "never",
   [Method.OPEN_SESSION]: "never",
   [Method.CLOSE_SESSION]: "never",
   [Method.MOVE_SLOTS]: "never",
@@ -55,6 +56,7 @@ const REST_OPERATIONS: Readonly<
   "invoke-class": { post: Method.INVOKE_FN, put: Method.INVOKE_FN },
   "invoke-object": { post: Method.INVOKE_OBJ, put: Method.INVOKE_OBJ },
   result: { get: Method.GET_INVOCATION },
+  watch: { post: Method.INVOKE_OBJ },
 };
 
 /** The operation of a REST route; undefined if it has none, which the guard refuses. */

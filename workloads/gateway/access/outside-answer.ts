@@ -35,6 +35,14 @@ const OWN_STATUSES: ReadonlySet<number | undefined> = new Set([
   ResponseStatus.APP_ERROR,
 ]);
 
+/** The message of a fault as an outside caller may see it. The audit log gets a hidden one. */
+export function shownMessage(fault: CallFault, call: AuditedCall, audit: Audit): string {
+  const { reason, message } = fault;
+  if (SHOWN_REASONS.has(reason) || outcomeOfFault(fault) !== "system_error") return message;
+  audit.hidden(call, reason, message);
+  return HIDDEN;
+}
+
 /** Filters the answers of one call on their way to the edge. */
 export class OutsideSink implements CallSink {
   readonly #sink: CallSink;
@@ -100,11 +108,7 @@ export class OutsideSink implements CallSink {
   }
 
   #messageOf(fault: CallFault): string {
-    const { reason, message } = fault;
-    if (!SHOWN_REASONS.has(reason) && outcomeOfFault(fault) === "system_error") {
-      this.#audit.hidden(this.#call, reason, message);
-      return HIDDEN;
-    }
+    const message = shownMessage(fault, this.#call, this.#audit);
     const { ids } = this.#call;
     return ids === undefined ? message : message.replaceAll(ids.stored, () => ids.known);
   }

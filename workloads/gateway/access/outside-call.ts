@@ -18,7 +18,8 @@ const AMBIGUOUS: CallFault = {
   reason: "MALFORMED_REQUEST",
   message: "the request is malformed, or names more than one class or object",
 };
-const EXPIRED: CallFault = {
+/** Ends a stream whose caller's token has expired. */
+export const TOKEN_EXPIRED: CallFault = {
   code: GrpcCode.unauthenticated,
   reason: "UNAUTHENTICATED",
   message: "the token has expired",
@@ -56,7 +57,7 @@ function untilExpiry(
 ): () => void {
   const expire = (): void => {
     cancel();
-    sink.fail(EXPIRED);
+    sink.fail(TOKEN_EXPIRED);
   };
   const timer = setTimeout(expire, Math.max(0, leftMs));
   const cancel = start({

@@ -7,6 +7,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { TYPE_NOTE } from "#api/workload/code.ts";
+import { WATCH_OPTION } from "#api/workload/watch.ts";
 import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
 import { WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { hasOneTarget } from "#workloads/core/net/rest/index.ts";
@@ -89,6 +90,8 @@ function rebuiltInvocation(call: GatewayCall, outside: OutsideCall): Uint8Array 
     if (fields.number === PAYLOAD) payload = fields.bytes();
     else if (fields.number === OPTIONS) copyOption(fields.message(), to, outside);
   }
+  if (call.isWatch === true)
+    to.message(OPTIONS, (one) => one.text(1, WATCH_OPTION).text(2, "true"));
   if (payload !== undefined) to.bytes(PAYLOAD, payload);
   return fields.isWhole ? to.finish() : undefined;
 }

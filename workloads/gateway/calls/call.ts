@@ -14,6 +14,10 @@ export interface GatewayCall extends CallSubject {
   readonly timeoutMs: number | undefined;
   /** What the caller says beside the request; absent = nothing. */
   readonly headers?: CallHeaders | undefined;
+  /** A run of a watched method. It keeps its watch option, which an outside call would lose. */
+  readonly isWatch?: boolean;
+  /** It does not wait for the end of an election or a restart, because its sender will retry. */
+  readonly isImpatient?: boolean;
 }
 
 /** What goes with the last reply beside its response. */

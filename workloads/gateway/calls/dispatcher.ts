@@ -6,14 +6,15 @@ import { Method, SessionRequestSchema } from "#api/gen/oaas-stream_pb.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode, withFunction } from "#workloads/core/net/rest/index.ts";
-import type { StreamCall, WireReply } from "#workloads/platform/stream/index.ts";
+import type { StreamCall, StreamClient, WireReply } from "#workloads/platform/stream/index.ts";
 import { failedReply } from "#workloads/platform/stream/index.ts";
 
 import type { Admission } from "../access/guard.ts";
 import { Guard } from "../access/guard.ts";
 import { isInvocation } from "../access/operations.ts";
+import { shownMessage } from "../access/outside-answer.ts";
 import { startOutside } from "../access/outside-call.ts";
-import type { ClassPolicy } from "../access/policy.ts";
+import type { ClassRoute } from "../routing/class-route.ts";
 import type { Caller as CallingClass, ClassSubject } from "../routing/find-class.ts";
 import { findClass } from "../routing/find-class.ts";
 import type { CallSubject, Destination } from "../routing/resolve.ts";
@@ -36,6 +37,8 @@ export class Dispatcher implements Caller {
   readonly leaders = new Leaders();
   readonly sessions = new ClientSessions((at, session, done) => this.#open(at, session, done));
   readonly #guard: Guard;
+  /** Long polls in flight on each link. The number of watches bounds them. */
+  readonly #polls = new WeakMap<StreamClient, number>();
 
   constructor(options: DispatcherOptions) {
     this.options = options;
@@ -45,11 +48,11 @@ export class Dispatcher implements Caller {
   admit(head: CallHead): Admission | Promise<Admission> {
     const { cls, namespace, header } = head;
     const caller = this.#callerOf(head.credential);
-    return this.#guard.admit(this.policyOf({ cls, namespace, caller }), head, { caller, header });
+    return this.#guard.admit(this.routeOf({ cls, namespace, caller }), head, { caller, header });
   }
 
-  /** The policy of the class that a call means now; undefined if there is none. */
-  policyOf(subject: ClassSubject): ClassPolicy | undefined {
+  /** The class that a call means now; undefined if there is none. */
+  routeOf(subject: ClassSubject): ClassRoute | undefined {
     const { targets } = this.options;
     return targets.kind === "routed" ? findClass(targets.routes, subject) : undefined;
   }
@@ -59,6 +62,23 @@ export class Dispatcher implements Caller {
     const { targets, hash } = this.options;
     if (targets.kind === "routed") return resolveCall(targets.routes, subject, hash);
     return resolveStandalone(targets, subject);
+  }
+
+  /** Where a client's call would go now, given the credential in its headers. */
+  destinationOf(call: GatewayCall): Destination {
+    return this.resolve(named(call, this.options.callerOf));
+  }
+
+  /** The fault as the caller of this call may see it. */
+  shownTo({ method, pass }: GatewayCall, fault: CallFault): CallFault {
+    if (pass?.outside === undefined) return fault;
+    const call = { ...pass.outside, policy: pass.policy, method };
+    return { ...fault, message: shownMessage(fault, call, this.#guard.audit) };
+  }
+
+  /** Starts a call that no client has made, and that the metrics of calls leave out. */
+  callForItself(call: GatewayCall, sink: CallSink): () => void {
+    return this.#run(call, sink, undefined);
   }
 
   /** Starts a call; answers how to cancel it (the sink hears nothing after that). */
@@ -110,12 +130,23 @@ export class Dispatcher implements Caller {
       onReply(failedReply(0, GrpcCode.unavailable, "INVALID_LINK", link));
       return () => undefined;
     }
-    if (link.inflight >= MEMBER_CALLS_MAX) {
+    if (call.method === Method.AWAIT_VERSION) return this.#poll(link, call, onReply);
+    if (link.inflight - (this.#polls.get(link) ?? 0) >= MEMBER_CALLS_MAX) {
       const message = "too many calls of this member are in flight";
       onReply(failedReply(0, GrpcCode.resourceExhausted, "OVERLOADED", message));
       return () => undefined;
     }
     return link.call(call, onReply);
+  }
+
+  #poll(link: StreamClient, call: StreamCall, onReply: (reply: WireReply) => void): () => void {
+    const count = (change: number): void =>
+      void this.#polls.set(link, (this.#polls.get(link) ?? 0) + change);
+    count(1);
+    return link.call(call, (reply) => {
+      if (!reply.more) count(-1);
+      onReply(reply);
+    });
   }
 
   #open(
@@ -128,7 +159,7 @@ export class Dispatcher implements Caller {
     const subject = { method: Method.OPEN_SESSION, cls, partition, zeroIsNone: false };
     const place = namespace === "" ? subject : { ...subject, namespace };
     const call = { ...place, object: "", fn: "", request, timeoutMs };
-    this.#run(call, { reply: () => done(undefined), fail: done }, undefined);
+    this.callForItself(call, { reply: () => done(undefined), fail: done });
   }
 
   /** Every member that owns something, once; with `open`, only those of open classes. */

@@ -50,8 +50,12 @@ const READS: ReadonlySet<number> = new Set([
   Method.GET_INVOCATION,
 ]);
 
-/** Opening a session that is open keeps it. */
-const REPEATABLE: ReadonlySet<number> = new Set([...READS, Method.OPEN_SESSION]);
+/** These go to the leader and can be repeated: opening a session that is open keeps it. */
+const REPEATABLE: ReadonlySet<number> = new Set([
+  ...READS,
+  Method.OPEN_SESSION,
+  Method.AWAIT_VERSION,
+]);
 
 const WRITES: ReadonlySet<number> = new Set([
   Method.SET,
@@ -466,7 +470,8 @@ export class CallRun {
   #again(mayPass: boolean): boolean {
     if (this.#ended) return true;
     if (this.#delivered) return false;
-    return this.#retries.again(this.#deadlineAtMs, mayPass, () => this.start());
+    const mayWait = mayPass && this.#call.isImpatient !== true;
+    return this.#retries.again(this.#deadlineAtMs, mayWait, () => this.start());
   }
 
   #note({ code, reason, message }: CallFault): void {

@@ -39,6 +39,8 @@ export interface FunctionTarget {
   readonly defaultArgs: Uint8Array;
   /** What must be true of a call; undefined: nothing. */
   readonly condition: Condition | undefined;
+  /** Changes with what can give the same object and request another result, such as the code. */
+  readonly revision: string;
 }
 
 /** A member that holds a partition. */
@@ -62,6 +64,8 @@ export interface ClassRoute extends ClassPolicy {
   readonly links: readonly string[];
   /** Every member that holds a partition, by partition; empty where the table names none. */
   readonly replicas: readonly (readonly ReplicaLink[])[];
+  /** "Basic", "Mst" or "Raft"; empty for a class without data. */
+  readonly shardType: string;
   /** Whether a partition's replicas have a leader that takes the writes. */
   readonly hasLeaders: boolean;
   /** host:port of a link that answers for every partition. */
@@ -116,18 +120,19 @@ export function indexClass(entry: ClsRouting): IndexResult {
       slots,
       links,
       replicas,
+      shardType: entry.shardType,
       hasLeaders: entry.shardType === "Raft",
       anyLink: entry.linkAddress,
       linkIdentity: entry.linkIdentity,
       disabled: entry.protection?.disabled ?? entry.exactIds?.disabled ?? entry.disabled,
-      functions: new Map(entry.functions.map((fn) => [fn.name, indexFunction(fn)])),
+      functions: new Map(entry.functions.map((fn) => [fn.name, indexFunction(fn, entry)])),
       origins: entry.origins,
       rulesDigest: rulesDigest(entry.namespace, entry.name.replace(/^.*\//, ""), entry),
     },
   };
 }
 
-function indexFunction(fn: FunctionRoute): FunctionTarget {
+function indexFunction(fn: FunctionRoute, { codeRevision }: ClsRouting): FunctionTarget {
   return {
     name: fn.name,
     url: fn.url,
@@ -143,6 +148,7 @@ function indexFunction(fn: FunctionRoute): FunctionTarget {
     latencyGoalMs: fn.latencyGoalMs,
     defaultArgs: encodeDefaultArgs(fn.defaultArgs),
     condition: conditionOf(fn.condition),
+    revision: JSON.stringify([codeRevision, fn.url, fn.condition, fn.defaultArgs]),
   };
 }
 

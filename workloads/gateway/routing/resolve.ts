@@ -106,6 +106,9 @@ export function resolveStandalone(
   };
 }
 
+/** The gateway makes these calls for itself, without a pass; no edge serves them. */
+const OWN_METHODS: ReadonlySet<number> = new Set([Method.OPEN_SESSION, Method.AWAIT_VERSION]);
+
 /** Decides where a call goes. */
 export function resolveCall(routes: Routes, subject: CallSubject, hash: Hasher): Destination {
   const route = findClass(routes, subject);
@@ -115,8 +118,7 @@ export function resolveCall(routes: Routes, subject: CallSubject, hash: Hasher):
     }
     return { kind: "fault", fault: noClass(routes, subject) };
   }
-  // The gateway opens sessions for itself; no edge serves that method.
-  if (!mayReach(subject.pass, route) && subject.method !== Method.OPEN_SESSION) {
+  if (!mayReach(subject.pass, route) && !OWN_METHODS.has(subject.method)) {
     return { kind: "fault", fault: RULES_CHANGED };
   }
   if (route.disabled) {

@@ -5,7 +5,7 @@ import type { BodyResult } from "#workloads/platform/bytes/index.ts";
  * One REST request and its response, the same for HTTP/1.1 (http1-exchange.ts) and HTTP/2
  * (http2-exchange.ts), so that there is one handler.
  *
- * `respond` may be called once; later calls do nothing.
+ * Only the first call of `respond` or `openStream` answers; later calls do nothing.
  */
 export interface Exchange {
   readonly method: string;
@@ -21,8 +21,28 @@ export interface Exchange {
     headers: Readonly<Record<string, string>>,
     body?: Uint8Array | string,
   ): void;
-  /** Called if the client goes away before it was answered. */
+  /**
+   * Answers 200 with a body that is written piece by piece. `onDrained` is called when the stream
+   * stops being busy. Undefined if the request was answered or the client has gone.
+   */
+  openStream(
+    headers: Readonly<Record<string, string>>,
+    onDrained: () => void,
+  ): ResponseStream | undefined;
+  /** Called if the client goes away before it was answered, or before its stream was ended. */
   onGone(listener: () => void): void;
+}
+
+/** The body of a streamed response. */
+export interface ResponseStream {
+  /** Some of what was written still waits in this process. */
+  readonly isBusy: boolean;
+  /** The bytes must not change afterwards. */
+  write(bytes: Uint8Array): void;
+  /** Ends the response after these last bytes. */
+  end(bytes?: Uint8Array): void;
+  /** Ends the response at once, and drops what has not left. */
+  abort(): void;
 }
 
 /** Path and query of a request's target, which may be a whole URL. */

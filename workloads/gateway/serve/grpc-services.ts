@@ -182,7 +182,7 @@ function statsOf(options: GrpcServicesOptions): Serve {
 
 function isProtected({ dispatcher }: GrpcServicesOptions, shard: ShardStats): boolean {
   const namespace = shard.namespace === "" ? undefined : shard.namespace;
-  return dispatcher.policyOf({ cls: shard.collection, namespace })?.rules !== undefined;
+  return dispatcher.routeOf({ cls: shard.collection, namespace })?.rules !== undefined;
 }
 
 function byCollection(a: ShardStats, b: ShardStats): number {

@@ -4,7 +4,7 @@ import type { HeaderSource } from "#workloads/core/net/rest/index.ts";
 import type { BodyResult } from "#workloads/platform/bytes/index.ts";
 import { RequestBody } from "#workloads/platform/bytes/index.ts";
 
-import type { Exchange } from "./exchange.ts";
+import type { Exchange, ResponseStream } from "./exchange.ts";
 import { splitTarget } from "./exchange.ts";
 import type { Http1Message } from "./http1-message.ts";
 
@@ -42,6 +42,8 @@ export class Http1Exchange implements Exchange {
   #expectsContinue: boolean;
   #onGone: (() => void) | undefined;
   #isAnswered = false;
+  /** Set by `openStream`; reset when the stream ends or the client goes. */
+  #isStreaming = false;
 
   constructor(
     request: Http1Message,
@@ -111,6 +113,41 @@ export class Http1Exchange implements Exchange {
     if (socket.writableLength > 0) socket.setTimeout(UNREAD_MS_MAX);
   }
 
+  openStream(
+    headers: Readonly<Record<string, string>>,
+    onDrained: () => void,
+  ): ResponseStream | undefined {
+    if (this.#isAnswered) return undefined;
+    const { socket } = this.#request;
+    const response = this.#response;
+    response.writeHead(200, headers);
+    this.#isAnswered = this.#isStreaming = true;
+    this.#body.drop();
+    let unsent = 0;
+    const sent = (): void => {
+      unsent -= 1;
+      if (unsent === 0 && this.#isStreaming) this.run(onDrained);
+    };
+    return {
+      get isBusy() {
+        return unsent > 0;
+      },
+      write: (bytes) => {
+        unsent += 1;
+        response.write(bytes, sent);
+      },
+      end: (bytes) => {
+        this.#isStreaming = false;
+        response.end(bytes);
+        if (socket.writableLength > 0) socket.setTimeout(UNREAD_MS_MAX);
+      },
+      abort: () => {
+        this.#isStreaming = false;
+        socket.destroy();
+      },
+    };
+  }
+
   onGone(listener: () => void): void {
     const before = this.#onGone;
     this.#onGone =
@@ -124,8 +161,9 @@ export class Http1Exchange implements Exchange {
 
   /** For the connection: it is no more. */
   gone(): void {
-    if (this.#isAnswered) return;
+    if (this.#isAnswered && !this.#isStreaming) return;
     this.#isAnswered = true;
+    this.#isStreaming = false;
     this.#body.gone();
     this.run(() => this.#onGone?.());
   }

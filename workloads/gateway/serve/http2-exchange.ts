@@ -1,10 +1,10 @@
 import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
-import { encodeFields, fieldOf, joinedValues } from "#workloads/core/net/http2/index.ts";
+import { encodeFields, fieldOf, Http2Code, joinedValues } from "#workloads/core/net/http2/index.ts";
 import type { HeaderSource } from "#workloads/core/net/rest/index.ts";
 import type { BodyResult } from "#workloads/platform/bytes/index.ts";
 import { RequestBody } from "#workloads/platform/bytes/index.ts";
 
-import type { Exchange } from "./exchange.ts";
+import type { Exchange, ResponseStream } from "./exchange.ts";
 import { splitTarget } from "./exchange.ts";
 
 /** For a client that sends its body when it was asked for it (RFC 9110, 10.1.1). */
@@ -25,6 +25,8 @@ export class Http2Exchange implements Exchange, StreamListener {
   #onGone: (() => void) | undefined;
   readonly #expectsContinue: boolean;
   #isAnswered = false;
+  /** Set by `openStream`; reset when the stream ends or the client goes. */
+  #onDrained: (() => void) | undefined;
 
   constructor(stream: Stream, fields: FieldList) {
     const { path, query } = splitTarget(fieldOf(fields, ":path") ?? "/");
@@ -60,6 +62,32 @@ export class Http2Exchange implements Exchange, StreamListener {
     if (hasBody) this.#stream.send(body, true);
   }
 
+  openStream(
+    headers: Readonly<Record<string, string>>,
+    onDrained: () => void,
+  ): ResponseStream | undefined {
+    if (this.#isAnswered) return undefined;
+    this.#isAnswered = true;
+    this.#onDrained = onDrained;
+    this.#body.drop();
+    const stream = this.#stream;
+    stream.sendFields(encodeFields([":status", "200", ...Object.entries(headers).flat()]), false);
+    return {
+      get isBusy() {
+        return stream.unsentBytes > 0;
+      },
+      write: (bytes) => stream.send(bytes),
+      end: (bytes = new Uint8Array(0)) => {
+        this.#onDrained = undefined;
+        stream.send(bytes, true);
+      },
+      abort: () => {
+        this.#onDrained = undefined;
+        stream.reset(Http2Code.cancel);
+      },
+    };
+  }
+
   onGone(listener: () => void): void {
     this.#onGone = listener;
   }
@@ -75,9 +103,15 @@ export class Http2Exchange implements Exchange, StreamListener {
   }
 
   /** For the stream. */
+  drained(): void {
+    this.#onDrained?.();
+  }
+
+  /** For the stream. */
   gone(): void {
-    if (this.#isAnswered) return;
+    if (this.#isAnswered && this.#onDrained === undefined) return;
     this.#isAnswered = true;
+    this.#onDrained = undefined;
     this.#body.gone();
     this.#onGone?.();
   }

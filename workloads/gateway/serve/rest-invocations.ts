@@ -178,7 +178,7 @@ function placeOf({
 }
 
 /** A function's answer: its payload under the status that its ResponseStatus stands for. */
-function answerInvocation(call: RestCall, response: Response | undefined): void {
+export function answerInvocation(call: RestCall, response: Response | undefined): void {
   if (response === undefined) {
     call.fault(restFault(502, "DECODE_ERROR", "the function gave no answer"));
     return;

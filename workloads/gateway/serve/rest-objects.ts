@@ -54,6 +54,7 @@ import {
 import { base64 } from "./base64.ts";
 import { objectIdsAt, withCheckedId } from "./rest-ids.ts";
 import { serveInvoke, serveResult } from "./rest-invocations.ts";
+import { serveWatch } from "./rest-watches.ts";
 import type { ApiRoute, RestCall } from "./rest.ts";
 import { encoded, headerOf, reader } from "./rest.ts";
 
@@ -98,6 +99,9 @@ function serveAdmitted(call: RestCall, route: ApiRoute): void {
     case "invoke-class":
     case "invoke-object":
       serveInvoke(call, route);
+      return;
+    case "watch":
+      serveWatch(call, route);
       return;
     case "result":
       serveResult(call, route);

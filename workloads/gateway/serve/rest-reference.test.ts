@@ -29,6 +29,7 @@ const BASES: Readonly<Record<RestRoute["kind"], string>> = {
   "invoke-class": BASE,
   "invoke-object": BASE,
   result: BASE,
+  watch: BASE,
 };
 
 function routesAt(method: string, path: string): readonly RestRoute[] {

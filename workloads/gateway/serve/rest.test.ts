@@ -26,6 +26,7 @@ function serve(
     headers: {},
     readBody: (_bytesMax, done) => void later.push(() => done({ kind: "body", bytes: BODY })),
     respond: (status) => void statuses.push(status),
+    openStream: () => undefined,
     onGone: () => undefined,
   };
   const options = {
@@ -37,6 +38,7 @@ function serve(
         return () => undefined;
       },
     },
+    watches: { open: () => () => undefined },
     maxPayloadBytes: 10,
     ready: () => undefined,
     cors: { origins: [], credentials: false },

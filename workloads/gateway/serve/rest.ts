@@ -32,12 +32,14 @@ import { GrpcFailure, inflateInTurn } from "#workloads/platform/grpc/index.ts";
 import type { Admission } from "../access/guard.ts";
 import { restOperation } from "../access/operations.ts";
 import type { Pass } from "../access/pass.ts";
-import type { Caller, ReplyAbout } from "../calls/call.ts";
-import type { Exchange } from "./exchange.ts";
+import type { Caller, CallHead, ReplyAbout } from "../calls/call.ts";
+import type { WatchHub } from "../watch/hub.ts";
+import type { Exchange, ResponseStream } from "./exchange.ts";
 
 /** What the REST edge works with. */
 export interface RestOptions {
   readonly caller: Caller;
+  readonly watches: Pick<WatchHub, "open">;
   readonly maxPayloadBytes: number;
   /** undefined = ready, else why not. */
   readonly ready: () => string | undefined;
@@ -62,6 +64,8 @@ type Headers = Readonly<Record<string, string>>;
 const TEXT = { "content-type": "text/plain; charset=utf-8" };
 const JSON_TYPE = { "content-type": "application/json" };
 const NO_HEADERS: Headers = {};
+/** The largest body of a watch, which the gateway keeps for as long as the stream is open. */
+const WATCH_BYTES_MAX = 16 * 1024;
 /** No cache may give the answer of a protected class to another caller. */
 const UNCACHED = { "cache-control": "no-store" };
 
@@ -129,6 +133,7 @@ export class RestCall {
   /** What the caller says beside the request. */
   readonly headers: CallHeaders | undefined;
   readonly #startedMs = performance.now();
+  readonly #bodyBytesMax: number;
   #about: ReplyAbout | undefined;
   #isAnswered = false;
   /** Set by {@link RestCall.admit} for a protected class. */
@@ -143,6 +148,7 @@ export class RestCall {
       readonly template: string;
       readonly timeoutMs: number | undefined;
       readonly headers: CallHeaders | undefined;
+      readonly isWatch?: boolean;
     },
   ) {
     this.exchange = exchange;
@@ -150,20 +156,42 @@ export class RestCall {
     this.template = about.template;
     this.timeoutMs = about.timeoutMs;
     this.headers = about.headers;
+    const { maxPayloadBytes: bytesMax } = options;
+    this.#bodyBytesMax = about.isWatch === true ? Math.min(bytesMax, WATCH_BYTES_MAX) : bytesMax;
+  }
+
+  /** The guard's permission; undefined for an open class. */
+  get pass(): Pass | undefined {
+    return this.#pass;
   }
 
   /** Answers, and updates the metrics; later answers do nothing. */
   respond(status: number, headers: Headers = NO_HEADERS, body?: Uint8Array | string): void {
     if (this.#isAnswered) return;
     this.#isAnswered = true;
+    this.exchange.respond(status, this.#fieldsOf(headers), body);
+    this.#count(status);
+  }
+
+  /** Answers 200 with a stream; see {@link Exchange.openStream}. */
+  openStream(headers: Headers, onDrained: () => void): ResponseStream | undefined {
+    this.#isAnswered = true;
+    const stream = this.exchange.openStream(this.#fieldsOf(headers), onDrained);
+    if (stream !== undefined) this.#count(200);
+    return stream;
+  }
+
+  #fieldsOf(headers: Headers): Headers {
     const about = this.#about;
     const told = about === undefined ? headers : { ...headers, ...aboutHeaders(about) };
-    const own = this.#pass === undefined ? told : { ...told, ...UNCACHED };
+    const own = this.#pass === undefined ? told : { ...UNCACHED, ...told };
     const { cors } = this.options;
     const isForPage =
       this.exchange.headers["origin"] !== undefined && !("access-control-allow-origin" in headers);
-    const fields = isForPage ? { ...own, ...corsHeaders(cors, this.exchange.headers, own) } : own;
-    this.exchange.respond(status, fields, body);
+    return isForPage ? { ...own, ...corsHeaders(cors, this.exchange.headers, own) } : own;
+  }
+
+  #count(status: number): void {
     this.options.onResponse?.({
       method: this.exchange.method,
       template: this.template,
@@ -202,10 +230,10 @@ export class RestCall {
     this.respond(fault.status, headers, renderFault(fault));
   }
 
-  /** Asks the guard. Answers a refusal itself, else calls `serve`. */
-  admit(route: ApiRoute, serve: () => void): void {
+  /** The request as the guard sees it. */
+  headOf(route: ApiRoute): CallHead {
     const operation = restOperation(route);
-    const admission = this.options.caller.admit({
+    return {
       method: typeof operation === "number" ? operation : Method.UNSPECIFIED,
       cls: route.scope.cls,
       namespace: route.scope.namespace,
@@ -213,14 +241,19 @@ export class RestCall {
       fn: "fn" in route ? route.fn : "",
       credential: this.headers?.caller,
       header: (name) => headerOf(this.exchange, name),
-    });
+    };
+  }
+
+  /** Asks the guard. Answers a refusal itself, else calls `serve`. */
+  admit(route: ApiRoute, serve: () => void): void {
+    const admission = this.options.caller.admit(this.headOf(route));
     if (!("then" in admission)) {
       this.#proceed(admission, serve);
       return;
     }
     // HTTP/2 drops what arrives before it is asked for, and the token's check takes longer.
     if (route.verb === "put" || route.verb === "post") {
-      const limit = this.options.maxPayloadBytes;
+      const limit = this.#bodyBytesMax;
       this.#earlyBody = new Promise((resolve) => this.exchange.readBody(limit, resolve));
     }
     let isGone = false;
@@ -241,7 +274,7 @@ export class RestCall {
 
   /** Reads the body, inflated if it was compressed; answers 413 and 415 itself. */
   withBody(use: (body: Buffer) => void): void {
-    const limit = this.options.maxPayloadBytes;
+    const limit = this.#bodyBytesMax;
     const coding = contentCoding(headerOf(this.exchange, "content-encoding"));
     if (coding === "unknown") {
       const text = `the body may be compressed by ${CONTENT_CODINGS}`;
@@ -272,7 +305,7 @@ export class RestCall {
   }
 
   #inflate(bytes: Buffer, encoding: string, use: (body: Buffer) => void): void {
-    const bytesMax = this.options.maxPayloadBytes;
+    const bytesMax = this.#bodyBytesMax;
     const message = { bytes, encoding, bytesMax, isWanted: () => !this.#isAnswered };
     inflateInTurn(message, (result) => {
       if (!(result instanceof GrpcFailure)) this.run(() => use(result));
@@ -340,7 +373,8 @@ export function serveRest(
   const timeoutMs = wish.kind === "ok" ? wish.timeoutMs : undefined;
   const said = readCallHeaders((name) => headerOf(exchange, name));
   const headers = said.kind === "ok" ? said.headers : undefined;
-  const call = new RestCall(exchange, options, { template, timeoutMs, headers });
+  const isWatch = match.kind === "route" && match.route.kind === "watch";
+  const call = new RestCall(exchange, options, { template, timeoutMs, headers, isWatch });
   if (options.cors.origins.length > 0 && isPreflight(exchange.method, exchange.headers)) {
     answerPreflight(call);
     return;

@@ -98,6 +98,7 @@ function leadersOf(collection: ServedCollection): Map<number, bigint> {
 const HINTS_MAX = 2;
 
 const READS: ReadonlySet<Method> = new Set([
+  Method.AWAIT_VERSION,
   Method.GET,
   Method.GET_VALUE,
   Method.LIST_VALUES,

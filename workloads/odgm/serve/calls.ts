@@ -11,6 +11,7 @@ import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";
 import { decodeSessionRequest, identityOf, tokenOf } from "../base/request-identity.ts";
+import { nodeTime } from "../base/timers.ts";
 import { answerDeadLetters } from "../events/dead-letters.ts";
 import { answerEvent } from "../events/function-ends.ts";
 import { Invoker } from "../events/invoker.ts";
@@ -26,6 +27,7 @@ import { answerGroup } from "../member/group-answer.ts";
 import type { Member } from "../member/member.ts";
 import { answerMove } from "../moves/move-target.ts";
 import type { ReadWish, Shard } from "../shards/shard.ts";
+import { VersionPolls } from "../watch/version-polls.ts";
 import type { ObjectAccess } from "./answers.ts";
 import { answerRead, answerWrite, forCaller } from "./answers.ts";
 import { withClassRules, hiddenFromCaller } from "./class-state.ts";
@@ -53,6 +55,7 @@ export class Calls {
   readonly #decoding: DecodeSettings;
   readonly #invocations: Invocations;
   readonly #callers: Callers | undefined;
+  readonly #polls: VersionPolls;
   readonly #waits = new RetryWaits();
   /** For calls that this member makes by itself. */
   readonly invoker: Invoker;
@@ -67,6 +70,7 @@ export class Calls {
     this.#decoding = { ...settings, objectIdsOf: (cls) => member.collection(cls).objectIds };
     this.#callers = parts.callers;
     this.#invocations = new Invocations({ ...parts, member }, settings, log);
+    this.#polls = new VersionPolls(member, settings, nodeTime);
     this.invoker = new Invoker(
       (call, respond) => this.handle(call, respond),
       (cls) => member.collections.find(({ name }) => name === cls)?.spec.shardType !== "Mst",
@@ -76,6 +80,7 @@ export class Calls {
   /** Begins nothing more by itself; calls that wait for something are tried once more. */
   close(): void {
     this.#waits.close();
+    this.#polls.close();
     this.#invocations.close();
   }
 
@@ -130,6 +135,8 @@ export class Calls {
         return this.#withRetries(call, respond, (now, answer) =>
           answerLookup(this.#member, now, this.#settings, answer),
         );
+      case Method.AWAIT_VERSION:
+        return this.#polls.answer(this.#admit(call), respond);
       case Method.OPEN_SESSION:
       case Method.CLOSE_SESSION:
         return this.#session(this.#admit(call), respond);

@@ -57,6 +57,7 @@ export const LINK_REQUIREMENTS: Readonly<Record<Method, LinkRequirement>> = {
   [Method.STATS]: "filtered",
   [Method.CAPABILITIES]: "certificate",
   [Method.CANCEL]: "certificate",
+  [Method.AWAIT_VERSION]: "certificate",
   [Method.OPEN_SESSION]: "certificate",
   [Method.CLOSE_SESSION]: "certificate",
   [Method.GROUP]: "certificate",

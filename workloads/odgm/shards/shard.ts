@@ -13,7 +13,7 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { ShardInvocations } from "./invocations.ts";
 import type { ShardEvents } from "./shard-events.ts";
-import type { ShardSlots, SlotPlaces } from "./slots.ts";
+import type { ChangeListener, ShardSlots, SlotPlaces } from "./slots.ts";
 
 /** An object as a reader sees it. */
 export interface StoredObject {
@@ -155,6 +155,8 @@ export interface Shard {
   ): { readonly version: number; readonly entries: readonly Entry[]; readonly more: boolean };
   /** At most `limit` objects after `after` whose id starts with `prefix`, in byte order. */
   listObjects(page: PageOf): readonly ObjectItem[];
+  /** Sets the one listener for changes. Absent with several writers. */
+  listen?(listener: ChangeListener | undefined): void;
   /** A message of another replica. Answers at most once. */
   receive(from: string, payload: Uint8Array, answer: (payload: Uint8Array) => void): void;
   /**

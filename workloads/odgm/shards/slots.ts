@@ -20,6 +20,28 @@ export interface SlotWatcher {
   recordWritten(key: Uint8Array): void;
 }
 
+/** Hears of changes of objects. They can be read once {@link ShardSlots.whenSettled} says so. */
+export interface ChangeListener {
+  objectWritten(id: string): void;
+  /** A move or a restore may have replaced objects, or taken them away. */
+  slotsChanged(): void;
+}
+
+/** One watcher that also tells the listener of objects; undefined if there is neither. */
+export function withListener(
+  watcher: SlotWatcher | undefined,
+  listener: ChangeListener | undefined,
+): SlotWatcher | undefined {
+  if (listener === undefined) return watcher;
+  return {
+    objectWritten: (id) => {
+      watcher?.objectWritten(id);
+      listener.objectWritten(id);
+    },
+    recordWritten: (key) => watcher?.recordWritten(key),
+  };
+}
+
 /** Which slots a shard serves. */
 export interface SlotPlaces {
   /** Slot by slot, as of what is known here; `incoming` are moves that bring some. */

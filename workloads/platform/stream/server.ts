@@ -30,7 +30,7 @@ export interface Responder {
  */
 export type StreamHandler = (call: WireCall, respond: Responder) => (() => void) | undefined;
 
-/** Reading from a stream pauses while this many of its calls are running. */
+/** Reading from a stream pauses while this many of its calls, long polls apart, are running. */
 const INFLIGHT_MAX = 4096;
 /** Reading from a stream pauses while the requests of its running calls exceed this size. */
 const INFLIGHT_BYTES_MAX = 16 * 1024 * 1024;
@@ -55,14 +55,16 @@ class RunningCall extends Timed implements Responder {
   readonly id: number;
   readonly bytes: number;
   readonly endsAtMs: number;
+  readonly isLongPoll: boolean;
   cancel: (() => void) | undefined;
   hasEnded = false;
   readonly #exchange: Exchange;
 
-  constructor(exchange: Exchange, { id, request, deadlineMs }: WireCall) {
+  constructor(exchange: Exchange, { id, method, request, deadlineMs }: WireCall) {
     super();
     this.#exchange = exchange;
     this.id = id;
+    this.isLongPoll = method === Method.AWAIT_VERSION;
     this.bytes = request.byteLength;
     this.endsAtMs = performance.now() + deadlineMs;
   }
@@ -90,6 +92,8 @@ class Exchange implements CallListener {
   readonly #inflight = new Map<number, RunningCall>();
   readonly #assemblies = new Assemblies(GRPC_MESSAGE_BYTES_MAX);
   #inflightBytes = 0;
+  /** Running calls that only wait. Their handler bounds them; they must not block the others. */
+  #longPolls = 0;
   readonly #outbox: Outbox<WireReply>;
   /**
    * Set when the client ends its side of the stream (`end`) or the server shuts down (`closing`);
@@ -199,6 +203,7 @@ class Exchange implements CallListener {
     if (running.hasEnded) return;
     this.#inflight.set(call.id, running);
     this.#inflightBytes += running.bytes;
+    if (running.isLongPoll) this.#longPolls += 1;
     if (call.deadlineMs > 0) systemDeadlines.add(running);
   }
 
@@ -222,7 +227,9 @@ class Exchange implements CallListener {
     if (running.hasEnded) return false;
     running.hasEnded = true;
     systemDeadlines.delete(running);
-    if (this.#inflight.delete(running.id)) this.#inflightBytes -= running.bytes;
+    if (!this.#inflight.delete(running.id)) return true;
+    this.#inflightBytes -= running.bytes;
+    if (running.isLongPoll) this.#longPolls -= 1;
     return true;
   }
 
@@ -267,7 +274,7 @@ class Exchange implements CallListener {
 
   #isOverloaded(): boolean {
     return (
-      this.#inflight.size >= INFLIGHT_MAX ||
+      this.#inflight.size - this.#longPolls >= INFLIGHT_MAX ||
       this.#inflightBytes > INFLIGHT_BYTES_MAX ||
       this.#outbox.queuedBytes > UNSENT_BYTES_MAX
     );

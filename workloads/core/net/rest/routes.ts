@@ -10,6 +10,7 @@
 //   /api/class/{cls}[/{pid}]/objects/{oid}/invokes[/{fn}]      POST
 //   .../objects/{oid}/invokes/{fn}/async/{id}                  PUT
 //   .../objects/{oid}/results/{fn}/async/{id}                  GET
+//   /api/class/{cls}[/{pid}]/objects/{oid}/watches/{fn}        POST
 //   /api/class/{cls}[/{pid}]/objects/{oid}/entries             GET
 //   /api/class/{cls}[/{pid}]/objects/{oid}/entries/{key}       GET PUT DELETE
 //   /api/class/{cls}[/{pid}]/objects/{oid}/batch-set           POST
@@ -59,6 +60,12 @@ export type RestRoute = { readonly template: string; readonly verb: RestVerb } &
       readonly object: string;
       readonly fn: string;
       readonly id: string;
+    }
+  | {
+      readonly kind: "watch";
+      readonly scope: RestScope;
+      readonly object: string;
+      readonly fn: string;
     }
   | { readonly kind: "object"; readonly scope: RestScope; readonly object: string }
   | { readonly kind: "entries"; readonly scope: RestScope; readonly object: string }
@@ -203,6 +210,7 @@ function matchObjectPath({ method, scope, base, rest }: ClassPath): RouteMatch {
   if (part === undefined) return route({ kind: "object", template, verb, scope, object });
   if (part === "batch-set") return route({ kind: "batch-set", template, verb, scope, object });
   if (name === undefined) return route({ kind: "entries", template, verb, scope, object });
+  if (part === "watches") return route({ kind: "watch", template, verb, scope, object, fn: name });
   return route({ kind: "entry", template, verb, scope, object, key: name });
 }
 
@@ -230,6 +238,7 @@ function objectShape(rest: readonly string[]): ObjectShape | undefined {
   }
   if (rest.length !== 3 || name === "") return undefined;
   if (part === "entries") return { suffix: "/entries/{key}", allow: "write" };
+  if (part === "watches") return { suffix: "/watches/{fn}", allow: "post" };
   return undefined;
 }
 

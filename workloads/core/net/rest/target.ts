@@ -30,8 +30,8 @@ const FN_TAG = (4 << 3) | 2;
 const STATUS_TAG = 2 << 3;
 
 /**
- * Field numbers by method (api/proto/oprc-{data,invoke}.proto, oaas-invocation.proto); 0 = has no
- * such field.
+ * Field numbers by method (api/proto/oprc-{data,invoke}.proto, oaas-{invocation,stream}.proto); 0 =
+ * has no such field.
  */
 const LAYOUTS: Readonly<Record<number, Layout>> = {
   [Method.GET]: { cls: 1, partition: 2, object: 4, objectNumber: 3, fn: NONE },
@@ -46,6 +46,7 @@ const LAYOUTS: Readonly<Record<number, Layout>> = {
   [Method.LIST_VALUES]: { cls: 1, partition: 2, object: 4, objectNumber: 3, fn: NONE },
   [Method.INVOKE_FN]: { cls: 3, partition: 1, object: NONE, objectNumber: NONE, fn: 4 },
   [Method.INVOKE_OBJ]: { cls: 3, partition: 1, object: 7, objectNumber: 2, fn: 4 },
+  [Method.AWAIT_VERSION]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
   [Method.GET_INVOCATION]: { cls: 1, partition: 2, object: 3, objectNumber: NONE, fn: NONE },
 };
 

@@ -3,6 +3,7 @@
 import { assert } from "#api/base/index.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
 import { entriesBefore, hasTriggers } from "#workloads/core/grid/events/index.ts";
+import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
 import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
 import type {
   ObjectChange,
@@ -56,6 +57,7 @@ import type {
   WriteOptions,
   WriteOutcome,
 } from "../shard.ts";
+import type { ChangeListener } from "../slots.ts";
 import { hasHere, refusalOfMark } from "../slots.ts";
 import { BasicInvocations } from "./basic-invocations.ts";
 import type { PendingObject } from "./basic-records.ts";
@@ -90,6 +92,7 @@ export class BasicShard implements Shard, CommitMember {
   readonly slots: BasicSlots;
   readonly events: LocalEvents;
   readonly invocations: BasicInvocations;
+  #listener: ChangeListener | undefined;
   #tokens: ExclusiveTokens;
   /** The last in which tokens of exclusive calls were given out. */
   #term: number;
@@ -143,7 +146,13 @@ export class BasicShard implements Shard, CommitMember {
       whenDurable: (done) => this.#committer.whenDurable(done),
       tokenTerm: () => this.#term,
       arrived: (objects, term) => this.#arrived(objects, term),
-      events: this.events,
+      events: {
+        noteImported: (key) => this.events.noteImported(key),
+        onMoveCommand: (command, writer) => {
+          this.events.onMoveCommand(command, writer);
+          if (changesPlaces(command)) this.#listener?.slotsChanged();
+        },
+      },
     });
     this.invocations = new BasicInvocations(this.#source, {
       add: (writes) => this.#add(writes),
@@ -203,6 +212,10 @@ export class BasicShard implements Shard, CommitMember {
       this.#committer.add(this, []);
     }
     this.#committer.whenDurable(() => done(token));
+  }
+
+  listen(listener: ChangeListener | undefined): void {
+    this.#listener = listener;
   }
 
   receive(): void {
@@ -405,6 +418,7 @@ export class BasicShard implements Shard, CommitMember {
     for (const event of events) writes.push({ ...event, index: this.#index });
     this.#committer.add(this, writes, { sync: this.isPersistent });
     this.slots.watcher?.objectWritten(id);
+    this.#listener?.objectWritten(id);
   }
 
   #pendingOf(id: string, batch: number): PendingObject {

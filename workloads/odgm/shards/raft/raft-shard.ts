@@ -3,6 +3,7 @@
 import { assertNever, utf8Encode } from "#api/base/index.ts";
 import type { Scheduler } from "#api/base/index.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
+import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
 import type { LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { ObjectItem, ObjectWrite, TableFilter } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
@@ -33,8 +34,8 @@ import type {
   WriteOptions,
   WriteOutcome,
 } from "../shard.ts";
-import type { ShardSlots } from "../slots.ts";
-import { hasHere, refusalOfMark, stillMoving } from "../slots.ts";
+import type { ChangeListener, ShardSlots, SlotWatcher } from "../slots.ts";
+import { hasHere, refusalOfMark, stillMoving, withListener } from "../slots.ts";
 import { damageReportingReader, reportingDamage } from "./damage-reports.ts";
 import type { PartitionOutcome } from "./raft-commands.ts";
 import {
@@ -90,6 +91,8 @@ export class RaftShard implements Shard {
   private readonly group: Group;
   private readonly source: ObjectSource;
   private readonly behind = new Set<Behind>();
+  private slotWatcher: SlotWatcher | undefined;
+  private listener: ChangeListener | undefined;
   private isSweeping = false;
   private leaseReads: boolean;
   readonly slots: ShardSlots;
@@ -166,17 +169,24 @@ export class RaftShard implements Shard {
           return;
         }
         group.propose(encodeCommand({ kind: "move", command }), (outcome) => {
+          if (changesPlaces(command)) this.listener?.slotsChanged();
           const decided = this.decided(outcome);
           if ("code" in decided) done(decided);
           else if (decided.kind === "move") done(decided.outcome);
         });
       },
       watch: (watcher) => {
-        machine.watcher = watcher;
+        this.slotWatcher = watcher;
+        machine.watcher = withListener(watcher, this.listener);
       },
       // What was applied can be read.
       whenSettled: (done) => done(),
     };
+  }
+
+  listen(listener: ChangeListener | undefined): void {
+    this.listener = listener;
+    this.machine.watcher = withListener(this.slotWatcher, listener);
   }
 
   private releaseBefore(what: string): GrpcFailure {

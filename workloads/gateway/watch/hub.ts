@@ -1,0 +1,177 @@
+// All watches of one gateway (docs/design/watches.md). The hub admits them within its limits,
+// groups them by object, request and caller, and drives their timeouts from one timer.
+import { hash } from "node:crypto";
+
+import type { CancelTimer } from "#api/base/index.ts";
+import type { CallFault, RestFault } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode, restFault, restFromCall } from "#workloads/core/net/rest/index.ts";
+
+import type { GatewayCall } from "../calls/call.ts";
+import { failureOf } from "./outcomes.ts";
+import type { WatchClient, WatchHost, WatchRequest } from "./parts.ts";
+import { Query } from "./query.ts";
+import { findTarget } from "./target.ts";
+import { WatchedObject } from "./watched-object.ts";
+import type { WatcherOwner } from "./watcher.ts";
+import { Watcher } from "./watcher.ts";
+
+/** Timeouts and changes of the routing table are noticed within this time. */
+export const TICK_MS = 250;
+/** The part of all streams that one identified caller may hold. */
+const CALLER_SHARE = 0.1;
+/** The part that the anonymous callers of a namespace, who cannot be told apart, hold together. */
+const ANONYMOUS_SHARE = 0.8;
+const SOON = { retryAfterSeconds: 1 };
+
+const SHUTTING_DOWN: CallFault = {
+  code: GrpcCode.unavailable,
+  reason: "SHUTTING_DOWN",
+  message: "the gateway is shutting down",
+};
+
+/** Where a watcher is filed. */
+interface Seat {
+  readonly objectKey: string;
+  readonly object: WatchedObject;
+  readonly queryKey: string;
+  readonly query: Query;
+  readonly identity: string;
+  /** Whose share it counts against: that of the caller who opened it. */
+  readonly holder: string;
+}
+
+/** The watches of one gateway. */
+export class WatchHub {
+  readonly #host: WatchHost;
+  readonly #streamsMax: number;
+  readonly #seats = new Map<Watcher, Seat>();
+  readonly #objects = new Map<string, WatchedObject>();
+  /** The number of watches of each holder. */
+  readonly #held = new Map<string, number>();
+  /** Set while a tick is scheduled, which is whenever there are watchers. */
+  #cancelTick: CancelTimer | undefined;
+  #isClosed = false;
+  readonly #owner: WatcherOwner = {
+    want: (watcher) => {
+      const seat = this.#seats.get(watcher);
+      seat?.query.want(seat.identity);
+    },
+    readmitted: (watcher) => this.#reseat(watcher),
+    ended: (watcher) => this.#remove(watcher),
+  };
+
+  constructor(host: WatchHost, streamsMax: number) {
+    this.#host = host;
+    this.#streamsMax = streamsMax;
+  }
+
+  /** Watches, including those that wait for their first result. */
+  get size(): number {
+    return this.#seats.size;
+  }
+
+  get objectCount(): number {
+    return this.#objects.size;
+  }
+
+  /** Starts a watch, or refuses it through `client`. Returns what to call when the client goes. */
+  open(request: WatchRequest, client: WatchClient): () => void {
+    const { call } = request;
+    const { calls } = this.#host;
+    const refuse = (fault: RestFault): (() => void) => {
+      client.refuse(failureOf(fault));
+      return () => undefined;
+    };
+    if (this.#isClosed) return refuse(restFromCall(SHUTTING_DOWN));
+    const target = findTarget(calls, call);
+    if (target.kind === "fault") return refuse(restFromCall(calls.shownTo(call, target.fault)));
+    const callerId = call.pass?.outside?.callerId ?? "";
+    const holder = digestOf(target.route.namespace, callerId);
+    const full = this.#refusalOfLimits(holder, callerId === "");
+    if (full !== undefined) return refuse(full);
+    const watcher = new Watcher({ host: this.#host, owner: this.#owner, client }, request, target);
+    this.#held.set(holder, (this.#held.get(holder) ?? 0) + 1);
+    this.#seat(watcher, holder);
+    this.#scheduleTick();
+    return () => watcher.leave();
+  }
+
+  /** Ends every stream without an error, and refuses new watches. */
+  close(): void {
+    this.#isClosed = true;
+    for (const watcher of this.#seats.keys()) watcher.shutDown(SHUTTING_DOWN);
+    this.#cancelTick?.();
+  }
+
+  #refusalOfLimits(holder: string, isAnonymous: boolean): RestFault | undefined {
+    if (this.size >= this.#streamsMax) {
+      this.#host.observer.limited("gateway");
+      return restFault(503, "OVERLOADED", "this gateway has no room for more watches", SOON);
+    }
+    const share = Math.ceil(this.#streamsMax * (isAnonymous ? ANONYMOUS_SHARE : CALLER_SHARE));
+    if ((this.#held.get(holder) ?? 0) < share) return undefined;
+    this.#host.observer.limited("caller");
+    const who = isAnonymous ? "the anonymous callers of a namespace" : "one caller";
+    const message = `${who} may hold ${share} watches on one gateway`;
+    return restFault(429, "RESOURCE_EXHAUSTED", message, SOON);
+  }
+
+  #seat(watcher: Watcher, holder: string): void {
+    const { call } = watcher;
+    const objectKey = JSON.stringify([call.namespace, call.cls, call.partition, call.object]);
+    const object = this.#objects.get(objectKey) ?? new WatchedObject(this.#host, call);
+    this.#objects.set(objectKey, object);
+    // An outside caller's request loses reserved options, so it is not the same request.
+    const queryKey = `${call.pass?.outside === undefined} ${hash("sha256", call.request)}`;
+    const query = object.queries.get(queryKey) ?? new Query(this.#host, object);
+    object.queries.set(queryKey, query);
+    const identity = identityOf(call);
+    this.#seats.set(watcher, { objectKey, object, queryKey, query, identity, holder });
+    query.add(watcher, identity);
+  }
+
+  #unseat(watcher: Watcher, { objectKey, object, queryKey, query, identity }: Seat): void {
+    query.remove(watcher, identity);
+    if (query.isEmpty) object.queries.delete(queryKey);
+    if (object.queries.size > 0) return;
+    object.close();
+    this.#objects.delete(objectKey);
+  }
+
+  /** A class that gains or loses its rules sees other callers than before. */
+  #reseat(watcher: Watcher): void {
+    const seat = this.#seats.get(watcher);
+    if (seat === undefined || seat.identity === identityOf(watcher.call)) return;
+    this.#unseat(watcher, seat);
+    this.#seat(watcher, seat.holder);
+  }
+
+  #remove(watcher: Watcher): void {
+    const seat = this.#seats.get(watcher);
+    if (seat === undefined) return;
+    this.#seats.delete(watcher);
+    this.#unseat(watcher, seat);
+    const left = (this.#held.get(seat.holder) ?? 0) - 1;
+    if (left > 0) this.#held.set(seat.holder, left);
+    else this.#held.delete(seat.holder);
+  }
+
+  #scheduleTick(): void {
+    if (this.size === 0) return;
+    this.#cancelTick ??= this.#host.timers.schedule(TICK_MS, () => {
+      this.#cancelTick = undefined;
+      const nowMs = this.#host.clock.monotonicMs();
+      for (const watcher of this.#seats.keys()) watcher.tick(nowMs);
+      this.#scheduleTick();
+    });
+  }
+}
+
+/** Equal for two calls only if the method sees the same caller in both, claims included. */
+function identityOf({ pass, headers }: GatewayCall): string {
+  return digestOf(pass?.header, headers?.caller);
+}
+
+function digestOf(...parts: readonly (string | undefined)[]): string {
+  return hash("sha256", JSON.stringify(parts), "base64");
+}

@@ -1,0 +1,102 @@
+// What the answer of a watched method means for its streams, and the server-sent events that say it
+// (https://html.spec.whatwg.org/multipage/server-sent-events.html).
+import { hash } from "node:crypto";
+
+import { fromBinary } from "@bufbuild/protobuf";
+
+import { errorMessage, utf8Decode } from "#api/base/index.ts";
+import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
+import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { TYPE_NOTE } from "#api/workload/code.ts";
+import { READ_VERSION_HEADER, SHAREABLE_HEADER } from "#api/workload/watch.ts";
+import type { CallFault, RestFault } from "#workloads/core/net/rest/index.ts";
+import { restFault, restFromCall, restFromResponseStatus } from "#workloads/core/net/rest/index.ts";
+
+import { outcomeOfFault } from "../outcome.ts";
+import type { Failure } from "./parts.ts";
+
+/** A result of the method. All streams that get it share the bytes of its event. */
+export interface Result {
+  readonly kind: "result";
+  readonly event: Uint8Array;
+  /** Equal for equal results, whatever version they were computed from. */
+  readonly digest: string;
+}
+
+/** How one run of the method has ended. */
+export interface RunOutcome {
+  readonly answer: Result | Failure;
+  /** The version of the object that the run has read; undefined if it has not said. */
+  readonly version: number | undefined;
+  readonly isShareable: boolean;
+  /** The failure may end by itself, so open streams stay open. */
+  readonly isPassing: boolean;
+}
+
+/** A comment, which keeps proxies from closing an idle stream. */
+export const HEARTBEAT: Uint8Array = Buffer.from(":\n\n");
+
+/** The last event of a stream that fails. */
+export function errorEvent({ status, code, message }: RestFault): Uint8Array {
+  return Buffer.from(`event: error\ndata: ${JSON.stringify({ status, code, message })}\n\n`);
+}
+
+/** A failure without a response of the method. */
+export function failureOf(fault: RestFault): Failure {
+  return { kind: "failure", fault };
+}
+
+/** Whether a later call may succeed although neither the object nor the class has changed. */
+export function mayPass(fault: CallFault): boolean {
+  const { status, retryAfterSeconds } = restFromCall(fault);
+  if (status === 501) return false;
+  return retryAfterSeconds !== undefined || outcomeOfFault(fault) === "system_error";
+}
+
+/** Of a run that the method has not answered. */
+export function outcomeOfFailedRun(fault: CallFault): RunOutcome {
+  // The routing table lags behind a slot move. A wrong partition in the path fails the next check.
+  const isPassing = mayPass(fault) || fault.reason === "WRONG_PARTITION";
+  return { ...failedRun(restFromCall(fault)), isPassing };
+}
+
+/** Of a run that the method has answered with this oprc.InvocationResponse. */
+export function outcomeOfAnsweredRun(bytes: Uint8Array): RunOutcome {
+  try {
+    return outcomeOf(fromBinary(InvocationResponseSchema, bytes));
+  } catch (cause: unknown) {
+    const message = `the result cannot be read: ${errorMessage(cause)}`;
+    return failedRun(restFault(502, "DECODE_ERROR", message));
+  }
+}
+
+function failedRun(fault: RestFault): RunOutcome {
+  return { answer: failureOf(fault), version: undefined, isShareable: false, isPassing: false };
+}
+
+function outcomeOf(response: InvocationResponse): RunOutcome {
+  const { headers, payload = new Uint8Array(0) } = response;
+  const said = headers[READ_VERSION_HEADER] ?? "";
+  const version = /^\d{1,15}$/.test(said) ? Number(said) : undefined;
+  const run = { version, isShareable: headers[SHAREABLE_HEADER] === "true", isPassing: false };
+  if (response.status !== ResponseStatus.OKAY) {
+    const { status, code } = restFromResponseStatus(response.status);
+    const message = Buffer.from(payload).toString() || `the function answered ${code}`;
+    return { ...run, answer: { kind: "failure", fault: { status, code, message }, response } };
+  }
+  if (version === undefined) {
+    const message = "the function does not report what it has read: only methods of classes do";
+    return failedRun(restFault(501, "UNSUPPORTED", message));
+  }
+  const note = headers[TYPE_NOTE] ?? "";
+  const types = note === "" ? "" : `,"types":${jsonLine(note)}`;
+  const data = `{"value":${jsonLine(utf8Decode(payload) ?? "")}${types}}`;
+  const event = Buffer.from(`event: result\nid: ${version}\ndata: ${data}\n\n`);
+  return { ...run, answer: { kind: "result", event, digest: hash("sha256", data, "base64") } };
+}
+
+/** Throws unless the text is JSON, in which line breaks can only be white space. */
+function jsonLine(text: string): string {
+  JSON.parse(text);
+  return text.replace(/[\r\n]/g, " ");
+}

@@ -1,0 +1,54 @@
+// What the parts of the watch hub share: their ports, and the limits of the hub.
+import type { Clock, Scheduler } from "#api/base/index.ts";
+import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
+import type { RestFault } from "#workloads/core/net/rest/index.ts";
+
+import type { CallHead, GatewayCall } from "../calls/call.ts";
+import type { Dispatcher } from "../calls/dispatcher.ts";
+import type { ResponseStream } from "../serve/exchange.ts";
+
+/** Why a watch does not begin, or ends. */
+export interface Failure {
+  readonly kind: "failure";
+  readonly fault: RestFault;
+  /** Present if the method itself has failed. */
+  readonly response?: InvocationResponse;
+}
+
+/** A watch that the guard has admitted. */
+export interface WatchRequest {
+  /** What the guard was asked. It is asked again while the stream is open. */
+  readonly head: CallHead;
+  /** The call of the method, with the guard's pass. */
+  readonly call: GatewayCall;
+  /** How long the client waits for the first result; undefined: as long as a call may take. */
+  readonly timeoutMs: number | undefined;
+}
+
+/** The HTTP side of a watch. The hub calls at most one of the two methods, once. */
+export interface WatchClient {
+  /** Starts the response. Undefined if the client has gone. */
+  open(onDrained: () => void): ResponseStream | undefined;
+  /** Answers with an ordinary error. */
+  refuse(failure: Failure): void;
+}
+
+/** Why a stream has ended, as the label `reason` says it. */
+export type EndReason = "client" | "error" | "unread" | "shutdown";
+
+/** Counts what the hub does. */
+export interface WatchObserver {
+  sent(): void;
+  ended(reason: EndReason): void;
+  /** A watch was refused because the gateway's streams, or the caller's share, are used up. */
+  limited(limit: "gateway" | "caller"): void;
+  polled(result: "changed" | "unchanged" | "failed"): void;
+}
+
+/** What the hub works with. */
+export interface WatchHost {
+  readonly calls: Dispatcher;
+  readonly clock: Clock;
+  readonly timers: Scheduler;
+  readonly observer: WatchObserver;
+}

@@ -1,0 +1,195 @@
+// The runs of one method with one payload on one object.
+//
+// Watchers that the method cannot tell apart form an audience. A run is made as one audience, and
+// its outcome goes to the others only if that run says that it is shareable. The last run decides
+// only the scheduling: after a shareable one, one run at a time is expected to serve everyone.
+import type { CancelTimer } from "#api/base/index.ts";
+import { backoffMs } from "#api/base/index.ts";
+
+import type { RunOutcome } from "./outcomes.ts";
+import { outcomeOfAnsweredRun, outcomeOfFailedRun } from "./outcomes.ts";
+import type { WatchHost } from "./parts.ts";
+import type { Watcher } from "./watcher.ts";
+
+/** The least time between the starts of two runs for one audience. */
+export const RUN_SPACING_MS = 100;
+/** Runs at a time while results are not shareable. */
+export const RUNS_MAX = 16;
+/** After a passing fault, or a run that has not read the leader's version. */
+const RETRY = { baseMs: 100, maxMs: 5_000 };
+
+interface Audience {
+  /** For each watcher, the number of the first run whose outcome it still accepts. */
+  readonly watchers: Map<Watcher, number>;
+  /** Only a run with a higher number satisfies the audience. */
+  wantedAfter: number;
+  /** Set by the start of a run for it; reset by its end. */
+  isRunning: boolean;
+  startedAtMs: number;
+  /** Set by `#retry`, and reset when there is a new cause for a run. */
+  retryAtMs: number;
+  retries: number;
+}
+
+interface Run {
+  readonly number: number;
+  readonly audience: Audience;
+  readonly leaderVersion: number;
+  cancel?: () => void;
+}
+
+/** Schedules the runs for its watchers. Runs start from a timer, never inside a method call. */
+export class Query {
+  readonly #host: WatchHost;
+  readonly #object: { readonly version: number | undefined };
+  readonly #audiences = new Map<string, Audience>();
+  /** The audiences that need a run, the longest waiting first. */
+  readonly #due = new Set<Audience>();
+  readonly #runs = new Set<Run>();
+  #runCount = 0;
+  #startedAtMs = -Infinity;
+  /** Whether the last run that did not end in a passing fault was shareable. */
+  #expectsSharing = true;
+  #timer: { readonly atMs: number; readonly cancel: CancelTimer } | undefined;
+
+  /** `object.version` is the leader's. No run starts before it is known. */
+  constructor(host: WatchHost, object: { readonly version: number | undefined }) {
+    this.#host = host;
+    this.#object = object;
+  }
+
+  get isEmpty(): boolean {
+    return this.#audiences.size === 0;
+  }
+
+  get watchers(): readonly Watcher[] {
+    return [...this.#audiences.values()].flatMap(({ watchers }) => [...watchers.keys()]);
+  }
+
+  /** The watcher's first result comes from a run that starts after this call. */
+  add(watcher: Watcher, identity: string): void {
+    const audience = this.#audiences.get(identity) ?? newAudience();
+    this.#audiences.set(identity, audience);
+    audience.watchers.set(watcher, this.#runCount + 1);
+    this.#want(audience);
+  }
+
+  /** The last watcher takes the runs and the timer with it. */
+  remove(watcher: Watcher, identity: string): void {
+    const audience = this.#audiences.get(identity);
+    audience?.watchers.delete(watcher);
+    if (audience === undefined || audience.watchers.size > 0) return;
+    this.#audiences.delete(identity);
+    this.#due.delete(audience);
+    if (!this.isEmpty) return;
+    this.#timer?.cancel();
+    for (const run of this.#runs) run.cancel?.();
+  }
+
+  /** Asks for a run for the watchers with this identity. */
+  want(identity: string): void {
+    const audience = this.#audiences.get(identity);
+    if (audience !== undefined) this.#want(audience);
+  }
+
+  /** The object has changed. */
+  wantAll(): void {
+    for (const audience of this.#audiences.values()) this.#want(audience);
+  }
+
+  #want(audience: Audience): void {
+    audience.wantedAfter = this.#runCount;
+    audience.retryAtMs = -Infinity;
+    audience.retries = 0;
+    this.#due.add(audience);
+    this.#wakeAt(-Infinity);
+  }
+
+  #retry(audience: Audience): void {
+    audience.wantedAfter = this.#runCount;
+    audience.retryAtMs = this.#host.clock.monotonicMs() + backoffMs(RETRY, audience.retries);
+    audience.retries += 1;
+    this.#due.add(audience);
+  }
+
+  #wakeAt(atMs: number): void {
+    if (this.#due.size === 0 || atMs >= (this.#timer?.atMs ?? Infinity)) return;
+    const { clock, timers } = this.#host;
+    this.#timer?.cancel();
+    const cancel = timers.schedule(Math.max(0, atMs - clock.monotonicMs()), () => {
+      this.#timer = undefined;
+      this.#startRuns();
+    });
+    this.#timer = { atMs, cancel };
+  }
+
+  #startRuns(): void {
+    const leaderVersion = this.#object.version;
+    if (leaderVersion === undefined) return;
+    const nowMs = this.#host.clock.monotonicMs();
+    let nextAtMs = Infinity;
+    for (const audience of this.#due) {
+      // The end of a run wakes the query again.
+      if (this.#runs.size >= (this.#expectsSharing ? 1 : RUNS_MAX)) return;
+      if (audience.isRunning) continue;
+      const { startedAtMs, retryAtMs } = audience;
+      const lastAtMs = this.#expectsSharing ? this.#startedAtMs : startedAtMs;
+      const atMs = Math.max(lastAtMs + RUN_SPACING_MS, retryAtMs);
+      if (atMs <= nowMs) this.#start(audience, leaderVersion, nowMs);
+      else nextAtMs = Math.min(nextAtMs, atMs);
+    }
+    this.#wakeAt(nextAtMs);
+  }
+
+  #start(audience: Audience, leaderVersion: number, nowMs: number): void {
+    this.#due.delete(audience);
+    const caller = firstReady(audience);
+    if (caller === undefined) return;
+    this.#runCount += 1;
+    const run: Run = { number: this.#runCount, audience, leaderVersion };
+    this.#runs.add(run);
+    audience.isRunning = true;
+    audience.startedAtMs = this.#startedAtMs = nowMs;
+    run.cancel = this.#host.calls.call(caller.call, {
+      reply: (response) => this.#finish(run, outcomeOfAnsweredRun(response)),
+      fail: (fault) => this.#finish(run, outcomeOfFailedRun(fault)),
+    });
+  }
+
+  #finish(run: Run, outcome: RunOutcome): void {
+    this.#runs.delete(run);
+    run.audience.isRunning = false;
+    if (!outcome.isPassing) this.#expectsSharing = outcome.isShareable;
+    const audiences = outcome.isShareable ? this.#audiences.values() : [run.audience];
+    for (const audience of audiences) this.#deliver(audience, run, outcome);
+    this.#wakeAt(-Infinity);
+  }
+
+  #deliver(audience: Audience, { number, leaderVersion }: Run, outcome: RunOutcome): void {
+    const leader = { before: leaderVersion, after: this.#object.version ?? leaderVersion };
+    for (const [watcher, first] of audience.watchers) {
+      if (number < first) continue;
+      audience.watchers.set(watcher, number + 1);
+      watcher.offer(outcome, leader);
+    }
+    if (audience.watchers.size === 0 || number <= audience.wantedAfter) return;
+    if (outcome.version === leader.after) this.#due.delete(audience);
+    else this.#retry(audience);
+  }
+}
+
+function firstReady({ watchers }: Audience): Watcher | undefined {
+  for (const watcher of watchers.keys()) if (watcher.checkReady()) return watcher;
+  return undefined;
+}
+
+function newAudience(): Audience {
+  return {
+    watchers: new Map(),
+    wantedAfter: 0,
+    isRunning: false,
+    startedAtMs: -Infinity,
+    retryAtMs: -Infinity,
+    retries: 0,
+  };
+}

@@ -1,0 +1,41 @@
+// Whether a call can be watched, decided from the routing table.
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode } from "#workloads/core/net/rest/index.ts";
+
+import type { GatewayCall } from "../calls/call.ts";
+import type { Dispatcher } from "../calls/dispatcher.ts";
+import type { ClassRoute, FunctionTarget } from "../routing/class-route.ts";
+
+/** A method that can be watched. */
+export interface WatchTarget {
+  readonly kind: "target";
+  readonly route: ClassRoute;
+  readonly fn: FunctionTarget;
+}
+
+/** Applies the checks of an ordinary call, such as Internal and Private, and those of a watch. */
+export function findTarget(
+  calls: Dispatcher,
+  call: GatewayCall,
+): WatchTarget | { readonly kind: "fault"; readonly fault: CallFault } {
+  const destination = calls.destinationOf(call);
+  if (destination.kind === "fault") return destination;
+  const { fn, namespace } = destination;
+  const route = calls.routeOf({ cls: call.cls, namespace: namespace || undefined });
+  if (route === undefined || fn === undefined) {
+    return unsupported("a gateway without a routing table serves no watches");
+  }
+  if (!fn.immutable || fn.stateless) {
+    const message = `"${fn.name}" cannot be watched: it is not a readonly method of an object`;
+    const fault = { code: GrpcCode.invalidArgument, reason: "INVALID_REQUEST", message };
+    return { kind: "fault", fault };
+  }
+  if (route.shardType === "Mst") {
+    return unsupported(`class "${route.name}" is Mst: its replicas do not agree on versions`);
+  }
+  return { kind: "target", route, fn };
+}
+
+function unsupported(message: string): { readonly kind: "fault"; readonly fault: CallFault } {
+  return { kind: "fault", fault: { code: GrpcCode.unimplemented, reason: "UNSUPPORTED", message } };
+}

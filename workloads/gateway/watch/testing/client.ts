@@ -1,0 +1,102 @@
+// The request of a watch and what its client receives, without a connection.
+import type { BodyResult } from "#workloads/platform/bytes/index.ts";
+
+import type { Exchange, ResponseStream } from "../../serve/exchange.ts";
+
+type Fields = Readonly<Record<string, string>>;
+
+/** A client that reads everything at once, until it is paused. */
+export class TestClient implements Exchange {
+  readonly method = "POST";
+  readonly path: string;
+  readonly query = "";
+  readonly headers: Fields;
+  status: number | undefined;
+  fields: Fields = {};
+  /** The body so far. */
+  text = "";
+  end: "ended" | "aborted" | undefined;
+  readonly #body: string;
+  #isPaused = false;
+  #isBusy = false;
+  #onDrained: (() => void) | undefined;
+  #onGone: (() => void) | undefined;
+
+  constructor(asked: {
+    readonly object?: string;
+    readonly body?: string;
+    /** A token or an API key. */
+    readonly as?: string;
+    readonly headers?: Fields;
+  }) {
+    this.path = `/api/class/p.C/0/objects/${asked.object ?? "one"}/watches/get`;
+    this.#body = asked.body ?? "";
+    const credential = asked.as === undefined ? {} : { authorization: `Bearer ${asked.as}` };
+    this.headers = { ...asked.headers, ...credential };
+  }
+
+  /** The values of the result events. */
+  get values(): readonly unknown[] {
+    return this.#data("result").map((data) => (data as { readonly value: unknown }).value);
+  }
+
+  /** The data of the error event. */
+  get error(): unknown {
+    return this.#data("error")[0];
+  }
+
+  /** The next write stays in the gateway. */
+  pause(): void {
+    this.#isPaused = true;
+  }
+
+  resume(): void {
+    this.#isPaused = this.#isBusy = false;
+    this.#onDrained?.();
+  }
+
+  leave(): void {
+    this.#onGone?.();
+  }
+
+  readBody(bytesMax: number, done: (result: BodyResult) => void): void {
+    const bytes = Buffer.from(this.#body);
+    done(bytes.length > bytesMax ? { kind: "too-large" } : { kind: "body", bytes });
+  }
+
+  respond(status: number, fields: Fields, body: Uint8Array | string = ""): void {
+    [this.status, this.fields, this.text] = [status, fields, Buffer.from(body).toString()];
+  }
+
+  openStream(fields: Fields, onDrained: () => void): ResponseStream {
+    this.respond(200, fields);
+    this.#onDrained = onDrained;
+    const isBusy = (): boolean => this.#isBusy;
+    const write = (bytes: Uint8Array = new Uint8Array(0)): void => {
+      this.text += Buffer.from(bytes).toString();
+      this.#isBusy = this.#isPaused;
+    };
+    return {
+      get isBusy() {
+        return isBusy();
+      },
+      write,
+      end: (bytes) => {
+        write(bytes);
+        this.end = "ended";
+      },
+      abort: () => void (this.end = "aborted"),
+    };
+  }
+
+  onGone(listener: () => void): void {
+    this.#onGone = listener;
+  }
+
+  #data(event: string): readonly unknown[] {
+    const found = this.text.matchAll(
+      new RegExp(`^event: ${event}\n(?:id: .*\n)?data: (.*)$`, "gm"),
+    );
+    return [...found].map(([, json = ""]): unknown => JSON.parse(json));
+  }
+}

@@ -1,0 +1,118 @@
+// An object that has watchers: one long poll at its leader, and the queries that the poll wakes.
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+
+import { backoffMs, errorMessage } from "#api/base/index.ts";
+import type { AwaitVersionResponse } from "#api/gen/oaas-stream_pb.ts";
+import {
+  AwaitVersionRequestSchema,
+  AwaitVersionResponseSchema,
+  Method,
+} from "#api/gen/oaas-stream_pb.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode } from "#workloads/core/net/rest/index.ts";
+
+import type { CallSubject } from "../routing/resolve.ts";
+import type { WatchHost } from "./parts.ts";
+import type { Query } from "./query.ts";
+
+/** The deadline of a poll. The member answers shortly before it if nothing has changed. */
+export const POLL_MS = 30_000;
+/** The least time between the starts of two polls, which bounds the cost of a busy object. */
+const POLL_SPACING_MS = 50;
+const RETRY = { baseMs: 100, maxMs: 5_000 };
+
+const OLD_MEMBER: CallFault = {
+  code: GrpcCode.unavailable,
+  reason: "SHARD_NOT_READY",
+  message: "the class cannot be watched until its data pods are upgraded",
+};
+
+/** Where an object is. */
+export type ObjectAddress = Pick<CallSubject, "cls" | "namespace" | "partition" | "object">;
+
+/** Polls from its creation until `close`. */
+export class WatchedObject {
+  /** By a digest of the request. The hub adds and removes them. */
+  readonly queries = new Map<string, Query>();
+  readonly #host: WatchHost;
+  readonly #address: ObjectAddress;
+  /** The last answer of the leader. */
+  #known: AwaitVersionResponse | undefined;
+  #failures = 0;
+  /** Cancels the running poll, or the pause before the next one. */
+  #cancel: () => void;
+
+  constructor(host: WatchHost, { cls, namespace, partition, object }: ObjectAddress) {
+    this.#host = host;
+    this.#address = { cls, namespace, partition, object };
+    this.#cancel = host.timers.schedule(0, () => this.#poll());
+  }
+
+  /** The version at the leader, 0 if the object does not exist; undefined until it has answered. */
+  get version(): number | undefined {
+    return this.#known && Number(this.#known.version);
+  }
+
+  close(): void {
+    this.#cancel();
+  }
+
+  #poll(): void {
+    const { calls, clock } = this.#host;
+    const { cls: clsId, partition: partitionId = 0, object: objectId } = this.#address;
+    const fields = { clsId, partitionId, objectId, stamp: this.#known?.stamp ?? "" };
+    const request = toBinary(AwaitVersionRequestSchema, create(AwaitVersionRequestSchema, fields));
+    const startedAtMs = clock.monotonicMs();
+    const call = {
+      ...this.#address,
+      method: Method.AWAIT_VERSION,
+      zeroIsNone: false,
+      fn: "",
+      request,
+      timeoutMs: POLL_MS,
+      // Thousands of polls fail together, so they use the longer backoff of `#failed`.
+      isImpatient: this.#known !== undefined,
+    };
+    const before = this.#cancel;
+    const cancel = calls.callForItself(call, {
+      reply: (response) => this.#answered(response, startedAtMs),
+      fail: (fault) => this.#failed(fault),
+    });
+    // A poll that has failed at once has already scheduled the next one.
+    if (this.#cancel === before) this.#cancel = cancel;
+  }
+
+  #answered(response: Uint8Array, startedAtMs: number): void {
+    let answer: AwaitVersionResponse;
+    try {
+      answer = fromBinary(AwaitVersionResponseSchema, response);
+    } catch (cause: unknown) {
+      this.#failed({ code: GrpcCode.internal, reason: "INTERNAL", message: errorMessage(cause) });
+      return;
+    }
+    const hasChanged = answer.stamp !== this.#known?.stamp;
+    this.#known = answer;
+    this.#failures = 0;
+    this.#host.observer.polled(hasChanged ? "changed" : "unchanged");
+    this.#pollAfter(startedAtMs + POLL_SPACING_MS - this.#host.clock.monotonicMs());
+    if (hasChanged) for (const query of this.queries.values()) query.wantAll();
+  }
+
+  /** Open streams outlast a failed poll, unless the member cannot answer polls at all. */
+  #failed(fault: CallFault): void {
+    this.#host.observer.polled("failed");
+    const next = this.#host.calls.options.random ?? Math.random;
+    this.#pollAfter(backoffMs(RETRY, this.#failures, { next }));
+    this.#failures += 1;
+    const isOldMember = fault.reason === "UNSUPPORTED";
+    if (!isOldMember && this.#known !== undefined) return;
+    for (const watcher of [...this.queries.values()].flatMap(({ watchers }) => watchers)) {
+      if (isOldMember) watcher.refuse(OLD_MEMBER);
+      else if (!watcher.isOpen) watcher.refuse(fault);
+    }
+  }
+
+  #pollAfter(delayMs: number): void {
+    this.#cancel = this.#host.timers.schedule(Math.max(0, delayMs), () => this.#poll());
+  }
+}
