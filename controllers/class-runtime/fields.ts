@@ -23,6 +23,7 @@ import {
 export const CLASS_RUNTIME_SERVED: readonly string[] = [
   "addons",
   "class",
+  "collection.grid",
   "collection.nodes",
   "collection.options",
   "collection.partitioning",
@@ -56,7 +57,6 @@ export const CLASS_RUNTIME_SERVED: readonly string[] = [
 /** Fields that the kind has and that are not served yet, as in the table above. */
 export const CLASS_RUNTIME_UNSERVED: readonly string[] = [
   "collection.assignments",
-  "collection.grid",
   "collection.group",
   "constraints.budget",
   "functions[].outputClass",

@@ -40,6 +40,7 @@ import { functionPort } from "./render/container.ts";
 import {
   bundleCopyNames,
   collectionName,
+  dataPodsName,
   functionChildName,
   functionLabels,
   functionSelector,
@@ -145,7 +146,7 @@ function renderFunction(
           odgmService:
             plan.collection === undefined
               ? undefined
-              : dataServiceAddress(namespaceOf(runtime), collectionName(runtime)),
+              : dataServiceAddress(namespaceOf(runtime), dataPodsName(runtime)),
         }),
       ),
     },
@@ -155,7 +156,7 @@ function renderFunction(
     hasAutoscaler: observed.autoscaled.has(deploymentName),
     nodeSelector: plan.nodeSelector,
     systemNamespace: defaults.systemNamespace,
-    onlyCollection: runtime.spec.resolvedClass?.allow && collectionName(runtime),
+    onlyCollection: runtime.spec.resolvedClass?.allow && dataPodsName(runtime),
   });
   return objects.map((object) => withVersion(object, fn));
 }
@@ -215,6 +216,7 @@ function shapeOf(runtime: ClassRuntime, plan: RuntimePlan, data: CollectionPlan)
     partitions: effective?.partitions,
     replicas: effective?.replicas,
     nodes: data.nodes,
+    grid: spec.collection?.grid,
     shardType: effective?.shardType,
     partitioning: effective?.partitioning,
     options: nonEmpty(spec.collection?.options),

@@ -161,10 +161,14 @@ function hasSucceeded(
 
 function collectionOf(name: string, namespace: string, reader: Reader): ObservedCollection {
   const found = reader.get(COLLECTIONS, { namespace, name });
-  if (found === undefined) return { name, collection: undefined, nodes: 0 };
+  // A grid has no objects of its own.
+  if (found === undefined || found.spec.gridOf !== undefined) {
+    return { name, collection: undefined, nodes: 0 };
+  }
   return {
     name,
     collection: found.spec.collection,
+    grid: found.spec.grid,
     nodes: found.status?.nodeCount ?? effectiveOdgmCollection(found.spec).nodes,
     environment: found.metadata.labels?.[LABELS.environment],
   };

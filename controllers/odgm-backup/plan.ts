@@ -57,6 +57,8 @@ export interface ObservedCollection {
   readonly name: string;
   /** Undefined: it is not there. */
   readonly collection: string | undefined;
+  /** The OdgmCollection whose pods hold it, if it is part of a grid. */
+  readonly grid?: string | undefined;
   /** Data pods. */
   readonly nodes: number;
   readonly environment?: string | undefined;

@@ -145,7 +145,7 @@ function jobOf(
 }
 
 function jobCollection(
-  { name, collection, nodes, environment }: ObservedCollection,
+  { name, collection, nodes, environment, grid = name }: ObservedCollection,
   namespace: string,
   { clusterUid }: BackupDefaults,
 ): JobCollection {
@@ -156,11 +156,11 @@ function jobCollection(
     collection,
     ...(environment === undefined ? {} : { environment }),
     members: Array.from({ length: seeds }, (_, ordinal) => {
-      return memberAddresses(namespace, name, ordinal).link;
+      return memberAddresses(namespace, grid, ordinal).link;
     }),
     tls: {
       folder: `${BACKUP_PATHS.tls}/${name}`,
-      identity: collectionIdentity(clusterUid, { namespace, name }),
+      identity: collectionIdentity(clusterUid, { namespace, name: grid }),
     },
   };
 }
@@ -201,10 +201,10 @@ function volumesOf(
   namespace: string,
   { claim, s3 }: BackupTarget,
 ): readonly Volume[] {
-  const certificates = collections.map(({ name }, at) => {
+  const certificates = collections.map(({ name, grid = name }, at) => {
     return {
       name: `tls-${at}`,
-      secret: { secretName: collectionNames(namespace, name).tlsSecret },
+      secret: { secretName: collectionNames(namespace, grid).tlsSecret },
     };
   });
   if (s3?.caRef !== undefined) return [...certificates, caVolume(s3.caRef)];

@@ -6,6 +6,8 @@ export const served: readonly string[] = [
   "collection",
   "defaultObjectIds",
   "deletionPolicy",
+  "grid",
+  "gridOf",
   "image",
   "nodes",
   "options",
@@ -42,8 +44,6 @@ export const served: readonly string[] = [
 /** Fields that the kind has and that are not served yet, as in the table above. */
 export const unserved: readonly string[] = [
   "assignments",
-  "grid",
-  "gridOf",
   "group",
   "resolvedClass.functions[].outputClass",
   "resolvedClass.references",

@@ -6,12 +6,13 @@ import { ANNOTATIONS, LABELS } from "#api/meta/index.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
 import { classAddressName, parseClassAddress } from "#api/workload/class-address.ts";
-import { collectionNames } from "#api/workload/odgm-names.ts";
+import { collectionNames, podOwnerName } from "#api/workload/odgm-names.ts";
 import { ODGM_PORTS } from "#api/workload/odgm.ts";
-import { lastingCrash, podTrouble } from "#controllers/objects/index.ts";
+import { compareText, lastingCrash, podTrouble } from "#controllers/objects/index.ts";
 import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
+import type { ObservedClass, ObservedShared } from "./plan/grid/observed.ts";
 import { parseIdentity } from "./plan/identity.ts";
 import type {
   MemberSeen,
@@ -27,7 +28,7 @@ import { collectionIdentity } from "./plan/san.ts";
 import type { CollectionPort } from "./port.ts";
 import { CERTIFICATE_ANNOTATIONS, ORIGINAL_RECLAIM_POLICY } from "./port.ts";
 import type { CollectionDefaults } from "./render.ts";
-import { podSelector } from "./render.ts";
+import { OWNER_KEY, podSelector } from "./render.ts";
 
 /** The controller's own kind. */
 export const COLLECTION: Kind<OdgmCollection> = defineKind<OdgmCollection>(ODGM_COLLECTION);
@@ -38,12 +39,86 @@ export async function observe(
   reader: Reader,
   port: CollectionPort,
   { systemNamespace }: Pick<CollectionDefaults, "systemNamespace">,
-): Promise<Observed | undefined> {
+): Promise<ObservedShared | undefined> {
   const found = reader.get(COLLECTION, key);
   if (found === undefined) {
     port.forget(key);
     return undefined;
   }
+  const { grid: name, gridOf } = found.spec;
+  const observed = {
+    ...(await observeOwn(found, reader, port)),
+    // In a grid, each class has an address of its own.
+    isAddressElsewhere: gridOf === undefined && isAddressElsewhere(found, reader, systemNamespace),
+  };
+  const classOf = (one: Live<OdgmCollection>): ObservedClass =>
+    observeClass(one, reader, systemNamespace);
+  if (name !== undefined) {
+    const host = reader.get(COLLECTION, { ...key, name });
+    const grid = host && (await observeOwn(host, reader, port, key));
+    return { ...observed, inGrid: { self: classOf(found), grid } };
+  }
+  return gridOf === undefined
+    ? observed
+    : { ...observed, classes: classesIn(key, reader).map(classOf) };
+}
+
+function keyOf({ metadata }: Live<OdgmCollection>): ObjectKey {
+  return { namespace: metadata.namespace ?? "", name: metadata.name };
+}
+
+/** The collections that name this grid, oldest first. */
+function classesIn(grid: ObjectKey, reader: Reader): readonly Live<OdgmCollection>[] {
+  const age = ({ metadata }: Live<OdgmCollection>): string =>
+    `${metadata.creationTimestamp ?? ""} ${metadata.name}`;
+  return reader
+    .list(COLLECTION, { namespace: grid.namespace })
+    .filter(({ spec }) => spec.grid === grid.name)
+    .sort((a, b) => compareText(age(a), age(b)));
+}
+
+function observeClass(
+  found: Live<OdgmCollection>,
+  reader: Reader,
+  systemNamespace: string,
+): ObservedClass {
+  const { namespace, name } = keyOf(found);
+  const record = { namespace, name: collectionNames(namespace, name).gridOwner };
+  const map = reader.get(KINDS.ConfigMap, record);
+  const first = classesIn({ namespace, name: podOwnerName(found) }, reader).find(
+    ({ spec }) => spec.collection === found.spec.collection,
+  )?.metadata.name;
+  return {
+    collection: { ...found, metadata: { ...found.metadata, namespace } },
+    owner: map === undefined || goesWithAnother(map, found) ? undefined : map.data?.[OWNER_KEY],
+    isAddressElsewhere: isAddressElsewhere(found, reader, systemNamespace),
+    ...(first === undefined || first === name ? {} : { rival: first }),
+  };
+}
+
+/** For a grid its classes; for a class its grid, and other collections of the class in it. */
+export function collectionsOfGrid(
+  changed: Live<OdgmCollection>,
+  reader: Reader,
+): readonly ObjectKey[] {
+  const { grid, gridOf, collection } = changed.spec;
+  const key = keyOf(changed);
+  if (grid === undefined) return gridOf === undefined ? [] : classesIn(key, reader).map(keyOf);
+  const host = { ...key, name: grid };
+  const rivals = classesIn(host, reader).filter(
+    ({ metadata, spec }) => spec.collection === collection && metadata.name !== key.name,
+  );
+  return [host, ...rivals.map(keyOf)];
+}
+
+/** The children and members of one collection; `forClass` is a class that looks at its grid. */
+async function observeOwn(
+  found: Live<OdgmCollection>,
+  reader: Reader,
+  port: CollectionPort,
+  forClass?: ObjectKey,
+): Promise<Observed> {
+  const key = keyOf(found);
   const collection = { ...found, metadata: { ...found.metadata, namespace: key.namespace } };
   const names = collectionNames(key.namespace, key.name);
   const filter = { namespace: key.namespace, labels: podSelector(key.name) };
@@ -78,9 +153,11 @@ export async function observe(
       : { identity: parseIdentity(identityMap.data) }),
     ...(certificate === undefined ? {} : { certificate }),
     ...(trust === undefined ? {} : { trust }),
-    members: await observeMembers(key, targets, port, effectiveOdgmCollection(found.spec).nodes),
+    members: withAbsent(
+      await port.members(key, [...targets.values()], forClass),
+      effectiveOdgmCollection(found.spec).nodes,
+    ),
     targets,
-    isAddressElsewhere: isAddressElsewhere(collection, reader, systemNamespace),
   };
 }
 
@@ -109,16 +186,13 @@ export function collectionsOfRecord(record: Live<ConfigMap>, reader: Reader): re
   return reader
     .list(COLLECTION)
     .filter(({ spec }) => spec.collection === cls && spec.zenohRouters !== undefined)
-    .map(({ metadata }) => ({ namespace: metadata.namespace ?? "", name: metadata.name }));
+    .map((found) => ({ ...keyOf(found), name: podOwnerName(found) }));
 }
 
-async function observeMembers(
-  key: ObjectKey,
-  targets: ReadonlyMap<number, SeenTarget>,
-  port: CollectionPort,
+function withAbsent(
+  views: ReadonlyMap<number, MemberSeen>,
   nodes: number,
-): Promise<ReadonlyMap<number, MemberSeen>> {
-  const views = await port.members(key, [...targets.values()]);
+): ReadonlyMap<number, MemberSeen> {
   const members = new Map<number, MemberSeen>(views);
   for (let ordinal = 0; ordinal < nodes; ordinal += 1) {
     if (!members.has(ordinal)) members.set(ordinal, { kind: "absent" });
@@ -247,7 +321,7 @@ function observeCertificate(secret: Live<Secret>): ObservedCertificate | undefin
   };
 }
 
-/** The collections that a data pod or claim belongs to, by its labels. */
+/** The collections that use a data pod or claim, by its labels: a grid and its classes, too. */
 export function collectionsOf(
   object: { readonly metadata: { readonly namespace?: string; readonly labels?: object } },
   reader: Reader,
@@ -257,6 +331,10 @@ export function collectionsOf(
   const namespace = object.metadata.namespace ?? "";
   return reader
     .list(COLLECTION, { namespace })
-    .filter((found) => podSelector(found.metadata.name)[LABELS.instance] === instance)
+    .filter((found) =>
+      [found.metadata.name, podOwnerName(found)].some(
+        (name) => podSelector(name)[LABELS.instance] === instance,
+      ),
+    )
     .map((found) => ({ namespace, name: found.metadata.name }));
 }

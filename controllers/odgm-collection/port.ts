@@ -60,11 +60,13 @@ export interface CollectionPort {
   /**
    * The newest status of each member. Connects to the ones not known yet and lets go of this
    * collection's others; a change of any of them wakes the collection. Waits a bounded time for
-   * members that were never heard.
+   * members that were never heard. If `key` is a grid, `forClass` names a collection of it that
+   * shall be woken, too.
    */
   members(
     key: CollectionKey,
     targets: readonly MemberTarget[],
+    forClass?: CollectionKey,
   ): Promise<ReadonlyMap<number, MemberView>>;
   /** Lets go of all members of this collection. */
   forget(key: CollectionKey): void;

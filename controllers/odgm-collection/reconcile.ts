@@ -9,25 +9,34 @@ import type {
 import type { StorageClass } from "kubernetes-types/storage/v1.js";
 
 import { assertNever } from "#api/base/index.ts";
-import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
+import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS, LABELS, REASONS } from "#api/meta/index.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_ADDRESS_SELECTOR } from "#api/workload/class-address.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
-import type { AnyController, Live, Reader } from "#controllers/runtime/index.ts";
+import type { AnyController, Finalizer, Live, Reader } from "#controllers/runtime/index.ts";
 import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
 
 import { served, unserved } from "./fields.ts";
-import { COLLECTION, collectionsOf, collectionsOfRecord, observe } from "./observe.ts";
+import {
+  COLLECTION,
+  collectionsOf,
+  collectionsOfGrid,
+  collectionsOfRecord,
+  observe,
+} from "./observe.ts";
 import { permissions } from "./permissions.ts";
 import type { CollectionCall } from "./plan/calls.ts";
-import type { Observed, ObservedCollection } from "./plan/observed.ts";
-import type { CollectionPlan } from "./plan/plan.ts";
-import { plan } from "./plan/plan.ts";
+import { awaitsErasure } from "./plan/grid/class.ts";
+import type { ObservedShared } from "./plan/grid/observed.ts";
+import type { SharedPlan } from "./plan/grid/choose-plan.ts";
+import { planShared } from "./plan/grid/choose-plan.ts";
+import { gridSeen } from "./plan/grid/view.ts";
+import type { ObservedCollection } from "./plan/observed.ts";
 import type { CollectionPort } from "./port.ts";
 import type { CollectionDefaults } from "./render.ts";
-import { COMPONENT, render } from "./render.ts";
+import { COMPONENT, renderShared } from "./render.ts";
 import type { CollectionFields } from "./status.ts";
-import { computeStatus } from "./status.ts";
+import { computeSharedStatus } from "./status/grid.ts";
 
 /** A call with the collection that it is for. */
 export interface CollectionCallFor {
@@ -35,7 +44,7 @@ export interface CollectionCallFor {
   readonly call: CollectionCall;
 }
 
-type PlanFor = CollectionPlan & { readonly collection: ObservedCollection };
+type PlanFor = SharedPlan & { readonly collection: ObservedCollection };
 
 async function make(entry: CollectionCallFor, port: CollectionPort): Promise<void> {
   const { call, collection } = entry;
@@ -104,6 +113,24 @@ function ofSecret(secret: Secret, reader: Reader): ReturnType<typeof collections
     .filter((key) => collectionNames(namespace, key.name).tlsSecret === secret.metadata?.name);
 }
 
+/** Holds a class of a grid with deletionPolicy Delete until the grid has dropped it. */
+const ERASURE: Finalizer<ObservedShared, CollectionCallFor, CollectionDefaults> = {
+  name: FINALIZERS.odgmCollection,
+  needed: ({ inGrid, collection }) =>
+    inGrid !== undefined && collection.spec.deletionPolicy === "Delete",
+  finalize: ({ inGrid, collection }) => {
+    const isAwaited =
+      collection.spec.deletionPolicy === "Delete" &&
+      inGrid?.grid !== undefined &&
+      awaitsErasure(gridSeen(inGrid.grid), inGrid.self);
+    if (!isAwaited) return { kind: "done" };
+    const message = `waiting for OdgmCollection ${collection.spec.grid ?? ""} to delete its data`;
+    return { kind: "waiting", reason: REASONS.Deleting, message };
+  },
+  timeoutMs: 10 * 60 * 1000,
+  escapeAnnotation: ANNOTATIONS.abandonOaas,
+};
+
 /** The controller. `port` reaches members and the CA. */
 export function odgmCollectionController(
   defaults: CollectionDefaults,
@@ -112,7 +139,7 @@ export function odgmCollectionController(
   const pods = `${LABELS.component}=${COMPONENT}`;
   return defineController<
     OdgmCollection,
-    Observed,
+    ObservedShared,
     PlanFor,
     CollectionFields,
     CollectionCallFor,
@@ -131,6 +158,7 @@ export function odgmCollectionController(
       { kind: KINDS.StatefulSet },
     ],
     watches: [
+      watch({ kind: COLLECTION, wakes: collectionsOfGrid }),
       watch<Pod>({ kind: KINDS.Pod, labelSelector: pods, wakes: collectionsOf }),
       watch<PersistentVolumeClaim>({
         kind: KINDS.PersistentVolumeClaim,
@@ -159,13 +187,14 @@ export function odgmCollectionController(
     port,
     defaults,
     observe: (key, reader, at) => observe(key, reader, at, defaults),
-    plan: (observed, now) => ({ ...plan(observed, now), collection: observed.collection }),
-    render,
+    plan: (observed, now) => ({ ...planShared(observed, now), collection: observed.collection }),
+    render: renderShared,
     calls: ({ calls, collection }) => calls.map((call) => ({ collection, call })),
     act: async (calls, at) => {
       for (const call of calls) await make(call, at);
     },
-    computeStatus,
+    computeStatus: computeSharedStatus,
+    finalizer: ERASURE,
     requeueAfterMs: (_observed, { wakeAtMs }, now) =>
       wakeAtMs === undefined ? undefined : Math.max(0, wakeAtMs - now.getTime()),
   });

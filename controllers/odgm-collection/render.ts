@@ -35,6 +35,9 @@ import {
   sumQuantities,
 } from "#controllers/objects/index.ts";
 
+import type { ObservedShared } from "./plan/grid/observed.ts";
+import { ownerOf } from "./plan/grid/observed.ts";
+import type { SharedPlan } from "./plan/grid/choose-plan.ts";
 import { encodeIdentity } from "./plan/identity.ts";
 import type { Observed } from "./plan/observed.ts";
 import type { CollectionPlan } from "./plan/plan.ts";
@@ -93,7 +96,29 @@ export function podSelector(collectionName: string): Readonly<Record<string, str
   };
 }
 
-/** Renders everything that shall exist. */
+/** Key of the owner in the ConfigMap of a class of a grid. */
+export const OWNER_KEY = "owner";
+
+/** Renders any OdgmCollection. A class of a grid has only the ConfigMap that records its owner. */
+export function renderShared(
+  { inGrid, collection }: ObservedShared,
+  plan: SharedPlan,
+  defaults: CollectionDefaults,
+): RenderedCollection {
+  if (inGrid === undefined || plan.refusal !== undefined || plan.suspended) {
+    return render(plan.view, plan, defaults);
+  }
+  const { namespace, name, labels = {} } = collection.metadata;
+  const object = configMap({
+    name: collectionNames(namespace, name).gridOwner,
+    namespace,
+    labels: { ...inherited(labels), [LABELS.managedBy]: "oaas-operator" },
+    data: { [OWNER_KEY]: ownerOf(inGrid.self) },
+  });
+  return [{ object, adopt: true }];
+}
+
+/** Renders everything that shall exist for a collection with pods. */
 export function render(
   observed: Observed,
   plan: CollectionPlan,
@@ -218,7 +243,8 @@ function renderBudget(context: Context): CollectionChild {
 
 /**
  * Opens what members need where a namespace refuses everything else: data to the programs beside
- * them, links to each other and the gateway, orders from the operator alone.
+ * them, links to each other and the gateway, orders from the operator alone. A grid opens its data
+ * port only to the pods of its package.
  */
 function renderNetworkPolicy(context: Context): CollectionChild {
   const { names, labels, selector, defaults } = context;
@@ -229,6 +255,8 @@ function renderNetworkPolicy(context: Context): CollectionChild {
   });
   const gateway = system("gateway");
   const backups = { podLabels: { [LABELS.component]: BACKUP_COMPONENT } };
+  const { gridOf } = context.observed.collection.spec;
+  const callers = gridOf === undefined ? {} : { [LABELS.package]: labelValue(gridOf) };
   return {
     object: networkPolicy({
       name: names.networkPolicy,
@@ -236,7 +264,7 @@ function renderNetworkPolicy(context: Context): CollectionChild {
       labels,
       podSelector: selector,
       ingress: [
-        { from: [{ podLabels: {} }, gateway], ports: [ODGM_PORTS.grpc] },
+        { from: [{ podLabels: callers }, gateway], ports: [ODGM_PORTS.grpc] },
         { from: [{ podLabels: selector }, backups, gateway], ports: [ODGM_PORTS.link] },
         { from: [system("oaas-operator")], ports: [ODGM_PORTS.admin] },
         { from: [], ports: [ODGM_PORTS.health] },
@@ -277,6 +305,7 @@ function renderContainer(context: Context): Container {
     image: spec.image ?? defaults.image,
     env: renderOdgmEnv({
       collection: spec.collection,
+      gridOf: spec.gridOf,
       adminIdentity: operatorIdentity(clusterUid, defaults.systemNamespace),
       linkIdentities: [
         collectionIdentity(clusterUid, metadata),

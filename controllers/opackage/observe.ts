@@ -1,7 +1,18 @@
 // All reads of one pass over a package, from caches only.
 
-import type { ClassRuntime, Environment, OPackage } from "#api/oaas/v1alpha1/index.ts";
-import { CLASS_RUNTIME, ENVIRONMENT, OPACKAGE, parseClassRef } from "#api/oaas/v1alpha1/index.ts";
+import type {
+  ClassRuntime,
+  Environment,
+  OdgmCollection,
+  OPackage,
+} from "#api/oaas/v1alpha1/index.ts";
+import {
+  CLASS_RUNTIME,
+  ENVIRONMENT,
+  ODGM_COLLECTION,
+  OPACKAGE,
+  parseClassRef,
+} from "#api/oaas/v1alpha1/index.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind } from "#controllers/runtime/index.ts";
 
@@ -11,6 +22,8 @@ import type { ObservedPackage } from "./plan/observed.ts";
 export const PACKAGES = defineKind<OPackage>(OPACKAGE);
 /** ClassRuntimes. */
 export const RUNTIMES = defineKind<ClassRuntime>(CLASS_RUNTIME);
+/** OdgmCollections. */
+export const COLLECTIONS = defineKind<OdgmCollection>(ODGM_COLLECTION);
 /** Environments. */
 export const ENVIRONMENTS = defineKind<Environment>(ENVIRONMENT);
 
@@ -39,6 +52,7 @@ export function observe(key: ObjectKey, reader: Reader): ObservedPackage | undef
       reader.list(ENVIRONMENTS).map((environment) => [environment.metadata.name, environment]),
     ),
     runtimes: reader.owned(RUNTIMES, found.metadata.uid),
+    grids: reader.owned(COLLECTIONS, found.metadata.uid),
     foreignRuntimes: reader
       .list(RUNTIMES, { namespace: found.metadata.namespace ?? "" })
       .flatMap((runtime) => {

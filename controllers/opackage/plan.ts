@@ -9,8 +9,9 @@ import { refusalOf } from "#controllers/objects/index.ts";
 
 import { unsupportedValues } from "./fields.ts";
 import { pathInPackage, renameProblems, withCode } from "./plan/code.ts";
-import { planDeployments } from "./plan/deployments.ts";
 import type { DeploymentPlan } from "./plan/deployments.ts";
+import type { GridPlan } from "./plan/grids.ts";
+import { gridProblems, planGrids, planSharedDeployments } from "./plan/grids.ts";
 import { lineageOf } from "./plan/lineage.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
 import { knownPackages, packageName } from "./plan/observed.ts";
@@ -29,6 +30,7 @@ export interface PackagePlan {
   /** Classes of the package that could be resolved, in their order. */
   readonly classes: readonly Resolution[];
   readonly deployments: readonly DeploymentPlan[];
+  readonly grids: readonly GridPlan[];
 }
 
 /** Validates the package, resolves its classes and plans each deployment. */
@@ -38,7 +40,7 @@ export function plan(seen: ObservedPackage): PackagePlan {
   const { spec } = observed.package;
   const pathOf = (path: string): string => pathInPackage(written, path);
   const { problems: found, missing } = validatePackage(observed);
-  const deployments = planDeployments(observed).map((deployment) => ({
+  const deployments = planSharedDeployments(observed).map((deployment) => ({
     ...deployment,
     path: pathOf(deployment.path),
     functions: deployment.functions.map((fn) => ({ ...fn, path: fn.path && pathOf(fn.path) })),
@@ -47,6 +49,7 @@ export function plan(seen: ObservedPackage): PackagePlan {
   const problems = [
     ...found,
     ...deployments.flatMap((deployment) => deployment.problems),
+    ...gridProblems(observed, deployments),
     ...renameProblems(observed),
     ...packageRuleProblems(observed, classes, deployments),
     ...unsupportedValues(spec),
@@ -57,6 +60,7 @@ export function plan(seen: ObservedPackage): PackagePlan {
     missing,
     classes,
     deployments,
+    grids: planGrids(observed, deployments),
   };
 }
 

@@ -8,6 +8,7 @@ import { defineController, index, watch } from "#controllers/runtime/index.ts";
 import { OPACKAGE_SERVED, OPACKAGE_UNSERVED } from "./fields.ts";
 import {
   allPackages,
+  COLLECTIONS,
   declaringPackages,
   DEPENDENCY_INDEX,
   dependencyKeys,
@@ -22,7 +23,7 @@ import type { PackagePlan } from "./plan.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
 import { dependentsOf } from "./plan/observed.ts";
 import { explainRefusal } from "./plan/field-origins.ts";
-import { render } from "./render.ts";
+import { renderChildren } from "./render.ts";
 import type { OPackageFields } from "./status.ts";
 import { computeStatus } from "./status.ts";
 
@@ -43,7 +44,10 @@ export function opackageController(): AnyController {
     name: "opackage",
     kind: PACKAGES,
     fieldManager: FIELD_MANAGERS.opackage,
-    children: [{ kind: RUNTIMES, dryRun: true }],
+    children: [
+      { kind: RUNTIMES, dryRun: true },
+      { kind: COLLECTIONS, dryRun: true },
+    ],
     watches: [
       watch({ kind: ENVIRONMENTS, wakes: allPackages }),
       watch({ kind: PACKAGES, wakes: relatedPackages }),
@@ -57,8 +61,9 @@ export function opackageController(): AnyController {
     defaults: undefined,
     observe,
     plan,
-    render,
-    explain: (_observed, decided, refusal) => explainRefusal(decided.deployments, refusal),
+    render: renderChildren,
+    explain: (_observed, decided, refusal) =>
+      explainRefusal(decided.deployments, refusal, decided.grids),
     computeStatus,
     finalizer: {
       name: FINALIZERS.opackage,

@@ -1,4 +1,4 @@
-// One ClassRuntime per deployment and environment, complete and sorted.
+// One ClassRuntime per deployment and environment, and one OdgmCollection per grid.
 
 import { ANNOTATIONS, apiVersionOf, LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
 import type {
@@ -6,11 +6,16 @@ import type {
   CollectionShape,
   Constraints,
   Enforcement,
+  OdgmCollectionSpec,
   OPackage,
   Requirements,
 } from "#api/oaas/v1alpha1/index.ts";
-import { CLASS_RUNTIME, effectiveDeploymentDeletionPolicy } from "#api/oaas/v1alpha1/index.ts";
-import type { Rendered, RenderResult } from "#controllers/objects/index.ts";
+import {
+  CLASS_RUNTIME,
+  effectiveDeploymentDeletionPolicy,
+  ODGM_COLLECTION,
+} from "#api/oaas/v1alpha1/index.ts";
+import type { Rendered, RenderedHalt, RenderResult } from "#controllers/objects/index.ts";
 import {
   metadataOf,
   nonEmpty,
@@ -21,6 +26,8 @@ import {
 
 import type { PackagePlan } from "./plan.ts";
 import type { DeploymentPlan, RuntimeTarget } from "./plan/deployments.ts";
+import type { GridPlan } from "./plan/grids.ts";
+import { gridName } from "./plan/grids.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
 import { deployedClass } from "./plan/rules.ts";
 
@@ -33,11 +40,52 @@ interface RenderedRuntime extends Rendered {
 export function render(observed: ObservedPackage, plan: PackagePlan): RenderResult {
   const { halt } = plan;
   if (halt !== undefined) return renderHalt(halt);
-  return sortObjects(
-    plan.deployments.flatMap((deployment) =>
+  return sortObjects([
+    ...plan.deployments.flatMap((deployment) =>
       deployment.runtimes.map((target) => renderRuntime(observed.package, deployment, target)),
     ),
-  );
+    ...plan.grids.map((grid) => renderGrid(observed.package, grid)),
+  ]);
+}
+
+/**
+ * The children as they are applied. Grids come first, so that new partitions are placed with their
+ * new pods. What was read back from a grid is never written over a newer version of it.
+ */
+export function renderChildren(
+  observed: ObservedPackage,
+  plan: PackagePlan,
+): RenderedHalt | readonly (Rendered | { readonly object: Rendered; readonly basedOn: string })[] {
+  const rendered = render(observed, plan);
+  if ("refused" in rendered || "held" in rendered) return rendered;
+  const grids = plan.grids.map((grid) => {
+    const object = renderGrid(observed.package, grid);
+    const basedOn = grid.existing?.metadata.resourceVersion;
+    return basedOn === undefined ? object : { object, basedOn };
+  });
+  return [...grids, ...rendered.filter(({ kind }) => kind !== ODGM_COLLECTION.kind)];
+}
+
+function renderGrid(
+  { metadata }: OPackage,
+  { name, environment, spec }: GridPlan,
+): Rendered & { readonly spec: OdgmCollectionSpec } {
+  return {
+    apiVersion: apiVersionOf(ODGM_COLLECTION),
+    kind: ODGM_COLLECTION.kind,
+    metadata: metadataOf({
+      name,
+      namespace: metadata.namespace,
+      labels: {
+        [LABELS.component]: "data",
+        [LABELS.managedBy]: MANAGED_BY.oaas,
+        [LABELS.partOf]: labelValue(metadata.name ?? ""),
+        [LABELS.package]: labelValue(metadata.name ?? ""),
+        [LABELS.environment]: labelValue(environment),
+      },
+    }),
+    spec,
+  };
 }
 
 function renderRuntime(
@@ -66,7 +114,7 @@ function renderRuntime(
     }),
     spec: present({
       class: plan.class,
-      collection: collectionOf(plan),
+      collection: collectionOf(plan, gridName(owner, deployment.grid, target.place.name)),
       constraints: constraintsOf(deployment.constraints),
       deletionPolicy: effectiveDeploymentDeletionPolicy(deployment),
       disabledFunctions: nonEmpty(target.member?.disabledFunctions),
@@ -82,8 +130,9 @@ function renderRuntime(
   };
 }
 
-function collectionOf(plan: DeploymentPlan): CollectionShape {
+function collectionOf(plan: DeploymentPlan, grid: string | undefined): CollectionShape {
   return present({
+    grid,
     options: nonEmpty(plan.deployment.options),
     partitions: plan.data?.partitions,
     replicas: plan.data?.replicas,

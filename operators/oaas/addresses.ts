@@ -39,7 +39,9 @@ export function wantedAddresses(
 ): ClassAddresses {
   const claims = [
     ...runtimes.map((found) => claimOf(found, found.spec.class)),
-    ...collections.map((found) => claimOf(found, found.spec.collection)),
+    ...collections
+      .filter(({ spec }) => spec.gridOf === undefined)
+      .map((found) => claimOf(found, found.spec.collection)),
   ].sort((a, b) => (a.age < b.age ? -1 : 1));
   const living = new Set(claims.map(({ namespace }) => namespace));
   const wanted = new Map<string, ClassAddress>(records);

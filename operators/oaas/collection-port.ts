@@ -51,6 +51,8 @@ export class OperatorCollectionPort implements CollectionPort {
   readonly #wakes = new Set<(key: CollectionKey) => void>();
   /** Collections that were observed and must hear of a new CA. */
   readonly #keys = new Map<string, CollectionKey>();
+  /** Classes of grids with the name of their grid, whose members' news wake them. */
+  readonly #classes = new Map<string, { readonly key: CollectionKey; readonly grid: string }>();
 
   constructor(pool: MemberPool<PortMember>, keeper: PortKeeper, client: Client) {
     this.#pool = pool;
@@ -61,13 +63,18 @@ export class OperatorCollectionPort implements CollectionPort {
   async members(
     key: CollectionKey,
     targets: readonly MemberTarget[],
+    forClass?: CollectionKey,
   ): Promise<ReadonlyMap<number, MemberView>> {
+    if (forClass !== undefined) {
+      this.#classes.set(`${key.namespace}/${forClass.name}`, { key: forClass, grid: key.name });
+    }
     this.#keys.set(`${key.namespace}/${key.name}`, key);
     return await this.#pool.heard(key, targets, FIRST_WORD_MS);
   }
 
   forget(key: CollectionKey): void {
     this.#keys.delete(`${key.namespace}/${key.name}`);
+    this.#classes.delete(`${key.namespace}/${key.name}`);
     this.#pool.forget(key);
   }
 
@@ -75,6 +82,7 @@ export class OperatorCollectionPort implements CollectionPort {
   retain(keys: readonly CollectionKey[]): void {
     const wanted = new Set(keys.map((key) => `${key.namespace}/${key.name}`));
     for (const text of this.#keys.keys()) if (!wanted.has(text)) this.#keys.delete(text);
+    for (const text of this.#classes.keys()) if (!wanted.has(text)) this.#classes.delete(text);
     this.#pool.retain(keys);
   }
 
@@ -99,7 +107,12 @@ export class OperatorCollectionPort implements CollectionPort {
 
   start(wake: (key: CollectionKey) => void): () => void {
     this.#wakes.add(wake);
-    const unsubscribe = this.#pool.subscribe(wake);
+    const unsubscribe = this.#pool.subscribe((changed) => {
+      wake(changed);
+      for (const { key, grid } of this.#classes.values()) {
+        if (grid === changed.name && key.namespace === changed.namespace) wake(key);
+      }
+    });
     const unlead = this.#keeper.lead();
     return () => {
       this.#wakes.delete(wake);

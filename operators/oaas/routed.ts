@@ -5,6 +5,7 @@ import { conditions } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmCollection, ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveClassRuntime, effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { FUNCTION_PORTS } from "#api/workload/function.ts";
+import { gridClassOf } from "#api/workload/grid.ts";
 import { bindingsOf } from "#controllers/class-runtime/plan.ts";
 import { functionUrl } from "#controllers/class-runtime/render/names.ts";
 import { hasRules } from "#controllers/odgm-collection/plan/generation.ts";
@@ -99,6 +100,7 @@ export function routedClasses(
   );
   for (const collection of collections) {
     const { spec } = collection;
+    if (spec.gridOf !== undefined) continue;
     const rests = effectiveOdgmCollection(spec).nodes === 0;
     const disabled = rests || off.has(classKey(collection, spec.collection));
     const committed = committedOf(collection);
@@ -117,6 +119,16 @@ export function routedClasses(
     } else unknown.push({ ...place, access: runtimeAccess(runtime) });
   }
   return { routed, unknown };
+}
+
+/** The generation of a class, given that of the members which hold it; none while it rests. */
+export function classGeneration(
+  { spec }: OdgmCollection,
+  committed: CollectionSpec | undefined,
+): CollectionSpec | undefined {
+  if (spec.grid === undefined) return committed;
+  const found = gridClassOf(committed, spec.collection)?.spec;
+  return found?.resting === true ? undefined : found;
 }
 
 /** Whether its status already says where its functions are. */

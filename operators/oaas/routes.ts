@@ -21,7 +21,7 @@ import {
   provisionProtocol,
 } from "#api/oaas/v1alpha1/index.ts";
 import { routeName } from "#api/workload/class-address.ts";
-import { collectionNames } from "#api/workload/odgm-names.ts";
+import { collectionNames, podOwnerName } from "#api/workload/odgm-names.ts";
 import { ODGM_PORTS, ODGM_SLOTS } from "#api/workload/odgm.ts";
 import { bindingsOf, concurrencyOf, latencyGoalOf } from "#controllers/class-runtime/plan.ts";
 import { wakeTimeoutOf } from "#controllers/class-runtime/plan/sleep.ts";
@@ -59,7 +59,7 @@ export function classRoute(
 function collectionRoute(routed: RoutedCollection, clusterUid: string): ClsRouting {
   const { collection, committed } = routed;
   const namespace = collection.metadata.namespace ?? "";
-  const name = collection.metadata.name ?? "";
+  const name = podOwnerName(collection);
   const members = new Map(committed.members.map((member) => [member.id, member]));
   const goals = new Map(collection.spec.routes?.map((route) => [route.name, route.latencyGoalMs]));
   const functions = routedFunctions(collection.spec).map((fn) =>

@@ -5,6 +5,7 @@ import { errorReasons } from "#api/base/index.ts";
 import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_RUNTIME, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
+import { podOwnerName } from "#api/workload/odgm-names.ts";
 import { ODGM_PORTS } from "#api/workload/odgm.ts";
 import { ISSUERS } from "#controllers/issuer/observe.ts";
 import { collectionIdentity } from "#controllers/odgm-collection/plan/san.ts";
@@ -18,7 +19,7 @@ import type { MemberClient } from "./grpc/member-client.ts";
 import type { MemberPool } from "./grpc/member-pool.ts";
 import type { ClusterIssuer } from "./issuers/cluster-issuer.ts";
 import { issuerRoutes } from "./issuers/routes.ts";
-import { routedClasses } from "./routed.ts";
+import { classGeneration, routedClasses } from "./routed.ts";
 import { parseRoutesJson, routesFile, RouteTable } from "./routes.ts";
 
 const COLLECTION = defineKind<OdgmCollection>(ODGM_COLLECTION);
@@ -173,11 +174,12 @@ export class Routing {
     const collections = reader.list(COLLECTION);
     pool.retain(collections.map(keyOf));
     const classes = routedClasses(reader.list(RUNTIME), collections, (collection) => {
-      const key = keyOf(collection);
+      const key = { ...keyOf(collection), name: podOwnerName(collection) };
+      const { status } = reader.get(COLLECTION, key) ?? {};
       // The leader reports Ready from its own connections, while these may still be in backoff.
-      pool.catchUp(key, BigInt(collection.status?.assignmentGeneration ?? 0));
+      pool.catchUp(key, BigInt(status?.assignmentGeneration ?? 0));
       pool.views(key, this.#voters(key));
-      return pool.committed(key);
+      return classGeneration(collection, pool.committed(key));
     });
     const issuers = issuerRoutes(reader.list(ISSUERS), clusterIssuer.current());
     this.table.update(classes, { clusterUid, addresses: addresses.current(), issuers });

@@ -58,6 +58,11 @@ export function bundleCopyNames(
   return parts.map((_, index) => `${prefix}-${sha256.slice(0, 16)}-${index + 1}of${parts.length}`);
 }
 
+/** Name of the OdgmCollection whose pods hold the runtime's data: its grid, or its own. */
+export function dataPodsName(runtime: ClassRuntime): string {
+  return runtime.spec.collection?.grid ?? collectionName(runtime);
+}
+
 /** Address of a function's Service. */
 export function functionUrl(runtime: ClassRuntime, functionName: string, port: number): string {
   const service = functionChildName(runtime, "Service", functionName);

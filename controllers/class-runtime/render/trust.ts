@@ -14,7 +14,7 @@ import type { Rendered } from "#controllers/objects/index.ts";
 import { configMap } from "#controllers/objects/index.ts";
 
 import type { ObservedRuntime } from "../plan/observed.ts";
-import { collectionName, nameOf, namespaceOf, runtimeLabels } from "./names.ts";
+import { dataPodsName, nameOf, namespaceOf, runtimeLabels } from "./names.ts";
 
 /** Key of the CA bundle in the runtime's ConfigMap. */
 export const CA_KEY = "ca.crt";
@@ -64,7 +64,7 @@ export function withTrust(
 function signersOf(runtime: ClassRuntime, clusterUid: string, system: string): readonly string[] {
   const gateway = gatewayIdentity(clusterUid, system);
   if (effectiveClassRuntime(runtime.spec).collection === undefined) return [gateway];
-  const key = { namespace: namespaceOf(runtime), name: collectionName(runtime) };
+  const key = { namespace: namespaceOf(runtime), name: dataPodsName(runtime) };
   return [gateway, collectionIdentity(clusterUid, key)];
 }
 

@@ -3,6 +3,7 @@ import type { FieldOrigin } from "#controllers/objects/index.ts";
 /** Fields that an OdgmCollection has inline and a ClassRuntime under `collection`. */
 const SHAPE = [
   "assignments",
+  "grid",
   "group",
   "nodes",
   "options",

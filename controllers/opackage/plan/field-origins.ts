@@ -3,12 +3,22 @@ import type { FieldOrigin, FieldRefusal } from "#controllers/objects/index.ts";
 import { refusalAtOrigins } from "#controllers/objects/index.ts";
 
 import type { DeploymentPlan, RuntimeTarget } from "./deployments.ts";
+import type { GridPlan } from "./grids.ts";
+import { storagePath } from "./grids.ts";
 
-/** A refusal of a runtime with the paths of the package; of anything else as it is. */
+/** A refusal of a runtime or grid with the paths of the package; of anything else as it is. */
 export function explainRefusal(
   deployments: readonly DeploymentPlan[],
   refusal: FieldRefusal,
+  grids: readonly GridPlan[] = [],
 ): FieldRefusal {
+  const [first] = grids.find(({ name }) => name === refusal.child?.name)?.deployments ?? [];
+  if (first !== undefined) {
+    return refusalAtOrigins(refusal, [
+      { from: "spec.storage", to: storagePath(first), isWhole: true },
+      { from: "spec", to: `${first.path}.grid`, isWhole: true },
+    ]);
+  }
   for (const plan of deployments) {
     const target = plan.runtimes.find((one) => one.name === refusal.child?.name);
     if (target !== undefined) return refusalAtOrigins(refusal, runtimeOrigins(plan, target));

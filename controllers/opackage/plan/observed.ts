@@ -3,6 +3,7 @@
 import type {
   ClassRuntime,
   Environment,
+  OdgmCollection,
   OPackage,
   OPackageSpec,
 } from "#api/oaas/v1alpha1/index.ts";
@@ -21,6 +22,8 @@ export interface ObservedPackage {
   readonly environments: ReadonlyMap<string, Environment>;
   /** The ClassRuntimes of this package, whatever state they are in, sorted by name. */
   readonly runtimes: readonly ClassRuntime[];
+  /** The OdgmCollections of its grids. */
+  readonly grids?: readonly OdgmCollection[];
   /** The ClassRuntimes in which other packages deploy classes of this one. */
   readonly foreignRuntimes?: readonly ForeignRuntime[];
 }

@@ -12,7 +12,7 @@ import { FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import { formatHostPort, GATEWAY_PORTS } from "#api/workload/gateway.ts";
 import { ODGM_PORTS } from "#api/workload/odgm.ts";
 import { FUNCTION_PODS, RUNTIMES } from "#controllers/class-runtime/observe.ts";
-import { collectionName } from "#controllers/class-runtime/render/names.ts";
+import { dataPodsName } from "#controllers/class-runtime/render/names.ts";
 import { judgeWorkload } from "#controllers/class-runtime/status/workload.ts";
 import { COMPONENT, podSelector } from "#controllers/odgm-collection/render.ts";
 import type {
@@ -140,7 +140,7 @@ class Scaler {
     const owner = ownerReferences?.find(({ controller }) => controller)?.name ?? "";
     const runtime = data.reader.get(RUNTIMES, { namespace, name: owner });
     if (runtime === undefined) return [];
-    const labels = podSelector(collectionName(runtime));
+    const labels = podSelector(dataPodsName(runtime));
     const ask = (pods: readonly Pod[], port: number): readonly Caller[] =>
       pods.flatMap((pod) => {
         const { phase, podIP: host } = pod.status ?? {};

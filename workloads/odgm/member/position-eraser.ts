@@ -11,7 +11,7 @@ import { copyOf, stateNumbers } from "../raft/keys.ts";
 import { damagedKeyOf } from "../raft/log.ts";
 import type { Committer } from "../storage/committer.ts";
 
-/** Records that one commit deletes. */
+/** Records that one commit deletes under each prefix. */
 const SLICE = 500;
 
 /** What a {@link PositionEraser} works on. */
@@ -44,7 +44,7 @@ export class PositionEraser {
     return this.#runs.run(async () => {
       try {
         await this.#host.committer.drain();
-        for (const range of unused.flatMap(rangesOf)) await this.#eraseRange(range);
+        for (const position of unused) await this.#erasePosition(position);
       } catch (cause: unknown) {
         const error = errorReasons(cause);
         this.#host.log.error("a deleted class was not erased; the next start retries", { error });
@@ -58,11 +58,17 @@ export class PositionEraser {
     await this.#runs.drained();
   }
 
-  async #eraseRange(range: StoreRange): Promise<void> {
+  async #erasePosition(position: number): Promise<void> {
+    const { store, log } = this.#host;
+    let records = 0;
     while (!this.#isClosed) {
-      const keys = this.#firstKeys(range);
-      if (keys.length === 0) return;
-      await this.#host.store.commit(keys.map((key) => ({ key, value: undefined, index: 0 })));
+      const keys = rangesOf(position).flatMap((range) => this.#firstKeys(range));
+      if (keys.length === 0) {
+        if (records > 0) log.info("deleted class erased", { position, records });
+        return;
+      }
+      await store.commit(keys.map((key) => ({ key, value: undefined, index: 0 })));
+      records += keys.length;
     }
   }
 

@@ -81,8 +81,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   if (tls !== undefined) exposeExpiry(metrics.registry, tls.folder);
   const member = await Member.start({
     dataDir,
-    owner: ownerOf(config.role),
-    gridOf: config.role.kind === "member" ? config.role.gridOf : undefined,
+    ...ownerOf(config.role),
     peers: new Peers({ tls: tls?.peers, log }),
     metrics,
     log,
@@ -160,8 +159,8 @@ async function serveAnew(member: Member, wanted: CollectionSpec): Promise<void> 
 
 function ownerOf(role: OdgmRole) {
   return role.kind === "standalone"
-    ? STANDALONE_OWNER
-    : { collection: role.collection, ordinal: role.ordinal };
+    ? { owner: STANDALONE_OWNER }
+    : { owner: { collection: role.collection, ordinal: role.ordinal }, gridOf: role.gridOf };
 }
 
 async function prepareStandalone(

@@ -19,7 +19,7 @@ import {
   effectiveEnforcement,
   effectiveOdgmCollection,
 } from "#api/oaas/v1alpha1/index.ts";
-import { collectionNames } from "#api/workload/odgm-names.ts";
+import { collectionNames, podOwnerName } from "#api/workload/odgm-names.ts";
 
 import { functionChildName } from "../../render/names.ts";
 import { judgeWorkload, readySinceMs } from "../../status/workload.ts";
@@ -277,7 +277,8 @@ function measureData(
   };
 }
 
-function dataPods({ metadata }: OdgmCollection, nodes: number): readonly string[] {
-  const { statefulSet } = collectionNames(metadata.namespace ?? "", metadata.name ?? "");
+function dataPods(collection: OdgmCollection, nodes: number): readonly string[] {
+  const { namespace = "" } = collection.metadata;
+  const { statefulSet } = collectionNames(namespace, podOwnerName(collection));
   return Array.from({ length: nodes }, (_, ordinal) => `${statefulSet}-${ordinal}`);
 }

@@ -1,0 +1,42 @@
+// Chooses the plan for a collection with pods of its own, a grid, or a class of a grid.
+import type { Observed } from "../observed.ts";
+import type { CollectionPlan } from "../plan.ts";
+import { plan } from "../plan.ts";
+import { ownClaimsRefusal, planClass, planWithoutGrid } from "./class.ts";
+import { planGrid } from "./grid.ts";
+import type { ObservedShared } from "./observed.ts";
+import { gridSeen } from "./view.ts";
+
+/** A plan, with the picture from which its object is rendered and reported. */
+export interface SharedPlan extends CollectionPlan {
+  readonly view: Observed;
+}
+
+/** Annotations that accept a loss concern all classes, so they count only on the grid. */
+function pointingTo<Told extends { readonly message: string }>(grid: string, told: Told): Told {
+  if (!told.message.includes("annotation ")) return told;
+  return { ...told, message: `${told.message}; annotate OdgmCollection ${grid}` };
+}
+
+/** Decides what happens next to any OdgmCollection. */
+export function planShared(observed: ObservedShared, now: Date): SharedPlan {
+  const { classes, inGrid } = observed;
+  if (classes !== undefined) {
+    const planned = planGrid(gridSeen(observed), classes, now);
+    return { ...planned.plan, view: planned.view };
+  }
+  if (inGrid === undefined) return { ...plan(observed, now), view: observed };
+  const { view, plan: planned } =
+    inGrid.grid === undefined
+      ? { view: observed, plan: planWithoutGrid(observed, now) }
+      : planClass(gridSeen(inGrid.grid), inGrid.self, now);
+  const refusal = ownClaimsRefusal(observed) ?? planned.refusal;
+  const grid = observed.collection.spec.grid ?? "";
+  return {
+    ...planned,
+    ...(refusal === undefined ? {} : { refusal: pointingTo(grid, refusal) }),
+    troubles: planned.troubles.map((trouble) => pointingTo(grid, trouble)),
+    // The pods keep running for the other classes.
+    view: planned.nodes === 0 ? { ...view, pods: [] } : view,
+  };
+}

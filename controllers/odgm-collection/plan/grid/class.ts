@@ -1,0 +1,141 @@
+// The plan of one class of a grid. Its own pass reports this plan, and the pass of the grid carries
+// it out, so only one controller pass ever proposes to a meta group.
+import type { CollectionSpec, GridClass } from "#api/gen/oaas-admin_pb.ts";
+import { REASONS } from "#api/meta/index.ts";
+import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { gridClassOf } from "#api/workload/grid.ts";
+import { GRID_POSITIONS_MAX } from "#api/workload/odgm.ts";
+
+import type { Observed } from "../observed.ts";
+import type { CollectionPlan } from "../plan.ts";
+import { OWN_STEPS, plan } from "../plan.ts";
+import type { ObservedClass } from "./observed.ts";
+import { ownerOf } from "./observed.ts";
+import type { GridSeen } from "./view.ts";
+import { classMeta, classView } from "./view.ts";
+
+type Refusal = NonNullable<CollectionPlan["refusal"]>;
+type Progress = NonNullable<CollectionPlan["progress"]>;
+
+/** What {@link planClass} decides. */
+export interface ClassPlan {
+  readonly view: Observed;
+  /** It has no calls. */
+  readonly plan: CollectionPlan;
+  /** The generation that its spec leads to; undefined if that cannot be proposed now. */
+  readonly next: CollectionSpec | undefined;
+}
+
+/**
+ * The entry that holds the data of this object. Under Delete, the data of an earlier object is not
+ * inherited: it is only left if the grid was stopped or gone when that object was deleted.
+ */
+export function entryOf({ meta }: GridSeen, self: ObservedClass): GridClass | undefined {
+  const { spec, status } = self.collection;
+  const entry = gridClassOf(meta.committed, spec.collection);
+  const isLeftOver =
+    entry?.deletedWithOwner === true &&
+    entry.owner !== ownerOf(self) &&
+    spec.deletionPolicy === "Delete" &&
+    status?.assignmentGeneration === undefined;
+  return isLeftOver ? undefined : entry;
+}
+
+/** Plans a class from its own spec. */
+export function planClass(grid: GridSeen, self: ObservedClass, now: Date): ClassPlan {
+  const entry = entryOf(grid, self);
+  const view = classView(grid, self.collection, entry);
+  const refusal = classRefusal(grid, self, entry);
+  const progress = awaited(grid, self);
+  if (refusal === undefined && progress === undefined) return planView(grid, view, entry, now);
+  const meta = classMeta(grid, entry?.spec);
+  const steps = { ...OWN_STEPS, metaSeen: () => meta, planGeneration: () => ({ calls: [] }) };
+  const why = refusal === undefined ? progress && { progress } : { refusal };
+  return { view, plan: { ...plan(view, now, steps), ...why, calls: [] }, next: undefined };
+}
+
+/** Runs the ordinary planner on a class's view, and takes its proposal. */
+export function planView(
+  grid: GridSeen,
+  view: Observed,
+  entry: GridClass | undefined,
+  now: Date,
+): ClassPlan {
+  const meta = classMeta(grid, entry?.spec);
+  const planned = plan(view, now, { ...OWN_STEPS, metaSeen: () => meta });
+  const proposal = planned.calls.find((call) => call.kind === "propose");
+  const isFollowed = planned.refusal === undefined && !planned.suspended && planned.nodes > 0;
+  const next = isFollowed ? (proposal?.spec ?? entry?.spec) : undefined;
+  return { view, plan: { ...planned, calls: [] }, next };
+}
+
+/** The plan of a class whose grid does not exist. */
+export function planWithoutGrid(observed: Observed, now: Date): CollectionPlan {
+  const message = `spec.grid: waiting for OdgmCollection ${observed.collection.spec.grid ?? ""}`;
+  const planned = plan(observed, now);
+  return { ...planned, calls: [], progress: { reason: REASONS.WaitingForData, message } };
+}
+
+/** Refuses a class whose name has retained claims: in the grid it would start empty beside them. */
+export function ownClaimsRefusal({ claims }: Observed): Refusal | undefined {
+  const first = claims.find(({ deleting }) => !deleting);
+  if (first === undefined) return undefined;
+  const message =
+    `claim ${first.name} holds this class's objects from outside the grid: leave grid out and ` +
+    "back them up, then delete the claims and restore the backup into the grid";
+  return { reason: REASONS.NameConflict, path: "spec.grid", message };
+}
+
+function classRefusal(
+  { observed, meta }: GridSeen,
+  { collection: { spec } }: ObservedClass,
+  entry: GridClass | undefined,
+): Refusal | undefined {
+  const { gridOf } = observed.collection.spec;
+  const refuse = (path: string, message: string): Refusal => ({
+    reason: REASONS.Invalid,
+    path,
+    message,
+  });
+  const grid = `OdgmCollection ${observed.collection.metadata.name}`;
+  if (gridOf === undefined) return refuse("spec.grid", `${grid} is no grid: it has no gridOf`);
+  if (spec.gridOf !== undefined) return refuse("spec.grid", "a grid cannot be part of a grid");
+  if (spec.collection.slice(0, Math.max(0, spec.collection.lastIndexOf("."))) !== gridOf) {
+    return refuse("spec.grid", `${grid} holds only classes of package ${gridOf}`);
+  }
+  if (effectiveOdgmCollection(spec).inMemory) {
+    return refuse("spec.storage.provider", "a grid keeps its data on volumes");
+  }
+  if (entry === undefined && (meta.committed?.grid?.nextPosition ?? 0) >= GRID_POSITIONS_MAX) {
+    return refuse("spec.grid", `${grid} has held ${GRID_POSITIONS_MAX} classes; use another grid`);
+  }
+  return undefined;
+}
+
+function awaited(
+  { observed }: GridSeen,
+  { collection, rival }: ObservedClass,
+): Progress | undefined {
+  if (rival !== undefined) {
+    const message = `OdgmCollection ${rival} has the same class in this grid`;
+    return { reason: REASONS.WaitingForData, message };
+  }
+  const { nodes, replicas } = effectiveOdgmCollection(collection.spec);
+  const pods = effectiveOdgmCollection(observed.collection.spec).nodes;
+  if (nodes === 0 || replicas <= pods) return undefined;
+  const grid = `OdgmCollection ${observed.collection.metadata.name}`;
+  const message = `${grid} has spec.nodes ${pods}, and this class needs ${replicas}`;
+  return { reason: REASONS.WaitingForPods, message };
+}
+
+/** True while the grid can and must still erase the data of this object, which is being deleted. */
+export function awaitsErasure(grid: GridSeen, self: ObservedClass): boolean {
+  const { metadata, spec } = grid.observed.collection;
+  const isRunning =
+    metadata.deletionTimestamp === undefined && effectiveOdgmCollection(spec).nodes > 0;
+  if (!isRunning || spec.gridOf === undefined || grid.meta.isNew) return false;
+  if (grid.meta.committed === undefined) {
+    return self.collection.status?.assignmentGeneration !== undefined;
+  }
+  return gridClassOf(grid.meta.committed, self.collection.spec.collection)?.owner === ownerOf(self);
+}

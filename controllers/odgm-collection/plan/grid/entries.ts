@@ -1,0 +1,112 @@
+// The list of classes in the next generation of a grid. Data is only dropped on positive evidence:
+// an object that is being deleted under Delete, or its successor. A class that is merely not seen
+// rests, because a cache may lag.
+import { create, equals } from "@bufbuild/protobuf";
+
+import type { CollectionSpec, Grid, GridClass } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema, GridClassSchema, GridSchema } from "#api/gen/oaas-admin_pb.ts";
+import type { OdgmCollectionSpec, ShardType } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { GRID_POSITIONS_MAX } from "#api/workload/odgm.ts";
+
+import { entryOf, planClass, planView } from "./class.ts";
+import type { ObservedClass } from "./observed.ts";
+import { ownerOf } from "./observed.ts";
+import type { GridSeen } from "./view.ts";
+import { classView } from "./view.ts";
+
+/** Existing classes keep their positions; new ones follow in the order of `classes`. */
+export function planEntries(grid: GridSeen, classes: readonly ObservedClass[], now: Date): Grid {
+  const { classes: before = [], nextPosition = 0 } = grid.meta.committed?.grid ?? {};
+  const named = new Map(
+    classes
+      .filter(({ rival }) => rival === undefined)
+      .map((one) => [one.collection.spec.collection, one]),
+  );
+  const kept = before.flatMap(
+    (entry) => nextEntry(grid, entry, named.get(entry.spec?.collection ?? ""), now) ?? [],
+  );
+  const added = [...named.values()]
+    .filter((one) => isAccepted(one) && entryOf(grid, one) === undefined)
+    .flatMap((one) => plannedEntry(grid, one, now) ?? [])
+    .slice(0, Math.max(0, GRID_POSITIONS_MAX - nextPosition))
+    .map((entry, at) => ({ ...entry, position: nextPosition + at }));
+  const all = [...kept, ...added];
+  return create(GridSchema, { classes: all, nextPosition: nextPosition + added.length });
+}
+
+/** Whether the class's own pass has checked this spec and recorded its owner. */
+export function isAccepted({ collection, owner }: ObservedClass): boolean {
+  const { metadata, spec, status } = collection;
+  const isCurrent = owner !== undefined && status?.acceptedGeneration === metadata.generation;
+  return isCurrent && metadata.deletionTimestamp === undefined && spec.suspend !== true;
+}
+
+/** Undefined: the class is deleted with its data. */
+function nextEntry(
+  grid: GridSeen,
+  entry: GridClass,
+  self: ObservedClass | undefined,
+  now: Date,
+): GridClass | undefined {
+  if (self === undefined) return maintained(grid, entry, true, now);
+  const { metadata, spec } = self.collection;
+  if (metadata.deletionTimestamp !== undefined) {
+    const isDeleted = spec.deletionPolicy === "Delete" && entry.owner === ownerOf(self);
+    return isDeleted ? undefined : maintained(grid, entry, true, now);
+  }
+  const isResting = entry.spec?.resting === true;
+  if (!isAccepted(self)) return maintained(grid, entry, isResting, now);
+  if (entryOf(grid, self) === undefined) return undefined;
+  const planned = plannedEntry(grid, self, now);
+  if (planned !== undefined) return { ...planned, position: entry.position };
+  return { ...maintained(grid, entry, isResting || spec.nodes === 0, now), ...ownership(self) };
+}
+
+function ownership(self: ObservedClass): Pick<GridClass, "owner" | "deletedWithOwner"> {
+  const deletedWithOwner = self.collection.spec.deletionPolicy === "Delete";
+  return { owner: ownerOf(self), deletedWithOwner };
+}
+
+/** The entry that the class's spec leads to, without its position. */
+function plannedEntry(grid: GridSeen, self: ObservedClass, now: Date): GridClass | undefined {
+  const { next } = planClass(grid, self, now);
+  if (next === undefined) return undefined;
+  const { replicas, shardType } = effectiveOdgmCollection(self.collection.spec);
+  return create(GridClassSchema, {
+    ...ownership(self),
+    spec: next,
+    withoutZenoh: self.isAddressElsewhere,
+    wantedReplicas: replicas,
+    wantedShardType: shardType,
+  });
+}
+
+/**
+ * The entry of a class without a spec to follow: removed, disabled, suspended or refused. Its
+ * replicas still follow the members of the grid, so that it blocks no repair of the other classes.
+ */
+function maintained(grid: GridSeen, entry: GridClass, resting: boolean, now: Date): GridClass {
+  const { spec: current } = entry;
+  if (current === undefined) return entry;
+  const view = classView(grid, { spec: rememberedSpec(entry, current) }, entry);
+  const { next = current } = planView(grid, view, entry, now);
+  const { generation, functions, options, resolvedClassJson, objectIds, disabled } = current;
+  const kept = { functions, options, resolvedClassJson, objectIds, disabled };
+  const spec = { ...next, ...kept, generation, resting };
+  if (equals(CollectionSpecSchema, spec, current)) return entry;
+  return { ...entry, spec: { ...spec, generation: generation + 1n } };
+}
+
+function rememberedSpec(entry: GridClass, current: CollectionSpec): OdgmCollectionSpec {
+  return {
+    collection: current.collection,
+    partitions: current.partitions.length,
+    partitioning: current.partitioning === "Explicit" ? "Explicit" : "Hashed",
+    replicas: entry.wantedReplicas,
+    shardType: SHARD_TYPES.find((type) => type === entry.wantedShardType) ?? "Basic",
+    resolvedClass: { persistent: current.persistent },
+  };
+}
+
+const SHARD_TYPES: readonly ShardType[] = ["Basic", "Mst", "Raft"];

@@ -1,0 +1,186 @@
+// The plan of a grid. Stores, pods and claims are planned as for a collection whose partitions are
+// those of all classes; the generation is assembled from the plans of the classes.
+import { create, equals } from "@bufbuild/protobuf";
+
+import type { CollectionSpec, GridClass } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { REASONS } from "#api/meta/index.ts";
+import type { DeletionPolicy, OdgmCollectionSpec, ShardType } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+
+import type { CollectionCall } from "../calls.ts";
+import type { GenerationInput, GenerationPlan } from "../generation.ts";
+import { behind, planGeneration } from "../generation.ts";
+import type { GroupSeen } from "../groups.ts";
+import { groupsSeen } from "../groups.ts";
+import type { Observed } from "../observed.ts";
+import type { CollectionPlan } from "../plan.ts";
+import { plan } from "../plan.ts";
+import { planEntries } from "./entries.ts";
+import type { ObservedClass } from "./observed.ts";
+import type { GridSeen } from "./view.ts";
+import { classView, withStatuses } from "./view.ts";
+
+/** Fields that describe objects, of which a grid has none. */
+const CLASS_FIELDS = [
+  "defaultObjectIds",
+  "options",
+  "partitioning",
+  "partitions",
+  "replicas",
+  "resolvedClass",
+  "routes",
+  "shardType",
+] as const;
+
+/** The plan, and the picture from which the grid is rendered and reported. */
+export function planGrid(
+  grid: GridSeen,
+  classes: readonly ObservedClass[],
+  now: Date,
+): { readonly view: Observed; readonly plan: CollectionPlan } {
+  const { observed, meta } = grid;
+  const { committed } = meta;
+  const view = withSpec(observed, {
+    shardType: weakestShardType(committed),
+    deletionPolicy: deletionPolicyOf(grid),
+  });
+  const planned = plan(view, now, {
+    metaSeen: () => ({ ...meta, committed: committed && withAllPartitions(committed) }),
+    groupsSeen: () => allGroups(grid),
+    planGeneration: (_view, input) => planGridGeneration(grid, classes, input, now),
+  });
+  const refusal = gridRefusal(grid);
+  return {
+    // Partition numbers of different classes must not be read as one collection's.
+    view: withStatuses(view, (status) => ({ ...status, shards: [] })),
+    plan: refusal === undefined ? planned : { ...planned, refusal, calls: [] },
+  };
+}
+
+function withSpec(observed: Observed, fields: Partial<OdgmCollectionSpec>): Observed {
+  const { collection } = observed;
+  return { ...observed, collection: { ...collection, spec: { ...collection.spec, ...fields } } };
+}
+
+function entriesOf(committed: CollectionSpec | undefined): readonly GridClass[] {
+  return committed?.grid?.classes ?? [];
+}
+
+function gridRefusal({ observed, meta }: GridSeen): CollectionPlan["refusal"] {
+  const { spec } = observed.collection;
+  const { nodes, inMemory } = effectiveOdgmCollection(spec);
+  const reason = REASONS.Invalid;
+  const field = CLASS_FIELDS.find((name) => spec[name] !== undefined);
+  if (field !== undefined) {
+    return { reason, path: `spec.${field}`, message: "set it on the classes, not on their grid" };
+  }
+  if (inMemory) {
+    return { reason, path: "spec.storage.provider", message: "a grid keeps its data on volumes" };
+  }
+  const large = entriesOf(meta.committed).find(({ wantedReplicas }) => wantedReplicas > nodes);
+  if (large === undefined || nodes === 0) return undefined;
+  const { spec: cls, wantedReplicas: count } = large;
+  const message = `class ${cls?.collection ?? ""} has ${count} replicas; set at least ${count}`;
+  return { reason, path: "spec.nodes", message };
+}
+
+/** A lost store is replaced, or a pod removed, only if the shard types of all classes allow it. */
+function weakestShardType(committed: CollectionSpec | undefined): ShardType {
+  const types = entriesOf(committed).map(({ spec }) => spec?.shardType);
+  if (committed === undefined || types.includes("Basic")) return "Basic";
+  return types.includes("Mst") ? "Mst" : "Raft";
+}
+
+/** The claims are deleted with the grid only if they are known to hold no retained class. */
+function deletionPolicyOf({ observed, meta }: GridSeen): DeletionPolicy {
+  const { spec, status } = observed.collection;
+  if (spec.deletionPolicy !== "Delete") return "Retain";
+  if (meta.committed !== undefined) {
+    return entriesOf(meta.committed).every((one) => one.deletedWithOwner) ? "Delete" : "Retain";
+  }
+  if (status?.assignmentGeneration !== undefined) {
+    return status.classes?.some((one) => one.deletionPolicy === "Retain") ? "Retain" : "Delete";
+  }
+  const { identity, claims, collection } = observed;
+  const isFresh =
+    identity === undefined
+      ? claims.length === 0
+      : "identity" in identity && identity.identity === collection.metadata.uid;
+  return isFresh ? "Delete" : "Retain";
+}
+
+/** The generation with the partitions of all classes, to find out which members hold any. */
+function withAllPartitions(committed: CollectionSpec): CollectionSpec {
+  const ids = new Map(committed.members.map(({ ordinal, id }) => [ordinal, id]));
+  const partitions = entriesOf(committed).flatMap(({ spec }) => {
+    const inGrid = (members: readonly bigint[]): bigint[] =>
+      (spec?.members ?? [])
+        .filter(({ id }) => members.includes(id))
+        .flatMap(({ ordinal }) => ids.get(ordinal) ?? []);
+    return (spec?.partitions ?? []).map((one) => ({
+      ...one,
+      members: inGrid(one.members),
+      retiring: inGrid(one.retiring),
+    }));
+  });
+  return { ...committed, partitions, shardType: weakestShardType(committed) };
+}
+
+function allGroups(grid: GridSeen): readonly GroupSeen[] {
+  const { observed, meta } = grid;
+  if (meta.committed === undefined) return groupsSeen(observed, undefined, 1);
+  return entriesOf(meta.committed).flatMap((entry) => {
+    const { spec } = entry;
+    if (spec === undefined) return [];
+    const view = classView(grid, { spec: { collection: spec.collection } }, entry);
+    return groupsSeen(view, spec, spec.partitions.length);
+  });
+}
+
+/** Members and voters are those of a collection without partitions. */
+function planGridGeneration(
+  grid: GridSeen,
+  classes: readonly ObservedClass[],
+  input: GenerationInput,
+  now: Date,
+): GenerationPlan {
+  const { observed, meta } = grid;
+  const { committed, target } = meta;
+  const { grid: _classes, ...bare } = committed ?? create(CollectionSpecSchema);
+  const view = withSpec(observed, { partitions: 0, partitioning: "Explicit" });
+  const { gridOf = "" } = observed.collection.spec;
+  const ofMembers = planGeneration(view, {
+    ...input,
+    groups: [],
+    meta: { ...meta, committed: committed && bare },
+  });
+  const proposal = ofMembers.calls.find((call) => call.kind === "propose");
+  const base = proposal?.spec ?? committed;
+  const { nodes } = effectiveOdgmCollection(observed.collection.spec);
+  if (base === undefined || nodes === 0) return ofMembers;
+  const generation = committed?.generation ?? 0n;
+  const wanted: CollectionSpec = {
+    ...base,
+    generation,
+    package: gridOf,
+    grid: planEntries(grid, classes, now),
+  };
+  const isCurrent = committed !== undefined && equals(CollectionSpecSchema, wanted, committed);
+  if (isCurrent || target === undefined || input.inTrouble.has(target.ordinal)) {
+    const calls = committed === undefined ? [] : behind(observed, input, committed);
+    if (isCurrent && calls.length > 0) return bringing(calls, committed);
+    if (isCurrent) return { calls };
+    const message = `generation ${generation + 1n} waits: the meta group has no leader`;
+    return { calls, progress: { reason: REASONS.WaitingForData, message } };
+  }
+  const spec = { ...wanted, generation: generation + 1n };
+  const propose: CollectionCall = { kind: "propose", target, expected: generation, spec };
+  return bringing([propose, ...behind(observed, input, spec)], spec);
+}
+
+function bringing(calls: readonly CollectionCall[], spec: CollectionSpec): GenerationPlan {
+  const count = calls.filter(({ kind }) => kind === "apply").length;
+  const message = `bringing generation ${spec.generation} to ${count} members`;
+  return { calls, progress: { reason: REASONS.Progressing, message } };
+}

@@ -1,0 +1,58 @@
+// Status of a grid and of its classes: that of an ordinary collection, without what is untrue of
+// shared pods.
+import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions } from "#api/meta/index.ts";
+import type { GridClassSummary } from "#api/oaas/v1alpha1/index.ts";
+import type { FieldRefusal } from "#controllers/objects/index.ts";
+import { nonEmpty, present } from "#controllers/objects/index.ts";
+
+import type { ObservedShared } from "../plan/grid/observed.ts";
+import type { SharedPlan } from "../plan/grid/choose-plan.ts";
+import type { CollectionFields } from "../status.ts";
+import { computeStatus } from "../status.ts";
+
+interface Status {
+  readonly fields: CollectionFields;
+  readonly conditions: readonly ConditionDraft[];
+}
+
+/** Conditions about replicas, which each class reports for itself. */
+const OF_CLASSES: readonly string[] = [conditions.FULLY_REPLICATED, conditions.REBALANCING];
+
+/** Fields and conditions of any OdgmCollection. */
+export function computeSharedStatus(
+  observed: ObservedShared,
+  plan: SharedPlan,
+  outcome?: { readonly kind: string; readonly refusal?: FieldRefusal },
+  now?: Date,
+): Status {
+  const computed = computeStatus(plan.view, plan, outcome, now);
+  const { metadata, status } = observed.collection;
+  if (observed.classes !== undefined) {
+    const { copies: _copies, objectIds: _ids, troubledPartitions: _all, ...rest } = computed.fields;
+    const classes = plan.committed === undefined ? status?.classes : nonEmpty(classesOf(plan));
+    return {
+      fields: present({ ...rest, classes }),
+      conditions: computed.conditions.filter(({ type }) => !OF_CLASSES.includes(type)),
+    };
+  }
+  if (observed.inGrid === undefined) return computed;
+  const fields = present({
+    ...computed.fields,
+    // The grid follows only a spec that has passed this controller's checks.
+    acceptedGeneration:
+      outcome?.kind === "applied" ? metadata.generation : status?.acceptedGeneration,
+    // A class has no identity record: only its generation tells the rule.
+    objectIds: plan.committed === undefined ? status?.objectIds : computed.fields.objectIds,
+  });
+  return { ...computed, fields };
+}
+
+function classesOf({ committed }: SharedPlan): readonly GridClassSummary[] {
+  return (committed?.grid?.classes ?? []).map(({ position, spec, deletedWithOwner }) => ({
+    collection: spec?.collection ?? "",
+    position,
+    state: spec?.resting === true ? "Resting" : "Serving",
+    deletionPolicy: deletedWithOwner ? "Delete" : "Retain",
+  }));
+}

@@ -1,0 +1,238 @@
+// Deployments that share data pods (`deployments[].grid`): what they must agree on, and the shape
+// of the pods. Nothing in the pod template depends on the classes, so adding one restarts no pod.
+import type { Quantity } from "#api/meta/index.ts";
+import { childName, parseQuantity } from "#api/meta/index.ts";
+import type {
+  DeletionPolicy,
+  OdgmCollection,
+  OdgmCollectionSpec,
+  ShardType,
+  Template,
+} from "#api/oaas/v1alpha1/index.ts";
+import {
+  effectiveClass,
+  effectiveDeploymentDeletionPolicy,
+  effectiveEnvironment,
+  effectiveOdgmCollection,
+  parseClassRef,
+} from "#api/oaas/v1alpha1/index.ts";
+import { gridWireName } from "#api/workload/grid.ts";
+import type { Problem } from "#controllers/objects/index.ts";
+import { invalid, nonEmpty, nonEmptyMap, present } from "#controllers/objects/index.ts";
+
+import type { DeploymentPlan } from "./deployments.ts";
+import { planDeployments } from "./deployments.ts";
+import type { ObservedPackage } from "./observed.ts";
+import { packageName } from "./observed.ts";
+
+/** The OdgmCollection of one grid. */
+export interface GridPlan {
+  readonly name: string;
+  readonly environment: string;
+  /** Its deployments, in document order. */
+  readonly deployments: readonly DeploymentPlan[];
+  readonly spec: OdgmCollectionSpec;
+  /** The object from which the pod count and the size were read back. */
+  readonly existing: OdgmCollection | undefined;
+}
+
+/** Most data pods that a template spreads the partitions of one class over. */
+const DATA_NODES: Readonly<Record<Template, number>> = { Dev: 1, Edge: 2, Cloud: 3, Knative: 1 };
+
+/** Name of the OdgmCollection that holds a deployment in this environment, if it names a grid. */
+export function gridName(
+  { metadata }: ObservedPackage["package"],
+  grid: string | undefined,
+  environment: string,
+): string | undefined {
+  if (grid === undefined) return undefined;
+  return childName({
+    childKind: "OdgmCollection",
+    namespace: metadata.namespace ?? "",
+    parentKind: "OPackage",
+    parentName: metadata.name ?? "",
+    childKey: `${grid}/${environment}`,
+  });
+}
+
+/** Plans all deployments. One that has no shardType takes that of its grid. */
+export function planSharedDeployments(observed: ObservedPackage): readonly DeploymentPlan[] {
+  const alone = planDeployments(observed);
+  const types = new Map([...byGrid(alone)].map(([grid, plans]) => [grid, sharedType(plans)]));
+  if (types.size === 0) return alone;
+  const deployments = alone.map(({ deployment }) => {
+    const shardType = deployment.shardType ?? types.get(deployment.grid ?? "");
+    return shardType === undefined ? deployment : { ...deployment, shardType };
+  });
+  const spec = { ...observed.package.spec, deployments };
+  return planDeployments({ ...observed, package: { ...observed.package, spec } }).map((plan, i) => {
+    const { grid = "", shardType } = plan.deployment;
+    if (shardType === alone[i]?.deployment.shardType) return plan;
+    const why = plan.why.map((text) =>
+      text.startsWith("shardType ") ? `shardType ${shardType ?? ""}: that of grid ${grid}` : text,
+    );
+    return { ...plan, why };
+  });
+}
+
+/**
+ * The type that is written, else the replicated type that the grid has or that a new grid needs.
+ * Existing Basic data is never converted because of a consistency or a replica count.
+ */
+function sharedType(plans: readonly DeploymentPlan[]): ShardType | undefined {
+  const written = plans.find(({ deployment }) => deployment.shardType !== undefined);
+  if (written !== undefined) return written.deployment.shardType;
+  const existing = plans.filter(isDeployed);
+  const types = (existing.length > 0 ? existing : plans).map(({ data }) => data?.shardType);
+  return (["Raft", "Mst"] as const).find((type) => types.includes(type));
+}
+
+function isDeployed({ runtimes }: DeploymentPlan): boolean {
+  return runtimes[0]?.existing !== undefined;
+}
+
+function byGrid(plans: readonly DeploymentPlan[]): ReadonlyMap<string, readonly DeploymentPlan[]> {
+  const names = new Set(plans.flatMap(({ deployment }) => deployment.grid ?? []));
+  return new Map(
+    [...names].map((name) => [name, plans.filter(({ deployment }) => deployment.grid === name)]),
+  );
+}
+
+/** Everything that keeps deployments from sharing pods as they are written. */
+export function gridProblems(
+  observed: ObservedPackage,
+  plans: readonly DeploymentPlan[],
+): readonly Problem[] {
+  const groups = [...byGrid(plans).values()];
+  return [
+    ...plans.flatMap((plan) => changeProblems(observed, plan)),
+    ...groups.flat().flatMap((plan) => classProblems(observed, plan)),
+    ...groups.flatMap((group) => {
+      // The deployment that is running already is right, so the path names the new one.
+      const first = group.find(isDeployed) ?? group[0];
+      return first === undefined ? [] : group.flatMap((plan) => disagreements(plan, first));
+    }),
+  ];
+}
+
+function changeProblems(observed: ObservedPackage, plan: DeploymentPlan): readonly Problem[] {
+  const { grid, name } = plan.deployment;
+  return plan.runtimes.flatMap(({ existing, place }) => {
+    const had = existing?.spec.collection?.grid;
+    if (existing === undefined || had === gridName(observed.package, grid, place.name)) return [];
+    const where = had === undefined ? "data pods of its own" : `OdgmCollection ${had}`;
+    const message =
+      `the objects of deployment ${name} are in ${where}: undo this change, or back the class ` +
+      "up, remove it from the package, add it again with this grid setting and restore the backup";
+    return [invalid(`${plan.path}.grid`, message)];
+  });
+}
+
+function classProblems(observed: ObservedPackage, plan: DeploymentPlan): readonly Problem[] {
+  const own = packageName(observed);
+  if (parseClassRef(plan.deployment.class, own).package !== own) {
+    return [invalid(`${plan.path}.grid`, `a grid holds only classes of package ${own}`)];
+  }
+  if (storageOf(plan).provider !== "Memory") return [];
+  const message = `provider Memory needs data pods of its own: leave out ${plan.path}.grid`;
+  return [invalid(storagePath(plan), message)];
+}
+
+function disagreements(plan: DeploymentPlan, first: DeploymentPlan): readonly Problem[] {
+  const found: Problem[] = [];
+  const { grid = "", members } = plan.deployment;
+  const differs = (path: string, what: string, fix: string): void => {
+    const has = `grid ${grid} has ${what}, as ${first.path} does`;
+    found.push(invalid(path, `${has}; ${fix}, or use another grid`));
+  };
+  const [place, ours] = [first, plan].map(({ runtimes }) => runtimes[0]?.place.name);
+  if (place !== undefined && ours !== undefined && place !== ours) {
+    const field = members === undefined ? "environments" : "members";
+    differs(`${plan.path}.${field}`, `environment ${place}`, "set it here");
+  }
+  const [type, wanted] = [first, plan].map(({ data }) => data?.shardType);
+  if (type !== undefined && wanted !== undefined && type !== wanted) {
+    const isConvertible = type === "Basic" && wanted === "Raft";
+    const fix = isConvertible
+      ? "this class needs Raft: write shardType Raft and no other type in the grid to convert it"
+      : `set it here instead of ${wanted}`;
+    differs(`${plan.path}.shardType`, `shardType ${type}`, fix);
+  }
+  const storageClass = storageOf(first).class;
+  if (storageClass !== storageOf(plan).class) {
+    const what = storageClass === undefined ? "no storage.class" : `storage.class ${storageClass}`;
+    differs(storagePath(plan), what, "set the same here");
+  }
+  return found;
+}
+
+function storageOf({ resolution }: DeploymentPlan) {
+  return effectiveClass(resolution?.resolved ?? {}).storage;
+}
+
+/** Where the class of a deployment sets its storage, or else the deployment's grid. */
+export function storagePath({ resolution, path }: DeploymentPlan): string {
+  return new Map(resolution?.paths).get("storage") ?? `${path}.grid`;
+}
+
+/** One plan per grid that has a placed deployment. */
+export function planGrids(
+  observed: ObservedPackage,
+  plans: readonly DeploymentPlan[],
+): readonly GridPlan[] {
+  return [...byGrid(plans)].flatMap(([grid, all]): readonly GridPlan[] => {
+    const deployments = all.filter(({ runtimes }) => runtimes.length > 0);
+    const environment = deployments[0]?.runtimes[0]?.place.name;
+    const name = environment && gridName(observed.package, grid, environment);
+    if (environment === undefined || name === undefined) return [];
+    const existing = observed.grids?.find(({ metadata }) => metadata.name === name);
+    const place = effectiveEnvironment(observed.environments.get(environment)?.spec ?? {});
+    const spec: OdgmCollectionSpec = present({
+      collection: gridWireName(packageName(observed), grid),
+      gridOf: packageName(observed),
+      deletionPolicy: deletionPolicyOf(deployments),
+      nodes: nodesOf(deployments, place.defaultTemplate, existing),
+      placement: present({
+        nodeSelector: nonEmptyMap(place.nodeSelector),
+        spread: place.defaultTemplate === "Dev" ? ("Soft" as const) : ("Hard" as const),
+      }),
+      storage: sharedStorage(deployments, existing),
+      zenohRouters: nonEmpty(place.zenohRouters),
+    });
+    return [{ name, environment, deployments, spec, existing }];
+  });
+}
+
+function deletionPolicyOf(plans: readonly DeploymentPlan[]): DeletionPolicy {
+  const policies = plans.map(({ deployment }) => effectiveDeploymentDeletionPolicy(deployment));
+  return policies.includes("Retain") ? "Retain" : "Delete";
+}
+
+/** As many pods as the largest class would have by itself. The count only rises. */
+function nodesOf(
+  plans: readonly DeploymentPlan[],
+  template: Template,
+  existing: OdgmCollection | undefined,
+): number {
+  if (plans.every(({ disabled }) => disabled)) return 0;
+  const counts = plans.map(({ data, runtimes }) => {
+    const { partitions = 1, replicas = 1 } = data ?? {};
+    const most = DATA_NODES[runtimes[0]?.member?.template ?? template];
+    return Math.max(replicas, Math.min(most, partitions * replicas));
+  });
+  return Math.max(...counts, existing?.spec.nodes ?? 0, existing?.status?.storeCount ?? 0);
+}
+
+/** The largest size that a class asks for. Claims cannot shrink when that class is removed. */
+function sharedStorage(
+  plans: readonly DeploymentPlan[],
+  existing: OdgmCollection | undefined,
+): OdgmCollectionSpec["storage"] {
+  const wanted = plans.map(storageOf);
+  const had = existing === undefined ? [] : [effectiveOdgmCollection(existing.spec).storage];
+  const bytes = (size: Quantity): bigint => parseQuantity(size)?.nano ?? 0n;
+  const size = [...had, ...wanted]
+    .map((storage) => storage.size)
+    .reduce((most, next) => (bytes(next) > bytes(most) ? next : most));
+  return present({ class: wanted[0]?.class, size });
+}
