@@ -32,5 +32,10 @@ export function reportOf(target: new () => object): CodeReport {
   if (methods.length === 0) {
     throw new Error("the class has no method to call: put @method() before one");
   }
-  return { methods };
+  const { tables = [], migrations = 0 } = described ?? {};
+  return {
+    methods,
+    ...(tables.length > 0 ? { hasTables: true } : {}),
+    ...(migrations > 0 ? { migrations } : {}),
+  };
 }

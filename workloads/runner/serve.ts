@@ -43,7 +43,7 @@ export async function serveClass(
       dataService: odgmService,
       class: cls,
       gateway: env[RUNNER_ENV.gateway] ?? GATEWAY,
-      ...(namespace === undefined ? {} : { headers: { [NAMESPACE_HEADER]: namespace } }),
+      ...(namespace === undefined ? {} : { namespace, headers: { [NAMESPACE_HEADER]: namespace } }),
       log,
     });
     const handlers = withOrigin(classHandlers(target, world));

@@ -22,6 +22,8 @@ interface Given {
   /** As of Date.now(); infinite without one. */
   readonly deadlineAtMs: number;
   readonly caller: Caller | undefined;
+  /** Set by `currentCaller`, and never reset. */
+  wasCallerRead: boolean;
   calls: number;
 }
 
@@ -50,7 +52,8 @@ export function runFor<T>(
   const headers = Object.fromEntries(given);
   const id = call.header(INVOCATION_HEADER) ?? heldId(headers);
   const { deadlineAtMs } = call;
-  return current.run({ headers, id, deadlineAtMs, caller: admitted?.caller, calls: 0 }, run);
+  const caller = admitted?.caller;
+  return current.run({ headers, id, deadlineAtMs, caller, wasCallerRead: false, calls: 0 }, run);
 }
 
 /**
@@ -58,7 +61,14 @@ export function runFor<T>(
  * an anonymous caller, in a class without rules, and outside a call.
  */
 export function currentCaller(): Caller | undefined {
-  return current.getStore()?.caller;
+  const given = current.getStore();
+  if (given !== undefined) given.wasCallerRead = true;
+  return given?.caller;
+}
+
+/** Whether the running call has used {@link currentCaller}, so that its result may depend on it. */
+export function wasCallerRead(): boolean {
+  return current.getStore()?.wasCallerRead === true;
 }
 
 /** Milliseconds until the caller of the running function has its answer; undefined: no end. */

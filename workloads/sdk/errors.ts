@@ -7,6 +7,12 @@ import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 /** Codes of {@link FunctionError}; each is a ResponseStatus of the wire. */
 export type FunctionErrorCode = "INVALID_REQUEST" | "APP_ERROR" | "SYSTEM_ERROR";
 
+/** How a {@link FunctionError} is answered, where its message as plain text is not enough. */
+export interface ErrorAnswer {
+  readonly payload?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
 /**
  * Thrown by a handler to answer with that status and `message` as payload: INVALID_REQUEST is the
  * caller's fault (400), APP_ERROR a refusal of the function (422), SYSTEM_ERROR trouble (502).
@@ -14,10 +20,12 @@ export type FunctionErrorCode = "INVALID_REQUEST" | "APP_ERROR" | "SYSTEM_ERROR"
 export class FunctionError extends PlatformError {
   override readonly name = "FunctionError";
   override readonly code: FunctionErrorCode;
+  readonly answer: ErrorAnswer;
 
-  constructor(code: FunctionErrorCode, message: string, cause?: unknown) {
+  constructor(code: FunctionErrorCode, message: string, cause?: unknown, answer: ErrorAnswer = {}) {
     super(message, { cause });
     this.code = code;
+    this.answer = answer;
   }
 }
 
@@ -60,7 +68,11 @@ export function isUndecided(cause: unknown): cause is GrpcFailure {
 
 /** The failure of a method whose object cannot be reached now. */
 export function stateAway(cause: ObjectError): GrpcFailure {
-  const message = `the state of its object cannot be reached: ${cause.message}`;
+  return notNow(`the state of its object cannot be reached: ${cause.message}`, cause);
+}
+
+/** Refuses a call so that it can be tried again: no result is recorded under its key. */
+export function notNow(message: string, cause?: unknown): GrpcFailure {
   return new GrpcFailure(GrpcCode.unavailable, AWAY, message, { cause });
 }
 

@@ -1,6 +1,6 @@
 // What function authors import.
 export { FunctionError, ObjectError } from "./errors.ts";
-export type { FunctionErrorCode, ObjectErrorCode } from "./errors.ts";
+export type { ErrorAnswer, FunctionErrorCode, ObjectErrorCode } from "./errors.ts";
 export type { Admit, ClassTrust } from "./admission.ts";
 export { currentCaller, handedOn } from "./call-context.ts";
 export type { Caller } from "./caller.ts";
@@ -8,6 +8,8 @@ export { ObjectClient } from "./object-client.ts";
 export type {
   Batch,
   CallOptions,
+  EntryPage,
+  EntryRange,
   EntryState,
   LaterCall,
   ObjectClientOptions,

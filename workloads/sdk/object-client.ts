@@ -13,7 +13,7 @@ import {
   SingleKeyRequestSchema,
   SingleObjectRequestSchema,
 } from "#api/gen/oprc-data_pb.ts";
-import type { LaterCallSchema } from "#api/gen/oprc-data_pb.ts";
+import type { LaterCallSchema, ValData, ValueEnvelope } from "#api/gen/oprc-data_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
@@ -46,6 +46,34 @@ export interface ObjectState {
 export interface EntryState {
   readonly version: bigint;
   readonly value: Uint8Array | undefined;
+  /** Its type note, if it has one. */
+  readonly note?: string;
+}
+
+/** Which entries to list. All conditions apply together. */
+export interface EntryRange {
+  readonly prefix?: string | undefined;
+  /** Only keys from this one on. */
+  readonly start?: string | undefined;
+  /** Only keys below this one. */
+  readonly end?: string | undefined;
+  /** From the highest key down. */
+  readonly reverse?: boolean | undefined;
+  /** Entries of the page: 100 by default, at most 1,024. */
+  readonly limit?: number | undefined;
+  /** From the page before. */
+  readonly cursor?: Uint8Array | undefined;
+}
+
+/** One page of entries. */
+export interface EntryPage {
+  readonly entries: readonly {
+    readonly key: string;
+    readonly value: Uint8Array;
+    readonly note?: string;
+  }[];
+  /** Undefined on the last page. */
+  readonly cursor: Uint8Array | undefined;
 }
 
 /** One atomic change: all sets, then all deletes. */
@@ -112,7 +140,8 @@ function bytesOf(value: Uint8Array | string): Uint8Array {
   return typeof value === "string" ? Buffer.from(value, "utf8") : value;
 }
 
-function wrap(cause: unknown): never {
+/** Throws the failure of a call of the data service as {@link ObjectError}. */
+export function throwAsObjectError(cause: unknown): never {
   if (!(cause instanceof GrpcFailure)) throw cause;
   const message = `${cause.message}${credentialAdvice(cause)}`;
   throw new ObjectError(codeOf(cause), message, { retry: cause.retry, cause });
@@ -159,9 +188,16 @@ export class ObjectClient {
     this.#headers = options.headers ?? {};
   }
 
-  /** The object, or undefined if it does not exist. */
-  async get(ref: ObjectRef, options?: CallOptions): Promise<ObjectState | undefined> {
-    const request = create(SingleObjectRequestSchema, scope(ref));
+  /**
+   * The object, or undefined if it does not exist. `withoutRows` leaves out the entries whose key
+   * contains "/", unless the data pod is too old for that.
+   */
+  async get(
+    ref: ObjectRef,
+    options?: CallOptions & { readonly withoutRows?: boolean },
+  ): Promise<ObjectState | undefined> {
+    const withoutRows = options?.withoutRows ?? false;
+    const request = create(SingleObjectRequestSchema, { ...scope(ref), withoutRows });
     try {
       const response = await this.#client.get(request, this.#call(options));
       const entries = Object.entries(response.obj?.entries ?? {});
@@ -176,7 +212,7 @@ export class ObjectClient {
       if (cause instanceof GrpcFailure && (cause.status as number) === GrpcCode.notFound) {
         if (cause.code !== "NO_CLASS" && cause.code !== "NO_PARTITION") return undefined;
       }
-      return wrap(cause);
+      return throwAsObjectError(cause);
     }
   }
 
@@ -194,14 +230,17 @@ export class ObjectClient {
         ? {}
         : { expectedObjectVersion: options.expectedVersion }),
     });
-    await this.#client.set(request, this.#call(options)).catch(wrap);
+    await this.#client.set(request, this.#call(options)).catch(throwAsObjectError);
   }
 
   /** One entry. */
   async getValue(ref: ObjectRef, key: string, options?: CallOptions): Promise<EntryState> {
     const request = create(SingleKeyRequestSchema, { ...scope(ref), key });
-    const response = await this.#client.getValue(request, this.#call(options)).catch(wrap);
-    return { version: response.objectVersion ?? 0n, value: response.value?.data };
+    const response = await this.#client
+      .getValue(request, this.#call(options))
+      .catch(throwAsObjectError);
+    const { objectVersion = 0n, value } = response;
+    return { version: objectVersion, value: value?.data, ...noteOf(value) };
   }
 
   /** Writes one entry. */
@@ -216,7 +255,7 @@ export class ObjectClient {
       key,
       value: { data: bytesOf(value) },
     });
-    await this.#client.setValue(request, this.#call(options)).catch(wrap);
+    await this.#client.setValue(request, this.#call(options)).catch(throwAsObjectError);
   }
 
   /** One atomic change of several entries, with compare-and-set if the batch names a version. */
@@ -230,7 +269,7 @@ export class ObjectClient {
         ? {}
         : { expectedObjectVersion: batch.expectedVersion }),
     });
-    await this.#client.batchSetValues(request, this.#call(options)).catch(wrap);
+    await this.#client.batchSetValues(request, this.#call(options)).catch(throwAsObjectError);
   }
 
   /** Deletes the object; one that does not exist is no error. */
@@ -244,7 +283,7 @@ export class ObjectClient {
         ? {}
         : { expectedObjectVersion: options.expectedVersion }),
     });
-    await this.#client.delete(request, this.#call(options)).catch(wrap);
+    await this.#client.delete(request, this.#call(options)).catch(throwAsObjectError);
   }
 
   /** All objects of a partition whose id begins with `prefix`, page by page, in byte order. */
@@ -268,7 +307,7 @@ export class ObjectClient {
           yield { object: found.objectId, version: found.version, entryCount: found.entryCount };
         }
       } catch (cause: unknown) {
-        wrap(cause);
+        throwAsObjectError(cause);
       }
     } while (cursor !== undefined);
   }
@@ -281,22 +320,45 @@ export class ObjectClient {
   ): AsyncGenerator<readonly [key: string, value: Uint8Array]> {
     let cursor: Uint8Array | undefined;
     do {
-      const request = create(ListValuesRequestSchema, {
-        ...scope(ref),
-        limit: PAGE,
-        ...(prefix === "" ? {} : { keyPrefix: prefix }),
-        ...(cursor === undefined ? {} : { cursor }),
-      });
-      cursor = undefined;
-      try {
-        for await (const found of this.#client.listValues(request, this.#call(options))) {
-          cursor = found.nextCursor;
-          yield [found.key, found.value?.data ?? new Uint8Array(0)];
-        }
-      } catch (cause: unknown) {
-        wrap(cause);
-      }
+      const page: EntryPage = await this.listEntries(ref, { prefix, limit: PAGE, cursor }, options);
+      for (const { key, value } of page.entries) yield [key, value];
+      ({ cursor } = page);
     } while (cursor !== undefined);
+  }
+
+  /**
+   * One page of an object's entries, in byte order of their keys. A data pod that is too old for
+   * bounds or `reverse` causes UNAVAILABLE.
+   */
+  async listEntries(ref: ObjectRef, range: EntryRange, options?: CallOptions): Promise<EntryPage> {
+    const { prefix = "", start, end, reverse = false, limit = 0 } = range;
+    const request = create(ListValuesRequestSchema, {
+      ...scope(ref),
+      limit,
+      reverse,
+      ...(prefix === "" ? {} : { keyPrefix: prefix }),
+      ...(start === undefined ? {} : { startKey: start }),
+      ...(end === undefined ? {} : { endKey: end }),
+      ...(range.cursor === undefined ? {} : { cursor: range.cursor }),
+    });
+    const items: ValueEnvelope[] = [];
+    try {
+      for await (const item of this.#client.listValues(request, this.#call(options)))
+        items.push(item);
+    } catch (cause: unknown) {
+      throwAsObjectError(cause);
+    }
+    const isRanged = reverse || start !== undefined || end !== undefined;
+    if (isRanged && items.some(({ ranged }) => !ranged)) {
+      const message = "the data pod runs an older release, which cannot list a range of entries";
+      throw new ObjectError("UNAVAILABLE", message, { retry: { kind: "backoff" } });
+    }
+    const entries = items.map(({ key, value }) => ({
+      key,
+      value: value?.data ?? new Uint8Array(0),
+      ...noteOf(value),
+    }));
+    return { entries, cursor: items.at(-1)?.nextCursor };
   }
 
   /** Ends the connection. */
@@ -315,6 +377,10 @@ export class ObjectClient {
 
 function scope(ref: ObjectRef): { clsId: string; partitionId: number; objectId: string } {
   return { clsId: ref.class, partitionId: ref.partition, objectId: ref.object };
+}
+
+function noteOf(value: ValData | undefined): { readonly note?: string } {
+  return value === undefined || value.typeNote === "" ? {} : { note: value.typeNote };
 }
 
 function mapValues(

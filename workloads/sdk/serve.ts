@@ -4,6 +4,8 @@ import { create } from "@bufbuild/protobuf";
 
 import type { Logger } from "#api/base/index.ts";
 import { ANY_HOST, errorMessage } from "#api/base/index.ts";
+import type { DurableAttempt } from "#api/workload/durable.ts";
+import { DURABLE_HEADER, parseDurableAttempt } from "#api/workload/durable.ts";
 import { FUNCTION_PORTS } from "#api/workload/function.ts";
 import type {
   InvocationRequest,
@@ -11,6 +13,7 @@ import type {
   ObjectInvocationRequest,
 } from "#api/gen/oprc-invoke_pb.ts";
 import { InvocationResponseSchema, OprcFunction, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 import type { ServerContext } from "#workloads/platform/grpc/index.ts";
 import { addService, startGrpcServer } from "#workloads/platform/grpc/index.ts";
 
@@ -30,6 +33,10 @@ export interface Invocation {
   readonly object: string | undefined;
   /** On whose behalf it runs; undefined for an anonymous caller and in a class without rules. */
   readonly caller?: Caller | undefined;
+  /** Id of a call that the data service remembers; the same when the call runs again. */
+  readonly id?: string | undefined;
+  /** Given if the data service has stored the call and retries it until it ends. */
+  readonly durable?: DurableAttempt | undefined;
   /** Options of the call: `accept`, `content-type`, the trace, what the caller added. */
   readonly options: Readonly<Record<string, string>>;
   readonly payload: Uint8Array;
@@ -112,10 +119,11 @@ function failed(call: Invocation, cause: unknown, log: Logger): InvocationRespon
   if (!known || cause.code === "SYSTEM_ERROR") {
     log.error("function failed", { function: call.function, object: call.object, error: cause });
   }
+  const { payload = message, headers } = known ? cause.answer : {};
   return create(InvocationResponseSchema, {
     status: known ? STATUS_OF[cause.code] : ResponseStatus.SYSTEM_ERROR,
-    payload: bytesOf(message),
-    headers: { "content-type": "text/plain; charset=utf-8" },
+    payload: bytesOf(payload),
+    headers: { "content-type": "text/plain; charset=utf-8", ...headers },
   });
 }
 
@@ -155,6 +163,8 @@ function invocationOf(
     partition: request.partitionId,
     object: object === "" ? undefined : object,
     caller,
+    id: context.header(INVOCATION_HEADER),
+    durable: parseDurableAttempt(context.header(DURABLE_HEADER)),
     options: request.options,
     payload: request.payload,
     signal: context.signal,

@@ -1,6 +1,8 @@
 // Decorators of a class whose fields are its state. Each works as a standard decorator and as one
 // of TypeScript's older kind, and marks the decorated function itself, so that the copy of this
 // module that a class was built with does not matter.
+import type { StandardSchemaV1 } from "@standard-schema/spec";
+
 import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
 
 const MARK = Symbol.for("oaas.member");
@@ -14,6 +16,16 @@ export interface MethodOptions {
   readonly readonly?: boolean;
   /** Milliseconds that the method may run, at most 15 minutes. Default: about 30 seconds. */
   readonly timeout?: number;
+  /**
+   * A Standard Schema, such as one of Zod, Valibot or ArkType. An argument that violates it is
+   * answered with 400; otherwise the method gets the schema's output.
+   */
+  readonly input?: StandardSchemaV1;
+  /**
+   * The call is stored before it starts, and retried for a day until the method returns or throws
+   * OaaSError. Effects outside the object belong in `this.step`. Default false.
+   */
+  readonly durable?: boolean;
 }
 
 /** What a decorator has noted on a member of a class. */
@@ -37,7 +49,24 @@ export type MethodDecorator = (
 
 /** A method that can be called from outside. Methods without it cannot. */
 export function method(options: MethodOptions = {}): MethodDecorator {
-  return marking({ kind: "method", options });
+  const mark = marking({ kind: "method", options });
+  return (target, context, descriptor) => {
+    const problem = problemOf(options);
+    const name = typeof context === "object" && "name" in context ? context.name : context;
+    if (problem !== undefined) throw new TypeError(`method ${String(name)}: ${problem}`);
+    mark(target, context, descriptor);
+  };
+}
+
+function problemOf(options: MethodOptions): string | undefined {
+  const other = (["readonly", "stateless"] as const).find((name) => options[name] === true);
+  if (options.durable === true && other !== undefined) {
+    return `durable cannot be combined with ${other}, because the call is stored with its object`;
+  }
+  // The source of a class is compiled without a type check.
+  const input = options.input as Partial<StandardSchemaV1> | null | undefined;
+  if (input === undefined || typeof input?.["~standard"]?.validate === "function") return undefined;
+  return "input must be a Standard Schema, such as z.object({ ... }) of Zod";
 }
 
 /** An accessor that reads `field`; described in the metadata of the package. */

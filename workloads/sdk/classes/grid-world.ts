@@ -5,6 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { create } from "@bufbuild/protobuf";
 
 import type { Logger } from "#api/base/index.ts";
+import { ListStepsRequestSchema, RecordStepRequestSchema, Steps } from "#api/gen/oaas-steps_pb.ts";
 import {
   ObjectInvocationRequestSchema,
   OprcFunction,
@@ -16,19 +17,27 @@ import {
   IDEMPOTENCY_HEADER,
   PREFER_HEADER,
 } from "#workloads/core/grid/demand/index.ts";
-import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
+import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { ObjectError } from "../errors.ts";
 import { handedOn, nextKey, timeLeftMs } from "../call-context.ts";
-import { ObjectClient } from "../object-client.ts";
-import type { Batch, CallOptions, ObjectState } from "../object-client.ts";
-import { OaaSError } from "./errors.ts";
+import { ObjectClient, throwAsObjectError } from "../object-client.ts";
+import type {
+  Batch,
+  CallOptions,
+  EntryPage,
+  EntryRange,
+  EntryState,
+  ObjectState,
+} from "../object-client.ts";
+import { FailedCall, OaaSError } from "./errors.ts";
 import type { ObjectRef } from "./object-ref.ts";
 import { decodePayload, encodeArgument } from "./payloads.ts";
 import { TargetProbe } from "./target-probe.ts";
+import { isPlainObject } from "./values.ts";
 import { Warnings } from "./warnings.ts";
-import type { LogLevel, World } from "./world.ts";
+import type { HostWorld, LogLevel, ReadOptions } from "./world.ts";
 
 const CALL_MS = 30_000;
 const PAUSE_MS = 50;
@@ -42,6 +51,7 @@ const TIMEOUTS_MAX = 2;
 const ANSWER_MS = 100;
 /** Read to find out whether a class accepts an id; it need not exist. */
 const PROBED_ENTRY = "$probe";
+const NEWEST = { [CONSISTENCY_HEADER]: "Strong" };
 
 /** Where the objects are. */
 export interface GridWorldOptions {
@@ -49,6 +59,8 @@ export interface GridWorldOptions {
   readonly dataService: string;
   /** Wire id of the own class. */
   readonly class: string;
+  /** Namespace of the own class, which is part of the keys of steps. Default "default". */
+  readonly namespace?: string;
   /** host:port of the gateway, for other classes. */
   readonly gateway: string;
   /** Headers of calls through the gateway. */
@@ -59,53 +71,79 @@ export interface GridWorldOptions {
 }
 
 /** The world of a class that runs in the cluster. */
-export class GridWorld implements World {
+export class GridWorld implements HostWorld {
+  readonly namespace: string;
   readonly #options: GridWorldOptions;
   readonly #own: ObjectClient;
   readonly #others: ObjectClient;
   readonly #functions: GrpcClient<typeof OprcFunction>;
+  readonly #steps: GrpcClient<typeof Steps>;
   readonly #probe: TargetProbe;
   readonly #warnings = new Warnings();
 
   constructor(options: GridWorldOptions) {
     const { dataService, gateway, headers = {} } = options;
+    this.namespace = options.namespace ?? "default";
     this.#options = options;
     this.#own = new ObjectClient({ address: dataService });
     this.#others = new ObjectClient({ address: gateway, headers });
     this.#functions = createGrpcClient(OprcFunction, { address: gateway });
+    this.#steps = createGrpcClient(Steps, { address: dataService });
     this.#probe = new TargetProbe(this.#functions, (ref, call) =>
       this.#of(ref).getValue(scope(ref), PROBED_ENTRY, call),
     );
   }
 
-  /** Waits, as long as the method has time, for a data pod that is being replaced. */
-  async read(
+  read(ref: ObjectRef, options: ReadOptions = {}): Promise<ObjectState | undefined> {
+    const { newest = false, withoutRows = false } = options;
+    const headers = newest ? NEWEST : {};
+    return withRetries(() => this.#of(ref).get(scope(ref), { ...inTime(), headers, withoutRows }));
+  }
+
+  readEntry(ref: ObjectRef, key: string): Promise<EntryState> {
+    return withRetries(() =>
+      this.#of(ref).getValue(scope(ref), key, { ...inTime(), headers: NEWEST }),
+    );
+  }
+
+  listEntries(ref: ObjectRef, range: EntryRange): Promise<EntryPage> {
+    return withRetries(() =>
+      this.#of(ref).listEntries(scope(ref), range, { ...inTime(), headers: NEWEST }),
+    );
+  }
+
+  async listSteps(ref: ObjectRef, callId: string): Promise<ReadonlyMap<string, Uint8Array>> {
+    const request = create(ListStepsRequestSchema, callScope(ref, callId));
+    const { steps } = await withRetries(() =>
+      this.#steps.listSteps(request, stepOptions()).catch(throwAsObjectError),
+    );
+    return new Map(steps.map(({ name, result }) => [name, result]));
+  }
+
+  async recordStep(
     ref: ObjectRef,
-    options?: { readonly newest: boolean },
-  ): Promise<ObjectState | undefined> {
-    const headers = options?.newest === true ? { [CONSISTENCY_HEADER]: "Strong" } : {};
-    const endMs = performance.now() + (timeLeftMs() ?? CALL_MS) - ANSWER_MS;
-    for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
-      try {
-        return await this.#of(ref).get(scope(ref), { ...inTime(), headers });
-      } catch (cause: unknown) {
-        const isPassing = cause instanceof ObjectError && cause.retry.kind !== "never";
-        if (!isPassing || performance.now() + pauseMs > endMs) throw cause;
-        await delay(pauseMs);
-      }
-    }
+    callId: string,
+    name: string,
+    result: Uint8Array,
+  ): Promise<void> {
+    const step = { name, result };
+    const request = create(RecordStepRequestSchema, { ...callScope(ref, callId), step });
+    await withRetries(() =>
+      this.#steps.recordStep(request, stepOptions()).catch(throwAsObjectError),
+    );
   }
 
   async write(ref: ObjectRef, batch: Batch): Promise<void> {
     await this.#of(ref).batchSet(scope(ref), batch, inTime());
   }
 
-  async delete(ref: ObjectRef): Promise<void> {
-    await this.#of(ref).delete(scope(ref), inTime());
+  async delete(ref: ObjectRef, expectedVersion?: bigint): Promise<void> {
+    const expected = expectedVersion === undefined ? {} : { expectedVersion };
+    await this.#of(ref).delete(scope(ref), { ...inTime(), ...expected });
   }
 
-  async invoke(ref: ObjectRef, method: string, payload: unknown): Promise<unknown> {
-    return answerOf(await this.#call(ref, method, payload, {}));
+  async invoke(ref: ObjectRef, method: string, payload: unknown, key?: string): Promise<unknown> {
+    return answerOf(await this.#call(ref, method, payload, {}, key));
   }
 
   async send(ref: ObjectRef, method: string, payload: unknown): Promise<void> {
@@ -121,6 +159,7 @@ export class GridWorld implements World {
     method: string,
     payload: unknown,
     more: Readonly<Record<string, string>>,
+    key?: string,
   ): Promise<InvocationResponse> {
     const argument = encodeArgument(payload, method, (message) => this.warn(message, ref));
     const request = create(ObjectInvocationRequestSchema, {
@@ -133,7 +172,7 @@ export class GridWorld implements World {
     const plain = { ...handedOn(), ...this.#options.headers, ...more };
     let headers: Readonly<Record<string, string>> = {
       ...plain,
-      [IDEMPOTENCY_HEADER]: nextKey(`${ref} ${method} ${argument.payload.toString()}`),
+      [IDEMPOTENCY_HEADER]: key ?? nextKey(`${ref} ${method} ${argument.payload.toString()}`),
     };
     const { callMs = Math.max(CALL_MS, timeLeftMs() ?? 0) } = this.#options;
     const endMs = performance.now() + callMs;
@@ -172,11 +211,34 @@ export class GridWorld implements World {
     this.#own.close();
     this.#others.close();
     this.#functions.close();
+    this.#steps.close();
   }
 
   #of(ref: ObjectRef): ObjectClient {
     return ref.cls === this.#options.class ? this.#own : this.#others;
   }
+}
+
+/** Waits, as long as the method has time, for a data pod that is being replaced. */
+async function withRetries<T>(call: () => Promise<T>): Promise<T> {
+  const endMs = performance.now() + (timeLeftMs() ?? CALL_MS) - ANSWER_MS;
+  for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+    try {
+      return await call();
+    } catch (cause: unknown) {
+      const isPassing = cause instanceof ObjectError && cause.retry.kind !== "never";
+      if (!isPassing || performance.now() + pauseMs > endMs) throw cause;
+      await delay(pauseMs);
+    }
+  }
+}
+
+function stepOptions(): ClientCallOptions {
+  return { headers: handedOn(), timeoutMs: inTime().timeoutMs ?? CALL_MS };
+}
+
+function callScope(ref: ObjectRef, invocationId: string) {
+  return { clsId: ref.cls, partitionId: ref.partition, objectId: ref.id, invocationId };
 }
 
 /** Calls of the data service may take as long as the method has time. */
@@ -193,5 +255,18 @@ function answerOf(response: InvocationResponse): unknown {
   const text = Buffer.from(response.payload ?? new Uint8Array(0)).toString();
   if (response.status === ResponseStatus.OKAY) return decodePayload(text, response.headers);
   if (response.status === ResponseStatus.APP_ERROR) throw new OaaSError(text);
-  throw new Error(text === "" ? "the called method failed" : text);
+  const isJson = response.headers["content-type"] === "application/json";
+  const message = (isJson ? errorIn(text) : undefined) ?? text;
+  throw new FailedCall(message === "" ? "the called method failed" : message);
+}
+
+/** The summary in the answer to an argument that violates its schema. */
+function errorIn(text: string): string | undefined {
+  try {
+    const body: unknown = JSON.parse(text);
+    return isPlainObject(body) && typeof body["error"] === "string" ? body["error"] : undefined;
+  } catch {
+    // A function with its own image may mislabel its answer. The caller then gets the whole text.
+    return undefined;
+  }
 }

@@ -2,33 +2,45 @@
 // the runner, and applies the id rules and write limits of odgm.
 import { AsyncLocalStorage } from "node:async_hooks";
 
+import { errorMessage } from "#api/base/index.ts";
 import { DEFAULT_FUNCTION_TIMEOUT_MS } from "#api/oaas/v1alpha1/function-spec.funcs.ts";
 import { callTimeoutOf } from "#api/workload/code.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
 import { parseId } from "#api/workload/object-ids.ts";
 import { classPrincipal, principalOf } from "#api/workload/principal.ts";
-import { EFFECT_BYTES_MAX, LATER_MAX } from "#api/workload/write-limits.ts";
 import { packageOf } from "#workloads/core/grid/demand/index.ts";
 
 import type { CallContext } from "../call-context.ts";
 import { runFor } from "../call-context.ts";
 import type { Caller } from "../caller.ts";
 import { frozenCaller } from "../caller.ts";
-import { FunctionError, ObjectError } from "../errors.ts";
-import type { Batch, LaterCall, ObjectState, TargetCall } from "../object-client.ts";
+import { FunctionError, isUndecided, notNow, ObjectError } from "../errors.ts";
+import type {
+  Batch,
+  EntryPage,
+  EntryRange,
+  EntryState,
+  LaterCall,
+  ObjectState,
+  TargetCall,
+} from "../object-client.ts";
 import type { FunctionHandlers, Invocation } from "../serve.ts";
 import { ALARM_OPTION } from "./alarms.ts";
+import type { MethodOptions } from "./decorators.ts";
 import { callableMethods, timeoutOf } from "./decorators.ts";
-import { OaaSError } from "./errors.ts";
+import { FailedCall, isOaaSError, OaaSError } from "./errors.ts";
 import { classHandlers } from "./host.ts";
 import type { ObjectClass } from "./host.ts";
 import { Later } from "./later.ts";
+import type { DurableRun } from "./memory-durable.ts";
+import { MemoryDurableCall } from "./memory-durable.ts";
+import { MemoryObjects } from "./memory-objects.ts";
 import { ObjectProxy } from "./oaas-object.ts";
 import { ObjectRef } from "./object-ref.ts";
 import { decodePayload, encodeArgument } from "./payloads.ts";
 import { withShiftedDate } from "./shifted-date.ts";
 import { classWarnings, Warnings } from "./warnings.ts";
-import type { LogLevel, World } from "./world.ts";
+import type { HostWorld, LogLevel, ReadOptions, World } from "./world.ts";
 
 /** Objects whose calls wait for the one that runs. */
 const holding = new AsyncLocalStorage<ReadonlySet<string>>();
@@ -60,28 +72,34 @@ export interface TestWorldOptions {
 }
 
 interface TestClass {
-  readonly target: ObjectClass;
+  readonly methods: ReadonlyMap<string, MethodOptions>;
   readonly handlers: FunctionHandlers;
+  /** The same handlers, which discard their writes. */
+  readonly rehearsals: FunctionHandlers;
   readonly warnings: readonly string[];
 }
 
-type Argument = Pick<TargetCall, "payload" | "options"> & Pick<Invocation, "caller">;
+interface TestCall extends Pick<TargetCall, "payload" | "options">, Pick<Invocation, "caller"> {
+  readonly ref: ObjectRef;
+  readonly method: string;
+  readonly id: string;
+}
 
 interface Queued {
   readonly atMs: number;
-  readonly call: TargetCall & Argument;
+  readonly run: () => Promise<unknown>;
 }
 
 /** Classes by wire id, with objects that live as long as this. */
-export class TestWorld implements World {
+export class TestWorld implements HostWorld {
+  readonly namespace: string;
   /** What methods have logged, and warnings about them. */
   readonly lines: LoggedLine[] = [];
   readonly #classes = new Map<string, TestClass>();
   readonly #objectIds: ObjectIds;
-  readonly #namespace: string;
-  readonly #objects = new Map<string, ObjectState>();
-  /** Last version of deleted objects, from which their next life counts on. */
-  readonly #tombstones = new Map<string, bigint>();
+  readonly #objects = new MemoryObjects();
+  /** Durable calls by id, also those that have ended. */
+  readonly #durable = new Map<string, MemoryDurableCall>();
   /** Calls that wait for their time, by object and name. */
   readonly #later = new Map<string, Queued>();
   readonly #warnings = new Warnings();
@@ -91,10 +109,14 @@ export class TestWorld implements World {
 
   constructor(classes: Readonly<Record<string, ObjectClass>>, options: TestWorldOptions = {}) {
     this.#objectIds = options.objectIds ?? "Exact";
-    this.#namespace = options.namespace ?? "default";
+    this.namespace = options.namespace ?? "default";
     for (const [name, target] of Object.entries(classes)) {
-      const handlers = classHandlers(target, this);
-      this.#classes.set(name, { target, handlers, warnings: classWarnings(target) });
+      this.#classes.set(name, {
+        methods: callableMethods(target),
+        handlers: classHandlers(target, this),
+        rehearsals: classHandlers(target, this, () => Promise.resolve()),
+        warnings: classWarnings(target),
+      });
     }
   }
 
@@ -107,7 +129,8 @@ export class TestWorld implements World {
   as(who: TestCaller | undefined): Pick<TestWorld, "object"> {
     const actor = { caller: who === undefined ? undefined : parseTestCaller(who) };
     const world: World = {
-      read: (ref) => this.read(ref),
+      read: (ref, options) => this.read(ref, options),
+      readEntry: (ref, key) => this.readEntry(ref, key),
       write: (ref, batch) => this.write(ref, batch),
       delete: (ref) => this.delete(ref),
       invoke: (ref, method, payload) => acting.run(actor, () => this.invoke(ref, method, payload)),
@@ -119,31 +142,37 @@ export class TestWorld implements World {
     return { object: (cls, id) => new ObjectProxy(ObjectRef.from(cls, 0, id), world) };
   }
 
-  async read(ref: ObjectRef): Promise<ObjectState | undefined> {
-    return await Promise.resolve(this.#objects.get(this.#keyOf(ref)));
+  async read(ref: ObjectRef, options?: ReadOptions): Promise<ObjectState | undefined> {
+    const withoutRows = options?.withoutRows === true;
+    return await Promise.resolve(this.#objects.read(this.#keyOf(ref), withoutRows));
+  }
+
+  async readEntry(ref: ObjectRef, key: string): Promise<EntryState> {
+    return await Promise.resolve(this.#objects.readEntry(this.#keyOf(ref), key));
+  }
+
+  async listEntries(ref: ObjectRef, range: EntryRange): Promise<EntryPage> {
+    return await Promise.resolve(this.#objects.list(this.#keyOf(ref), range));
   }
 
   async write(ref: ObjectRef, batch: Batch): Promise<void> {
-    const key = this.#keyOf(ref);
-    assertWithinLimits(batch);
-    const found = this.#objects.get(key);
-    const version = found?.version ?? 0n;
-    if (batch.expectedVersion !== undefined && batch.expectedVersion !== version) {
-      const message = `${ref}: version is ${version}, not ${batch.expectedVersion}`;
-      throw new ObjectError("VERSION_MISMATCH", message, {});
-    }
-    const last = found?.version ?? this.#tombstones.get(key) ?? 0n;
-    this.#objects.set(key, { ...changed(found, batch), version: last + 1n });
+    this.#objects.write(this.#keyOf(ref), batch);
     this.#queue(ref, batch.later ?? []);
     await Promise.resolve();
   }
 
-  async delete(ref: ObjectRef): Promise<void> {
-    const key = this.#keyOf(ref);
-    const found = this.#objects.get(key);
-    if (found !== undefined) this.#tombstones.set(key, found.version + 1n);
-    this.#objects.delete(key);
+  async delete(ref: ObjectRef, expectedVersion?: bigint): Promise<void> {
+    this.#objects.delete(this.#keyOf(ref), expectedVersion);
     await Promise.resolve();
+  }
+
+  listSteps(_ref: ObjectRef, callId: string): Promise<ReadonlyMap<string, Uint8Array>> {
+    return Promise.resolve(new Map(this.#durable.get(callId)?.steps));
+  }
+
+  recordStep(_ref: ObjectRef, callId: string, name: string, result: Uint8Array): Promise<void> {
+    this.#durable.get(callId)?.steps.set(name, result);
+    return Promise.resolve();
   }
 
   async send(ref: ObjectRef, method: string, payload: unknown): Promise<void> {
@@ -162,25 +191,36 @@ export class TestWorld implements World {
 
   /**
    * Lets time pass, also for `Date` in methods. Makes the sent calls and alarms that are due by
-   * then, the earliest first, and those that they cause. A failed call throws and is not retried.
+   * then, the earliest first, and those that they cause. A failed call throws. Only a durable one
+   * is retried, and it throws when its failure is final.
    */
   async pass(ms = 0): Promise<void> {
     const untilMs = this.#passedMs + ms;
     for (;;) {
       const [next] = [...this.#later].toSorted(([, a], [, b]) => a.atMs - b.atMs);
       if (next === undefined || next[1].atMs > untilMs) break;
-      const [name, { atMs, call }] = next;
+      const [name, { atMs, run }] = next;
       this.#later.delete(name);
-      this.#passedMs = Math.max(this.#passedMs, atMs);
-      const ref = ObjectRef.from(call.ref.class, call.ref.partition, call.ref.object);
-      await this.#inTurn(ref, call.fn, call);
+      this.#advanceTo(atMs);
+      await run();
     }
-    this.#passedMs = untilMs;
+    this.#advanceTo(untilMs);
   }
 
-  async invoke(ref: ObjectRef, method: string, payload: unknown): Promise<unknown> {
+  /** While a durable method is retried, time passes until it has a result. */
+  async invoke(ref: ObjectRef, method: string, payload: unknown, key?: string): Promise<unknown> {
     const argument = encodeArgument(payload, method, (message) => this.warn(message, ref));
-    return await this.#inTurn(ref, method, { ...argument, caller: this.#callerFor(ref.cls) });
+    const id = key ?? crypto.randomUUID();
+    const call: TestCall = { ...argument, ref, method, id, caller: this.#callerFor(ref.cls) };
+    const isNested = holding.getStore() !== undefined;
+    try {
+      const durable = this.#durableCallOf(call);
+      if (durable === undefined) return await this.#inTurn(ref, () => this.#call(call));
+      return await this.#awaitDurable(call, durable, isNested);
+    } catch (cause: unknown) {
+      if (!isNested || isOaaSError(cause) || isUndecided(cause)) throw cause;
+      throw new FailedCall(errorMessage(cause), { cause });
+    }
   }
 
   log(level: LogLevel, message: string, ref: ObjectRef): void {
@@ -215,7 +255,72 @@ export class TestWorld implements World {
       if (call === undefined) continue;
       const isAlarm = call.options?.[ALARM_OPTION] !== undefined;
       const caller = isAlarm ? this.#classCaller(ref.cls) : this.#callerFor(call.ref.class);
-      this.#later.set(place, { atMs: this.#passedMs + afterMs, call: { ...call, caller } });
+      const run = (): Promise<unknown> => this.#deliver(call, caller);
+      this.#later.set(place, { atMs: this.#passedMs + afterMs, run });
+    }
+  }
+
+  #advanceTo(passedMs: number): void {
+    this.#passedMs = Math.max(this.#passedMs, passedMs);
+  }
+
+  /** Makes a sent call or an alarm. */
+  async #deliver(target: TargetCall, caller: Caller | undefined): Promise<void> {
+    const { fn: method, key: id, payload, options = {} } = target;
+    const ref = ObjectRef.from(target.ref.class, target.ref.partition, target.ref.object);
+    const call: TestCall = { ref, method, id, payload, options, caller };
+    const durable = this.#durableCallOf(call);
+    if (durable === undefined) await this.#inTurn(ref, () => this.#call(call));
+    else this.#schedule(call, durable, () => durable.result());
+  }
+
+  /** Finds or accepts the call; undefined if its method is not durable. */
+  #durableCallOf(call: TestCall): MemoryDurableCall | undefined {
+    const { ref, method, id } = call;
+    if (this.#classes.get(ref.cls)?.methods.get(method)?.durable !== true) return undefined;
+    const durable =
+      this.#durable.get(id) ??
+      new MemoryDurableCall({
+        method,
+        passedMs: () => this.#passedMs,
+        run: (run) => this.#call(call, run),
+        log: (level, message) => this.log(level, message, ref),
+      });
+    this.#durable.set(id, durable);
+    return durable;
+  }
+
+  /** Leaves the attempts of a durable call to `pass`. */
+  #schedule(call: TestCall, durable: MemoryDurableCall, onEnd?: () => void): void {
+    const { dueMs } = durable;
+    if (dueMs === undefined) {
+      onEnd?.();
+      return;
+    }
+    const run = async (): Promise<void> => {
+      await this.#inTurn(call.ref, () => durable.attempt());
+      this.#schedule(call, durable, onEnd);
+    };
+    this.#later.set(call.id, { atMs: dueMs, run });
+  }
+
+  /** A test waits until the call ends. A method waits only as long as a call may take. */
+  async #awaitDurable(
+    call: TestCall,
+    durable: MemoryDurableCall,
+    isNested: boolean,
+  ): Promise<unknown> {
+    const endMs = this.#passedMs + (isNested ? DEFAULT_FUNCTION_TIMEOUT_MS : Infinity);
+    for (;;) {
+      await this.#inTurn(call.ref, () => durable.attempt());
+      const { dueMs } = durable;
+      if (dueMs === undefined) return durable.result();
+      // Other calls cannot run while a method waits, because it holds their line.
+      if (isNested) this.#advanceTo(Math.min(dueMs, endMs));
+      else await this.pass(dueMs - this.#passedMs);
+      if (dueMs <= endMs) continue;
+      this.#schedule(call, durable);
+      throw notNow(`${call.method} on ${call.ref} has no result yet and is still being retried`);
     }
   }
 
@@ -227,19 +332,17 @@ export class TestWorld implements World {
   }
 
   #classCaller(cls: string): Caller {
-    return frozenCaller(classPrincipal(this.#namespace, cls));
+    return frozenCaller(classPrincipal(this.namespace, cls));
   }
 
-  async #inTurn(ref: ObjectRef, method: string, argument: Argument): Promise<unknown> {
+  async #inTurn(ref: ObjectRef, run: () => Promise<unknown>): Promise<unknown> {
     const key = this.#keyOf(ref);
     const held = holding.getStore();
     if (held?.has(key) === true) throw new Error(`${key} is in a call that waits for this one`);
     // Calls from outside run one at a time, so that none waits for what another one holds.
     const line = held === undefined ? "" : key;
     const before = this.#lastCalls.get(line) ?? Promise.resolve();
-    const call = before.then(() => {
-      return holding.run(new Set([...(held ?? []), key]), () => this.#call(ref, method, argument));
-    });
+    const call = before.then(() => holding.run(new Set([...(held ?? []), key]), run));
     this.#lastCalls.set(
       line,
       call.catch(() => undefined),
@@ -248,22 +351,25 @@ export class TestWorld implements World {
   }
 
   async #call(
-    ref: ObjectRef,
-    method: string,
-    { payload, options = {}, caller }: Argument,
+    { ref, method, id, payload, options = {}, caller }: TestCall,
+    durableRun?: DurableRun,
   ): Promise<unknown> {
     const known = this.#classes.get(ref.cls);
-    const handler = known?.handlers[method];
+    const handler = (durableRun?.isRehearsal === true ? known?.rehearsals : known?.handlers)?.[
+      method
+    ];
     if (known === undefined || handler === undefined)
       throw new Error(this.#missing(ref.cls, method));
     for (const message of known.warnings) this.warn(message, ref);
-    const timeoutMs = timeoutOf(callableMethods(known.target).get(method) ?? {});
+    const timeoutMs = timeoutOf(known.methods.get(method) ?? {});
     const call: Invocation = {
       class: ref.cls,
       function: method,
       partition: ref.partition,
       object: ref.id,
       caller,
+      id,
+      durable: durableRun?.durable,
       options,
       payload,
       signal: new AbortController().signal,
@@ -292,33 +398,4 @@ function parseTestCaller(who: TestCaller): Caller {
     );
   }
   return frozenCaller(principalOf(issuer, subject, { namespace, claims: structuredClone(claims) }));
-}
-
-function changed(found: ObjectState | undefined, batch: Batch): Omit<ObjectState, "version"> {
-  const entries = new Map(found?.entries);
-  const notes = new Map(found?.notes);
-  for (const [key, value] of Object.entries(batch.set ?? {})) {
-    entries.set(key, Buffer.from(value));
-    const note = batch.notes?.get(key);
-    if (note === undefined) notes.delete(key);
-    else notes.set(key, note);
-  }
-  for (const key of batch.delete ?? []) {
-    entries.delete(key);
-    notes.delete(key);
-  }
-  return { entries, notes };
-}
-
-/** A method's own write, which expects a version, is limited as under an idempotency key. */
-function assertWithinLimits({ set = {}, notes, later = [], expectedVersion }: Batch): void {
-  if (later.length > LATER_MAX) {
-    throw new ObjectError("INVALID_ARGUMENT", `one write queues at most ${LATER_MAX} calls`, {});
-  }
-  const payloads = later.flatMap(({ call }) => (call === undefined ? [] : [call.payload]));
-  const parts = [...Object.entries(set).flat(), ...(notes?.values() ?? []), ...payloads];
-  const bytes = parts.reduce((sum, part) => sum + Buffer.byteLength(part), 0);
-  if (expectedVersion === undefined || bytes <= EFFECT_BYTES_MAX) return;
-  const message = `one call writes at most ${EFFECT_BYTES_MAX} bytes to its object`;
-  throw new ObjectError("INVALID_ARGUMENT", message, {});
 }

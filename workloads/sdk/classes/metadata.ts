@@ -1,12 +1,15 @@
 // What a class offers, read from the class itself.
 import { membersOf, serviceOf, timeoutOf } from "./decorators.ts";
 import type { MemberMark } from "./decorators.ts";
+import { migrationsOf } from "./migrations.ts";
+import { tablesOf } from "./table.ts";
 
 /** A method as described. */
 export interface MethodMetadata {
   readonly name: string;
   readonly stateless: boolean;
   readonly readonly: boolean;
+  readonly durable?: boolean;
   readonly timeoutMs?: number;
 }
 
@@ -14,6 +17,10 @@ export interface MethodMetadata {
 export interface ClassMetadata {
   readonly name: string;
   readonly stateFields: readonly string[];
+  /** The fields that are a `Table`. */
+  readonly tables: readonly string[];
+  /** The length of `static migrations`. */
+  readonly migrations: number;
   readonly functions: readonly MethodMetadata[];
   readonly getters: readonly AccessorMetadata[];
   readonly setters: readonly AccessorMetadata[];
@@ -35,6 +42,7 @@ export interface PackageMetadata {
 export function extractPackageMetadata(target: new () => object): PackageMetadata {
   const { name, package: packageName = name } = serviceOf(target);
   const members = [...membersOf(target)];
+  const object = new target();
   const accessors = (kind: "getter" | "setter"): readonly AccessorMetadata[] =>
     members.flatMap(([member, mark]) =>
       mark.kind === kind ? [{ name: member, field: mark.field ?? member }] : [],
@@ -44,7 +52,9 @@ export function extractPackageMetadata(target: new () => object): PackageMetadat
     classes: [
       {
         name,
-        stateFields: Object.keys(new target()),
+        stateFields: Object.keys(object),
+        tables: [...tablesOf(object).keys()],
+        migrations: migrationsOf(target).length,
         functions: members.flatMap(methodOf),
         getters: accessors("getter"),
         setters: accessors("setter"),
@@ -57,5 +67,7 @@ function methodOf([name, mark]: readonly [string, MemberMark]): readonly MethodM
   if (mark.kind !== "method") return [];
   const { stateless = false, readonly = false } = mark.options;
   const timeoutMs = timeoutOf(mark.options);
-  return [{ name, stateless, readonly, ...(timeoutMs === undefined ? {} : { timeoutMs }) }];
+  const durable = mark.options.durable === true ? { durable: true } : {};
+  const timeout = timeoutMs === undefined ? {} : { timeoutMs };
+  return [{ name, stateless, readonly, ...durable, ...timeout }];
 }

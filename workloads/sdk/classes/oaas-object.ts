@@ -4,7 +4,9 @@ import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 import type { Caller } from "../caller.ts";
 import type { Later, When } from "./later.ts";
 import { ObjectRef } from "./object-ref.ts";
+import { readFields, readKeys } from "./proxy-reads.ts";
 import { parseEntry, setOf } from "./state.ts";
+import type { Step } from "./steps.ts";
 import { encodeValue } from "./values.ts";
 import type { LogLevel, World } from "./world.ts";
 
@@ -12,7 +14,10 @@ import type { LogLevel, World } from "./world.ts";
 export interface Binding {
   readonly ref: ObjectRef;
   readonly world: World;
-  readonly caller: Caller | undefined;
+  readonly caller: () => Caller | undefined;
+  /** Undefined for a call that has no id, until the method reads it and gets a random one. */
+  callId: string | undefined;
+  readonly step: Step;
   /** What is written with the state; undefined where there is none. */
   readonly later: Later | undefined;
 }
@@ -38,8 +43,30 @@ function laterOf(object: object, action: string): Later {
   throw new Error(`${action} is written with the state, and a stateless method has none`);
 }
 
-/** The name "caller" as a pattern, because an index signature takes no literal. */
-type CallerKey = `caller${string}` & `${string}caller`;
+/** A name as a pattern, because an index signature takes no literal. */
+type Key<Name extends string> = `${Name}${string}` & `${string}${Name}`;
+
+/**
+ * Defines a member that a subclass may replace with its own. It is undefined in the constructor,
+ * and a constructor that assigns it makes a field. In a method an assignment throws.
+ */
+function defineReplaceable(
+  prototype: object,
+  name: string,
+  read: (binding: Binding) => unknown,
+): void {
+  Object.defineProperty(prototype, name, {
+    configurable: true,
+    get(this: object): unknown {
+      const binding = bindings.get(this);
+      return binding === undefined ? undefined : read(binding);
+    },
+    set(this: object, value: unknown): void {
+      const field = { value, writable: true, enumerable: true, configurable: true };
+      Object.defineProperty(this, name, field);
+    },
+  });
+}
 
 /**
  * An object whose own fields are its durable state. A field is declared with its initial value and
@@ -55,20 +82,32 @@ export class OaaSObject {
    * it, and `Caller | undefined` inside methods, where the condition on `this` stays unresolved.
    */
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- see the note
-  readonly [name: CallerKey]: [this] extends [unknown] ? any : Caller | undefined;
+  readonly [name: Key<"caller">]: [this] extends [unknown] ? any : Caller | undefined;
+
+  /**
+   * `this.step(name, fn)`, in a durable method: runs `fn` and stores its result or OaaSError, so
+   * that a retry of the call gets the same without running it. A crash can come between the effect
+   * and its record, so `fn` gets an idempotency key that is the same in every attempt. Each step of
+   * a call needs its own name. A subclass may have its own `step`, as with `caller`.
+   *
+   * With the compiler option noUncheckedIndexedAccess or noPropertyAccessFromIndexSignature, put
+   * `declare step: Step;` into the class.
+   */
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- see the note on `caller`
+  readonly [name: Key<"step">]: [this] extends [unknown] ? any : Step;
+
+  /**
+   * `this.callId`: the id of the running call, which is the same in every attempt. A subclass may
+   * have its own `callId`, as with `caller`.
+   */
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- see the note on `caller`
+  readonly [name: Key<"callId">]: [this] extends [unknown] ? any : string;
 
   static {
-    Object.defineProperty(this.prototype, "caller", {
-      configurable: true,
-      get(this: object): Caller | undefined {
-        return bindings.get(this)?.caller;
-      },
-      // A constructor that assigns `this.caller` makes a field. In a method this throws.
-      set(this: object, value: unknown): void {
-        const field = { value, writable: true, enumerable: true, configurable: true };
-        Object.defineProperty(this, "caller", field);
-      },
-    });
+    const { prototype } = this;
+    defineReplaceable(prototype, "caller", ({ caller }) => caller());
+    defineReplaceable(prototype, "step", ({ step }) => step);
+    defineReplaceable(prototype, "callId", (binding) => (binding.callId ??= crypto.randomUUID()));
   }
 
   /** The name of this object. */
@@ -123,27 +162,31 @@ export class ObjectProxy {
     this.#later = later;
   }
 
-  /** The value of an entry; undefined if there is none. */
+  /** The value of an entry; undefined if there is none. A row is the entry "table/key". */
   async get(key: string): Promise<unknown> {
-    const stored = await this.#world.read(this.ref);
+    const stored = await readKeys(this.#world, this.ref, [key]);
     return stored === undefined ? undefined : parseEntry(stored, key);
   }
 
   async getRaw(key: string): Promise<Uint8Array | undefined> {
-    return (await this.#world.read(this.ref))?.entries.get(key);
+    return (await readKeys(this.#world, this.ref, [key]))?.entries.get(key);
   }
 
   /** Entries of one version of the object, by name. */
   async getMany(...keys: readonly string[]): Promise<Readonly<Record<string, unknown>>> {
-    const all = await this.getAll();
-    return Object.fromEntries(keys.map((key) => [key, all[key]]));
+    const stored = await readKeys(this.#world, this.ref, keys);
+    const valueOf = (key: string): unknown =>
+      stored === undefined || key === SYSTEM_ENTRY ? undefined : parseEntry(stored, key);
+    return Object.fromEntries(keys.map((key) => [key, valueOf(key)]));
   }
 
+  /** All entries except tables. */
   async getAll(): Promise<Readonly<Record<string, unknown>>> {
-    const stored = await this.#world.read(this.ref);
+    const stored = await readFields(this.#world, this.ref);
     if (stored === undefined) return {};
-    const keys = [...stored.entries.keys()].filter((key) => key !== SYSTEM_ENTRY);
-    return Object.fromEntries(keys.map((key) => [key, parseEntry(stored, key)]));
+    return Object.fromEntries(
+      [...stored.entries.keys()].map((key) => [key, parseEntry(stored, key)]),
+    );
   }
 
   async set(key: string, value: unknown): Promise<void> {

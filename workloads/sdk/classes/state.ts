@@ -6,6 +6,7 @@ import { errorMessage } from "#api/base/index.ts";
 
 import type { Batch, ObjectState } from "../object-client.ts";
 import { decodeValue, impliesTypes, withTypesOf } from "./revive.ts";
+import { isTableMarker } from "./row-keys.ts";
 import type { Encoded } from "./values.ts";
 import { builtInOf, classNameOf, encodeValue, isPlainObject, PLAIN_NOTE } from "./values.ts";
 
@@ -44,20 +45,27 @@ export function copyInitialValues(object: object): void {
   for (const name of Object.keys(fields)) fields[name] = copyOf(fields[name], copies);
 }
 
-/** The fields of one object during one call. */
+/** The fields of one object during one call, except its tables. */
 export class Fields {
   readonly #fields: Record<string, unknown>;
   readonly #initial: Readonly<Record<string, unknown>>;
   readonly #stored: ObjectState | undefined;
+  readonly #tables: ReadonlyMap<string, object>;
   readonly #before = new Map<string, Encoded>();
 
   /** Fills a new object with what is stored; entries without a field are left alone. */
-  constructor(object: object, stored: ObjectState | undefined) {
+  constructor(
+    object: object,
+    stored: ObjectState | undefined,
+    tables: ReadonlyMap<string, object> = new Map(),
+  ) {
     this.#fields = object as Record<string, unknown>;
     this.#initial = { ...object };
     this.#stored = stored;
+    this.#tables = tables;
     const copies = new Map<object, unknown>();
     for (const [name, initial] of Object.entries(this.#initial)) {
+      if (tables.has(name)) continue;
       const value =
         stored?.entries.has(name) === true
           ? storedValue(stored, name, initial)
@@ -77,8 +85,13 @@ export class Fields {
   } {
     const changed: string[] = [];
     const entries = new Map<string, Encoded>();
+    for (const [name, table] of this.#tables) {
+      if (this.#fields[name] === table) continue;
+      throw new Error(`field ${name} is a Table and cannot be replaced: delete its rows instead`);
+    }
     // A field that the method has removed with `delete` is stored as undefined.
     for (const name of new Set([...this.#before.keys(), ...Object.keys(this.#fields)])) {
+      if (this.#tables.has(name)) continue;
       const value = this.#fields[name];
       const [initial, before] = [this.#initial[name], this.#before.get(name)];
       assertType(name, initial, value);
@@ -101,11 +114,14 @@ export function largeFields(entries: Entries, told: Set<string>): readonly strin
   return large.map(([name, { json }]) => {
     told.add(name);
     const size = `${Math.round(json.length / 1024)} KiB`;
-    return `field ${name} has ${size}, and every change rewrites it: move parts to other objects`;
+    return `field ${name} has ${size}, and every change rewrites it: make it a Table`;
   });
 }
 
 function storedValue(stored: ObjectState, name: string, initial: unknown): unknown {
+  if (isTableMarker(stored.entries.get(name))) {
+    throw new Error(`field ${name} is stored as a Table: give the plain field another name`);
+  }
   const parsed = parseEntry(stored, name);
   const value = stored.notes?.has(name) === true ? parsed : withTypesOf(initial, parsed);
   assertType(name, initial, value);

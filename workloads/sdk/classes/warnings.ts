@@ -39,7 +39,9 @@ export function classWarnings(target: abstract new () => object): readonly strin
     (name) =>
       `field #${name} is not stored and is reset for each call: use "private ${name}" to store it`,
   );
-  return [...timeouts, ...fields];
+  const isSingle = typeof (target as { readonly migrations?: unknown }).migrations === "function";
+  const migrations = isSingle ? ["static migrations is ignored: give a list of functions"] : [];
+  return [...timeouts, ...fields, ...migrations];
 }
 
 /** Reflection does not show private fields, so they are looked for in the text of the class. */

@@ -1,0 +1,14 @@
+// Node reads no decorators, so unit tests apply them by hand, as TypeScript's older kind does.
+import type { MethodOptions } from "../decorators.ts";
+import { method } from "../decorators.ts";
+
+/** Puts `@method(options)` on these methods. */
+export function expose(
+  target: new () => object,
+  methods: Readonly<Record<string, MethodOptions>>,
+): void {
+  const prototype = target.prototype as object;
+  for (const [name, options] of Object.entries(methods)) {
+    method(options)(prototype, name, Object.getOwnPropertyDescriptor(prototype, name));
+  }
+}
