@@ -6,6 +6,17 @@
  */
 export const DURABLE_HEADER = "x-oprc-durable";
 
+/**
+ * Header of the response with which a member tells a gateway that a stored call has outlasted its
+ * caller's deadline. Otherwise the response is that to an asynchronous call.
+ */
+export const STILL_RUNNING_HEADER = "x-oprc-still-running";
+
+/** The message of the DEADLINE_EXCEEDED that a gRPC caller gets in that case. */
+export function stillRunningMessage(id: string): string {
+  return `invocation "${id}" is stored and continues: repeat the call with this idempotency key`;
+}
+
 /** A call that still fails this long after it was accepted becomes a dead letter. */
 export const DURABLE_RETRY_MS = 24 * 3_600_000;
 /** Steps that one call may record, including the results of its nested calls. */

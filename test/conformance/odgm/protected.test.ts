@@ -68,6 +68,8 @@ const DATA_PORT = {
   "/oprc.OprcFunction/InvokeObj": "credential",
   "/oaas.Events/ListDeadLetters": "credential",
   "/oaas.Invocations/GetInvocation": "credential",
+  "/oaas.Steps/RecordStep": "credential",
+  "/oaas.Steps/ListSteps": "credential",
   "/oaas.DataStream/Exchange": "credential on each call",
   "/grpc.health.v1.Health/Check": "nothing",
   "/grpc.health.v1.Health/Watch": "nothing",

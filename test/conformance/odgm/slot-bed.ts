@@ -121,6 +121,7 @@ export class Bed {
         linkIdentity: MEMBER,
         shardType: spec.shardType,
         routing,
+        functions: spec.functions.map(({ name, url, durable }) => ({ name, url, durable })),
         ...(spec.objectIds === "Exact" ? { disabled: true, exactIds: {} } : {}),
       }),
     ]);

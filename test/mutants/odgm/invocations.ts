@@ -8,6 +8,7 @@ const INVOCATIONS = "workloads/core/grid/invocations/state-machine.ts";
 const MACHINE = "workloads/odgm/shards/raft/raft-machine.ts";
 const inInvocations = testsOf("workloads/core/grid/invocations/state-machine.test.ts");
 const inMachine = testsOf("workloads/odgm/shards/raft/raft-machine.test.ts");
+const inDurable = testsOf("workloads/core/grid/invocations/durable-calls.test.ts");
 const AGAIN = "an invocation that comes again";
 const LEAVES = inMachine(
   "an invocation that is remembered leaves what it has written with its result, by the newest " +
@@ -51,5 +52,41 @@ export const INVOCATION_MUTANTS: readonly Mutant[] = [
     find: 'if (command.kind === "end" && !isCurrentAttempt(state, command, timeMs)) {',
     replace: 'if (command.kind === "end" && command.id === "") {',
     killers: [LEAVES],
+  },
+  {
+    id: "any-attempt-records-a-step",
+    breaks: "an attempt that has timed out decides what a later one takes as done",
+    file: INVOCATIONS,
+    find: 'return call.state === "running" && call.attempt === attempt ? call : undefined;',
+    replace: 'return call.state === "running" && attempt > 0 ? call : undefined;',
+    killers: [inDurable("a step is recorded only by the latest attempt while it runs")],
+  },
+  {
+    id: "steps-outlive-their-call",
+    breaks: "a new call under an old id skips its payment",
+    file: INVOCATIONS,
+    find: "if (durable !== undefined) deleteSteps(id, writer);",
+    replace: 'if (id === "") deleteSteps(id, writer);',
+    killers: [inDurable("a durable call leaves only an ordinary result when it ends")],
+  },
+  {
+    id: "steps-move-before-the-cut-over",
+    breaks: "the steps of a call that ends during a move stay at the target",
+    file: INVOCATIONS,
+    find: "return isDurableRecord(key, value) ? { last: slot } : slot;",
+    replace: "return slot;",
+    killers: [
+      inDurable("when its slot moves, a durable call is copied with its steps after the cut-over"),
+    ],
+  },
+  {
+    id: "moving-durable-call-is-deleted",
+    breaks: "a call that starts during the cut-over of its slot is lost",
+    file: INVOCATIONS,
+    find: "if (stored !== undefined && isDurableInvocation(stored.value)) return;",
+    replace: "if (stored === undefined) return;",
+    killers: [
+      inDurable("when its slot moves, a durable call stays at the source until it is forgotten"),
+    ],
   },
 ];

@@ -38,6 +38,8 @@ export const METHOD_RULES: Readonly<Record<Method, RuleName>> = {
   [Method.MOVE_SLOTS]: "never",
   [Method.EVENT]: "never",
   [Method.LIST_DEAD_LETTERS]: "never",
+  [Method.RECORD_STEP]: "never",
+  [Method.LIST_STEPS]: "never",
 };
 
 /** What a route or gRPC method does; `public` ones are answered by the gateway itself. */

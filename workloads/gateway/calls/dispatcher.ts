@@ -4,6 +4,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 
 import { Method, SessionRequestSchema } from "#api/gen/oaas-stream_pb.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
+import { NO_CALL_HEADERS } from "#workloads/core/grid/demand/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode, withFunction } from "#workloads/core/net/rest/index.ts";
 import type { StreamCall, StreamClient, WireReply } from "#workloads/platform/stream/index.ts";
@@ -84,7 +85,7 @@ export class Dispatcher implements Caller {
   /** Starts a call; answers how to cancel it (the sink hears nothing after that). */
   call(call: GatewayCall, sink: CallSink): () => void {
     const { callerOf, onCall } = this.options;
-    const whole = this.#withFunction(named(call, callerOf));
+    const whole = this.#asDurable(this.#withFunction(named(call, callerOf)));
     if (call.pass?.outside === undefined) return this.#run(whole, sink, onCall);
     return startOutside(whole, sink, this.#guard.audit, (confined, filtered) =>
       this.#run(confined, filtered, onCall),
@@ -116,6 +117,20 @@ export class Dispatcher implements Caller {
     if (call.fn !== "" || !isInvocation(call.method) || targets.kind !== "routed") return call;
     const fn = findClass(targets.routes, call)?.defaultFunction ?? "";
     return fn === "" ? call : { ...call, fn, request: withFunction(call.request, fn) };
+  }
+
+  /** A call of a durable function gets a key, under which it is retried and its result is found. */
+  #asDurable(call: GatewayCall): GatewayCall {
+    const { targets } = this.options;
+    if (!isInvocation(call.method) || targets.kind !== "routed") return call;
+    if (findClass(targets.routes, call)?.functions.get(call.fn)?.durable !== true) return call;
+    const { headers = NO_CALL_HEADERS, invocation = randomUUID() } = call;
+    const respondAsync = headers.respondAsync || headers.isAsyncIfDurable === true;
+    return {
+      ...call,
+      invocation,
+      headers: { ...headers, idempotencyKey: invocation, respondAsync },
+    };
   }
 
   /** Whether a call to this member would wait for a connection. */

@@ -29,6 +29,8 @@ export interface FunctionTarget {
   readonly timeoutMs: number;
   /** Changes nothing, so that a call may be tried again. */
   readonly immutable: boolean;
+  /** The data pods store and retry its calls. */
+  readonly durable: boolean;
   /** Calls at the same time from here; 0 = no limit. */
   readonly maxConcurrency: number;
   /** Time beyond `timeoutMs` for waiting for a first pod; 0 = calls do not wait. */
@@ -143,6 +145,7 @@ function indexFunction(fn: FunctionRoute, { codeRevision }: ClsRouting): Functio
     disabled: fn.disabled,
     timeoutMs: fn.timeoutMs,
     immutable: fn.immutable,
+    durable: fn.durable,
     maxConcurrency: fn.maxConcurrency,
     wakeTimeoutMs: fn.wakeTimeoutMs,
     latencyGoalMs: fn.latencyGoalMs,

@@ -15,11 +15,12 @@ import { addHealthService, addReflection } from "#workloads/platform/grpc/index.
 import type { WireReply } from "#workloads/platform/stream/index.ts";
 
 import type { Admission } from "../access/guard.ts";
-import { GRPC_OPERATIONS, isStreaming } from "../access/operations.ts";
+import { GRPC_OPERATIONS, isInvocation, isStreaming } from "../access/operations.ts";
 import type { Dispatcher } from "../calls/dispatcher.ts";
 import type { MemberAddress } from "../calls/options.ts";
 import type { EdgeCall } from "./grpc.ts";
 import { edgeMethod } from "./grpc.ts";
+import { invocationSink } from "./grpc-invocations.ts";
 
 /** What the services work with. */
 export interface GrpcServicesOptions {
@@ -75,7 +76,7 @@ function routed(options: GrpcServicesOptions, method: Method): Serve {
       const { timeoutMs } = call;
       return dispatcher.call(
         { method, ...target, zeroIsNone: true, request, timeoutMs, headers, namespace, pass },
-        streaming ? new StreamSink(call) : call,
+        streaming ? new StreamSink(call) : isInvocation(method) ? invocationSink(call) : call,
       );
     };
     const { cls, object, fn } = target;

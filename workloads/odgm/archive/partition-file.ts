@@ -10,6 +10,7 @@ import { sizeDelimitedDecodeStream, sizeDelimitedEncode } from "@bufbuild/protob
 import type { ExportEnd, ExportPart } from "#api/gen/oaas-backup_pb.ts";
 import { ExportPartSchema } from "#api/gen/oaas-backup_pb.ts";
 import type { BackupFile } from "#workloads/core/grid/backup/index.ts";
+import { isPendingDurableCall, storeKeyOf } from "#workloads/core/grid/backup/index.ts";
 
 import type { BackupStore } from "./store.ts";
 
@@ -32,9 +33,12 @@ export async function writePartition(
 ): Promise<WrittenFile> {
   const sum = new Sum();
   let end: ExportEnd | undefined;
+  let durableCalls = 0;
   async function* encoded(): AsyncGenerator<Uint8Array> {
     for await (const part of parts) {
       end = part.end;
+      const calls = part.records.filter(({ key }) => key[0] === 0);
+      durableCalls += calls.filter(({ key }) => isPendingDurableCall(storeKeyOf(key))).length;
       yield sizeDelimitedEncode(ExportPartSchema, part);
     }
     if (end === undefined) throw new DamagedBackupError(`${path}: the member ended too early`);
@@ -51,6 +55,7 @@ export async function writePartition(
     ...(end?.withCalls === true
       ? { callRecords: Number(end.callRecords), pendingCalls: Number(end.pendingCalls) }
       : {}),
+    ...(durableCalls > 0 ? { durableCalls } : {}),
   };
   await checkFile(store, path, file);
   return file;

@@ -40,6 +40,7 @@ export interface RestoreTargetOptions {
   /** See `oaas.BeginImportRequest`. */
   readonly replace: boolean;
   readonly withCalls: boolean;
+  readonly withDurableCalls: boolean;
 }
 
 /** One collection during one attempt of a restore. */
@@ -63,16 +64,20 @@ export class RestoreTarget {
 
   /** Throws what {@link begin} would be refused for, without changing anything. */
   async check(): Promise<void> {
-    const { members, spec, replace, withCalls } = this.#options;
+    const { members, spec, replace, withCalls, withDurableCalls } = this.#options;
+    const outdated = `collection ${members.name}: upgrade its data pods first`;
     for (const partition of this.#partitions) {
-      const request = { ...this.#at(partition), replace, withCalls };
+      const request = { ...this.#at(partition), replace, withCalls, withDurableCalls };
       try {
-        await members.lead(spec, partition.number, (client) => client.checkImport(request, CALL));
+        const answer = await members.lead(spec, partition.number, (client) =>
+          client.checkImport(request, CALL),
+        );
+        if (withDurableCalls && !answer.knowsDurableCalls) throw new Error(outdated);
       } catch (cause: unknown) {
         if (!(cause instanceof GrpcFailure) || cause.status !== status.UNIMPLEMENTED) throw cause;
         // A member of an older release restores objects into an empty partition, and no more.
         if (!replace && !withCalls) continue;
-        throw new Error(`collection ${members.name}: upgrade its data pods first`, { cause });
+        throw new Error(outdated, { cause });
       }
     }
   }

@@ -8,7 +8,11 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { JobReport } from "#api/workload/backup.ts";
 import { objectIdsOf } from "#api/workload/object-ids.ts";
 import type { BackupCollection, BackupManifest } from "#workloads/core/grid/backup/index.ts";
-import { describeHistories, MANIFEST_NAME } from "#workloads/core/grid/backup/index.ts";
+import {
+  describeHistories,
+  hasDurableCalls,
+  MANIFEST_NAME,
+} from "#workloads/core/grid/backup/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { checkDistinct, chooseCollection, chooseManifest, RefusedError } from "./choice.ts";
@@ -114,7 +118,14 @@ async function targetOf(
   }
   const attempt = Math.floor(nowMs() / 1000);
   const withCalls = found.files.some(({ callRecords = 0 }) => callRecords > 0);
-  const options = { members, spec, restore, attempt, withCalls };
+  const options = {
+    members,
+    spec,
+    restore,
+    attempt,
+    withCalls,
+    withDurableCalls: hasDurableCalls(found),
+  };
   await checkObjectIds(members, spec, objectIdsOf(found.objectIds), () =>
     new RestoreTarget({ ...options, replace: false }).check(),
   );

@@ -125,7 +125,7 @@ class Target {
     this.#chain = Number(place.attempt);
   }
 
-  check({ replace, withCalls }: BeginImportRequest): void {
+  check({ replace, withCalls, withDurableCalls }: BeginImportRequest): void {
     const { ledger } = this.#slots;
     if (ledger.hasArrived(this.#id)) return;
     const isMoving =
@@ -134,6 +134,9 @@ class Target {
     if (isMoving) throw refuseAt(this.#place, "SLOT_MOVING", "its slots are moving");
     if (!replace) requireEmpty(this.#place, this.#shard.objects);
     if (replace || withCalls || this.#someCalls().length > 0) this.#requireLevel();
+    if (withDurableCalls && this.#shard.invocations?.mayStoreDurable() !== true) {
+      throw refuseAt(this.#place, "SHARD_NOT_READY", "durable calls need all replicas upgraded");
+    }
   }
 
   async begin(

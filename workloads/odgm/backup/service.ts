@@ -31,7 +31,7 @@ export function addBackup(services: GrpcServices, member: Member): void {
     checkImport: (request) =>
       answer(async () => {
         await imports.check(request);
-        return create(CheckImportResponseSchema);
+        return create(CheckImportResponseSchema, { knowsDurableCalls: true });
       }),
     beginImport: (request) => answer(() => imports.begin(request)),
     import: (request) =>

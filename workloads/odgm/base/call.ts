@@ -17,6 +17,8 @@ export interface DataCall extends CallExtras {
   readonly headers: Readonly<Record<string, string>>;
   /** This member makes it by itself. */
   readonly isOwn?: boolean;
+  /** A call of a durable function is answered once it is stored; others are not affected. */
+  readonly isAsyncIfDurable?: boolean | undefined;
   /** Asked before each retry. False: a move or a restore has taken away the cause of the call. */
   readonly isWanted?: (() => boolean) | undefined;
   /** Marks of the caller's session, of any partition; counts beside the demand's own. */

@@ -3,7 +3,12 @@
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { EffectiveEvents } from "#api/oaas/v1alpha1/index.ts";
-import { CALLER_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
+import {
+  ASYNC_IF_DURABLE,
+  CALLER_HEADER,
+  IDEMPOTENCY_HEADER,
+  PREFER_HEADER,
+} from "#workloads/core/grid/demand/index.ts";
 import type { EventSource, Verdict } from "#workloads/core/grid/events/index.ts";
 import { eventCallKey, eventPayload, eventTrace } from "#workloads/core/grid/events/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
@@ -56,7 +61,9 @@ const REASON_BYTES_MAX = 200;
 export function gatewayInvoker(address: string, functions: Pick<FunctionPool, "call">): Invoker {
   const handle = (call: DataCall, respond: Responder): Cancel => {
     const { method, request, timeoutMs, identity } = call;
-    const { [IDEMPOTENCY_HEADER]: _, ...headers } = call.headers;
+    const { [IDEMPOTENCY_HEADER]: _, ...given } = call.headers;
+    const headers =
+      call.isAsyncIfDurable === true ? { ...given, [PREFER_HEADER]: ASYNC_IF_DURABLE } : given;
     const name = method === Method.INVOKE_OBJ ? "invokeObj" : "invokeFn";
     const withoutKey = {
       url: `http://${address}`,
@@ -103,7 +110,9 @@ export function deliver(
     ...(credential === undefined ? {} : { [CALLER_HEADER]: credential }),
   };
   const { timeoutMs } = policy;
-  invoker.invoke({ ...target, ...payload, id, timeoutMs, headers, isWanted }, (outcome) => {
+  // A durable target has taken the event once it has stored the call, and retries it by itself.
+  const call = { ...target, ...payload, id, timeoutMs, headers, isWanted, isAsyncIfDurable: true };
+  invoker.invoke(call, (outcome) => {
     const { verdict, why } = verdictOf(outcome);
     done(verdict, why);
   });

@@ -100,7 +100,7 @@ class Lone {
   }
 
   /** Hands out from now on, as after a start of the program. */
-  async handOut(): Promise<void> {
+  async handOut(meanwhile?: (dispatcher: Dispatcher) => void): Promise<void> {
     const { time } = this;
     const clock = { nowMs: () => time.nowMs, monotonicMs: () => time.nowMs };
     const after = (ms: number, run: () => void) => time.at(ms, run);
@@ -119,6 +119,7 @@ class Lone {
       observer: { eventTried: () => undefined, eventDead: () => (this.dead += 1) },
     });
     dispatcher.poll();
+    meanwhile?.(dispatcher);
     await time.pass(2_000);
     dispatcher.close();
   }
@@ -146,6 +147,22 @@ it("a rotten dead letter does not keep events from being handed out", async () =
   expect(lone.heard).toEqual(["a", "b", "c"]);
   const letters = readDeadLetters(lone.events.reader, undefined, 10);
   expect(letters.map(({ event }) => event.object)).toEqual(["b", "c"]);
+});
+
+it("dead letters of durable calls count towards the limit", async () => {
+  const lone = new Lone();
+  const target = { cls: "things", partition: 0, object: "a", fn: "pay", options: {} };
+  const about = { object: "a", fn: "pay", key: undefined, payload: undefined, context: {} };
+  const event = { kind: "Failed" as const, depth: 0, atMs: 0, target, ...about };
+  await lone.handOut((dispatcher) => {
+    for (let n = 0; n < 2_100; n += 1) {
+      lone.events.run({ kind: "dead-call", event, why: String(n) }, () => undefined);
+    }
+    dispatcher.noteDeadCall();
+    dispatcher.poll();
+  });
+  const letters = readDeadLetters(lone.events.reader, undefined, 3_000);
+  expect([letters.length, letters[0]?.why]).toEqual([1_000, "1100"]);
 });
 
 it("an event that rots while it is tried cannot become a dead letter, and the others go on", async () => {

@@ -43,7 +43,7 @@ export type DeliveryCallback = (verdict: Verdict, why: string) => void;
 /** Receives delivery results for the metrics. */
 export interface EventObserver {
   eventTried(verdict: Verdict): void;
-  /** An event became a dead letter, or was lost because its record was damaged. */
+  /** An event or a durable call became a dead letter, or a damaged event was lost. */
   eventDead(): void;
 }
 
@@ -75,10 +75,12 @@ const SETTLE_RETRY_MS = 500;
 interface DeliverySession {
   readonly queue: EventQueue;
   /**
-   * Ids of the stored dead letters, in eviction order. Loaded when the session starts, then
-   * extended and trimmed by `#reportDeadLetters`.
+   * Ids of the stored dead letters, in eviction order. Loaded when the session starts and after
+   * `noteDeadCall`, and extended and trimmed by `#reportDeadLetters`.
    */
-  readonly deadLetterIds: EventId[];
+  deadLetterIds: EventId[];
+  /** Set by `noteDeadCall`, and cleared when `#settle` has loaded `deadLetterIds` again. */
+  hasUnlistedLetters: boolean;
   /**
    * Events that were attempted at least once and whose final result is not stored yet. `#attempt`
    * adds an event, and a successful `settle` command removes it. `#dropMovingEvents` removes it
@@ -161,6 +163,11 @@ export class Dispatcher {
     );
   }
 
+  /** Notes that a durable call has added a dead letter, which counts towards the limit. */
+  noteDeadCall(): void {
+    if (this.#session !== undefined) this.#session.hasUnlistedLetters = true;
+  }
+
   /**
    * Deletes a damaged event that no other replica has, so that it does not block later events.
    * Returns false if the shard keeps the record, for example because Raft will repair it.
@@ -206,11 +213,16 @@ export class Dispatcher {
   readonly #isDeliverable = ({ event: { object } }: StoredEvent): boolean =>
     object === undefined || this.#options.events.mayDeliver(object);
 
-  #startSession(): DeliverySession {
+  #readDeadLetterIds(): EventId[] {
     const dead = readDeadLetters(this.#options.events.reader, undefined, 2 * DEAD_LETTERS_MAX);
+    return dead.map(({ id }) => id);
+  }
+
+  #startSession(): DeliverySession {
     return {
       queue: new EventQueue(),
-      deadLetterIds: dead.map(({ id }) => id),
+      deadLetterIds: this.#readDeadLetterIds(),
+      hasUnlistedLetters: false,
       unsettled: new Set(),
       cursor: undefined,
       hasUnread: true,
@@ -298,7 +310,12 @@ export class Dispatcher {
       (one) => unsettled.has(one) || isStillWaiting(events.reader, one),
     );
     this.#undeliverable = this.#undeliverable.filter(({ stored }) => unsettled.has(stored));
-    if (this.#acknowledged.length + this.#undeliverable.length === 0) return;
+    if (session.hasUnlistedLetters) {
+      session.deadLetterIds = this.#readDeadLetterIds();
+      session.hasUnlistedLetters = session.deadLetterIds.length === 2 * DEAD_LETTERS_MAX;
+    }
+    const hasExcess = session.deadLetterIds.length > DEAD_LETTERS_MAX;
+    if (this.#acknowledged.length + this.#undeliverable.length === 0 && !hasExcess) return;
     const acknowledged = this.#acknowledged.splice(0, BATCH_EVENTS_MAX);
     const undeliverable = this.#undeliverable.splice(0, BATCH_EVENTS_MAX);
     const requeue = (): void => {

@@ -1,6 +1,6 @@
 import type { CancelTimer, Logger } from "#api/base/index.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import type { FunctionEnd } from "#workloads/core/grid/events/index.ts";
+import type { FunctionEnd, OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import { eventDepth } from "#workloads/core/grid/events/index.ts";
 import { scanFields } from "#workloads/core/net/protobuf/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
@@ -103,17 +103,12 @@ export class Events {
    * record could not be confirmed.
    */
   recordEnd(recordEnd: EndedCall, done: (failure: GrpcFailure | undefined) => void): void {
-    const { collection, object, fn, call, result, partition } = recordEnd;
-    const shard = collection.shards.find((one) => one.partition === partition);
-    const firesTrigger =
-      classEvents(collection.spec, this.#host.defaults).ends.has(fn) ||
-      (object !== undefined && shard?.events?.hasEndTrigger(fn, object) === true);
-    if (!firesTrigger) {
+    const { collection, fn, call, partition } = recordEnd;
+    const command = this.endCommand(recordEnd);
+    if (command === undefined) {
       done(undefined);
       return;
     }
-    const depth = eventDepth(call.headers);
-    const command = { kind: "ended", object, depth, end: toFunctionEnd(fn, result) } as const;
     const { timeoutMs } = call;
     reportEnd(
       this.#host,
@@ -123,6 +118,28 @@ export class Events {
         done(cause && refuse("OUTCOME_UNKNOWN", `${text}: ${cause.message}`, { cause }));
       },
     );
+  }
+
+  /** Returns the outbox command for the end of a call; undefined if no trigger matches. */
+  endCommand(ended: EndedCall): Extract<OutboxCommand, { kind: "ended" }> | undefined {
+    const { collection, object, fn, call, result, partition } = ended;
+    const shard = collection.shards.find((one) => one.partition === partition);
+    const firesTrigger =
+      classEvents(collection.spec, this.#host.defaults).ends.has(fn) ||
+      (object !== undefined && shard?.events?.hasEndTrigger(fn, object) === true);
+    if (!firesTrigger) return undefined;
+    return {
+      kind: "ended",
+      object,
+      depth: eventDepth(call.headers),
+      end: toFunctionEnd(fn, result),
+    };
+  }
+
+  /** Counts the dead letter of a durable call, and has the oldest beyond the limit evicted. */
+  deadCallStored(shard: Shard): void {
+    this.#host.observer.eventDead();
+    this.#dispatchers.get(shard)?.noteDeadCall();
   }
 
   #pollTimers(collection: ServedCollection, shard: Shard, events: ShardEvents): void {

@@ -32,6 +32,8 @@ export interface OwnInvocation {
   readonly timeoutMs: number;
   /** The trace context, and the credential and principal of the caller. */
   readonly headers?: Readonly<Record<string, string>>;
+  /** See {@link DataCall.isAsyncIfDurable}. */
+  readonly isAsyncIfDurable?: boolean;
   /** See {@link DataCall.isWanted}. */
   readonly isWanted?: DataCall["isWanted"];
 }
@@ -70,6 +72,7 @@ export class Invoker {
       forwarded: false,
       isFromMember: false,
       isOwn: true,
+      isAsyncIfDurable: invocation.isAsyncIfDurable,
       isWanted: invocation.isWanted,
       headers: { ...invocation.headers },
       identity: this.#remembers(invocation.cls) ? { kind: "key", key: invocation.id } : undefined,

@@ -5,6 +5,8 @@ import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { Condition } from "#api/workload/condition.ts";
 import { readCondition } from "#api/workload/condition.ts";
+import type { DurableAttempt } from "#api/workload/durable.ts";
+import { DURABLE_HEADER, renderDurableAttempt } from "#api/workload/durable.ts";
 import { NO_PRINCIPAL_MESSAGE } from "#api/workload/principal.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
@@ -30,7 +32,7 @@ export interface CallingHost {
   /** Runs those that no workload serves. */
   readonly inner: { readonly call: (job: Job, done: CallEnded) => () => void };
   /** Hears of every call that has ended, before its caller does. */
-  readonly events: Pick<Events, "recordEnd">;
+  readonly events: Pick<Events, "recordEnd" | "endCommand" | "deadCallStored">;
   /** Undefined without certificates: then callers cannot be told apart. */
   readonly callers: Callers | undefined;
 }
@@ -59,6 +61,8 @@ export interface Job {
   readonly timeLimitMs: number;
   /** Its class: the options say how the function is reached. */
   readonly spec: Pick<CollectionSpec, "collection" | "options" | "resolvedClassJson">;
+  /** Present if the call is stored and will be retried. */
+  readonly durable?: DurableAttempt | undefined;
 }
 
 /** Whether members carry the function out by themselves. */
@@ -70,8 +74,8 @@ export function isInner({
 }
 
 /** Whether calls of the function have their object to themselves. */
-export function needsObjectLock({ concurrency }: CollectionFunction): boolean {
-  return concurrency === "Exclusive" || concurrency === "Reentrant";
+export function needsObjectLock({ concurrency, durable }: CollectionFunction): boolean {
+  return durable || concurrency === "Exclusive" || concurrency === "Reentrant";
 }
 
 /** The function has decided; its outcome is unknown; or it surely was not called. */
@@ -146,16 +150,31 @@ export function callFunction(host: CallingHost, job: Job, done: CallEnded): () =
  */
 function functionHeaders(
   callers: Callers | undefined,
-  { call, fn, spec }: Job,
+  { call, fn, spec, durable }: Job,
 ): DataCall["headers"] {
   const principal = principalIn(spec, call.headers);
-  const headers = withPrincipal(call.headers, principal);
+  const headers = withDurableAttempt(withPrincipal(call.headers, principal), durable);
   if (principal !== undefined && fn.external) {
     const { [CALLER_HEADER]: _, ...others } = headers;
     return others;
   }
   const credential = callers?.issue(spec.collection);
   return credential ? { ...headers, [CALLER_HEADER]: credential } : headers;
+}
+
+/** Sets the header of a durable attempt. A caller's own is removed, in any spelling. */
+function withDurableAttempt(
+  headers: DataCall["headers"],
+  attempt: DurableAttempt | undefined,
+): DataCall["headers"] {
+  const own = Object.keys(headers).some(isDurableHeader)
+    ? Object.fromEntries(Object.entries(headers).filter(([name]) => !isDurableHeader(name)))
+    : headers;
+  return attempt === undefined ? own : { ...own, [DURABLE_HEADER]: renderDurableAttempt(attempt) };
+}
+
+function isDurableHeader(name: string): boolean {
+  return name.length === DURABLE_HEADER.length && name.toLowerCase() === DURABLE_HEADER;
 }
 
 /**

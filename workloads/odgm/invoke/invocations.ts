@@ -7,23 +7,33 @@
 //   the lock of the object.
 // - Durable (asynchronous calls, macros, and calls with an idempotency key): the leader records the
 //   call and its result in the partition, and takes the lock if needed; see durable/.
+//   Calls of a function that is declared durable are also retried until they have a final result.
 import { randomUUID } from "node:crypto";
 
 import { create } from "@bufbuild/protobuf";
 
+import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import type { Logger } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
 import {
+  CALLER_HEADER,
   EXCLUSIVE_HEADER,
   mayCall,
   renderExclusiveToken,
 } from "#workloads/core/grid/demand/index.ts";
+import { eventTrace } from "#workloads/core/grid/events/index.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
-import { isAlarm, queuedRequestOf, SEND_FUNCTION } from "#workloads/core/grid/invocations/index.ts";
+import {
+  findInvocation,
+  isAlarm,
+  queuedRequestOf,
+  SEND_FUNCTION,
+} from "#workloads/core/grid/invocations/index.ts";
 import { withFunction } from "#workloads/core/net/rest/index.ts";
 import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
@@ -42,6 +52,8 @@ import { replicasOf } from "../meta/replicas.ts";
 import type { Shard, StoredObject } from "../shards/shard.ts";
 import type { NewDurableCall } from "./durable/durable-invocations.ts";
 import { DurableInvocations, RESULT_TTL_MS } from "./durable/durable-invocations.ts";
+import { DurableMethods } from "./durable/durable-methods.ts";
+import { methodResponder } from "./durable/method-answers.ts";
 import type { QueuedAt } from "./durable/queue.ts";
 import { InvocationQueue } from "./durable/queue.ts";
 import type { CallingHost, Job } from "./function-call.ts";
@@ -66,6 +78,7 @@ export class Invocations {
   /** The object locks, shared by durable and non-durable exclusive calls. */
   readonly #locks = new ObjectLocks();
   readonly durable: DurableInvocations;
+  readonly #methods: DurableMethods;
   readonly #queue: InvocationQueue;
 
   constructor(host: CallingHost, settings: InvokeSettings, log: Logger) {
@@ -74,11 +87,19 @@ export class Invocations {
     this.durable = new DurableInvocations({
       ...host,
       locks: this.#locks,
-      wakeQueue: () => this.wake(),
+      log,
+      wakeQueue: (afterMs) =>
+        afterMs === undefined ? this.wake() : this.#queue.wakeAfter(afterMs),
+    });
+    this.#methods = new DurableMethods({
+      durable: this.durable,
+      locks: this.#locks,
+      time: nodeTime,
     });
     this.#queue = new InvocationQueue({
       member: host.member,
       durable: this.durable,
+      methods: this.#methods,
       time: nodeTime,
       log,
       prepare: (at, invocation) => this.#prepareQueued(at, invocation),
@@ -93,6 +114,7 @@ export class Invocations {
   /** Stops the periodic polling for queued invocations. Running calls continue. */
   close(): void {
     this.#queue.close();
+    this.#methods.close();
   }
 
   /**
@@ -113,6 +135,11 @@ export class Invocations {
     this.#checkAccess(collection, fn, call);
     refuseUnmet(fn, call);
     const decoded = { collection, fn, request };
+    if (fn.durable) {
+      const id = invocationIdOf(call) ?? randomUUID();
+      const answer = methodResponder(call, { id, fn: fn.name }, respond);
+      return this.#route(methodCallOf(call, id), decoded, answer);
+    }
     // A forwarded call is not routed to the active replica again: its sender has chosen this one.
     if (!fn.standby || !runsOnAnyReplica(call, fn, collection) || call.forwarded) {
       return this.#route(call, decoded, respond);
@@ -253,7 +280,9 @@ export class Invocations {
     const { collection, shard } = at;
     const { invocations } = shard;
     if (invocations === undefined) {
-      const text = "a retry could reach another replica, which could not detect the duplicate";
+      const text = fn.durable
+        ? `it records no calls, which the durable function "${fn.name}" needs`
+        : "a retry could reach another replica, which could not detect the duplicate";
       throw refuse(
         "UNSUPPORTED",
         `class ${collection.name} is ${collection.spec.shardType}: ${text}`,
@@ -266,7 +295,9 @@ export class Invocations {
     const ttlMs = fn.resultTtlSeconds === 0 ? RESULT_TTL_MS : fn.resultTtlSeconds * 1000;
     const durable = { ...at, invocations, fn, timeLimitMs, method, request, headers, ttlMs };
     if (call.respondAsync === true) this.durable.accept(durable, respond, () => this.#queue.wake());
-    else if (fn.macro !== "") return this.#queueThenRun(durable, respond);
+    else if (fn.durable || isStoredAsDurable(durable)) {
+      return this.#methods.answer(durable, call.timeoutMs, respond);
+    } else if (fn.macro !== "") return this.#queueThenRun(durable, respond);
     else return this.durable.answer(durable, respond);
     return undefined;
   }
@@ -293,10 +324,11 @@ export class Invocations {
 
   /**
    * Builds the call for a queued invocation from the current class definition. Throws
-   * FUNCTION_DISABLED while the function is disabled, which leaves the invocation queued.
+   * FUNCTION_DISABLED while the function is disabled, which leaves the invocation queued. A durable
+   * call gets that failure as its `refusal`, and stays durable whatever the definition says.
    */
   #prepareQueued({ collection, id }: QueuedAt, invocation: Invocation) {
-    const { fn: name, object, atMs } = invocation;
+    const { fn: name, object, atMs, durable } = invocation;
     const queued = queuedRequestOf(invocation);
     // Only the class can set an alarm, so this holds also for one that was set while it was open.
     const principal = isAlarm(id, invocation)
@@ -307,17 +339,21 @@ export class Invocations {
       name === SEND_FUNCTION
         ? SEND_BUILTIN
         : (declared ?? create(CollectionFunctionSchema, { name }));
-    if (fn.disabled) throw refuse("FUNCTION_DISABLED", `function "${name}" is disabled`);
+    const disabled = fn.disabled
+      ? refuse("FUNCTION_DISABLED", `function "${name}" is disabled`)
+      : undefined;
+    if (disabled !== undefined && durable === undefined) throw disabled;
     const text = `class ${collection.name} has no workload for function "${name}"`;
-    const refusal = hasWorkload(fn) ? undefined : refuse("NO_FUNCTION", text);
+    const refusal = disabled ?? (hasWorkload(fn) ? undefined : refuse("NO_FUNCTION", text));
+    const trace = durable && durable.depth > 0 ? eventTrace(id, durable.depth, xxh3) : {};
     return {
       collection,
-      fn,
+      fn: durable === undefined ? fn : { ...fn, durable: true },
       object: object === "" ? undefined : object,
       request: queued?.request ?? new Uint8Array(0),
       // In a lock conflict the older call wins. A queued call's age counts from its time in the
       // queue, so it keeps its priority across attempts.
-      headers: chained(withPrincipal({}, principal), atMs),
+      headers: chained(withPrincipal(trace, principal), durable?.acceptedAtMs ?? atMs),
       timeLimitMs: this.#timeLimitMs(fn),
       refusal,
       // A retry after an unknown outcome is safe for an immutable function, and for an exclusive
@@ -363,6 +399,7 @@ export class Invocations {
         `${text}: set concurrency Reentrant on both functions to allow this`,
       );
     }
+    if (fn.durable) throw refuse("CALL_CYCLE", `${text}: a durable function cannot share a lock`);
     if (isDurableCall(call, fn, at.collection)) {
       throw refuse("UNSUPPORTED", `${text}, and is recorded with it: omit the idempotency key`);
     }
@@ -500,7 +537,8 @@ function withFlow(
 
 /**
  * Whether the partition must record the call and its result. True for asynchronous calls, for
- * macros, and for calls with a request identity unless the function is immutable.
+ * macros, for durable functions, and for calls with a request identity unless the function is
+ * immutable.
  */
 function isDurableCall(
   call: DataCall,
@@ -509,8 +547,34 @@ function isDurableCall(
 ): boolean {
   // Mst shards keep no invocation records, so macros run there without durability.
   const isMacroRun = fn.macro !== "" && spec.shardType !== "Mst";
-  if (call.respondAsync === true || isMacroRun) return true;
+  if (call.respondAsync === true || isMacroRun || fn.durable) return true;
   return call.identity !== undefined && !fn.immutable;
+}
+
+/**
+ * Returns the call of a durable function under its id. Only the principal and the trace context go
+ * on to the function: it trusts the member's headers, and a retry would not have others.
+ */
+function methodCallOf(call: DataCall, id: string): DataCall {
+  const headers = Object.entries(call.headers).filter(([name]) => METHOD_HEADERS.has(name));
+  return {
+    ...call,
+    headers: Object.fromEntries(headers),
+    identity: call.identity ?? keyIdentity(id),
+    respondAsync: call.respondAsync === true || call.isAsyncIfDurable === true,
+  };
+}
+
+const METHOD_HEADERS: ReadonlySet<string> = new Set([
+  "traceparent",
+  "tracestate",
+  PRINCIPAL_HEADER,
+  CALLER_HEADER,
+]);
+
+/** True for a pending durable call, also if its function is not declared durable any more. */
+function isStoredAsDurable({ invocations, id }: NewDurableCall): boolean {
+  return findInvocation(invocations.reader, id, nodeTime.clock.nowMs())?.durable !== undefined;
 }
 
 /** Whether a follower may run the call: true if it is neither durable nor exclusive. */

@@ -409,9 +409,9 @@ export class ServedCollection {
       this.#shards.set(partition, replica);
       return replica;
     }
-    const { store, committer, incarnation } = this.#host;
+    const { store, committer, incarnation, allowExtendedFormat } = this.#host;
     const number = this.#position * PARTITIONS_MAX + partition;
-    const parts = { partition, number, incarnation, store, committer };
+    const parts = { partition, number, incarnation, store, committer, allowExtendedFormat };
     const shard = this.#shards.get(partition) ?? new BasicShard(parts);
     if (shard instanceof BasicShard) shard.isPersistent = this.#spec.persistent;
     this.#shards.set(partition, shard);

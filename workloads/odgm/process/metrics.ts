@@ -107,7 +107,7 @@ export class OdgmMetrics implements CommitObserver, GroupObserver, EventObserver
       labelNames: ["result"],
       registers,
     });
-    this.#deadEvents = counter("odgm_dead_letters_total", "Events whose delivery was abandoned");
+    this.#deadEvents = counter("odgm_dead_letters_total", "Events and durable calls given up");
     this.#connectionsCut = counter(
       "odgm_connections_cut_total",
       "Client connections closed because unread answers filled the memory",

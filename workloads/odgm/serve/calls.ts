@@ -41,6 +41,7 @@ import { whenReadable, wishOf } from "./readable.ts";
 import { withRetries } from "./retries.ts";
 import { RetryWaits } from "./retry-waits.ts";
 import { answerStaged, stagingToken } from "./staged-data.ts";
+import { answerSteps } from "./steps.ts";
 
 /** What is done on a replica here. */
 interface LocalWork {
@@ -137,6 +138,11 @@ export class Calls {
         );
       case Method.AWAIT_VERSION:
         return this.#polls.answer(this.#admit(call), respond);
+      case Method.RECORD_STEP:
+      case Method.LIST_STEPS:
+        return this.#withRetries(call, respond, (now, answer) =>
+          answerSteps(this.#staging, now, this.#settings, answer),
+        );
       case Method.OPEN_SESSION:
       case Method.CLOSE_SESSION:
         return this.#session(this.#admit(call), respond);

@@ -54,6 +54,8 @@ export const LINK_REQUIREMENTS: Readonly<Record<Method, LinkRequirement>> = {
   [Method.INVOKE_OBJ]: "principal",
   [Method.GET_INVOCATION]: "principal",
   [Method.LIST_DEAD_LETTERS]: "principal",
+  [Method.RECORD_STEP]: "principal",
+  [Method.LIST_STEPS]: "principal",
   [Method.STATS]: "filtered",
   [Method.CAPABILITIES]: "certificate",
   [Method.CANCEL]: "certificate",

@@ -5,6 +5,7 @@ import type { DescMethod } from "@bufbuild/protobuf";
 
 import { Events } from "#api/gen/oaas-events_pb.ts";
 import { Invocations } from "#api/gen/oaas-invocation_pb.ts";
+import { Steps } from "#api/gen/oaas-steps_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { DataService } from "#api/gen/oprc-data_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
@@ -72,6 +73,8 @@ const METHODS: readonly (readonly [DescMethod, Method])[] = [
   [OprcFunction.method.invokeObj, Method.INVOKE_OBJ],
   [Events.method.listDeadLetters, Method.LIST_DEAD_LETTERS],
   [Invocations.method.getInvocation, Method.GET_INVOCATION],
+  [Steps.method.recordStep, Method.RECORD_STEP],
+  [Steps.method.listSteps, Method.LIST_STEPS],
 ];
 
 /** Any other answers exactly one message. */

@@ -1,5 +1,6 @@
 // What a shard that remembers invocations offers to the code that calls functions for it.
 import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type {
   InvocationCommand,
   InvocationOutcome,
@@ -26,12 +27,16 @@ export interface InvocationProposal {
   /** The object, or the id of an invocation without one: it has to be served here. */
   readonly place: string;
   readonly effects?: CallEffects | undefined;
+  /** Applied atomically with the `end` of a durable call: its triggers and its dead letter. */
+  readonly outbox?: readonly OutboxCommand[] | undefined;
 }
 
 /** The invocations of one shard. */
 export interface ShardInvocations {
   /** What can be read now. */
   readonly reader: RecordReader;
+  /** Whether every replica can store durable calls. Asking raises a group's feature level. */
+  mayStoreDurable(): boolean;
   /**
    * Runs the command where writes are decided; `done` is called once, when it is durable. Refused
    * as a write of the object would be; VERSION_MISMATCH if the effects of an end do not fit any

@@ -1,6 +1,7 @@
-// The records of calls in a backup. Invocations are alarms, sends, asynchronous calls and steps of
-// macros; those that have ended are kept too, so that a restored send which had already reached
-// its target does not run twice. Events are those of objects that still wait for delivery.
+// The records of calls in a backup. Invocations are alarms, sends, asynchronous calls, steps of
+// macros, and durable calls with their steps. Those that have ended are kept too, so that a
+// restored send which had already reached its target does not run twice. Events are those of
+// objects that still wait for delivery.
 import type { Hasher } from "#api/base/index.ts";
 import { EVENT_RECORD, isWaitingEvent, slotOfEvent } from "#workloads/core/grid/events/index.ts";
 import {
@@ -18,19 +19,26 @@ export function callRanges(shard: number): readonly [StoreRange, StoreRange] {
   };
   return [
     range(EVENT_RECORD.waiting, EVENT_RECORD.waiting),
-    range(INVOCATION_KINDS.first, INVOCATION_KINDS.waiting),
+    range(INVOCATION_KINDS.first, INVOCATION_KINDS.last),
   ];
 }
 
 /** The slot of a record of a call; undefined for any other record. `key` has the shard's number. */
 export function slotOfCall(hasher: Hasher, key: Uint8Array, value: Uint8Array): number | undefined {
-  if (isInvocationRecord(key)) return slotOfInvocationRecord(key, value);
-  return isWaitingEvent(key) ? slotOfEvent(hasher, value)?.last : undefined;
+  if (isWaitingEvent(key)) return slotOfEvent(hasher, value)?.last;
+  const slot = isInvocationRecord(key) ? slotOfInvocationRecord(key, value) : undefined;
+  return typeof slot === "object" ? slot.last : slot;
 }
 
 /** True for exactly one record of each call that has yet to be made. */
 export function isPendingCall(key: Uint8Array): boolean {
-  return isWaitingEvent(key) || (isInvocationRecord(key) && key[5] === INVOCATION_KINDS.waiting);
+  if (isWaitingEvent(key) || isPendingDurableCall(key)) return true;
+  return isInvocationRecord(key) && key[5] === INVOCATION_KINDS.waiting;
+}
+
+/** True for exactly one record of each durable call that has not ended. */
+export function isPendingDurableCall(key: Uint8Array): boolean {
+  return isInvocationRecord(key) && key[5] === INVOCATION_KINDS.durableWaiting;
 }
 
 /** The key of a record in a backup as a key of the store, with 0 as the shard's number. */

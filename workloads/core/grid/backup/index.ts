@@ -1,5 +1,11 @@
 // Public face: what a backup consists of.
-export { callRanges, isPendingCall, slotOfCall, storeKeyOf } from "./calls.ts";
+export {
+  callRanges,
+  isPendingCall,
+  isPendingDurableCall,
+  slotOfCall,
+  storeKeyOf,
+} from "./calls.ts";
 export {
   byHistory,
   describeHistories,
@@ -15,6 +21,7 @@ export {
   chooseBackup,
   encodeManifest,
   formatOf,
+  hasDurableCalls,
   idOf,
   MANIFEST_NAME,
   outdatedBackups,

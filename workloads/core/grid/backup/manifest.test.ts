@@ -4,6 +4,7 @@ import type { BackupManifest } from "./index.ts";
 import {
   chooseBackup,
   encodeManifest,
+  formatOf,
   idOf,
   outdatedBackups,
   parseManifest,
@@ -49,7 +50,7 @@ describe("a manifest", () => {
   });
 
   it.each([
-    [{ format: 3 }, "format 3 is of a newer release; this one reads up to 2"],
+    [{ format: 4 }, "format 4 is of a newer release; this one reads up to 3"],
     [{ history: { name: "a" } }, "history is incomplete"],
     [{ format: undefined }, "it has no format"],
     [{ id: "../other" }, "id is no name"],
@@ -63,6 +64,15 @@ describe("a manifest", () => {
     const [collection] = MANIFEST.collections;
     const collections = [{ ...collection, files: [{ ...FILE, path }] }];
     expect(problemOf({ collections })).toBe("collections is incomplete");
+  });
+
+  it.each([
+    [{}, 1],
+    [{ callRecords: 2 }, 2],
+    [{ callRecords: 2, durableCalls: 1 }, 3],
+  ])("with a file of %j has format %d", (counts, format) => {
+    const files = [FILE, { ...FILE, ...counts }];
+    expect(formatOf(MANIFEST.collections.map((one) => ({ ...one, files })))).toBe(format);
   });
 
   it("that was cut short is none", () => {

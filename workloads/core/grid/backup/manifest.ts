@@ -3,9 +3,10 @@ import type { BackupOwner } from "#api/workload/backup.ts";
 
 /**
  * Newest version of the layout and of the files. A newer one is refused, an older one is read.
- * Format 2 added records of calls, Mst partitions and Exact ids; see {@link formatOf}.
+ * Format 2 added records of calls, Mst partitions and Exact ids, and format 3 pending durable
+ * calls; see {@link formatOf}.
  */
-export const BACKUP_FORMAT = 2;
+export const BACKUP_FORMAT = 3;
 
 /** Name of the manifest in the folder of a backup. */
 export const MANIFEST_NAME = "manifest.json";
@@ -25,6 +26,8 @@ export interface BackupFile {
   readonly callRecords?: number;
   /** Calls among them that have yet to be made. */
   readonly pendingCalls?: number;
+  /** Calls of durable functions among the pending ones. Absent: none. */
+  readonly durableCalls?: number;
   /** RFC 3339: every write that was answered before is in it. */
   readonly at: string;
 }
@@ -74,11 +77,17 @@ export type ManifestResult =
 
 /** The oldest format whose readers restore everything that these collections hold. */
 export function formatOf(collections: readonly BackupCollection[]): number {
+  if (collections.some(hasDurableCalls)) return 3;
   const needsSecond = ({ shardType, objectIds, files }: BackupCollection): boolean =>
     objectIds === "Exact" ||
     shardType === "Mst" ||
     files.some(({ callRecords = 0 }) => callRecords > 0);
   return collections.some(needsSecond) ? 2 : 1;
+}
+
+/** Whether the backup of this collection holds durable calls that have not ended. */
+export function hasDurableCalls({ files }: BackupCollection): boolean {
+  return files.some(({ durableCalls = 0 }) => durableCalls > 0);
 }
 
 /** Text for people and programs. */

@@ -14,6 +14,11 @@ import { decodeSessionToken } from "./session-token.ts";
 export const IDEMPOTENCY_HEADER = "idempotency-key";
 /** With "respond-async" an invocation is answered before it was carried out (RFC 7240). */
 export const PREFER_HEADER = "prefer";
+/**
+ * The preference of sends and triggers: a call of a durable function is answered once it is stored,
+ * and any other call when it has ended.
+ */
+export const ASYNC_IF_DURABLE = "oaas-async-if-durable";
 /** More than the class says, for one read: one of {@link CONSISTENCIES}. */
 export const CONSISTENCY_HEADER = "x-oprc-consistency";
 /** The bound of a read that asks for BoundedStaleness, in milliseconds. */
@@ -39,6 +44,8 @@ export interface CallHeaders {
   readonly token: HeldToken | undefined;
   /** The caller of a function does not wait for its answer. */
   readonly respondAsync: boolean;
+  /** See {@link ASYNC_IF_DURABLE}. */
+  readonly isAsyncIfDurable?: true;
   /** The namespace whose class is meant. */
   readonly namespace?: string | undefined;
   /** The credential of a function that calls, as it came. */
@@ -52,16 +59,15 @@ export type CallHeadersResult =
   | { readonly kind: "ok"; readonly headers: CallHeaders }
   | { readonly kind: "invalid"; readonly reason: Reason; readonly message: string };
 
-const NOTHING: CallHeadersResult = {
-  kind: "ok",
-  headers: {
-    idempotencyKey: undefined,
-    demand: NO_DEMAND,
-    session: undefined,
-    token: undefined,
-    respondAsync: false,
-  },
+/** The result for a call that has none of these headers. */
+export const NO_CALL_HEADERS: CallHeaders = {
+  idempotencyKey: undefined,
+  demand: NO_DEMAND,
+  session: undefined,
+  token: undefined,
+  respondAsync: false,
 };
+const NOTHING: CallHeadersResult = { kind: "ok", headers: NO_CALL_HEADERS };
 
 /** Reads them; `get` answers a header's value by its lower-case name. Never throws. */
 export function readCallHeaders(get: (name: string) => string | undefined): CallHeadersResult {
@@ -101,7 +107,8 @@ export function readCallHeaders(get: (name: string) => string | undefined): Call
   }
   const respondAsync = prefer !== undefined && RESPOND_ASYNC.test(prefer);
   const headers = { idempotencyKey: key, demand, session, token, respondAsync };
-  return { kind: "ok", headers: { ...headers, namespace, caller, trace } };
+  const ifDurable = prefer === ASYNC_IF_DURABLE ? { isAsyncIfDurable: true as const } : {};
+  return { kind: "ok", headers: { ...headers, ...ifDurable, namespace, caller, trace } };
 }
 
 function readTrace(

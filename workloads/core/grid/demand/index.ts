@@ -20,10 +20,12 @@ export {
 } from "./session-token.ts";
 export type { PlacedMark, SessionMark } from "./session-token.ts";
 export {
+  ASYNC_IF_DURABLE,
   CALLER_HEADER,
   CONSISTENCY_HEADER,
   EXCLUSIVE_HEADER,
   IDEMPOTENCY_HEADER,
+  NO_CALL_HEADERS,
   PREFER_HEADER,
   readCallHeaders,
   SESSION_HEADER,

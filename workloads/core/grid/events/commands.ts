@@ -6,8 +6,15 @@ import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import { compareText } from "#workloads/core/grid/store/index.ts";
 
 import type { FunctionEnd } from "./changes.ts";
-import type { EventId, EventTarget } from "./event.ts";
-import { readTarget, readTexts, writeTarget, writeTexts } from "./event.ts";
+import type { EventId, EventTarget, GridEvent } from "./event.ts";
+import {
+  decodeEvent,
+  encodeEvent,
+  readTarget,
+  readTexts,
+  writeTarget,
+  writeTexts,
+} from "./event.ts";
 
 /** Events `first`..`last` of one order, both included. */
 export interface EventRange extends Pick<EventId, "partition" | "order" | "replica"> {
@@ -50,9 +57,11 @@ export type OutboxCommand =
       readonly target: EventTarget | undefined;
     }
   /** There is no such timer any more. */
-  | { readonly kind: "no-timer"; readonly name: string };
+  | { readonly kind: "no-timer"; readonly name: string }
+  /** A durable call was given up. Occurs only with the command that ends that call. */
+  | { readonly kind: "dead-call"; readonly event: GridEvent; readonly why: string };
 
-const KINDS = ["rules", "ended", "settle", "timer", "no-timer"] as const;
+const KINDS = ["rules", "ended", "settle", "timer", "no-timer", "dead-call"] as const;
 const HAS_OBJECT = 1;
 const HAS_PAYLOAD = 2;
 const HAS_FAILED = 4;
@@ -108,6 +117,10 @@ export function encodeOutboxCommand(command: OutboxCommand): Uint8Array {
     case "no-timer":
       writer.text(command.name);
       break;
+    case "dead-call":
+      writer.text(command.why);
+      writer.bytes(encodeEvent(command.event));
+      break;
     default:
       assertNever(command);
   }
@@ -123,7 +136,7 @@ export function decodeOutboxCommand(bytes: Uint8Array): OutboxCommand | undefine
   return reader.failed || reader.remaining > 0 ? undefined : command;
 }
 
-function readCommand(reader: ByteReader, kind: OutboxCommand["kind"]): OutboxCommand {
+function readCommand(reader: ByteReader, kind: OutboxCommand["kind"]): OutboxCommand | undefined {
   switch (kind) {
     case "rules":
       return { kind, text: readText(reader) };
@@ -143,6 +156,11 @@ function readCommand(reader: ByteReader, kind: OutboxCommand["kind"]): OutboxCom
     }
     case "no-timer":
       return { kind, name: readText(reader) };
+    case "dead-call": {
+      const why = readText(reader);
+      const event = reader.bytes(reader.remaining);
+      return reader.failed ? undefined : { kind, why, event: decodeEvent(event) };
+    }
     default:
       return assertNever(kind);
   }

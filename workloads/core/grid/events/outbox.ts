@@ -81,9 +81,9 @@ export class Outbox {
   private orderBase = 0;
   /** The `orderBase` in the head record, set by `load` and `storeHead`. Never above `orderBase`. */
   private storedOrderBase = 0;
-  /** The `order` that `append` used last. One operation may call `append` several times. */
+  /** The `order` that `nextId` used last. One operation may call `nextId` several times. */
   private lastOrder = 0;
-  /** The `n` of the next event within `lastOrder`. `append` resets it when the order changes. */
+  /** The `n` of the next event within `lastOrder`. `nextId` resets it when the order changes. */
   private nextInOrder = 0;
   /** The trigger rules as text. `setRules` sets it together with `rules`, its parsed form. */
   private currentText: string | undefined;
@@ -200,6 +200,11 @@ export class Outbox {
       case "no-timer":
         writer.set(timerKey(writer.number, command.name), undefined);
         return false;
+      case "dead-call": {
+        const key = eventRecord(writer.number, EVENT_RECORD.dead, this.nextId(at, writer));
+        writer.set(key, encodeDeadLetter(command.why, encodeEvent(command.event)));
+        return false;
+      }
       default:
         return assertNever(command);
     }
@@ -215,17 +220,22 @@ export class Outbox {
   }
 
   private append(events: readonly GridEvent[], at: OutboxMoment, writer: OutboxWriter): boolean {
+    for (const event of events) {
+      const id = this.nextId(at, writer);
+      writer.set(eventRecord(writer.number, EVENT_RECORD.waiting, id), encodeEvent(event));
+    }
+    return events.length > 0;
+  }
+
+  private nextId(at: OutboxMoment, writer: OutboxWriter): EventId {
     const order = this.orderBase + at.index;
     if (order !== this.lastOrder) this.nextInOrder = 0;
     this.lastOrder = order;
     // The partition is the low part of the shard number; the high part differs between stores.
     const partition = writer.number % PARTITIONS_MAX;
-    for (const event of events) {
-      const id = { partition, order, n: this.nextInOrder };
-      this.nextInOrder += 1;
-      writer.set(eventRecord(writer.number, EVENT_RECORD.waiting, id), encodeEvent(event));
-    }
-    return events.length > 0;
+    const id = { partition, order, n: this.nextInOrder };
+    this.nextInOrder += 1;
+    return id;
   }
 
   /** Turns undeliverable events into dead letters; deletes acknowledged and evicted records. */
@@ -239,11 +249,9 @@ export class Outbox {
       const stored = writer.get(key);
       // An earlier dispatcher has already settled this event.
       if (stored === undefined) continue;
-      const letter = new ByteWriter();
-      letter.text(why);
-      letter.bytes(stored.value);
+      const letter = encodeDeadLetter(why, stored.value);
       writer.set(key, undefined);
-      writer.set(eventRecord(number, EVENT_RECORD.dead, id), letter.finish());
+      writer.set(eventRecord(number, EVENT_RECORD.dead, id), letter);
     }
     for (const id of expandRanges(acknowledged)) {
       writer.set(eventRecord(number, EVENT_RECORD.waiting, id), undefined);
@@ -321,6 +329,13 @@ export function readTimers(reader: OutboxReader): ReadonlyMap<string, number> {
     timers.set(name, new ByteReader(value).varint());
   }
   return timers;
+}
+
+function encodeDeadLetter(why: string, event: Uint8Array): Uint8Array {
+  const letter = new ByteWriter();
+  letter.text(why);
+  letter.bytes(event);
+  return letter.finish();
 }
 
 function readRecords(

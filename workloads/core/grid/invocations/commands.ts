@@ -6,6 +6,7 @@ import { ByteWriter, decodeKind } from "#workloads/core/grid/raft/index.ts";
 
 import type { InvocationHead, InvocationResult, InvocationWork } from "./invocation.ts";
 import { readHead, readResult, readWork, writeHead, writeResult, writeWork } from "./invocation.ts";
+import type { RecordedStep } from "./steps.ts";
 
 /** A command for the invocation state machine. All but `sweep` address one invocation by id. */
 export type InvocationCommand =
@@ -33,7 +34,29 @@ export type InvocationCommand =
    */
   | { readonly kind: "drop"; readonly id: string; readonly attempt: number }
   /** Deletes a batch of expired records. Every other command does this too, as a side effect. */
-  | { readonly kind: "sweep" };
+  | { readonly kind: "sweep" }
+  /**
+   * Stores a call of a durable function, and begins an attempt if `begins` is set. The same request
+   * becomes durable if it is pending as an ordinary invocation.
+   */
+  | ({
+      readonly kind: "accept";
+      readonly id: string;
+      readonly work: InvocationWork;
+      readonly depth: number;
+      readonly begins: boolean;
+    } & InvocationHead)
+  /** Ends the latest attempt of a durable call without a result, and sets the next due time. */
+  | {
+      readonly kind: "retry";
+      readonly id: string;
+      readonly attempt: number;
+      readonly dueMs: number;
+    }
+  /** Records a step of a durable call, if `attempt` is running and is its latest attempt. */
+  | ({ readonly kind: "step"; readonly id: string; readonly attempt: number } & RecordedStep)
+  /** Deletes a durable call whose slot another partition serves; otherwise does nothing. */
+  | { readonly kind: "forget"; readonly id: string };
 
 /** The outcome of applying an {@link InvocationCommand}. */
 export type InvocationOutcome =
@@ -50,11 +73,27 @@ export type InvocationOutcome =
    * later attempt. The invocation was not changed.
    */
   | { readonly kind: "superseded" }
-  /** The `end`, `drop` or `sweep` command was applied. */
-  | { readonly kind: "done" };
+  /** The `end`, `drop`, `sweep`, `retry` or `step` command was applied. */
+  | { readonly kind: "done" }
+  /** The step was not recorded, because the call has reached the limits of its steps. */
+  | { readonly kind: "steps-full" };
 
-const COMMANDS = ["open", "start", "end", "drop", "sweep"] as const;
-const OUTCOMES = ["begun", "queued", "known", "reused", "superseded", "done"] as const;
+const DURABLE_COMMANDS = ["accept", "retry", "step", "forget"] as const;
+const COMMANDS = ["open", "start", "end", "drop", "sweep", ...DURABLE_COMMANDS] as const;
+const OUTCOMES = [
+  "begun",
+  "queued",
+  "known",
+  "reused",
+  "superseded",
+  "done",
+  "steps-full",
+] as const;
+
+/** Whether only releases that know durable functions can apply this command. */
+export function isDurableCommand({ kind }: InvocationCommand): boolean {
+  return DURABLE_COMMANDS.some((durable) => durable === kind);
+}
 
 /** Encodes an invocation command for the log: one byte for its kind, then its fields. */
 export function encodeInvocationCommand(command: InvocationCommand): Uint8Array {
@@ -62,10 +101,14 @@ export function encodeInvocationCommand(command: InvocationCommand): Uint8Array 
   writer.byte(COMMANDS.indexOf(command.kind));
   switch (command.kind) {
     case "open":
+    case "accept":
       writer.text(command.id);
       writer.varint(command.slot);
       writeHead(writer, command);
       writeWork(writer, command.work);
+      if (command.kind === "open") break;
+      writer.varint(command.depth);
+      writer.byte(command.begins ? 1 : 0);
       break;
     case "start":
       writer.text(command.id);
@@ -79,6 +122,20 @@ export function encodeInvocationCommand(command: InvocationCommand): Uint8Array 
     case "drop":
       writer.text(command.id);
       writer.varint(command.attempt);
+      break;
+    case "retry":
+      writer.text(command.id);
+      writer.varint(command.attempt);
+      writer.varint(command.dueMs);
+      break;
+    case "step":
+      writer.text(command.id);
+      writer.varint(command.attempt);
+      writer.text(command.name);
+      writer.bytes(command.result);
+      break;
+    case "forget":
+      writer.text(command.id);
       break;
     case "sweep":
       break;
@@ -97,12 +154,21 @@ function readCommand(reader: ByteReader, kind: InvocationCommand["kind"]): Invoc
   if (kind === "sweep") return { kind };
   const id = reader.text(reader.remaining);
   if (kind === "start") return { kind, id, atMs: reader.varint() };
-  if (kind === "open") {
-    const slot = reader.varint();
-    return { kind, id, slot, ...readHead(reader), work: readWork(reader) };
+  if (kind === "forget") return { kind, id };
+  if (kind === "open" || kind === "accept") {
+    const head = { id, slot: reader.varint(), ...readHead(reader) };
+    const work = readWork(reader);
+    if (kind === "open") return { kind, ...head, work };
+    assert(work !== undefined, "a durable call with its request");
+    return { kind, ...head, work, depth: reader.varint(), begins: reader.bool() };
   }
   const attempt = reader.varint();
   if (kind === "drop") return { kind, id, attempt };
+  if (kind === "retry") return { kind, id, attempt, dueMs: reader.varint() };
+  if (kind === "step") {
+    const name = reader.text(reader.remaining);
+    return { kind, id, attempt, name, result: reader.bytes(reader.remaining) };
+  }
   const result = readResult(reader);
   assert(result !== undefined, "an end with a result");
   return { kind, id, attempt, result };

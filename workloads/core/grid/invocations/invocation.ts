@@ -1,8 +1,11 @@
-// The stored record of a durable invocation, and its encoding:
+// The stored record of an invocation, and its encoding:
 //
 //   state u8 | slot varint | fingerprint | function | object | ttlMs varint | atMs varint |
 //   attempt varint | expiresAtMs varint, 0 if none | work { form u8 | request? } |
-//   result { form u8 | ... }
+//   result { form u8 | ... } | acceptedAtMs varint? | depth varint?
+//
+// The last two fields belong to a pending call of a durable function. Its state has DURABLE_FLAG,
+// which older releases reject.
 import { assert } from "#api/base/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 
@@ -53,12 +56,20 @@ export interface InvocationHead {
   readonly ttlMs: number;
 }
 
-/** The record that a partition stores for one durable invocation. */
+/** What every attempt of a durable function's call needs beside its request. */
+export interface DurableOrigin {
+  /** When the call was first stored. Epoch milliseconds. */
+  readonly acceptedAtMs: number;
+  /** Length of the chain of events that caused the call; 0 for a client's. */
+  readonly depth: number;
+}
+
+/** The record that a partition stores for one invocation. */
 export interface Invocation extends InvocationHead {
   readonly state: InvocationState;
-  /** When the invocation was accepted or, for a delayed call, is due. Epoch milliseconds. */
+  /** When the invocation was accepted or, if delayed or retried, is due. Epoch milliseconds. */
   readonly atMs: number;
-  /** Number of attempts begun; 0 while queued. Only the latest attempt may store a result. */
+  /** Number of attempts begun. Only the latest attempt may store a result. */
   readonly attempt: number;
   /**
    * When the record is deleted. Set when a synchronous invocation is opened, and again when any
@@ -69,18 +80,22 @@ export interface Invocation extends InvocationHead {
   readonly work: InvocationWork | undefined;
   /** The result, which is present exactly in the state `ended`. */
   readonly result: InvocationResult | undefined;
+  /** Present for a call of a durable function, until it ends. */
+  readonly durable?: DurableOrigin | undefined;
 }
 
 /** Size of the largest function response that is stored for retries. */
 export const RESULT_BYTES_MAX = 512 * 1024;
 
 const STATES = ["queued", "running", "ended"] as const satisfies readonly InvocationState[];
+const DURABLE_FLAG = 0x80;
 const RESULTS = ["none", "answered", "too-large", "failed"] as const;
 
 /** Encodes an invocation record for the store. */
 export function encodeInvocation(invocation: Invocation): Uint8Array {
   const writer = new ByteWriter();
-  writer.byte(STATES.indexOf(invocation.state));
+  const { durable } = invocation;
+  writer.byte(STATES.indexOf(invocation.state) | (durable === undefined ? 0 : DURABLE_FLAG));
   writer.varint(invocation.slot);
   writeHead(writer, invocation);
   writer.varint(invocation.atMs);
@@ -88,13 +103,17 @@ export function encodeInvocation(invocation: Invocation): Uint8Array {
   writer.varint(invocation.expiresAtMs ?? 0);
   writeWork(writer, invocation.work);
   writeResult(writer, invocation.result);
+  if (durable !== undefined) {
+    writer.varint(durable.acceptedAtMs);
+    writer.varint(durable.depth);
+  }
   return writer.finish();
 }
 
 /** Decodes a stored invocation record and asserts that it is well-formed. Copies byte fields. */
 export function decodeInvocation(bytes: Uint8Array): Invocation {
   const reader = new ByteReader(bytes);
-  const state = STATES[reader.byte()];
+  const state = STATES[reader.byte() & ~DURABLE_FLAG];
   assert(state !== undefined, "an invocation in a state that this release knows");
   const slot = reader.varint();
   const head = readHead(reader);
@@ -104,8 +123,16 @@ export function decodeInvocation(bytes: Uint8Array): Invocation {
   const expiresAtMs = endsMs === 0 ? undefined : endsMs;
   const work = readWork(reader);
   const result = readResult(reader);
+  const durable = isDurableInvocation(bytes)
+    ? { acceptedAtMs: reader.varint(), depth: reader.varint() }
+    : undefined;
   assert(!reader.failed && reader.remaining === 0, "an invocation that is whole");
-  return { ...head, state, slot, atMs, attempt, expiresAtMs, work, result };
+  return { ...head, state, slot, atMs, attempt, expiresAtMs, work, result, durable };
+}
+
+/** Whether an encoded invocation is a pending call of a durable function. */
+export function isDurableInvocation(bytes: Uint8Array): boolean {
+  return ((bytes[0] ?? 0) & DURABLE_FLAG) !== 0;
 }
 
 /** Reads the slot of an encoded invocation without decoding the rest. */

@@ -1,4 +1,4 @@
-// The part of a partition's state machine that tracks durable invocations. It is deterministic: it
+// The part of a partition's state machine that tracks recorded invocations. It is deterministic: it
 // uses only its arguments and the stored records. The keys have an empty object id, so these
 // records sort before all objects:
 //
@@ -6,10 +6,13 @@
 //   16    id                  the invocation (invocation.ts)
 //   17    expiry time | id    slot varint    expiry index: records to delete at that time
 //   18    due time | id       slot varint    waiting index: queued invocations that have not ended
+//   19    due time | id       slot, object   the same for calls of durable functions
+//   20                                       their steps (steps.ts)
 //
-// Times are milliseconds as twelve hexadecimal digits, so both indexes sort by time.
+// Times are milliseconds as twelve hexadecimal digits, so the indexes sort by time. Durable calls
+// have an index of their own, so that no number of them hides an alarm from the queue.
 import { assertNever } from "#api/base/index.ts";
-import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
+import type { MoveCommand, RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import { parseKey } from "#workloads/core/grid/store/index.ts";
@@ -19,15 +22,23 @@ import type { Invocation, InvocationResult } from "./invocation.ts";
 import {
   decodeInvocation,
   encodeInvocation,
+  isDurableInvocation,
   RESULT_BYTES_MAX,
   slotOfInvocation,
 } from "./invocation.ts";
+import { deleteSteps, putStep, STEP_KIND } from "./steps.ts";
 
 const INVOCATION = 16;
 const EXPIRY = 17;
 const WAITING = 18;
-/** The range of record kinds that belong to invocations: `first` to `waiting`, inclusive. */
-export const INVOCATION_KINDS = { first: INVOCATION, waiting: WAITING } as const;
+const DURABLE_WAITING = 19;
+/** The record kinds of invocations are `first` to `last`. Two of them index pending calls. */
+export const INVOCATION_KINDS = {
+  first: INVOCATION,
+  waiting: WAITING,
+  durableWaiting: DURABLE_WAITING,
+  last: STEP_KIND,
+} as const;
 const TIME_DIGITS = 12;
 /** Most expired invocations that one command deletes. */
 const SWEPT_MAX = 32;
@@ -53,6 +64,15 @@ export function runInvocation(
       return drop(command, writer, nowMs);
     case "sweep":
       return { kind: "done" };
+    case "accept":
+      return accept(command, writer, nowMs);
+    case "retry":
+      return retry(command, writer, nowMs);
+    case "step":
+      return recordStep(command, writer, nowMs);
+    case "forget":
+      // The slot is served here. See `deleteMovedInvocation` for the other case.
+      return { kind: "superseded" };
     default:
       return assertNever(command);
   }
@@ -104,6 +124,25 @@ export function waitingInvocations(
   return found;
 }
 
+/** An entry of the index of durable calls. */
+export interface ListedDurableCall extends ListedInvocation {
+  readonly object: string;
+}
+
+/**
+ * Iterates over the durable calls that are due by `nowMs`, earliest first, including those that are
+ * running. Must be consumed in the same event-loop turn.
+ */
+export function* dueDurableCalls(reader: RecordReader, nowMs: number): Iterable<ListedDurableCall> {
+  const { start } = kindRange(reader.number, DURABLE_WAITING);
+  const end = recordKeyOf(reader.number, DURABLE_WAITING, timeText(nowMs + 1));
+  for (const { key, value } of reader.scan({ start, end })) {
+    const fields = new ByteReader(value);
+    fields.varint();
+    yield { ...parseIndexKey(key), object: fields.text(fields.remaining) };
+  }
+}
+
 /** Whether any record has expired, so that a `sweep` command would delete something. */
 export function hasExpired(reader: RecordReader, nowMs: number): boolean {
   return expiredKeys(reader, nowMs, 1).length > 0;
@@ -111,27 +150,52 @@ export function hasExpired(reader: RecordReader, nowMs: number): boolean {
 
 /**
  * Deletes the local records of a queued invocation whose slot has moved to another partition, so
- * that the local queue stops trying to start it.
+ * that the local queue stops trying to start it. `start` does this for an ordinary invocation. A
+ * durable call is copied after the cut-over, so it stays until a `forget` command.
  */
-export function deleteMovedInvocation(
-  { id, atMs }: Extract<InvocationCommand, { kind: "start" }>,
-  writer: RecordWriter,
-): void {
+export function deleteMovedInvocation(command: InvocationCommand, writer: RecordWriter): void {
+  if (command.kind === "forget") deleteQueued(command.id, writer);
+  if (command.kind !== "start") return;
+  const { id, atMs } = command;
+  const key = recordKeyOf(writer.number, INVOCATION, id);
+  const stored = writer.get(key);
+  if (stored !== undefined && isDurableInvocation(stored.value)) return;
   writer.set(indexKey(writer.number, WAITING, atMs, id), undefined);
-  writer.set(recordKeyOf(writer.number, INVOCATION, id), undefined);
+  writer.set(key, undefined);
+}
+
+/** Whether a store key of a partition is that of an invocation, an index entry or a step. */
+export function isInvocationRecord(key: Uint8Array): boolean {
+  const kind = key[5] ?? 0;
+  return key[4] === 0 && kind >= INVOCATION && kind <= STEP_KIND;
+}
+
+/** Whether a record belongs to a pending durable call, which older releases cannot read. */
+export function isDurableRecord(key: Uint8Array, value: Uint8Array): boolean {
+  if (!isInvocationRecord(key)) return false;
+  if (key[5] === INVOCATION) return isDurableInvocation(value);
+  return key[5] === DURABLE_WAITING || key[5] === STEP_KIND;
+}
+
+/** Whether a command of a slot move or a restore brings records of pending durable calls. */
+export function bringsDurableCalls(command: MoveCommand): boolean {
+  if (command.kind !== "take") return false;
+  return command.changes.some((change) => {
+    if (change.kind !== "put" || change.key[0] !== 0) return false;
+    return isDurableRecord(recordKeyOf(0, change.key[1] ?? 0, ""), change.value);
+  });
 }
 
 /**
- * Whether a store key of a partition is the key of an invocation or of one of its index entries.
+ * Returns the slot with which a record moves; see `RecordSlots`. A move does not copy deletions, so
+ * the records of a pending durable call move after the cut-over, when they cannot change any more.
  */
-export function isInvocationRecord(key: Uint8Array): boolean {
-  const kind = key[5] ?? 0;
-  return key[4] === 0 && kind >= INVOCATION && kind <= WAITING;
-}
-
-/** Returns the slot to which an invocation record or an index entry belongs. */
-export function slotOfInvocationRecord(key: Uint8Array, value: Uint8Array): number {
-  return key[5] === INVOCATION ? slotOfInvocation(value) : new ByteReader(value).varint();
+export function slotOfInvocationRecord(
+  key: Uint8Array,
+  value: Uint8Array,
+): number | { readonly last: number } {
+  const slot = key[5] === INVOCATION ? slotOfInvocation(value) : new ByteReader(value).varint();
+  return isDurableRecord(key, value) ? { last: slot } : slot;
 }
 
 /** Stores a new invocation in the state `queued`, due at `atMs`. */
@@ -147,15 +211,16 @@ export function putQueued(
 }
 
 /**
- * Deletes an invocation and its index entries, if it exists. An attempt that is still running can
+ * Deletes an invocation with its index entries and steps, if it exists. An attempt that is still running can
  * then no longer store its result.
  */
 export function deleteQueued(id: string, writer: RecordWriter): void {
   const key = recordKeyOf(writer.number, INVOCATION, id);
   const stored = writer.get(key);
   if (stored === undefined) return;
-  const { atMs, expiresAtMs, work } = decodeInvocation(stored.value);
-  if (work !== undefined) writer.set(indexKey(writer.number, WAITING, atMs, id), undefined);
+  const invocation = decodeInvocation(stored.value);
+  const { expiresAtMs } = invocation;
+  leaveQueue(writer, id, invocation);
   if (expiresAtMs !== undefined) {
     writer.set(indexKey(writer.number, EXPIRY, expiresAtMs, id), undefined);
   }
@@ -185,6 +250,77 @@ function open(
   }
   putQueued(id, { ...head, work }, writer, nowMs);
   return { kind: "queued" };
+}
+
+function accept(
+  { kind: _, id, depth, begins, ...head }: Extract<InvocationCommand, { kind: "accept" }>,
+  writer: RecordWriter,
+  nowMs: number,
+): InvocationOutcome {
+  const existing = findInvocation(writer, id, nowMs);
+  if (existing !== undefined) {
+    if (existing.fingerprint !== head.fingerprint) return { kind: "reused" };
+    if (existing.durable !== undefined || existing.state === "ended") return { kind: "known" };
+    deleteQueued(id, writer);
+  }
+  const call: Invocation = {
+    ...head,
+    state: "queued",
+    atMs: nowMs,
+    attempt: existing?.attempt ?? 0,
+    expiresAtMs: undefined,
+    result: undefined,
+    durable: { acceptedAtMs: nowMs, depth },
+  };
+  putDurableIndexEntry(writer, id, call);
+  if (begins) return beginAttempt(writer, id, call);
+  putInvocation(writer, id, call);
+  return { kind: "queued" };
+}
+
+function retry(
+  command: Extract<InvocationCommand, { kind: "retry" }>,
+  writer: RecordWriter,
+  nowMs: number,
+): InvocationOutcome {
+  const { id, dueMs } = command;
+  const existing = runningDurableCall(writer, command, nowMs);
+  if (existing === undefined) return { kind: "superseded" };
+  writer.set(indexKey(writer.number, DURABLE_WAITING, existing.atMs, id), undefined);
+  const call: Invocation = { ...existing, state: "queued", atMs: dueMs };
+  putDurableIndexEntry(writer, id, call);
+  putInvocation(writer, id, call);
+  return { kind: "done" };
+}
+
+function recordStep(
+  command: Extract<InvocationCommand, { kind: "step" }>,
+  writer: RecordWriter,
+  nowMs: number,
+): InvocationOutcome {
+  const call = runningDurableCall(writer, command, nowMs);
+  if (call === undefined) return { kind: "superseded" };
+  const isStored = putStep({ id: command.id, slot: call.slot }, command, writer);
+  return { kind: isStored ? "done" : "steps-full" };
+}
+
+/** Returns the durable call if this attempt is running and is its latest. */
+function runningDurableCall(
+  reader: RecordReader,
+  { id, attempt }: { readonly id: string; readonly attempt: number },
+  nowMs: number,
+): Invocation | undefined {
+  const call = findInvocation(reader, id, nowMs);
+  if (call?.durable === undefined) return undefined;
+  return call.state === "running" && call.attempt === attempt ? call : undefined;
+}
+
+/** Deletes what an invocation has only while it is queued: its index entry and its steps. */
+function leaveQueue(writer: RecordWriter, id: string, { work, durable, atMs }: Invocation): void {
+  if (work === undefined) return;
+  const kind = durable === undefined ? WAITING : DURABLE_WAITING;
+  writer.set(indexKey(writer.number, kind, atMs, id), undefined);
+  if (durable !== undefined) deleteSteps(id, writer);
 }
 
 function start(
@@ -217,15 +353,24 @@ function end(
     return { kind: "superseded" };
   }
   const { number } = writer;
-  const { slot, ttlMs, atMs } = existing;
-  if (existing.work !== undefined) writer.set(indexKey(number, WAITING, atMs, id), undefined);
+  const { durable, ...kept } = existing;
+  const { slot, ttlMs } = kept;
+  leaveQueue(writer, id, existing);
   if (existing.expiresAtMs !== undefined) {
     writer.set(indexKey(number, EXPIRY, existing.expiresAtMs, id), undefined);
   }
   const expiresAtMs = nowMs + ttlMs;
   putIndexEntry(writer, EXPIRY, expiresAtMs, { id, slot });
   const result = limitResultSize(command.result);
-  putInvocation(writer, id, { ...existing, state: "ended", work: undefined, expiresAtMs, result });
+  const atMs = durable?.acceptedAtMs ?? kept.atMs;
+  putInvocation(writer, id, {
+    ...kept,
+    state: "ended",
+    atMs,
+    work: undefined,
+    expiresAtMs,
+    result,
+  });
   return { kind: "done" };
 }
 
@@ -245,7 +390,7 @@ function drop(
 }
 
 /** Replaces a response above RESULT_BYTES_MAX with a `too-large` result, which keeps its size. */
-function limitResultSize(result: InvocationResult): InvocationResult {
+export function limitResultSize(result: InvocationResult): InvocationResult {
   if (result.kind !== "answered" || result.response.byteLength <= RESULT_BYTES_MAX) return result;
   return { kind: "too-large", bytes: result.response.byteLength };
 }
@@ -287,6 +432,13 @@ function putIndexEntry(
   const value = new ByteWriter();
   value.varint(slot);
   writer.set(indexKey(writer.number, kind, atMs, id), value.finish());
+}
+
+function putDurableIndexEntry(writer: RecordWriter, id: string, call: Invocation): void {
+  const value = new ByteWriter();
+  value.varint(call.slot);
+  value.text(call.object);
+  writer.set(indexKey(writer.number, DURABLE_WAITING, call.atMs, id), value.finish());
 }
 
 function indexKey(shard: number, kind: number, atMs: number, id: string): Uint8Array {

@@ -1,4 +1,6 @@
+import { assert } from "#api/base/index.ts";
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
+import { eventDepth } from "#workloads/core/grid/events/index.ts";
 import type { InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
 import {
   findInvocation,
@@ -14,7 +16,7 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { Cancel } from "../../base/call.ts";
 import { principalIn } from "../../meta/principals.ts";
-import type { DurableCall, DurableEnd, DurableHost } from "./durable-run.ts";
+import type { DurableCall, DurableEnd, DurableHost, RunningAttempt } from "./durable-run.ts";
 import { DurableRun, keyReused } from "./durable-run.ts";
 import { acceptedResponse, invocationFingerprint, replayResult } from "./results.ts";
 import type { StagedCall } from "./staged.ts";
@@ -37,6 +39,7 @@ interface ActiveRun {
 interface StagedEntry {
   readonly token: HeldToken;
   readonly call: StagedCall;
+  readonly attempt: RunningAttempt | undefined;
 }
 
 /**
@@ -91,7 +94,7 @@ export class DurableInvocations {
    */
   accept(call: NewDurableCall, respond: Responder, onAccepted: () => void): void {
     const { invocations, id, object } = call;
-    const command = openCommand(call, true);
+    const command = call.fn.durable ? acceptCommand(call) : openCommand(call, true);
     invocations.run({ command, place: object ?? id }, (outcome) => {
       if (outcome instanceof GrpcFailure) {
         respond.fail(outcome);
@@ -108,21 +111,37 @@ export class DurableInvocations {
   }
 
   /**
-   * Starts an attempt of the invocation that is queued for time `atMs`; `onEnd` gets the result.
+   * Starts an attempt with `first`, a `start` or `accept` command; `onEnd` gets the result.
    * Returns false and does nothing if this member is already running the invocation.
    */
-  startQueued(call: DurableCall, atMs: number, onEnd: DurableEnd): boolean {
+  start(call: DurableCall, first: InvocationCommand, onEnd: DurableEnd): boolean {
     if (this.#running.has(runKey(call))) return false;
-    const fingerprint = "";
-    this.#run(call, { kind: "start", id: call.id, atMs, fingerprint }, onEnd);
+    this.#run(call, { fingerprint: "", ...first }, onEnd);
     return true;
+  }
+
+  /**
+   * Returns the fingerprint of the invocation if this member is running it; empty if the attempt
+   * was started from the stored record.
+   */
+  runningFingerprint(call: RunPlace): string | undefined {
+    return this.#running.get(runKey(call))?.fingerprint;
   }
 
   /** Returns the staged writes of the exclusive call with this token, if it runs on this member. */
   findStaged(token: HeldToken): StagedCall | undefined {
+    return this.#stagedEntry(token)?.call;
+  }
+
+  /** Returns the attempt of a durable function that has this token, if it runs on this member. */
+  findAttempt(token: HeldToken): RunningAttempt | undefined {
+    return this.#stagedEntry(token)?.attempt;
+  }
+
+  #stagedEntry(token: HeldToken): StagedEntry | undefined {
     const staged = this.#staged.get(`${token.cls}/${token.object}`);
     const { term, sequence } = staged?.token ?? {};
-    return term === token.term && sequence === token.sequence ? staged?.call : undefined;
+    return term === token.term && sequence === token.sequence ? staged : undefined;
   }
 
   #run(
@@ -133,9 +152,9 @@ export class DurableInvocations {
     const name = runKey(call);
     const running = { fingerprint: command.fingerprint, waiters: new Set([first]) };
     this.#running.set(name, running);
-    const stage = (token: HeldToken, staged: StagedCall): (() => void) => {
+    const stage: DurableHost["stage"] = (token, staged, attempt) => {
       const object = `${token.cls}/${token.object}`;
-      this.#staged.set(object, { token, call: staged });
+      this.#staged.set(object, { token, call: staged, attempt });
       return () => this.#staged.delete(object);
     };
     const run = new DurableRun({ ...this.#host, stage }, call, (result, repeated) => {
@@ -146,8 +165,19 @@ export class DurableInvocations {
   }
 }
 
-function runKey({ collection, shard, id }: DurableCall): string {
+type RunPlace = Pick<DurableCall, "collection" | "shard" | "id">;
+
+/** Names an invocation among all of this member. */
+export function runKey({ collection, shard, id }: RunPlace): string {
   return `${collection.name}/${shard.partition}/${id}`;
+}
+
+/** The command that stores a call of a durable function with its principal, and begins nothing. */
+export function acceptCommand(call: NewDurableCall) {
+  const { work, ...open } = openCommand(call, true);
+  assert(work !== undefined, "a queued call has its request");
+  const depth = eventDepth(call.headers);
+  return { ...open, kind: "accept" as const, work, depth, begins: false };
 }
 
 function openCommand(call: NewDurableCall, isQueued: boolean) {

@@ -1,9 +1,13 @@
+import type { Logger } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
+import { isNotDone } from "#api/workload/reasons.ts";
 import type { ExclusiveToken, HeldToken } from "#workloads/core/grid/demand/index.ts";
 import { renderExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import { eventDepth } from "#workloads/core/grid/events/index.ts";
 import type {
+  DurableOrigin,
   InvocationCommand,
   InvocationOutcome,
   InvocationResult,
@@ -11,9 +15,13 @@ import type {
 import {
   findInvocation,
   isCurrentAttempt,
+  isFinalStatus,
+  limitResultSize,
+  planRetry,
   queuedRequestOf,
+  readSteps,
 } from "#workloads/core/grid/invocations/index.ts";
-import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
+import { INVOCATION_HEADER, responseStatus } from "#workloads/core/net/rest/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -27,6 +35,7 @@ import { isLockConflict, lockConflict } from "../lock-conflicts.ts";
 import type { ObjectLock, ObjectLocks, ReleaseLock } from "../object-locks.ts";
 import { lockNameOf } from "../object-locks.ts";
 import { withPrincipal } from "../../meta/principals.ts";
+import { deadCallCommand, failureText, LOGGED_MAX } from "./dead-call.ts";
 import { replayResult, withInvocationId } from "./results.ts";
 import { StagedCall } from "./staged.ts";
 
@@ -55,14 +64,24 @@ export interface DurableCall {
 /** The parts of the member that a {@link DurableRun} depends on. */
 export interface DurableHost extends CallingHost {
   readonly locks: ObjectLocks;
-  /** Wakes the invocation queue. Called when the writes of a finished call have queued calls. */
-  readonly wakeQueue: () => void;
+  readonly log: Logger;
+  /** Wakes the invocation queue, at once or when a retry is due in `afterMs`. */
+  readonly wakeQueue: (afterMs?: number) => void;
   /**
    * Routes the reads and writes that carry this fencing token to the staged call. Returns a
    * function that removes the route.
    */
-  stage(token: HeldToken, call: StagedCall): () => void;
+  stage(token: HeldToken, call: StagedCall, attempt: RunningAttempt | undefined): () => void;
 }
+
+/** An attempt of a durable function, which may record steps while the function runs. */
+export interface RunningAttempt extends DurableOrigin {
+  readonly invocations: ShardInvocations;
+  readonly id: string;
+  readonly attempt: number;
+}
+
+const JITTER = { next: Math.random };
 
 /**
  * Receives the result of a durable invocation. `repeated` is true if the result comes from a run
@@ -74,13 +93,16 @@ export type DurableEnd = (result: Uint8Array | GrpcFailure, repeated: boolean) =
  * One attempt of a durable invocation. It goes through these steps:
  *
  *   1. If the function is exclusive, take the object's lock and a fencing token.
- *   2. Commit an `open` or `start` command, which assigns the attempt number.
+ *   2. Commit an `open`, `accept` or `start` command, which assigns the attempt number.
  *   3. Call the function. The writes of an exclusive call to its object are staged in memory.
  *   4. Record the end of the function for triggers.
  *   5. Commit an `end` command, which stores the result and the staged writes atomically.
  *
  * If the function gave no definite result, step 5 is usually a `drop` command, which permits a
  * retry. Every path ends in `#finish`, which releases the lock.
+ *
+ * For a function that is declared durable, step 4 is part of step 5, so that triggers see only the
+ * final result. A failed attempt commits a `retry` command instead.
  */
 export class DurableRun {
   readonly #host: DurableHost;
@@ -102,9 +124,7 @@ export class DurableRun {
     this.#onEnd = onEnd;
   }
 
-  /**
-   * Takes the object's lock if the function needs it, then proposes `first` (`open` or `start`).
-   */
+  /** Takes the object's lock if the function needs it, then proposes `first`. */
   start(first: InvocationCommand): void {
     const { fn, object, shard } = this.#call;
     if (!needsObjectLock(fn) || object === undefined) {
@@ -160,6 +180,7 @@ export class DurableRun {
       case "queued":
       case "superseded":
       case "done":
+      case "steps-full":
         this.#finish(supersededFailure(id));
         return;
     }
@@ -182,13 +203,15 @@ export class DurableRun {
 
   #callFunction(attempt: number): void {
     const { object, timeLimitMs, fn, id, refusal, collection } = this.#call;
+    const durable = this.#durableAttempt(attempt);
     if (refusal !== undefined) {
-      this.#commitResult(attempt, refusal);
+      if (durable === undefined) this.#commitResult(attempt, refusal);
+      else this.#retryOrGiveUp(durable, refusal, refusal.code !== "FUNCTION_DISABLED");
       return;
     }
     const method = object === undefined ? Method.INVOKE_FN : Method.INVOKE_OBJ;
     const input = this.#input();
-    const headers = this.#stage({ ...input.headers, [INVOCATION_HEADER]: id });
+    const headers = this.#stage({ ...input.headers, [INVOCATION_HEADER]: id }, durable);
     const isWanted = (): boolean =>
       isCurrentAttempt(this.#call.invocations.reader, { id, attempt }, systemClock.nowMs());
     const call = {
@@ -199,9 +222,99 @@ export class DurableRun {
       isWanted,
     };
     const { spec } = collection;
-    callFunction(this.#host, { call, fn, timeLimitMs, spec }, (answer, fate) => {
-      this.#onFunctionEnd(attempt, answer, fate);
+    callFunction(this.#host, { call, fn, timeLimitMs, spec, durable }, (answer, fate) => {
+      if (durable === undefined) this.#onFunctionEnd(attempt, answer, fate);
+      else this.#onMethodEnd(durable, answer);
     });
+  }
+
+  /** Returns the attempt that has just begun, if it is one of a durable function. */
+  #durableAttempt(attempt: number): RunningAttempt | undefined {
+    const { fn, invocations, id } = this.#call;
+    if (!fn.durable) return undefined;
+    const origin = findInvocation(invocations.reader, id, systemClock.nowMs())?.durable;
+    return origin && { ...origin, invocations, id, attempt };
+  }
+
+  /** Commits a final response with the staged writes. Anything else fails the attempt. */
+  #onMethodEnd(running: RunningAttempt, answer: Uint8Array | GrpcFailure): void {
+    this.#unstage();
+    if (answer instanceof GrpcFailure || !isFinalStatus(responseStatus(answer))) {
+      this.#retryOrGiveUp(running, answer, true);
+      return;
+    }
+    const { id, attempt, invocations } = running;
+    const response = withInvocationId(answer, id);
+    const command = { kind: "end" as const, id, attempt, result: toStoredResult(response) };
+    const outbox = this.#endCommands(response);
+    const proposal = { command, place: this.#call.object ?? id, effects: this.#effects(), outbox };
+    invocations.run(proposal, (outcome) => {
+      if (outcome instanceof GrpcFailure) {
+        const isOfPartition = isNotDone(outcome.code) || outcome.code === "OUTCOME_UNKNOWN";
+        this.#retryOrGiveUp(running, outcome, !isOfPartition);
+        return;
+      }
+      if (this.#queuesCalls()) this.#host.wakeQueue();
+      this.#finish(outcome.kind === "done" ? response : supersededFailure(id));
+    });
+  }
+
+  /** Discards the staged writes, and stores the next due time or the dead letter. */
+  #retryOrGiveUp(
+    running: RunningAttempt,
+    failure: Uint8Array | GrpcFailure,
+    mayGiveUp: boolean,
+  ): void {
+    const { id, attempt } = running;
+    const { collection, fn, object } = this.#call;
+    const nowMs = systemClock.nowMs();
+    const plan = planRetry({ ...running, mayGiveUp }, nowMs, JITTER);
+    if (plan.kind === "give-up") {
+      this.#giveUp(running, failure);
+      return;
+    }
+    const why = failureText(failure);
+    const fields = { collection: collection.name, fn: fn.name, object, id, attempt };
+    this.#host.log.warn("a durable call has failed and will be retried", {
+      ...fields,
+      why: why.slice(0, LOGGED_MAX),
+    });
+    this.#propose({ kind: "retry", id, attempt, dueMs: plan.dueMs }, () => {
+      this.#host.wakeQueue(plan.dueMs - systemClock.nowMs());
+      this.#finish(refuse("FUNCTION_UNAVAILABLE", why));
+    });
+  }
+
+  /** Ends the call with its last failure as the result, and stores its dead letter atomically. */
+  #giveUp(running: RunningAttempt, failure: Uint8Array | GrpcFailure): void {
+    const { id, attempt, invocations } = running;
+    const { collection, shard, fn, object = "", request } = this.#call;
+    const why = failureText(failure);
+    const steps = readSteps(invocations.reader, id).map(({ name }) => name);
+    const at = { cls: collection.name, partition: shard.partition, object, fn: fn.name };
+    const letter = deadCallCommand({ ...running, ...at, request, steps, why }, systemClock.nowMs());
+    const result = failure instanceof GrpcFailure ? failure : withInvocationId(failure, id);
+    const command = { kind: "end" as const, id, attempt, result: toStoredResult(result) };
+    const outbox = [...this.#endCommands(result), letter];
+    invocations.run({ command, place: object, outbox }, (outcome) => {
+      if (outcome instanceof GrpcFailure || outcome.kind !== "done") {
+        this.#finish(outcome instanceof GrpcFailure ? outcome : supersededFailure(id));
+        return;
+      }
+      const fields = { ...at, id, attempt, why: why.slice(0, LOGGED_MAX) };
+      this.#host.log.error("a durable call was given up and stored as a dead letter", fields);
+      this.#host.events.deadCallStored(shard);
+      this.#finish(result);
+    });
+  }
+
+  /** Returns the outbox command that fires the triggers on the function's end, if it has any. */
+  #endCommands(result: Uint8Array | GrpcFailure): readonly OutboxCommand[] {
+    const { collection, shard, fn, object, headers, timeLimitMs } = this.#call;
+    const call = { headers, timeoutMs: timeLimitMs };
+    const ended = { collection, partition: shard.partition, fn: fn.name, object, call, result };
+    const command = this.#host.events.endCommand(ended);
+    return command === undefined ? [] : [command];
   }
 
   /**
@@ -221,14 +334,17 @@ export class DurableRun {
    * For an exclusive call, starts staging its writes and adds the fencing token and the lock's name
    * to the headers. For any other call, returns the headers unchanged.
    */
-  #stage(headers: DurableCall["headers"]): DurableCall["headers"] {
+  #stage(
+    headers: DurableCall["headers"],
+    attempt: RunningAttempt | undefined,
+  ): DurableCall["headers"] {
     const { object, collection, shard, invocations, fn } = this.#call;
     if (this.#exclusive === undefined || object === undefined) return headers;
     const { lock, token } = this.#exclusive;
     const { reader } = invocations;
     this.#staged = new StagedCall({ partition: shard.partition, reader, object });
     const held = { ...token, cls: collection.name, object, staged: true };
-    this.#unstage = this.#host.stage(held, this.#staged);
+    this.#unstage = this.#host.stage(held, this.#staged, attempt);
     return lock.begin({ headers, token: renderExclusiveToken(held), fn });
   }
 
@@ -269,13 +385,15 @@ export class DurableRun {
   /** Commits the result together with the staged writes, unless a later attempt has begun. */
   #commitResult(attempt: number, result: Uint8Array | GrpcFailure): void {
     const { id } = this.#call;
-    const queuesCalls = this.#staged?.effects.some(
-      (one) => one.kind === "mutate" && one.terms?.later,
-    );
     this.#propose({ kind: "end", id, attempt, result: toStoredResult(result) }, ({ kind }) => {
-      if (queuesCalls === true) this.#host.wakeQueue();
+      if (this.#queuesCalls()) this.#host.wakeQueue();
       this.#finish(kind === "done" ? result : supersededFailure(id));
     });
+  }
+
+  #queuesCalls(): boolean {
+    const writes = this.#staged?.effects ?? [];
+    return writes.some((one) => one.kind === "mutate" && one.terms?.later !== undefined);
   }
 
   #finish(result: Uint8Array | GrpcFailure, repeated = false): void {
@@ -284,8 +402,10 @@ export class DurableRun {
   }
 }
 
+/** Limits the size here already, because a Raft command has at most 1 MiB. */
 function toStoredResult(result: Uint8Array | GrpcFailure): InvocationResult {
-  if (!(result instanceof GrpcFailure)) return { kind: "answered", response: result };
+  if (!(result instanceof GrpcFailure))
+    return limitResultSize({ kind: "answered", response: result });
   const { status: code, code: reason, message } = result;
   return { kind: "failed", code, reason, message };
 }

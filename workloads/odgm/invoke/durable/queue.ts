@@ -1,13 +1,21 @@
 import type { Logger } from "#api/base/index.ts";
 import { backoffMs } from "#api/base/index.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
-import type { Invocation, ListedInvocation } from "#workloads/core/grid/invocations/index.ts";
+import type {
+  Invocation,
+  InvocationCommand,
+  ListedDurableCall,
+  ListedInvocation,
+} from "#workloads/core/grid/invocations/index.ts";
 import {
+  dueDurableCalls,
   findInvocation,
   hasExpired,
   SEND_FUNCTION,
   waitingInvocations,
 } from "#workloads/core/grid/invocations/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse, toFailure } from "../../base/errors.ts";
@@ -18,7 +26,11 @@ import type { ShardInvocations } from "../../shards/invocations.ts";
 import type { Shard } from "../../shards/shard.ts";
 import { DamageGuard } from "../../storage/damage-guard.ts";
 import type { DurableInvocations } from "./durable-invocations.ts";
-import type { DurableCall } from "./durable-run.ts";
+import { runKey } from "./durable-invocations.ts";
+import type { DurableMethods } from "./durable-methods.ts";
+import type { DurableCall, DurableEnd } from "./durable-run.ts";
+import { chooseDueCalls } from "./due-calls.ts";
+import { lockNameOf } from "../object-locks.ts";
 
 /** Interval at which the partitions are scanned for due invocations. `wake` scans at once. */
 const POLL_MS = 1_000;
@@ -26,6 +38,12 @@ const POLL_MS = 1_000;
 const RUNNING_MAX = 64;
 /** Most due invocations that one scan reads from a partition. */
 const LISTED_MAX = 256;
+/** Places of RUNNING_MAX that durable calls may take. They can run for minutes. */
+const DURABLE_RUNNING_MAX = RUNNING_MAX / 2;
+/** The periodic scan reads this many due durable calls, to get past the backlog of busy objects. */
+const DURABLE_LISTED_MAX = 16_384;
+/** A retry that is due within this time gets a timer. The periodic scan finds later ones. */
+const TIMER_MS_MAX = 5_000;
 /** After this many attempts without a result, an invocation fails with FUNCTION_UNAVAILABLE. */
 const ATTEMPTS_MAX = 12;
 /**
@@ -40,6 +58,7 @@ const BACKOFF_MAX_MS = 30_000;
 export interface QueueHost {
   readonly member: Member;
   readonly durable: DurableInvocations;
+  readonly methods: DurableMethods;
   readonly time: Time;
   readonly log: Logger;
   /** Builds the call from the current class definition. Throws if the invocation must wait. */
@@ -53,11 +72,16 @@ export interface QueuedAt {
   readonly id: string;
 }
 
+/** A partition that this member leads. */
+type LedPartition = Pick<DurableCall, "collection" | "shard" | "invocations">;
+
 /**
  * Runs the queued invocations of the partitions that this member leads, including those that a
  * previous leader started but did not finish. A failed attempt is retried with backoff if the
  * function was certainly not reached, or if calling it twice is safe. Otherwise, or when the
  * attempts run out, the failure is stored as the invocation's result.
+ *
+ * Calls of durable functions have a stored due time instead, and their attempts decide on retries.
  */
 export class InvocationQueue {
   readonly #host: QueueHost;
@@ -71,13 +95,17 @@ export class InvocationQueue {
   readonly #retryAtMs = new Map<string, number>();
   /** Number of attempts that `#start` has begun and that have not ended yet. */
   #running = 0;
+  /** Lock names of the objects on which `#startDurable` has begun an attempt that has not ended. */
+  readonly #durableObjects = new Set<string>();
+  /** Set by `close`. Attempts that end later must not start others. */
+  #isClosed = false;
   /** True from `wake` until the scheduled scan starts, so that wake-ups are coalesced. */
   #isPollScheduled = false;
 
   constructor(host: QueueHost) {
     this.#host = host;
     this.#guard = new DamageGuard(host.log);
-    this.#stopPolling = host.time.timers.every(POLL_MS, () => this.#poll());
+    this.#stopPolling = host.time.timers.every(POLL_MS, () => this.#poll(DURABLE_LISTED_MAX));
   }
 
   /** Schedules a scan for due invocations at the end of the current event-loop turn. */
@@ -86,22 +114,90 @@ export class InvocationQueue {
     this.#isPollScheduled = true;
     this.#host.time.timers.endOfTurn(() => {
       this.#isPollScheduled = false;
-      this.#poll();
+      this.#poll(LISTED_MAX);
     });
   }
 
+  /** Schedules a scan for when a retry is due. */
+  wakeAfter(delayMs: number): void {
+    // A timer can fire a millisecond before the wall clock has reached its time.
+    if (delayMs <= TIMER_MS_MAX) this.#host.time.timers.schedule(delayMs + 2, () => this.wake());
+  }
+
   close(): void {
+    this.#isClosed = true;
     this.#stopPolling();
   }
 
-  #poll(): void {
+  #poll(durableListedMax: number): void {
+    const led: LedPartition[] = [];
     for (const collection of this.#host.member.collections) {
       for (const shard of collection.ownShards) {
         const { invocations } = shard;
         if (invocations === undefined || shard.lead.kind !== "here") continue;
         if (shard.standing.kind !== "ready" || collection.spec.disabled) continue;
-        this.#guard.run(() => this.#pollShard(collection, shard, invocations));
+        led.push({ collection, shard, invocations });
       }
+    }
+    if (!this.#isClosed) this.#pollDurable(led, durableListedMax);
+    for (const { collection, shard, invocations } of led) {
+      this.#guard.run(() => this.#pollShard(collection, shard, invocations));
+    }
+  }
+
+  /** Starts the durable calls that have been due longest, over all partitions. */
+  #pollDurable(led: readonly LedPartition[], listedMax: number): void {
+    const places = Math.min(
+      DURABLE_RUNNING_MAX - this.#durableObjects.size,
+      RUNNING_MAX - this.#running,
+    );
+    if (places <= 0) return;
+    const chosen: (LedPartition & ListedDurableCall)[] = [];
+    for (const at of led) {
+      this.#guard.run(() => {
+        const due = dueDurableCalls(at.invocations.reader, this.#host.time.clock.nowMs());
+        const mayStart = (call: ListedDurableCall): boolean => this.#mayStart({ ...at, ...call });
+        const calls = chooseDueCalls(due, { places, listedMax, mayStart });
+        chosen.push(...calls.map((call) => ({ ...at, ...call })));
+      });
+    }
+    for (const call of chosen.sort((a, b) => a.atMs - b.atMs).slice(0, places)) {
+      this.#guard.run(() => this.#startDurable(call));
+    }
+  }
+
+  #mayStart(call: LedPartition & ListedDurableCall): boolean {
+    if (this.#durableObjects.has(lockNameOf(call))) return false;
+    if (this.#host.durable.runningFingerprint(call) !== undefined) return false;
+    return call.shard.slots?.ledger.isOnItsWay(slotOf(xxh3, call.object)) !== true;
+  }
+
+  /** Starts an attempt, or deletes the call if its slot has moved to another partition. */
+  #startDurable(listed: LedPartition & ListedDurableCall): void {
+    const { time, methods } = this.#host;
+    const { shard, invocations, id, atMs, object } = listed;
+    const invocation = findInvocation(invocations.reader, id, time.clock.nowMs());
+    if (invocation === undefined) return;
+    const call = { ...this.#host.prepare(listed, invocation), shard, invocations, id };
+    const name = lockNameOf(listed);
+    const release = (): void => {
+      this.#running -= 1;
+      this.#durableObjects.delete(name);
+    };
+    const onEnd = (): void => {
+      release();
+      // If the partition refused the attempt, the call is still due, and the periodic scan retries.
+      this.#guard.run(() => {
+        const after = findInvocation(invocations.reader, id, time.clock.nowMs());
+        if (after?.durable === undefined || after.atMs !== atMs) this.wake();
+      });
+    };
+    this.#running += 1;
+    this.#durableObjects.add(name);
+    if (shard.slots?.markOf(object).kind === "gone") {
+      invocations.run({ command: { kind: "forget", id }, place: object }, onEnd);
+    } else if (!methods.start(call, { kind: "start", id, atMs }, onEnd)) {
+      release();
     }
   }
 
@@ -119,20 +215,32 @@ export class InvocationQueue {
 
   #start(at: QueuedAt, invocations: ShardInvocations, { atMs }: ListedInvocation): void {
     const { time, durable } = this.#host;
-    const { collection, shard, id } = at;
-    const name = `${collection.name}/${shard.partition}/${id}`;
+    const { shard, id } = at;
+    const name = runKey(at);
     if ((this.#retryAtMs.get(name) ?? 0) > time.clock.monotonicMs()) return;
     const invocation = findInvocation(invocations.reader, id, time.clock.nowMs());
     if (invocation === undefined) return;
     const call = this.#prepareCall(at, invocation);
     if (call === undefined) return;
-    const hasStarted = durable.startQueued({ ...call, shard, invocations, id }, atMs, (result) => {
+    const onEnd: DurableEnd = (result) => {
       this.#running -= 1;
       this.#retryAtMs.delete(name);
       if (result instanceof GrpcFailure) this.#scheduleRetry(name, invocation, result);
       this.wake();
+    };
+    const isAdopted = call.fn.durable && durable.runningFingerprint(at) === undefined;
+    const adoption = isAdopted ? adoptCommand(id, invocation) : undefined;
+    if (adoption === undefined) {
+      const first = { kind: "start" as const, id, atMs };
+      if (durable.start({ ...call, shard, invocations, id }, first, onEnd)) this.#running += 1;
+      return;
+    }
+    this.#running += 1;
+    // Keeps later scans from proposing it again. `onEnd` resets this.
+    this.#retryAtMs.set(name, Number.POSITIVE_INFINITY);
+    invocations.run({ command: adoption, place: invocation.object }, (outcome) => {
+      onEnd(outcome instanceof GrpcFailure ? outcome : new Uint8Array(0), false);
     });
-    if (hasStarted) this.#running += 1;
   }
 
   /**
@@ -161,4 +269,22 @@ export class InvocationQueue {
     const isRoutine = isNotDone(failure.code);
     if (!isRoutine) this.#host.log.warn("an invocation has failed", { name, reason: failure.code });
   }
+}
+
+/** The command that makes a call durable which was queued before its function became durable. */
+function adoptCommand(id: string, invocation: Invocation): InvocationCommand | undefined {
+  const { fingerprint, slot, fn, object, ttlMs, work } = invocation;
+  if (work?.onObject !== true) return undefined;
+  return {
+    kind: "accept",
+    id,
+    fingerprint,
+    slot,
+    fn,
+    object,
+    ttlMs,
+    work,
+    depth: 0,
+    begins: false,
+  };
 }

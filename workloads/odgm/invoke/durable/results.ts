@@ -10,6 +10,7 @@ import {
   ObjectInvocationRequestSchema,
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
+import { STILL_RUNNING_HEADER } from "#api/workload/durable.ts";
 import type { Invocation, InvocationResult } from "#workloads/core/grid/invocations/index.ts";
 import { FUNCTION_HEADER, INVOCATION_STATE_HEADER } from "#workloads/core/net/rest/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
@@ -56,6 +57,17 @@ export function acceptedResponse(id: string, invocation: Invocation): Uint8Array
   return toBinary(InvocationResponseSchema, response);
 }
 
+/** Encodes the response to a gateway whose caller cannot wait any longer for a durable call. */
+export function stillRunningResponse(id: string, fn: string): Uint8Array {
+  const headers = {
+    [INVOCATION_STATE_HEADER]: "running",
+    [FUNCTION_HEADER]: fn,
+    [STILL_RUNNING_HEADER]: "true",
+  };
+  const response = create(InvocationResponseSchema, { invocationId: id, headers });
+  return toBinary(InvocationResponseSchema, response);
+}
+
 /** Encodes the oaas.InvocationStatus with which a status query for the invocation is answered. */
 export function statusMessage(id: string, invocation: Invocation): Uint8Array {
   const { fn: fnId, atMs, expiresAtMs = 0, attempt: attempts, result } = invocation;
@@ -68,7 +80,7 @@ export function statusMessage(id: string, invocation: Invocation): Uint8Array {
     invocationId: id,
     fnId,
     state: InvocationState[publicState(invocation)],
-    acceptedAtMs: BigInt(atMs),
+    acceptedAtMs: BigInt(invocation.durable?.acceptedAtMs ?? atMs),
     expiresAtMs: BigInt(expiresAtMs),
     attempts,
     ...(replayed instanceof Uint8Array ? { response: replayed } : failure),

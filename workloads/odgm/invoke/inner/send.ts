@@ -12,7 +12,7 @@ import { callerHeaders } from "./inner-job.ts";
 /** Option of the request that has its idempotency key. */
 const KEY_OPTION = "oaas-key";
 
-/** Calls the target, of whatever class. */
+/** Calls the target, of whatever class. A durable target only has to store the call. */
 export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => void {
   const { routes, log } = host;
   const { clsId: cls, partitionId: partition, objectId, fnId: fn, payload, options } = job.request;
@@ -28,7 +28,7 @@ export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => voi
   const object = objectId === "" ? undefined : objectId;
   const timeoutMs = Math.min(job.call.timeoutMs, job.timeLimitMs);
   const what = { cls, partition, object, fn, payload, options: others, id, timeoutMs, headers };
-  invoker.invoke({ ...what, isWanted: job.call.isWanted }, (outcome) => {
+  invoker.invoke({ ...what, isWanted: job.call.isWanted, isAsyncIfDurable: true }, (outcome) => {
     if (outcome.kind === "failed") {
       const { failure, isTransient } = outcome;
       if (!isTransient) {

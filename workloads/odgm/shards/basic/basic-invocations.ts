@@ -1,4 +1,5 @@
 import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import {
   deleteMovedInvocation,
@@ -22,6 +23,7 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 import { refuse } from "../../base/errors.ts";
 import type { InvocationProposal, ShardInvocations } from "../invocations.ts";
 import { effectsOutdated } from "../invocations.ts";
+import type { FormatGate } from "./format-gate.ts";
 
 /** A record that an invocation has changed; `value` undefined removes it. */
 interface WrittenRecord {
@@ -39,6 +41,9 @@ export interface BasicInvocationHost {
   isStale(object: string, token: ExclusiveToken): boolean;
   /** Carries the write out, with the next commit. */
   write(write: ObjectWrite, depth: number): WritePlan["kind"];
+  /** Applies the command, with the next commit. */
+  runOutbox(command: OutboxCommand): void;
+  readonly format: FormatGate;
   /** A record was written that may have to go with its slot. */
   recordWritten(key: Uint8Array): void;
 }
@@ -59,6 +64,14 @@ export class BasicInvocations implements ShardInvocations {
   }
 
   run(ask: InvocationProposal, done: (outcome: InvocationOutcome | GrpcFailure) => void): void {
+    this.#host.format.pass(ask.command.kind === "accept", () => this.#commit(ask, done), done);
+  }
+
+  mayStoreDurable(): boolean {
+    return true;
+  }
+
+  #commit(ask: InvocationProposal, done: (outcome: InvocationOutcome | GrpcFailure) => void): void {
     const host = this.#host;
     const written: WrittenRecord[] = [];
     const outcome = this.#run(ask, written);
@@ -96,7 +109,7 @@ export class BasicInvocations implements ShardInvocations {
   }
 
   #run(
-    { command, place, effects }: InvocationProposal,
+    { command, place, effects, outbox = [] }: InvocationProposal,
     written: WrittenRecord[],
   ): InvocationOutcome | GrpcFailure {
     const host = this.#host;
@@ -104,8 +117,7 @@ export class BasicInvocations implements ShardInvocations {
     const nowMs = systemClock.nowMs();
     const writer = this.#writer(written);
     const refusal = host.refusalAt(place);
-    const isGone = refusal?.code === "WRONG_PARTITION";
-    if (isGone && command.kind === "start") deleteMovedInvocation(command, writer);
+    if (refusal?.code === "WRONG_PARTITION") deleteMovedInvocation(command, writer);
     if (refusal !== undefined) return refusal;
     if (command.kind === "end" && !isCurrentAttempt(newest, command, nowMs)) {
       return { kind: "superseded" };
@@ -117,6 +129,7 @@ export class BasicInvocations implements ShardInvocations {
       // Only the first has a condition, so nothing was changed before.
       if (host.write(write, effects?.depth ?? 0) !== "planned") return effectsOutdated();
     }
+    for (const one of outbox) host.runOutbox(one);
     return runInvocation(command, writer, nowMs);
   }
 }

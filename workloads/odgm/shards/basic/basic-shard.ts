@@ -64,6 +64,7 @@ import type { PendingObject } from "./basic-records.ts";
 import { changesOf, forgetDurable, newPending, readCounters, remember } from "./basic-records.ts";
 import { BasicSlots } from "./basic-slots.ts";
 import { ExclusiveTokens } from "./exclusive.ts";
+import { FormatGate } from "./format-gate.ts";
 import type { DecidedOutcome, KeyedIdentity, IdempotencyRecord } from "./idempotency-records.ts";
 import { IdempotencyRecords } from "./idempotency-records.ts";
 
@@ -108,6 +109,8 @@ export class BasicShard implements Shard, CommitMember {
     readonly incarnation: string;
     readonly store: Store;
     readonly committer: Committer;
+    /** See `DataDir.allowExtendedFormat`. Absent for a store without a data folder. */
+    readonly allowExtendedFormat?: () => Promise<void>;
   }) {
     this.partition = options.partition;
     this.#incarnation = options.incarnation;
@@ -141,7 +144,9 @@ export class BasicShard implements Shard, CommitMember {
       triggersOf: (id) => this.#newestTriggers(id, this.#newestRecord(id)),
       mayDeliver: (id) => !this.slots.isOnItsWay(id),
     });
+    const format = new FormatGate(options.allowExtendedFormat ?? (() => Promise.resolve()));
     this.slots = new BasicSlots(this.#source, {
+      format,
       add: (writes) => this.#add(writes),
       whenDurable: (done) => this.#committer.whenDurable(done),
       tokenTerm: () => this.#term,
@@ -155,6 +160,8 @@ export class BasicShard implements Shard, CommitMember {
       },
     });
     this.invocations = new BasicInvocations(this.#source, {
+      format,
+      runOutbox: (command) => this.events.run(command, () => undefined),
       add: (writes) => this.#add(writes),
       whenDurable: (done) => this.#committer.whenDurable(done),
       refusalAt: (place) => refusalOfMark(this.slots.markOf(place), this.partition),

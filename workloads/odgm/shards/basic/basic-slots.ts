@@ -1,5 +1,6 @@
 import { isWaitingEvent, slotOfEvent } from "#workloads/core/grid/events/index.ts";
 import {
+  bringsDurableCalls,
   isInvocationRecord,
   slotOfInvocationRecord,
 } from "#workloads/core/grid/invocations/index.ts";
@@ -14,11 +15,13 @@ import type {
 } from "#workloads/core/grid/moves/index.ts";
 import { SlotMoves } from "#workloads/core/grid/moves/index.ts";
 import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { LocalEvents } from "../local-events.ts";
 import type { ShardSlots, SlotWatcher } from "../slots.ts";
+import type { FormatGate } from "./format-gate.ts";
 import {
   isIdempotencyRecord,
   IDEMPOTENCY_TTL_MS,
@@ -35,6 +38,7 @@ export interface BasicSlotHost {
   /** So many objects more are served, and tokens have this term at least. Before {@link add}. */
   arrived(objects: number, term: number): void;
   readonly events: Pick<LocalEvents, "noteImported" | "onMoveCommand">;
+  readonly format: FormatGate;
 }
 
 /**
@@ -97,7 +101,11 @@ export class BasicSlots implements ShardSlots {
     this.#host.whenDurable(done);
   }
 
-  run(command: MoveCommand, done: (outcome: MoveOutcome) => void): void {
+  run(command: MoveCommand, done: (outcome: MoveOutcome | GrpcFailure) => void): void {
+    this.#host.format.pass(bringsDurableCalls(command), () => this.#enqueue(command, done), done);
+  }
+
+  #enqueue(command: MoveCommand, done: (outcome: MoveOutcome) => void): void {
     this.#queue.push(() => {
       const outcome = this.#run(command);
       this.#host.whenDurable(() => {

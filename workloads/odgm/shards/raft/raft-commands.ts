@@ -6,12 +6,15 @@
 import type { Rope } from "#api/base/index.ts";
 import { assert, assertNever } from "#api/base/index.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
+import { decodeOutboxCommand, encodeOutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import {
   decodeInvocationCommand,
   decodeInvocationOutcome,
   encodeInvocationCommand,
   encodeInvocationOutcome,
+  isDurableCommand,
 } from "#workloads/core/grid/invocations/index.ts";
 import type { ByteReader, RequestIdentity } from "#workloads/core/grid/raft/index.ts";
 import type { MoveCommand, MoveOutcome } from "#workloads/core/grid/moves/index.ts";
@@ -95,6 +98,15 @@ const LATER_LEVEL = 6;
 /** As {@link COMMAND_LEVELS}, for the parts of a restore that discard objects or carry calls. */
 export const REPLACE_LEVEL = 7;
 
+/** As {@link COMMAND_LEVELS}, for the commands and records of durable calls. */
+export const DURABLE_LEVEL = 8;
+
+/** As {@link COMMAND_LEVELS}, for this proposal with its effects. */
+export function levelOfProposal({ command, effects, outbox = [] }: InvocationProposal): number {
+  if (isDurableCommand(command) || outbox.length > 0) return DURABLE_LEVEL;
+  return Math.max(COMMAND_LEVELS.invocation, ...(effects?.writes ?? []).map(levelOf));
+}
+
 /** As {@link COMMAND_LEVELS}, for this write. */
 export function levelOf(write: ObjectWrite): number {
   const terms = termsOf(write);
@@ -135,6 +147,9 @@ const OUTCOMES = [
 const HAS_MISSING = 1;
 const HAS_TTL = 2;
 const HAS_LATER = 4;
+
+const HAS_EFFECTS = 1;
+const HAS_OUTBOX = 2;
 
 const MUTATES = 1;
 const HAS_VERSION = 2;
@@ -260,10 +275,13 @@ function readLater(reader: ByteReader): readonly LaterCall[] {
   return later;
 }
 
-function encodeAsk(writer: ByteWriter, { command, place, effects }: InvocationProposal): void {
+function encodeAsk(writer: ByteWriter, ask: InvocationProposal): void {
+  const { command, place, effects, outbox = [] } = ask;
   writer.bytes(encodeInvocationCommand(command));
   writer.text(place);
-  writer.byte(effects === undefined ? 0 : 1);
+  writer.byte((effects === undefined ? 0 : HAS_EFFECTS) | (outbox.length === 0 ? 0 : HAS_OUTBOX));
+  if (outbox.length > 0) writer.varint(outbox.length);
+  for (const one of outbox) writer.bytes(encodeOutboxCommand(one));
   if (effects === undefined) return;
   const { writes, token, depth } = effects;
   encodeToken(writer, token);
@@ -280,7 +298,9 @@ function encodeAsk(writer: ByteWriter, { command, place, effects }: InvocationPr
 function decodeAsk(reader: ByteReader): InvocationProposal {
   const command = decodeInvocationCommand(reader.bytes(reader.remaining));
   const place = readText(reader);
-  if (!reader.bool()) return { command, place };
+  const flags = reader.byte();
+  const outbox = (flags & HAS_OUTBOX) > 0 ? { outbox: readOutbox(reader) } : {};
+  if ((flags & HAS_EFFECTS) === 0) return { command, place, ...outbox };
   const token = readToken(reader);
   const depth = reader.varint();
   const writes: ObjectWrite[] = [];
@@ -288,7 +308,17 @@ function decodeAsk(reader: ByteReader): InvocationProposal {
     const terms = reader.bool() ? readTerms(reader) : undefined;
     writes.push(decodeWrite(reader, terms).write);
   }
-  return { command, place, effects: { writes, token, depth } };
+  return { command, place, effects: { writes, token, depth }, ...outbox };
+}
+
+function readOutbox(reader: ByteReader): readonly OutboxCommand[] {
+  const commands: OutboxCommand[] = [];
+  for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
+    const command = decodeOutboxCommand(reader.bytes(reader.remaining));
+    assert(command !== undefined, "a command of events that this release knows");
+    commands.push(command);
+  }
+  return commands;
 }
 
 function encodeWrite(writer: ByteWriter, command: WriteCommand): void {

@@ -16,6 +16,7 @@ import { TestGrid } from "../../raft/testing/grid.ts";
 import type { WriteOutcome } from "../shard.ts";
 import type { EventsGroup } from "./raft-events.ts";
 import { MachineEvents, RaftEvents } from "./raft-events.ts";
+import { DURABLE_LEVEL } from "./raft-commands.ts";
 import { RaftShard } from "./raft-shard.ts";
 
 const ABC = ["a", "b", "c"] as MemberId[] as [MemberId, MemberId, MemberId];
@@ -112,6 +113,23 @@ class Town {
 function called({ events }: RaftShard): readonly string[] {
   return readEvents(events.reader, undefined, 100).map(({ event }) => event.target.fn);
 }
+
+it.each([
+  [DURABLE_LEVEL - 1, { code: "SHARD_NOT_READY" }],
+  [DURABLE_LEVEL, { kind: "queued" }],
+])("with a replica of level %d, a durable call meets %j", async (supports, want) => {
+  const town = new Town(supports);
+  const shard = await town.settled();
+  const work = { onObject: true, request: new Uint8Array(0) };
+  const head = { id: "a", fingerprint: "f", slot: 0, fn: "pay", object: "one", ttlMs: 1_000 };
+  const command = { kind: "accept" as const, ...head, work, depth: 0, begins: false };
+  const outcomes: unknown[] = [];
+  for (let tries = 0; tries < 2; tries += 1) {
+    shard.invocations.run({ command, place: "one" }, (outcome) => outcomes.push(outcome));
+    await town.grid.time.pass(1_000);
+  }
+  expect(outcomes).toMatchObject([{ code: "SHARD_NOT_READY" }, want]);
+});
 
 it("an object expires while slots are incoming, and is removed after they arrive", async () => {
   const town = new Town();

@@ -230,9 +230,9 @@ export class RaftMachine implements GroupMachine {
     { index, timeMs }: Pick<GroupCommand, "index" | "timeMs">,
     state: GroupWriter,
   ): PartitionOutcome {
-    const { command, place, effects } = asked;
+    const { command, place, effects, outbox = [] } = asked;
     const away = this.elsewhere(place);
-    if (away?.kind === "moved" && command.kind === "start") deleteMovedInvocation(command, state);
+    if (away?.kind === "moved") deleteMovedInvocation(command, state);
     if (away !== undefined) return away;
     if (command.kind === "end" && !isCurrentAttempt(state, command, timeMs)) {
       return { kind: "invocation", outcome: { kind: "superseded" } };
@@ -246,6 +246,7 @@ export class RaftMachine implements GroupMachine {
       // Only the first has a condition, so nothing was changed before.
       if (written.kind !== "done") return written;
     }
+    for (const one of outbox) this.events.run(one, at, state);
     const outcome = runInvocation(command, this.recordWriter(state), timeMs);
     return { kind: "invocation", outcome };
   }

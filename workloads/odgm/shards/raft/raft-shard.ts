@@ -4,6 +4,7 @@ import { assertNever, utf8Encode } from "#api/base/index.ts";
 import type { Scheduler } from "#api/base/index.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
 import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
+import { bringsDurableCalls } from "#workloads/core/grid/invocations/index.ts";
 import type { LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { ObjectItem, ObjectWrite, TableFilter } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
@@ -41,8 +42,10 @@ import type { PartitionOutcome } from "./raft-commands.ts";
 import {
   COMMAND_LEVELS,
   decodeOutcome,
+  DURABLE_LEVEL,
   encodeCommand,
   levelOf,
+  levelOfProposal,
   REPLACE_LEVEL,
 } from "./raft-commands.ts";
 import { RaftEvents } from "./raft-events.ts";
@@ -122,13 +125,13 @@ export class RaftShard implements Shard {
     const { group } = this;
     return {
       reader: damageReportingReader(group),
+      mayStoreDurable: () => group.reaches(DURABLE_LEVEL),
       run: (ask, done) => {
-        const levels = (ask.effects?.writes ?? []).map(levelOf);
-        if (!group.reaches(Math.max(COMMAND_LEVELS.invocation, ...levels))) {
-          done(this.releaseBefore("invocations are kept"));
+        if (!group.reaches(levelOfProposal(ask))) {
+          done(this.releaseBefore("such calls are rejected"));
           return;
         }
-        if (!this.hasRoom && ask.command.kind === "open") {
+        if (!this.hasRoom && (ask.command.kind === "open" || ask.command.kind === "accept")) {
           done(
             refuse("STORAGE_FULL", "the disk of this partition is full: only deletes are accepted"),
           );
@@ -166,6 +169,10 @@ export class RaftShard implements Shard {
       run: (command, done) => {
         if (group.level < COMMAND_LEVELS.move) {
           done(this.releaseBefore("slots move"));
+          return;
+        }
+        if (bringsDurableCalls(command) && !group.reaches(DURABLE_LEVEL)) {
+          done(this.releaseBefore("durable calls are rejected"));
           return;
         }
         group.propose(encodeCommand({ kind: "move", command }), (outcome) => {

@@ -1,0 +1,240 @@
+// Calls of durable functions in a partition's state machine, command by command.
+import { describe, expect, it } from "@jest/globals";
+
+import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import {
+  DURABLE_RETRY_MS,
+  STEP_BYTES_MAX,
+  STEPS_BYTES_MAX,
+  STEPS_MAX,
+} from "#api/workload/durable.ts";
+import type { MoveCommand, RecordReader } from "#workloads/core/grid/moves/index.ts";
+
+import type { InvocationCommand, InvocationOutcome } from "./commands.ts";
+import {
+  decodeInvocationCommand,
+  decodeInvocationOutcome,
+  encodeInvocationCommand,
+  encodeInvocationOutcome,
+} from "./commands.ts";
+import type { InvocationResult } from "./invocation.ts";
+import { RecordLayer } from "./layer.ts";
+import { isFinalStatus, planRetry } from "./retry-plan.ts";
+import {
+  bringsDurableCalls,
+  deleteMovedInvocation,
+  dueDurableCalls,
+  findInvocation,
+  isDurableRecord,
+  runInvocation,
+  slotOfInvocationRecord,
+  waitingInvocations,
+} from "./state-machine.ts";
+import { readSteps } from "./steps.ts";
+
+const NOTHING: RecordReader = { number: 3, get: () => undefined, scan: () => [] };
+const work = { onObject: true, request: Buffer.from("request") };
+const head = { id: "a", fingerprint: "f", slot: 9, fn: "pay", object: "cart", ttlMs: 1_000, work };
+const accept = { kind: "accept" as const, ...head, depth: 2, begins: true };
+const start = { kind: "start" as const, id: "a", atMs: 0 };
+const paid: InvocationResult = { kind: "answered", response: Buffer.from("paid") };
+
+/** A partition whose log is these commands. */
+class Partition {
+  readonly records = new RecordLayer(NOTHING);
+  nowMs = 10_000;
+
+  run(command: InvocationCommand): InvocationOutcome {
+    const logged = decodeInvocationCommand(encodeInvocationCommand(command));
+    const outcome = runInvocation(logged, this.records, this.nowMs);
+    return decodeInvocationOutcome(encodeInvocationOutcome(outcome));
+  }
+
+  step(attempt: number, name: string, result: string | Uint8Array, id = "a"): string {
+    return this.run({ kind: "step", id, attempt, name, result: Buffer.from(result) }).kind;
+  }
+
+  steps(id = "a"): readonly string[] {
+    const steps = readSteps(this.records, id);
+    return steps.map(({ name, result }) => `${name}=${Buffer.from(result).toString()}`);
+  }
+
+  get call() {
+    return findInvocation(this.records, "a", this.nowMs);
+  }
+
+  get due() {
+    return [...dueDurableCalls(this.records, this.nowMs)];
+  }
+
+  get kept() {
+    return [...this.records.scan({ start: new Uint8Array(1), end: new Uint8Array([255]) })];
+  }
+}
+
+function running(): Partition {
+  const partition = new Partition();
+  expect(partition.run(accept)).toEqual({ kind: "begun", attempt: 1 });
+  return partition;
+}
+
+describe("a durable call", () => {
+  it("is stored with its request by the command that begins its first attempt", () => {
+    const partition = running();
+    const durable = { acceptedAtMs: 10_000, depth: 2 };
+    expect(partition.call).toMatchObject({ state: "running", work, durable });
+    expect(partition.due).toEqual([{ id: "a", atMs: 10_000, object: "cart" }]);
+    expect(partition.run(accept)).toEqual({ kind: "known" });
+    expect(partition.run({ ...accept, fingerprint: "g" })).toEqual({ kind: "reused" });
+  });
+
+  it("is not listed with alarms and other queued calls", () => {
+    const partition = new Partition();
+    expect(partition.run({ ...accept, begins: false })).toEqual({ kind: "queued" });
+    expect(partition.due).toHaveLength(1);
+    expect(waitingInvocations(partition.records, 9)).toEqual([]);
+  });
+
+  it("waits for its due time after a failure, and keeps its acceptance time", () => {
+    const partition = running();
+    const retry = { kind: "retry" as const, id: "a", attempt: 1, dueMs: 500_000 };
+    expect(partition.run(retry)).toEqual({ kind: "done" });
+    expect(partition.run({ ...retry, dueMs: 1 })).toEqual({ kind: "superseded" });
+    partition.nowMs = 499_999;
+    expect([partition.call?.state, partition.due]).toEqual(["queued", []]);
+    partition.nowMs = 500_000;
+    expect(partition.due).toEqual([{ id: "a", atMs: 500_000, object: "cart" }]);
+    expect(partition.run(start)).toEqual({ kind: "begun", attempt: 2 });
+    expect(partition.run(retry)).toEqual({ kind: "superseded" });
+    expect(partition.call?.durable?.acceptedAtMs).toBe(10_000);
+    partition.run({ kind: "end", id: "a", attempt: 2, result: paid });
+    expect(partition.call).toMatchObject({ state: "ended", atMs: 10_000, result: paid });
+  });
+
+  it("leaves only an ordinary result when it ends", () => {
+    const partition = running();
+    partition.step(1, "charge", "r-1");
+    partition.run({ kind: "end", id: "a", attempt: 1, result: paid });
+    expect(partition.kept.map(({ key, value }) => isDurableRecord(key, value))).toEqual([
+      false,
+      false,
+    ]);
+    expect(partition.run(accept)).toEqual({ kind: "known" });
+    partition.nowMs += 1_000;
+    expect(partition.run(accept)).toEqual({ kind: "begun", attempt: 1 });
+    expect(partition.steps()).toEqual([]);
+  });
+
+  it("takes over the same request that is pending as an ordinary invocation", () => {
+    const partition = new Partition();
+    partition.run({ kind: "open", ...head });
+    partition.run(start);
+    expect(partition.step(1, "charge", "r-1")).toBe("superseded");
+    expect(partition.run(accept)).toEqual({ kind: "begun", attempt: 2 });
+    expect([waitingInvocations(partition.records, 9), partition.due.length]).toEqual([[], 1]);
+  });
+});
+
+describe("a step", () => {
+  it("keeps its first result across attempts", () => {
+    const partition = running();
+    expect([partition.step(1, "charge", "r-1"), partition.step(1, "é\0", "")]).toEqual([
+      "done",
+      "done",
+    ]);
+    partition.run(start);
+    expect(partition.step(2, "charge", "r-2")).toBe("done");
+    expect(partition.steps()).toEqual(["charge=r-1", "é\0="]);
+  });
+
+  it("is recorded only by the latest attempt while it runs", () => {
+    const partition = running();
+    partition.run(start);
+    expect(partition.step(1, "old", "x")).toBe("superseded");
+    partition.run({ kind: "retry", id: "a", attempt: 2, dueMs: 20_000 });
+    expect(partition.step(2, "failed", "x")).toBe("superseded");
+    expect(partition.step(1, "unknown", "x", "b")).toBe("superseded");
+    expect(partition.steps()).toEqual([]);
+  });
+
+  it("belongs to one call, also if another id extends its id", () => {
+    const partition = running();
+    partition.run({ ...accept, id: "a=b" });
+    partition.step(1, "b=c", "first");
+    partition.step(1, "c", "second", "a=b");
+    expect(partition.steps()).toEqual(["b=c=first"]);
+    partition.run({ kind: "end", id: "a", attempt: 1, result: paid });
+    expect(partition.steps("a=b")).toEqual(["c=second"]);
+  });
+
+  it.each([
+    ["number", STEPS_MAX, 0],
+    ["bytes", STEPS_BYTES_MAX / STEP_BYTES_MAX, STEP_BYTES_MAX],
+  ])("is refused beyond the %s that a call may record", (_limit, count, bytes) => {
+    const partition = running();
+    const result = new Uint8Array(bytes);
+    const outcomes = Array.from({ length: count }, (_, at) => partition.step(1, `${at}`, result));
+    expect(new Set(outcomes)).toEqual(new Set(["done"]));
+    expect(partition.step(1, "more", "x")).toBe("steps-full");
+    expect(partition.step(1, "0", "x")).toBe("done");
+    expect(readSteps(partition.records, "a")).toHaveLength(count);
+  });
+});
+
+describe("when its slot moves, a durable call", () => {
+  it("is copied with its steps after the cut-over", () => {
+    const partition = running();
+    partition.step(1, "charge", "r-1");
+    const slots = partition.kept.map(({ key, value }) => slotOfInvocationRecord(key, value));
+    expect(slots).toEqual(Array.from({ length: 4 }, () => ({ last: 9 })));
+  });
+
+  it("stays at the source until it is forgotten", () => {
+    const partition = running();
+    partition.step(1, "charge", "r-1");
+    const forget = { kind: "forget" as const, id: "a" };
+    expect(partition.run(forget)).toEqual({ kind: "superseded" });
+    deleteMovedInvocation(start, partition.records);
+    expect(partition.kept).toHaveLength(4);
+    deleteMovedInvocation(forget, partition.records);
+    expect(partition.kept).toEqual([]);
+  });
+
+  it("is recognized in each of its records, until it has ended", () => {
+    const partition = running();
+    const brings = (): readonly boolean[] =>
+      partition.kept.map(({ key, value }) => {
+        const changes = [{ kind: "put" as const, key: key.subarray(4), value }];
+        const part = { id: 1, from: 0, spans: [], chain: 1, part: 1 };
+        return bringsDurableCalls({ kind: "take", ...part, changes } satisfies MoveCommand);
+      });
+    partition.step(1, "charge", "r-1");
+    expect(brings()).toEqual([true, true, true, true]);
+    partition.run({ kind: "end", id: "a", attempt: 1, result: paid });
+    expect(brings()).toEqual([false, false]);
+  });
+});
+
+describe("after an attempt", () => {
+  it.each([
+    [ResponseStatus.OKAY, true],
+    [ResponseStatus.APP_ERROR, true],
+    [ResponseStatus.INVALID_REQUEST, true],
+    [ResponseStatus.SYSTEM_ERROR, false],
+    [undefined, false],
+  ])("status %s is final: %s", (status, isFinal) => {
+    expect(isFinalStatus(status)).toBe(isFinal);
+  });
+
+  it.each([
+    [1, 0, true, { kind: "retry", dueMs: 200 }],
+    [3, 1_000, true, { kind: "retry", dueMs: 1_800 }],
+    [500, DURABLE_RETRY_MS - 1, true, { kind: "retry", dueMs: DURABLE_RETRY_MS + 299_999 }],
+    [500, DURABLE_RETRY_MS, true, { kind: "give-up" }],
+    [1, DURABLE_RETRY_MS, false, { kind: "retry", dueMs: DURABLE_RETRY_MS + 200 }],
+  ])("failure %d at %d ms is planned with backoff for a day", (attempt, nowMs, mayGiveUp, want) => {
+    expect(planRetry({ acceptedAtMs: 0, attempt, mayGiveUp }, nowMs, { next: () => 1 })).toEqual(
+      want,
+    );
+  });
+});

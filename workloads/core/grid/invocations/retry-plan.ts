@@ -1,0 +1,41 @@
+// Decides what follows an attempt of a durable call.
+import type { Rng } from "#api/base/index.ts";
+import { backoffMs } from "#api/base/index.ts";
+import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { DURABLE_RETRY_MS } from "#api/workload/durable.ts";
+
+const BACKOFF = { baseMs: 200, maxMs: 300_000 };
+
+const FINAL_STATUSES: ReadonlySet<number | undefined> = new Set([
+  ResponseStatus.OKAY,
+  ResponseStatus.APP_ERROR,
+  ResponseStatus.INVALID_REQUEST,
+]);
+
+/** An attempt that has failed. */
+export interface FailedAttempt {
+  readonly acceptedAtMs: number;
+  /** Counts from 1. */
+  readonly attempt: number;
+  /** False if the failure says nothing about the call, which is then retried at any age. */
+  readonly mayGiveUp: boolean;
+}
+
+/** Another attempt at `dueMs`, or the end of the call as a dead letter. */
+export type RetryPlan =
+  { readonly kind: "retry"; readonly dueMs: number } | { readonly kind: "give-up" };
+
+/** Whether a response with this oprc.ResponseStatus ends a durable call. */
+export function isFinalStatus(status: number | undefined): boolean {
+  return FINAL_STATUSES.has(status);
+}
+
+/** Plans the next attempt with exponential backoff and jitter, for DURABLE_RETRY_MS. */
+export function planRetry(
+  { acceptedAtMs, attempt, mayGiveUp }: FailedAttempt,
+  nowMs: number,
+  rng: Pick<Rng, "next">,
+): RetryPlan {
+  if (mayGiveUp && nowMs - acceptedAtMs >= DURABLE_RETRY_MS) return { kind: "give-up" };
+  return { kind: "retry", dueMs: Math.ceil(nowMs + backoffMs(BACKOFF, attempt - 1, rng)) };
+}

@@ -1,0 +1,82 @@
+// The recorded steps of durable calls. They exist until their call ends.
+//
+//   key                          value
+//   id length, " ", id           slot varint | steps varint | bytes of their results varint
+//   the same, "=", step name     slot varint | result
+//
+// The length keeps the keys of one call apart from those of a call whose id extends its id.
+import { assert, utf8Decode } from "#api/base/index.ts";
+import { STEPS_BYTES_MAX, STEPS_MAX } from "#api/workload/durable.ts";
+import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
+import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
+import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
+
+/** The record kind of steps. */
+export const STEP_KIND = 20;
+
+/** A step of a durable call. Only the function can decode `result`. */
+export interface RecordedStep {
+  readonly name: string;
+  readonly result: Uint8Array;
+}
+
+/**
+ * Stores a step, unless the call has one of that name. Returns false and stores nothing if the
+ * call would exceed STEPS_MAX or STEPS_BYTES_MAX.
+ */
+export function putStep(
+  { id, slot }: { readonly id: string; readonly slot: number },
+  { name, result }: RecordedStep,
+  writer: RecordWriter,
+): boolean {
+  const key = stepKey(writer.number, id, `=${name}`);
+  if (writer.get(key) !== undefined) return true;
+  const totalsKey = stepKey(writer.number, id, "");
+  const before = decodeTotals(writer.get(totalsKey)?.value);
+  const steps = before.steps + 1;
+  const bytes = before.bytes + result.byteLength;
+  if (steps > STEPS_MAX || bytes > STEPS_BYTES_MAX) return false;
+  const totals = new ByteWriter();
+  for (const number of [slot, steps, bytes]) totals.varint(number);
+  writer.set(totalsKey, totals.finish());
+  const value = new ByteWriter();
+  value.varint(slot);
+  value.bytes(result);
+  writer.set(key, value.finish());
+  return true;
+}
+
+/** Returns the steps of a call in the byte order of their names. Copies the results. */
+export function readSteps(reader: RecordReader, id: string): readonly RecordedStep[] {
+  const start = stepKey(reader.number, id, "=");
+  const steps: RecordedStep[] = [];
+  for (const { key, value } of reader.scan({ start, end: stepKey(reader.number, id, ">") })) {
+    const name = utf8Decode(key.subarray(start.byteLength));
+    assert(name !== undefined, "the name of a step is UTF-8");
+    const fields = new ByteReader(value);
+    fields.varint();
+    steps.push({ name, result: new Uint8Array(fields.bytes(fields.remaining)) });
+  }
+  return steps;
+}
+
+/** Deletes all steps of a call. */
+export function deleteSteps(id: string, writer: RecordWriter): void {
+  const start = stepKey(writer.number, id, "");
+  if (writer.get(start) === undefined) return;
+  const range = { start, end: stepKey(writer.number, id, ">") };
+  const keys = [...writer.scan(range)].map(({ key }) => key);
+  for (const key of keys) writer.set(key, undefined);
+}
+
+function decodeTotals(value: Uint8Array | undefined) {
+  if (value === undefined) return { steps: 0, bytes: 0 };
+  const reader = new ByteReader(value);
+  reader.varint();
+  const steps = reader.varint();
+  return { steps, bytes: reader.varint() };
+}
+
+function stepKey(shard: number, id: string, rest: string): Uint8Array {
+  return recordKeyOf(shard, STEP_KIND, `${id.length} ${id}${rest}`);
+}

@@ -1,0 +1,43 @@
+// A member answers OKAY when a durable call outlasts its caller's deadline, which REST turns into
+// 202. A gRPC caller would take that for the function's result, so it gets DEADLINE_EXCEEDED.
+import { fromBinary } from "@bufbuild/protobuf";
+
+import { InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
+import { STILL_RUNNING_HEADER, stillRunningMessage } from "#api/workload/durable.ts";
+import { GrpcCode } from "#workloads/core/net/rest/index.ts";
+
+import type { CallSink } from "../calls/call.ts";
+
+/** A longer response is a function's own: a member's has only a name and ids of 255 bytes. */
+const RESPONSE_BYTES_MAX = 2_048;
+const HEADER_BYTES = Buffer.from(STILL_RUNNING_HEADER);
+
+/** Returns the sink for the answer to a function call over gRPC. */
+export function invocationSink(sink: CallSink): CallSink {
+  return {
+    reply: (response, more, about) => {
+      const id = stillRunningId(response);
+      if (id === undefined) {
+        sink.reply(response, more, about);
+        return;
+      }
+      const message = stillRunningMessage(id);
+      sink.fail({ code: GrpcCode.deadlineExceeded, reason: "DEADLINE_EXCEEDED", message });
+    },
+    fail: (fault) => sink.fail(fault),
+  };
+}
+
+/** The id of the invocation that is still running; undefined for any other response. */
+function stillRunningId(response: Uint8Array): string | undefined {
+  const { buffer, byteOffset, byteLength } = response;
+  if (byteLength > RESPONSE_BYTES_MAX) return undefined;
+  if (!Buffer.from(buffer, byteOffset, byteLength).includes(HEADER_BYTES)) return undefined;
+  try {
+    const { headers, invocationId } = fromBinary(InvocationResponseSchema, response);
+    return STILL_RUNNING_HEADER in headers ? invocationId : undefined;
+  } catch {
+    // A function's malformed response is passed on, and its caller reports it.
+    return undefined;
+  }
+}

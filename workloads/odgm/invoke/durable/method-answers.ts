@@ -1,0 +1,53 @@
+// What the caller of a durable function is told when the final result does not come. The leader
+// always reports a failure, and the member that received the call translates it for its caller. So
+// a member that does not know durable functions cannot pass an unfinished call off as a success.
+import { stillRunningMessage } from "#api/workload/durable.ts";
+import type { Responder } from "#workloads/platform/index.ts";
+import { GrpcFailure, status } from "#workloads/platform/index.ts";
+
+import type { DataCall } from "../../base/call.ts";
+import { refuse } from "../../base/errors.ts";
+import { stillRunningResponse } from "./results.ts";
+
+/** The reason of {@link stillRunning}. It passes only between members. */
+const STILL_RUNNING = "STILL_RUNNING";
+
+/** The leader's answer when a stored call outlasts the deadline of a caller. */
+export function stillRunning(id: string): GrpcFailure {
+  return new GrpcFailure(status.DEADLINE_EXCEEDED, STILL_RUNNING, stillRunningMessage(id));
+}
+
+/**
+ * Returns the responder for a call of a durable function, as it was received and with the id under
+ * which it is stored. A gateway is told that the call is accepted, and any other caller that its
+ * deadline is exceeded. An unknown outcome is retried only under a key of the caller.
+ */
+export function methodResponder(
+  call: DataCall,
+  { id, fn }: { readonly id: string; readonly fn: string },
+  respond: Responder,
+): Responder {
+  if (call.forwarded) return respond;
+  return {
+    ok: (responses, extras) => respond.ok(responses, extras),
+    fail: (failure) => {
+      if (failure.code === STILL_RUNNING && call.isFromMember) {
+        respond.ok([stillRunningResponse(id, fn)]);
+      } else {
+        respond.fail(failureFor(call, id, failure));
+      }
+    },
+  };
+}
+
+function failureFor(call: DataCall, id: string, cause: GrpcFailure): GrpcFailure {
+  const { code, message } = cause;
+  if (code === STILL_RUNNING) return new GrpcFailure(cause.status, "DEADLINE_EXCEEDED", message);
+  if (code !== "OUTCOME_UNKNOWN" && code !== "LINK_LOST") return cause;
+  if (call.identity === undefined) {
+    const text = `${message}; repeat the call with the idempotency key "${id}"`;
+    return refuse("OUTCOME_UNKNOWN", text, { cause });
+  }
+  // `withRetries` repeats a call after LINK_LOST. A gateway retries both reasons by itself.
+  return call.isFromMember ? cause : refuse("LINK_LOST", message, { cause });
+}

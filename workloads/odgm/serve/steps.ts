@@ -1,0 +1,106 @@
+// oaas.Steps: the running attempt of a durable call records steps and reads those of earlier
+// attempts. Its staged token is the authority, and is known only on the leader that runs it.
+import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+
+import { errorMessage } from "#api/base/index.ts";
+import type { Step } from "#api/gen/oaas-steps_pb.ts";
+import {
+  ListStepsRequestSchema,
+  ListStepsResponseSchema,
+  RecordStepRequestSchema,
+} from "#api/gen/oaas-steps_pb.ts";
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import {
+  STEP_BYTES_MAX,
+  STEP_NAME_BYTES_MAX,
+  STEPS_BYTES_MAX,
+  STEPS_MAX,
+} from "#api/workload/durable.ts";
+import { readSteps } from "#workloads/core/grid/invocations/index.ts";
+import { EMPTY_RESPONSE } from "#workloads/core/grid/store/index.ts";
+import type { Responder } from "#workloads/platform/index.ts";
+import { GrpcFailure } from "#workloads/platform/index.ts";
+
+import type { Cancel, DataCall } from "../base/call.ts";
+import { refuse } from "../base/errors.ts";
+import type { NameSettings } from "../base/request-checks.ts";
+import { checkedId } from "../base/request-checks.ts";
+import type { DurableInvocations } from "../invoke/durable/durable-invocations.ts";
+import { calledCollection } from "../member/called-collection.ts";
+import { forward, toLeader } from "../member/forward.ts";
+import type { Member } from "../member/member.ts";
+import { stagingToken } from "./staged-data.ts";
+
+/** The parts of the member that serve steps. */
+export interface StepsHost {
+  readonly member: Member;
+  readonly durable: DurableInvocations;
+}
+
+/** Answers RecordStep and ListSteps, or forwards them to the leader. Throws the refusal. */
+export function answerSteps(
+  { member, durable }: StepsHost,
+  call: DataCall,
+  settings: NameSettings,
+  respond: Responder,
+): Cancel {
+  const recording =
+    call.method === Method.RECORD_STEP ? decode(RecordStepRequestSchema, call.request) : undefined;
+  const request = recording ?? decode(ListStepsRequestSchema, call.request);
+  const { clsId, partitionId, objectId, invocationId: id } = request;
+  const step = recording && checkedStep(recording.step);
+  const collection = calledCollection(member, call, clsId);
+  const object = checkedId(objectId, collection.objectIds, settings);
+  const token = stagingToken(call, collection.name, object);
+  if (token === undefined) throw staleAttempt(id);
+  const owner = collection.ownerOf(collection.partitionOf(object, partitionId));
+  if (owner.kind === "remote") return forward(member, { call, collection, owner }, respond);
+  const { partition, lead, invocations } = owner.shard;
+  if (lead.kind !== "here") return toLeader(member, { call, collection, partition, lead }, respond);
+  const running = durable.findAttempt(token);
+  if (running?.id !== id || invocations === undefined) throw staleAttempt(id);
+  if (step === undefined) {
+    const steps = [...readSteps(invocations.reader, id)];
+    respond.ok([toBinary(ListStepsResponseSchema, create(ListStepsResponseSchema, { steps }))]);
+    return undefined;
+  }
+  const { name, result } = step;
+  const command = { kind: "step" as const, id, attempt: running.attempt, name, result };
+  invocations.run({ command, place: object }, (outcome) => {
+    if (outcome instanceof GrpcFailure) respond.fail(outcome);
+    else if (outcome.kind === "done") respond.ok([EMPTY_RESPONSE]);
+    else respond.fail(outcome.kind === "steps-full" ? tooManySteps() : staleAttempt(id));
+  });
+  return undefined;
+}
+
+function checkedStep(step: Step | undefined): Step {
+  if (
+    step === undefined ||
+    step.name === "" ||
+    Buffer.byteLength(step.name) > STEP_NAME_BYTES_MAX
+  ) {
+    throw refuse("INVALID_REQUEST", `a step has a name of 1 to ${STEP_NAME_BYTES_MAX} bytes`);
+  }
+  if (step.result.byteLength <= STEP_BYTES_MAX) return step;
+  const text = `the result of step "${step.name}" has ${step.result.byteLength} bytes`;
+  throw refuse("INVALID_REQUEST", `${text}; the limit is ${STEP_BYTES_MAX}`);
+}
+
+function tooManySteps(): GrpcFailure {
+  const limits = `${STEPS_MAX} steps with results of ${STEPS_BYTES_MAX} bytes`;
+  return refuse("INVALID_REQUEST", `a durable call records at most ${limits}`);
+}
+
+function staleAttempt(id: string): GrpcFailure {
+  return refuse("TOKEN_STALE", `the token is not that of the running attempt of "${id}"`);
+}
+
+function decode<D extends DescMessage>(schema: D, bytes: Uint8Array): MessageShape<D> {
+  try {
+    return fromBinary(schema, bytes);
+  } catch (cause: unknown) {
+    throw refuse("INVALID_REQUEST", `malformed request: ${errorMessage(cause)}`, { cause });
+  }
+}
