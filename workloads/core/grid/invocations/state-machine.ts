@@ -211,8 +211,8 @@ export function putQueued(
 }
 
 /**
- * Deletes an invocation with its index entries and steps, if it exists. An attempt that is still running can
- * then no longer store its result.
+ * Deletes an invocation with its index entries and steps, if it exists. An attempt that is still
+ * running can then no longer store its result.
  */
 export function deleteQueued(id: string, writer: RecordWriter): void {
   const key = recordKeyOf(writer.number, INVOCATION, id);

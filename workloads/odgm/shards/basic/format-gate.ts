@@ -13,7 +13,7 @@ export class FormatGate {
     this.#raise = raise;
   }
 
-  /** Calls `write`, after raising the format if `needsFormat`. Calls `fail` if either fails then. */
+  /** Calls `write`, after raising the format if `needsFormat`. `fail` gets a later error. */
   pass(needsFormat: boolean, write: () => void, fail: (failure: GrpcFailure) => void): void {
     if (this.#isOpen || !needsFormat) {
       write();
