@@ -3,12 +3,15 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+import { create, toBinary } from "@bufbuild/protobuf";
 import { status } from "@grpc/grpc-js";
 
 import { InvocationState } from "#api/gen/oaas-invocation_pb.ts";
-import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { ObjectInvocationRequestSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { STEP_BYTES_MAX, STEP_NAME_BYTES_MAX } from "#api/workload/durable.ts";
 import { waitUntil } from "#test/support/wait.ts";
+import { silentLogger, StreamClient } from "#workloads/platform/index.ts";
 import { ObjectClient } from "#workloads/sdk/index.ts";
 
 import { failureOf } from "./data-client.ts";
@@ -95,6 +98,69 @@ describe.each([
     expect(await formatVersion()).toBe(shardType === "Basic" ? 4 : 2);
     attempt.answer("paid");
     expect(await paid).toMatchObject({ invocationId: attempt.id });
+  });
+
+  it("costs the commits of a call with a key, and one more for each step", async () => {
+    const { odgm } = shop.bed.grid.pod(await chooseMember());
+    const metric = shardType === "Raft" ? "odgm_raft_proposals_total" : "odgm_commit_seconds_count";
+    const count = async (): Promise<number> => {
+      const text = await (await fetch(`http://${odgm.at("health")}/metrics`)).text();
+      return Number(new RegExp(`^${metric} (\\d+)$`, "m").exec(text)?.[1]);
+    };
+    const commitsOf = async (fn: string, steps: readonly string[]): Promise<number> => {
+      const object = `cost-${fn}-${steps.length}`;
+      const before = await count();
+      const called = shop.call(object, { fn, key: object, at });
+      const attempt = await shop.fn.attempt(object, 1);
+      for (const name of steps) await attempt.record(other, name, "r");
+      await attempt.count(other);
+      attempt.answer();
+      await called;
+      return (await count()) - before;
+    };
+    const keyed = await commitsOf("plain", []);
+    expect(keyed).toBeGreaterThan(0);
+    expect([await commitsOf("pay", []), await commitsOf("pay", ["a", "b"])]).toEqual([
+      keyed,
+      keyed + 2,
+    ]);
+  });
+
+  it("is not claimed by a header of the caller", async () => {
+    const stream = new StreamClient({
+      service: "DataStream",
+      target: { address: other },
+      log: silentLogger,
+    });
+    const fields = { clsId: COLLECTION, fnId: "plain", objectId: "claimed" };
+    const request = toBinary(
+      ObjectInvocationRequestSchema,
+      create(ObjectInvocationRequestSchema, fields),
+    );
+    const headers = { "X-Oprc-Durable": "1 1", "x-other": "passes" };
+    const called = stream.request({
+      method: Method.INVOKE_OBJ,
+      request,
+      headers,
+      timeoutMs: 10_000,
+    });
+    const attempt = await shop.fn.attempt("claimed", 1);
+    expect([attempt.header("x-oprc-durable"), attempt.header("x-other")]).toEqual(["", "passes"]);
+    attempt.answer();
+    await called.finally(() => stream.close());
+  });
+
+  it("is refused, and not stored, if it comes back to an object whose call waits for it", async () => {
+    const outer = shop.call("cycle", { fn: "plain", at });
+    const holder = await shop.fn.attempt("cycle", 1);
+    const headers = { tracestate: holder.header("tracestate") };
+    const inner = shop.call("cycle", { key: "c-1", headers, at });
+    expect(await failureOf(inner)).toMatchObject({ code: "CALL_CYCLE" });
+    expect(await failureOf(shop.status("cycle", "c-1", at))).toMatchObject({
+      code: "NO_INVOCATION",
+    });
+    holder.answer();
+    await outer;
   });
 
   it("is retried after each kind of failure, and writes once", async () => {

@@ -200,6 +200,15 @@ describe("when its slot moves, a durable call", () => {
     expect(partition.kept).toEqual([]);
   });
 
+  it("is not listed any more if it has ended before its slot came back", () => {
+    const partition = running();
+    const [listed] = partition.kept.filter(({ key }) => key[5] === 19);
+    partition.run({ kind: "end", id: "a", attempt: 1, result: paid });
+    partition.records.set(listed?.key ?? new Uint8Array(), listed?.value);
+    expect(partition.run({ ...start, atMs: 10_000 })).toEqual({ kind: "superseded" });
+    expect(partition.due).toEqual([]);
+  });
+
   it("is recognized in each of its records, until it has ended", () => {
     const partition = running();
     const brings = (): readonly boolean[] =>

@@ -333,6 +333,9 @@ function start(
   // The invocation has ended or was deleted. Its index entry can remain, because a slot move copies
   // records but not later deletions, so the entry is removed here.
   writer.set(indexKey(writer.number, WAITING, atMs, id), undefined);
+  // That of a durable call remains if its slot has left and come back before the `forget` command.
+  const durableKey = indexKey(writer.number, DURABLE_WAITING, atMs, id);
+  if (writer.get(durableKey) !== undefined) writer.set(durableKey, undefined);
   return { kind: "superseded" };
 }
 
