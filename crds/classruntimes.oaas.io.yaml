@@ -262,7 +262,8 @@ spec:
                       maximum: 9
                     shardType:
                       description: "Replication protocol. Basic: one replica. Mst: merging replicas. Raft: a replicated
-                        log. Cannot be changed. Default Basic."
+                        log. Can only change from Basic to Raft, which converts the data. Default
+                        Basic."
                       type: string
                       enum:
                         - Basic
@@ -3145,7 +3146,8 @@ spec:
               x-kubernetes-validations:
                 - rule: "!has(self.collection) || !has(self.collection.replicas) || self.collection.replicas == 1 ||
                     (has(self.collection.shardType) && self.collection.shardType != 'Basic')"
-                  message: collection.shardType Basic (the default) has one replica; use Mst or Raft for more
+                  message: collection.shardType Basic (the default) has one replica; set shardType Raft, which also
+                    converts existing data
                   fieldPath: .collection.replicas
                 - rule: "!has(self.collection) || !has(self.collection.shardType) || self.collection.shardType !=
                     'Raft' || !has(self.resolvedClass) || !has(self.resolvedClass.persistent) ||
@@ -3185,8 +3187,12 @@ spec:
                   fieldPath: .collection.partitioning
                 - rule: "(has(self.collection) && has(self.collection.shardType) ? self.collection.shardType :
                     'Basic') == (has(oldSelf.collection) && has(oldSelf.collection.shardType) ?
-                    oldSelf.collection.shardType : 'Basic')"
-                  message: "collection.shardType is immutable: copy the objects into a new class"
+                    oldSelf.collection.shardType : 'Basic') || ((has(oldSelf.collection) &&
+                    has(oldSelf.collection.shardType) ? oldSelf.collection.shardType : 'Basic') ==
+                    'Basic' && (has(self.collection) && has(self.collection.shardType) ?
+                    self.collection.shardType : 'Basic') == 'Raft')"
+                  message: "collection.shardType can only change from Basic to Raft: keep it (Raft also runs with one
+                    replica), or copy the objects into a new class"
                   fieldPath: .collection.shardType
             status:
               description: "Observed state. Conditions: Ready, FunctionsReady, DataReady, NfrObserved, NfrMet;

@@ -1117,7 +1117,8 @@ spec:
                     - name
                 shardType:
                   description: "Replication protocol. Basic: one replica. Mst: merging replicas. Raft: a replicated
-                    log. Cannot be changed. Default Basic."
+                    log. Can only change from Basic to Raft, which converts the data. Default
+                    Basic."
                   type: string
                   enum:
                     - Basic
@@ -1226,7 +1227,8 @@ spec:
               x-kubernetes-validations:
                 - rule: "!has(self.replicas) || self.replicas == 1 || (has(self.shardType) && self.shardType !=
                     'Basic')"
-                  message: shardType Basic (the default) has one replica; use Mst or Raft for more
+                  message: shardType Basic (the default) has one replica; set shardType Raft, which also converts
+                    existing data
                   fieldPath: .replicas
                 - rule: "!has(self.nodes) || self.nodes == 0 || has(self.group) || self.nodes >= (has(self.replicas) ?
                     self.replicas : 1)"
@@ -1257,8 +1259,11 @@ spec:
                     into a new collection"
                   fieldPath: .partitioning
                 - rule: "(has(self.shardType) ? self.shardType : 'Basic') == (has(oldSelf.shardType) ?
-                    oldSelf.shardType : 'Basic')"
-                  message: "shardType is immutable: copy the objects into a new collection"
+                    oldSelf.shardType : 'Basic') || ((has(oldSelf.shardType) ? oldSelf.shardType :
+                    'Basic') == 'Basic' && (has(self.shardType) ? self.shardType : 'Basic') ==
+                    'Raft')"
+                  message: "shardType can only change from Basic to Raft: keep it (Raft also runs with one replica),
+                    or copy the objects into a new collection"
                   fieldPath: .shardType
                 - rule: "(has(self.grid) ? self.grid : '') == (has(oldSelf.grid) ? oldSelf.grid : '')"
                   message: "grid is immutable: move the objects by backup and restore"

@@ -1388,7 +1388,8 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                       shardType:
-                        description: "Replication protocol. Default: by the class's consistency."
+                        description: "Replication protocol. Default: by the class's consistency. Setting Raft converts
+                          existing Basic data; no other change is possible."
                         type: string
                         enum:
                           - Basic
@@ -1469,7 +1470,7 @@ spec:
                         fieldPath: .assignments
                       - rule: "!has(self.replicas) || self.replicas == 1 || !has(self.shardType) || self.shardType !=
                           'Basic'"
-                        message: shardType Basic has one replica; use Mst or Raft for more
+                        message: shardType Basic has one replica; set shardType Raft, which also converts existing data
                         fieldPath: .replicas
                   maxItems: 32
                   x-kubernetes-list-type: map

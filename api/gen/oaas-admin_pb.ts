@@ -13,7 +13,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file oaas-admin.proto.
  */
 export const file_oaas_admin: GenFile = /*@__PURE__*/
-  fileDesc("ChBvYWFzLWFkbWluLnByb3RvEgRvYWFzIhIKEEdldFN0YXR1c1JlcXVlc3QiuAQKDE1lbWJlclN0YXR1cxISCgpjb2xsZWN0aW9uGAEgASgJEg8KB29yZGluYWwYAiABKA0SJQoLc3RvcmVfc3RhdGUYAyABKA4yEC5vYWFzLlN0b3JlU3RhdGUSFQoNc3RvcmVfbWVzc2FnZRgEIAEoCRITCgtpbmNhcm5hdGlvbhgFIAEoCRIWCg5mb3JtYXRfdmVyc2lvbhgGIAEoDRISCgpnZW5lcmF0aW9uGAcgASgEEhcKD21ldGFfZ2VuZXJhdGlvbhgIIAEoBBIhCgZzaGFyZHMYCSADKAsyES5vYWFzLlNoYXJkU3RhdHVzEhYKDmNhcGFjaXR5X2J5dGVzGAogASgEEhIKCnVzZWRfYnl0ZXMYCyABKAQSFwoPcHJvZ3JhbV92ZXJzaW9uGAwgASgJEhYKDmNvbnRlbnRfZGlnZXN0GA0gASgJEicKCWNvbW1pdHRlZBgOIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMSEAoIaWRlbnRpdHkYDyABKAkSHgoEbWV0YRgQIAEoCzIQLm9hYXMuUmFmdFN0YXR1cxIQCghyZXNpZ25lZBgRIAEoCBISCgpvYmplY3RfaWRzGBIgASgJEhkKEXdhbnRlZF9vYmplY3RfaWRzGBMgASgJEhYKDmVuZm9yY2VzX3J1bGVzGBQgASgIEg8KB2lzX2dyaWQYKCABKAgSJgoHY2xhc3NlcxgpIAMoCzIVLm9hYXMuR3JpZENsYXNzU3RhdHVzInoKD0dyaWRDbGFzc1N0YXR1cxISCgpjb2xsZWN0aW9uGAEgASgJEhAKCHBvc2l0aW9uGAIgASgNEhIKCmdlbmVyYXRpb24YAyABKAQSEgoKb2JqZWN0X2lkcxgEIAEoCRIZChF3YW50ZWRfb2JqZWN0X2lkcxgFIAEoCSK3AgoLU2hhcmRTdGF0dXMSEQoJcGFydGl0aW9uGAEgASgNEh8KBXN0YXRlGAIgASgOMhAub2Fhcy5TaGFyZFN0YXRlEg4KBmxlYWRlchgDIAEoCBIPCgdvYmplY3RzGAQgASgEEg0KBWJ5dGVzGAUgASgEEhUKDWFwcGxpZWRfaW5kZXgYBiABKAQSDwoHbWVzc2FnZRgHIAEoCRIOCgZsYWdfbXMYCCABKAQSHgoEcmFmdBgJIAEoCzIQLm9hYXMuUmFmdFN0YXR1cxIjCgVtb3ZlcxgKIAMoCzIULm9hYXMuU2xvdE1vdmVTdGF0dXMSDwoHdW5oZWFyZBgLIAMoCRIPCgdyZXRpcmVkGAwgASgIEhEKCWluaGVyaXRlZBgNIAMoCRISCgpjb2xsZWN0aW9uGCggASgJIkYKDlNsb3RNb3ZlU3RhdHVzEgoKAmlkGAEgASgEEigKCHByb2dyZXNzGAIgASgOMhYub2Fhcy5TbG90TW92ZVByb2dyZXNzItcBCgpSYWZ0U3RhdHVzEhwKBHJvbGUYASABKA4yDi5vYWFzLlJhZnRSb2xlEgwKBHRlcm0YAiABKAQSDgoGbGVhZGVyGAMgASgJEg4KBnZvdGVycxgEIAMoCRIQCghsZWFybmVycxgFIAMoCRIQCghvdXRnb2luZxgGIAMoCRIUCgxjb21taXRfaW5kZXgYByABKAQSJwoHbWVtYmVycxgIIAMoCzIWLm9hYXMuUmFmdE1lbWJlclN0YXR1cxIaChJyZWFjaGVkX2dlbmVyYXRpb24YCSABKAQicQoQUmFmdE1lbWJlclN0YXR1cxITCgtpbmNhcm5hdGlvbhgBIAEoCRITCgtsYWdfZW50cmllcxgCIAEoBBIOCgZhY3RpdmUYAyABKAgSEQoJY2F1Z2h0X3VwGAQgASgIEhAKCHNuYXBzaG90GAUgASgIIkYKDUZvcm1hdFJlcXVlc3QSEgoKY29sbGVjdGlvbhgBIAEoCRIPCgdvcmRpbmFsGAIgASgNEhAKCGlkZW50aXR5GAMgASgJIiUKDkZvcm1hdFJlc3BvbnNlEhMKC2luY2FybmF0aW9uGAEgASgJIs0ECg5Db2xsZWN0aW9uU3BlYxISCgpjb2xsZWN0aW9uGAEgASgJEg8KB3BhY2thZ2UYAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBIUCgxwYXJ0aXRpb25pbmcYBCABKAkSFAoMaGFzaF92ZXJzaW9uGAUgASgNEicKB21lbWJlcnMYBiADKAsyFi5vYWFzLkNvbGxlY3Rpb25NZW1iZXISLQoKcGFydGl0aW9ucxgHIAMoCzIZLm9hYXMuUGFydGl0aW9uQXNzaWdubWVudBIjCgVzbG90cxgIIAMoCzIULm9hYXMuU2xvdEFzc2lnbm1lbnQSKwoJZnVuY3Rpb25zGAkgAygLMhgub2Fhcy5Db2xsZWN0aW9uRnVuY3Rpb24SMgoHb3B0aW9ucxgKIAMoCzIhLm9hYXMuQ29sbGVjdGlvblNwZWMuT3B0aW9uc0VudHJ5EhIKCnNoYXJkX3R5cGUYCyABKAkSEgoKcGVyc2lzdGVudBgMIAEoCBIQCghkaXNhYmxlZBgNIAEoCBIbChNyZXNvbHZlZF9jbGFzc19qc29uGA4gASgJEhMKC21ldGFfdm90ZXJzGA8gAygEEh0KBW1vdmVzGBAgAygLMg4ub2Fhcy5TbG90TW92ZRISCgpvYmplY3RfaWRzGBEgASgJEhgKBGdyaWQYKCABKAsyCi5vYWFzLkdyaWQSDwoHcmVzdGluZxgpIAEoCBouCgxPcHRpb25zRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASI/CgRHcmlkEiAKB2NsYXNzZXMYASADKAsyDy5vYWFzLkdyaWRDbGFzcxIVCg1uZXh0X3Bvc2l0aW9uGAIgASgNIrcBCglHcmlkQ2xhc3MSEAoIcG9zaXRpb24YASABKA0SIgoEc3BlYxgCIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMSFQoNd2l0aG91dF96ZW5vaBgDIAEoCBINCgVvd25lchgEIAEoCRIaChJkZWxldGVkX3dpdGhfb3duZXIYBSABKAgSFwoPd2FudGVkX3JlcGxpY2FzGAYgASgNEhkKEXdhbnRlZF9zaGFyZF90eXBlGAcgASgJInMKCFNsb3RNb3ZlEgoKAmlkGAEgASgEEgwKBGZyb20YAiABKA0SCgoCdG8YAyABKA0SHQoFc2xvdHMYBCADKAsyDi5vYWFzLlNsb3RTcGFuEiIKBXN0YXRlGAUgASgOMhMub2Fhcy5TbG90TW92ZVN0YXRlIicKCFNsb3RTcGFuEg0KBWZpcnN0GAEgASgNEgwKBGxhc3QYAiABKA0igQEKEENvbGxlY3Rpb25NZW1iZXISCgoCaWQYASABKAQSEwoLZW52aXJvbm1lbnQYAiABKAkSDwoHb3JkaW5hbBgDIAEoDRITCgtpbmNhcm5hdGlvbhgEIAEoCRIUCgxsaW5rX2FkZHJlc3MYBSABKAkSEAoIZGF0YV91cmwYBiABKAki9QEKE1BhcnRpdGlvbkFzc2lnbm1lbnQSEQoJcGFydGl0aW9uGAEgASgNEg8KB21lbWJlcnMYAiADKAQSDwoHZm91bmRlZBgDIAEoBBIQCghmb3VuZGVycxgEIAMoCRIRCgl1bnNsb3R0ZWQYBSABKAgSEAoIcmV0aXJpbmcYBiADKAQSDwoHcmV0aXJlZBgHIAMoCRIzCgVzaW5jZRgIIAMoCzIkLm9hYXMuUGFydGl0aW9uQXNzaWdubWVudC5TaW5jZUVudHJ5GiwKClNpbmNlRW50cnkSCwoDa2V5GAEgASgEEg0KBXZhbHVlGAIgASgEOgI4ASJACg5TbG90QXNzaWdubWVudBINCgVmaXJzdBgBIAEoDRIMCgRsYXN0GAIgASgNEhEKCXBhcnRpdGlvbhgDIAEoDSKJBAoSQ29sbGVjdGlvbkZ1bmN0aW9uEgwKBG5hbWUYASABKAkSCwoDdXJsGAIgASgJEhEKCXN0YXRlbGVzcxgDIAEoCBIPCgdzdGFuZGJ5GAQgASgIEhQKDGFjdGl2ZV9ncm91cBgFIAMoBBIQCghkaXNhYmxlZBgGIAEoCBIOCgZhY2Nlc3MYByABKAkSEgoKdGltZW91dF9tcxgIIAEoDRIRCglpbW11dGFibGUYCSABKAgSEwoLY29uY3VycmVuY3kYCiABKAkSGgoScmVzdWx0X3R0bF9zZWNvbmRzGAsgASgNEj8KDGRlZmF1bHRfYXJncxgMIAMoCzIpLm9hYXMuQ29sbGVjdGlvbkZ1bmN0aW9uLkRlZmF1bHRBcmdzRW50cnkSFwoPbWF4X2NvbmN1cnJlbmN5GA0gASgNEhUKDWRlZmF1bHRfcm91dGUYDiABKAgSEQoJY29uZGl0aW9uGA8gASgJEhAKCHByb3RvY29sGBAgASgJEg0KBW1hY3JvGBEgASgJEg8KB2J1aWx0aW4YEiABKAkSFwoPd2FrZV90aW1lb3V0X21zGBMgASgNEhAKCGV4dGVybmFsGBQgASgIEg8KB2R1cmFibGUYFSABKAgaMgoQRGVmYXVsdEFyZ3NFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIlMKDlByb3Bvc2VSZXF1ZXN0EhsKE2V4cGVjdGVkX2dlbmVyYXRpb24YASABKAQSJAoGd2FudGVkGAIgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIlCg9Qcm9wb3NlUmVzcG9uc2USEgoKZ2VuZXJhdGlvbhgBIAEoBCIyCgxBcHBseVJlcXVlc3QSIgoEc3BlYxgBIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMiIwoNQXBwbHlSZXNwb25zZRISCgpnZW5lcmF0aW9uGAEgASgEIjIKDEFkb3B0UmVxdWVzdBIiCgRzcGVjGAEgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIjCg1BZG9wdFJlc3BvbnNlEhIKCmdlbmVyYXRpb24YASABKAQiEgoQR2V0U2VydmVkUmVxdWVzdCI3ChFHZXRTZXJ2ZWRSZXNwb25zZRIiCgRzcGVjGAEgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIgCg1SZXNpZ25SZXF1ZXN0Eg8KB3NlY29uZHMYASABKA0iEAoOUmVzaWduUmVzcG9uc2UqiQEKClN0b3JlU3RhdGUSGwoXU1RPUkVfU1RBVEVfVU5TUEVDSUZJRUQQABIVChFTVE9SRV9TVEFURV9FTVBUWRABEhUKEVNUT1JFX1NUQVRFX1JFQURZEAISFwoTU1RPUkVfU1RBVEVfRk9SRUlHThADEhcKE1NUT1JFX1NUQVRFX1JFRlVTRUQQBCqQAQoKU2hhcmRTdGF0ZRIbChdTSEFSRF9TVEFURV9VTlNQRUNJRklFRBAAEhgKFFNIQVJEX1NUQVRFX1NUQVJUSU5HEAESFQoRU0hBUkRfU1RBVEVfUkVBRFkQAhIWChJTSEFSRF9TVEFURV9GQUlMRUQQAxIcChhTSEFSRF9TVEFURV9TVE9SQUdFX0ZVTEwQBCrYAQoQU2xvdE1vdmVQcm9ncmVzcxIiCh5TTE9UX01PVkVfUFJPR1JFU1NfVU5TUEVDSUZJRUQQABIeChpTTE9UX01PVkVfUFJPR1JFU1NfQ09QWUlORxABEh0KGVNMT1RfTU9WRV9QUk9HUkVTU19DT1BJRUQQAhIfChtTTE9UX01PVkVfUFJPR1JFU1NfQ1VUX09WRVIQAxIgChxTTE9UX01PVkVfUFJPR1JFU1NfQUNUSVZBVEVEEAQSHgoaU0xPVF9NT1ZFX1BST0dSRVNTX0NMRUFORUQQBSpqCghSYWZ0Um9sZRIZChVSQUZUX1JPTEVfVU5TUEVDSUZJRUQQABIWChJSQUZUX1JPTEVfRk9MTE9XRVIQARIUChBSQUZUX1JPTEVfTEVBREVSEAISFQoRUkFGVF9ST0xFX0xFQVJORVIQAyqKAQoNU2xvdE1vdmVTdGF0ZRIfChtTTE9UX01PVkVfU1RBVEVfVU5TUEVDSUZJRUQQABIbChdTTE9UX01PVkVfU1RBVEVfQ09QWUlORxABEhwKGFNMT1RfTU9WRV9TVEFURV9DVVRfT1ZFUhACEh0KGVNMT1RfTU9WRV9TVEFURV9BQ1RJVkFURUQQAzLFAwoJT2RnbUFkbWluEjcKCUdldFN0YXR1cxIWLm9hYXMuR2V0U3RhdHVzUmVxdWVzdBoSLm9hYXMuTWVtYmVyU3RhdHVzEjsKC1dhdGNoU3RhdHVzEhYub2Fhcy5HZXRTdGF0dXNSZXF1ZXN0GhIub2Fhcy5NZW1iZXJTdGF0dXMwARIzCgZGb3JtYXQSEy5vYWFzLkZvcm1hdFJlcXVlc3QaFC5vYWFzLkZvcm1hdFJlc3BvbnNlEjYKB1Byb3Bvc2USFC5vYWFzLlByb3Bvc2VSZXF1ZXN0GhUub2Fhcy5Qcm9wb3NlUmVzcG9uc2USMAoFQWRvcHQSEi5vYWFzLkFkb3B0UmVxdWVzdBoTLm9hYXMuQWRvcHRSZXNwb25zZRIwCgVBcHBseRISLm9hYXMuQXBwbHlSZXF1ZXN0GhMub2Fhcy5BcHBseVJlc3BvbnNlEjwKCUdldFNlcnZlZBIWLm9hYXMuR2V0U2VydmVkUmVxdWVzdBoXLm9hYXMuR2V0U2VydmVkUmVzcG9uc2USMwoGUmVzaWduEhMub2Fhcy5SZXNpZ25SZXF1ZXN0GhQub2Fhcy5SZXNpZ25SZXNwb25zZWIGcHJvdG8z");
+  fileDesc("ChBvYWFzLWFkbWluLnByb3RvEgRvYWFzIhIKEEdldFN0YXR1c1JlcXVlc3Qi0AQKDE1lbWJlclN0YXR1cxISCgpjb2xsZWN0aW9uGAEgASgJEg8KB29yZGluYWwYAiABKA0SJQoLc3RvcmVfc3RhdGUYAyABKA4yEC5vYWFzLlN0b3JlU3RhdGUSFQoNc3RvcmVfbWVzc2FnZRgEIAEoCRITCgtpbmNhcm5hdGlvbhgFIAEoCRIWCg5mb3JtYXRfdmVyc2lvbhgGIAEoDRISCgpnZW5lcmF0aW9uGAcgASgEEhcKD21ldGFfZ2VuZXJhdGlvbhgIIAEoBBIhCgZzaGFyZHMYCSADKAsyES5vYWFzLlNoYXJkU3RhdHVzEhYKDmNhcGFjaXR5X2J5dGVzGAogASgEEhIKCnVzZWRfYnl0ZXMYCyABKAQSFwoPcHJvZ3JhbV92ZXJzaW9uGAwgASgJEhYKDmNvbnRlbnRfZGlnZXN0GA0gASgJEicKCWNvbW1pdHRlZBgOIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMSEAoIaWRlbnRpdHkYDyABKAkSHgoEbWV0YRgQIAEoCzIQLm9hYXMuUmFmdFN0YXR1cxIQCghyZXNpZ25lZBgRIAEoCBISCgpvYmplY3RfaWRzGBIgASgJEhkKEXdhbnRlZF9vYmplY3RfaWRzGBMgASgJEhYKDmVuZm9yY2VzX3J1bGVzGBQgASgIEhYKDmNvbnZlcnRzX2Jhc2ljGBUgASgIEg8KB2lzX2dyaWQYKCABKAgSJgoHY2xhc3NlcxgpIAMoCzIVLm9hYXMuR3JpZENsYXNzU3RhdHVzInoKD0dyaWRDbGFzc1N0YXR1cxISCgpjb2xsZWN0aW9uGAEgASgJEhAKCHBvc2l0aW9uGAIgASgNEhIKCmdlbmVyYXRpb24YAyABKAQSEgoKb2JqZWN0X2lkcxgEIAEoCRIZChF3YW50ZWRfb2JqZWN0X2lkcxgFIAEoCSLjAgoLU2hhcmRTdGF0dXMSEQoJcGFydGl0aW9uGAEgASgNEh8KBXN0YXRlGAIgASgOMhAub2Fhcy5TaGFyZFN0YXRlEg4KBmxlYWRlchgDIAEoCBIPCgdvYmplY3RzGAQgASgEEg0KBWJ5dGVzGAUgASgEEhUKDWFwcGxpZWRfaW5kZXgYBiABKAQSDwoHbWVzc2FnZRgHIAEoCRIOCgZsYWdfbXMYCCABKAQSHgoEcmFmdBgJIAEoCzIQLm9hYXMuUmFmdFN0YXR1cxIjCgVtb3ZlcxgKIAMoCzIULm9hYXMuU2xvdE1vdmVTdGF0dXMSDwoHdW5oZWFyZBgLIAMoCRIPCgdyZXRpcmVkGAwgASgIEhEKCWluaGVyaXRlZBgNIAMoCRIqCgpjb252ZXJzaW9uGA4gASgLMhYub2Fhcy5Db252ZXJzaW9uU3RhdHVzEhIKCmNvbGxlY3Rpb24YKCABKAkiSQoQQ29udmVyc2lvblN0YXR1cxIkCgVzdGF0ZRgBIAEoDjIVLm9hYXMuQ29udmVyc2lvblN0YXRlEg8KB21lc3NhZ2UYAiABKAkiRgoOU2xvdE1vdmVTdGF0dXMSCgoCaWQYASABKAQSKAoIcHJvZ3Jlc3MYAiABKA4yFi5vYWFzLlNsb3RNb3ZlUHJvZ3Jlc3Mi1wEKClJhZnRTdGF0dXMSHAoEcm9sZRgBIAEoDjIOLm9hYXMuUmFmdFJvbGUSDAoEdGVybRgCIAEoBBIOCgZsZWFkZXIYAyABKAkSDgoGdm90ZXJzGAQgAygJEhAKCGxlYXJuZXJzGAUgAygJEhAKCG91dGdvaW5nGAYgAygJEhQKDGNvbW1pdF9pbmRleBgHIAEoBBInCgdtZW1iZXJzGAggAygLMhYub2Fhcy5SYWZ0TWVtYmVyU3RhdHVzEhoKEnJlYWNoZWRfZ2VuZXJhdGlvbhgJIAEoBCJxChBSYWZ0TWVtYmVyU3RhdHVzEhMKC2luY2FybmF0aW9uGAEgASgJEhMKC2xhZ19lbnRyaWVzGAIgASgEEg4KBmFjdGl2ZRgDIAEoCBIRCgljYXVnaHRfdXAYBCABKAgSEAoIc25hcHNob3QYBSABKAgiRgoNRm9ybWF0UmVxdWVzdBISCgpjb2xsZWN0aW9uGAEgASgJEg8KB29yZGluYWwYAiABKA0SEAoIaWRlbnRpdHkYAyABKAkiJQoORm9ybWF0UmVzcG9uc2USEwoLaW5jYXJuYXRpb24YASABKAkizQQKDkNvbGxlY3Rpb25TcGVjEhIKCmNvbGxlY3Rpb24YASABKAkSDwoHcGFja2FnZRgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEhQKDHBhcnRpdGlvbmluZxgEIAEoCRIUCgxoYXNoX3ZlcnNpb24YBSABKA0SJwoHbWVtYmVycxgGIAMoCzIWLm9hYXMuQ29sbGVjdGlvbk1lbWJlchItCgpwYXJ0aXRpb25zGAcgAygLMhkub2Fhcy5QYXJ0aXRpb25Bc3NpZ25tZW50EiMKBXNsb3RzGAggAygLMhQub2Fhcy5TbG90QXNzaWdubWVudBIrCglmdW5jdGlvbnMYCSADKAsyGC5vYWFzLkNvbGxlY3Rpb25GdW5jdGlvbhIyCgdvcHRpb25zGAogAygLMiEub2Fhcy5Db2xsZWN0aW9uU3BlYy5PcHRpb25zRW50cnkSEgoKc2hhcmRfdHlwZRgLIAEoCRISCgpwZXJzaXN0ZW50GAwgASgIEhAKCGRpc2FibGVkGA0gASgIEhsKE3Jlc29sdmVkX2NsYXNzX2pzb24YDiABKAkSEwoLbWV0YV92b3RlcnMYDyADKAQSHQoFbW92ZXMYECADKAsyDi5vYWFzLlNsb3RNb3ZlEhIKCm9iamVjdF9pZHMYESABKAkSGAoEZ3JpZBgoIAEoCzIKLm9hYXMuR3JpZBIPCgdyZXN0aW5nGCkgASgIGi4KDE9wdGlvbnNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIj8KBEdyaWQSIAoHY2xhc3NlcxgBIAMoCzIPLm9hYXMuR3JpZENsYXNzEhUKDW5leHRfcG9zaXRpb24YAiABKA0itwEKCUdyaWRDbGFzcxIQCghwb3NpdGlvbhgBIAEoDRIiCgRzcGVjGAIgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYxIVCg13aXRob3V0X3plbm9oGAMgASgIEg0KBW93bmVyGAQgASgJEhoKEmRlbGV0ZWRfd2l0aF9vd25lchgFIAEoCBIXCg93YW50ZWRfcmVwbGljYXMYBiABKA0SGQoRd2FudGVkX3NoYXJkX3R5cGUYByABKAkicwoIU2xvdE1vdmUSCgoCaWQYASABKAQSDAoEZnJvbRgCIAEoDRIKCgJ0bxgDIAEoDRIdCgVzbG90cxgEIAMoCzIOLm9hYXMuU2xvdFNwYW4SIgoFc3RhdGUYBSABKA4yEy5vYWFzLlNsb3RNb3ZlU3RhdGUiJwoIU2xvdFNwYW4SDQoFZmlyc3QYASABKA0SDAoEbGFzdBgCIAEoDSKBAQoQQ29sbGVjdGlvbk1lbWJlchIKCgJpZBgBIAEoBBITCgtlbnZpcm9ubWVudBgCIAEoCRIPCgdvcmRpbmFsGAMgASgNEhMKC2luY2FybmF0aW9uGAQgASgJEhQKDGxpbmtfYWRkcmVzcxgFIAEoCRIQCghkYXRhX3VybBgGIAEoCSL1AQoTUGFydGl0aW9uQXNzaWdubWVudBIRCglwYXJ0aXRpb24YASABKA0SDwoHbWVtYmVycxgCIAMoBBIPCgdmb3VuZGVkGAMgASgEEhAKCGZvdW5kZXJzGAQgAygJEhEKCXVuc2xvdHRlZBgFIAEoCBIQCghyZXRpcmluZxgGIAMoBBIPCgdyZXRpcmVkGAcgAygJEjMKBXNpbmNlGAggAygLMiQub2Fhcy5QYXJ0aXRpb25Bc3NpZ25tZW50LlNpbmNlRW50cnkaLAoKU2luY2VFbnRyeRILCgNrZXkYASABKAQSDQoFdmFsdWUYAiABKAQ6AjgBIkAKDlNsb3RBc3NpZ25tZW50Eg0KBWZpcnN0GAEgASgNEgwKBGxhc3QYAiABKA0SEQoJcGFydGl0aW9uGAMgASgNIokEChJDb2xsZWN0aW9uRnVuY3Rpb24SDAoEbmFtZRgBIAEoCRILCgN1cmwYAiABKAkSEQoJc3RhdGVsZXNzGAMgASgIEg8KB3N0YW5kYnkYBCABKAgSFAoMYWN0aXZlX2dyb3VwGAUgAygEEhAKCGRpc2FibGVkGAYgASgIEg4KBmFjY2VzcxgHIAEoCRISCgp0aW1lb3V0X21zGAggASgNEhEKCWltbXV0YWJsZRgJIAEoCBITCgtjb25jdXJyZW5jeRgKIAEoCRIaChJyZXN1bHRfdHRsX3NlY29uZHMYCyABKA0SPwoMZGVmYXVsdF9hcmdzGAwgAygLMikub2Fhcy5Db2xsZWN0aW9uRnVuY3Rpb24uRGVmYXVsdEFyZ3NFbnRyeRIXCg9tYXhfY29uY3VycmVuY3kYDSABKA0SFQoNZGVmYXVsdF9yb3V0ZRgOIAEoCBIRCgljb25kaXRpb24YDyABKAkSEAoIcHJvdG9jb2wYECABKAkSDQoFbWFjcm8YESABKAkSDwoHYnVpbHRpbhgSIAEoCRIXCg93YWtlX3RpbWVvdXRfbXMYEyABKA0SEAoIZXh0ZXJuYWwYFCABKAgSDwoHZHVyYWJsZRgVIAEoCBoyChBEZWZhdWx0QXJnc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiUwoOUHJvcG9zZVJlcXVlc3QSGwoTZXhwZWN0ZWRfZ2VuZXJhdGlvbhgBIAEoBBIkCgZ3YW50ZWQYAiABKAsyFC5vYWFzLkNvbGxlY3Rpb25TcGVjIiUKD1Byb3Bvc2VSZXNwb25zZRISCgpnZW5lcmF0aW9uGAEgASgEIjIKDEFwcGx5UmVxdWVzdBIiCgRzcGVjGAEgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIjCg1BcHBseVJlc3BvbnNlEhIKCmdlbmVyYXRpb24YASABKAQiMgoMQWRvcHRSZXF1ZXN0EiIKBHNwZWMYASABKAsyFC5vYWFzLkNvbGxlY3Rpb25TcGVjIiMKDUFkb3B0UmVzcG9uc2USEgoKZ2VuZXJhdGlvbhgBIAEoBCISChBHZXRTZXJ2ZWRSZXF1ZXN0IjcKEUdldFNlcnZlZFJlc3BvbnNlEiIKBHNwZWMYASABKAsyFC5vYWFzLkNvbGxlY3Rpb25TcGVjIiAKDVJlc2lnblJlcXVlc3QSDwoHc2Vjb25kcxgBIAEoDSIQCg5SZXNpZ25SZXNwb25zZSqJAQoKU3RvcmVTdGF0ZRIbChdTVE9SRV9TVEFURV9VTlNQRUNJRklFRBAAEhUKEVNUT1JFX1NUQVRFX0VNUFRZEAESFQoRU1RPUkVfU1RBVEVfUkVBRFkQAhIXChNTVE9SRV9TVEFURV9GT1JFSUdOEAMSFwoTU1RPUkVfU1RBVEVfUkVGVVNFRBAEKpABCgpTaGFyZFN0YXRlEhsKF1NIQVJEX1NUQVRFX1VOU1BFQ0lGSUVEEAASGAoUU0hBUkRfU1RBVEVfU1RBUlRJTkcQARIVChFTSEFSRF9TVEFURV9SRUFEWRACEhYKElNIQVJEX1NUQVRFX0ZBSUxFRBADEhwKGFNIQVJEX1NUQVRFX1NUT1JBR0VfRlVMTBAEKo0BCg9Db252ZXJzaW9uU3RhdGUSIAocQ09OVkVSU0lPTl9TVEFURV9VTlNQRUNJRklFRBAAEh0KGUNPTlZFUlNJT05fU1RBVEVfQ0hFQ0tJTkcQARIbChdDT05WRVJTSU9OX1NUQVRFX1BBVVNFRBACEhwKGENPTlZFUlNJT05fU1RBVEVfQkxPQ0tFRBADKtgBChBTbG90TW92ZVByb2dyZXNzEiIKHlNMT1RfTU9WRV9QUk9HUkVTU19VTlNQRUNJRklFRBAAEh4KGlNMT1RfTU9WRV9QUk9HUkVTU19DT1BZSU5HEAESHQoZU0xPVF9NT1ZFX1BST0dSRVNTX0NPUElFRBACEh8KG1NMT1RfTU9WRV9QUk9HUkVTU19DVVRfT1ZFUhADEiAKHFNMT1RfTU9WRV9QUk9HUkVTU19BQ1RJVkFURUQQBBIeChpTTE9UX01PVkVfUFJPR1JFU1NfQ0xFQU5FRBAFKmoKCFJhZnRSb2xlEhkKFVJBRlRfUk9MRV9VTlNQRUNJRklFRBAAEhYKElJBRlRfUk9MRV9GT0xMT1dFUhABEhQKEFJBRlRfUk9MRV9MRUFERVIQAhIVChFSQUZUX1JPTEVfTEVBUk5FUhADKooBCg1TbG90TW92ZVN0YXRlEh8KG1NMT1RfTU9WRV9TVEFURV9VTlNQRUNJRklFRBAAEhsKF1NMT1RfTU9WRV9TVEFURV9DT1BZSU5HEAESHAoYU0xPVF9NT1ZFX1NUQVRFX0NVVF9PVkVSEAISHQoZU0xPVF9NT1ZFX1NUQVRFX0FDVElWQVRFRBADMsUDCglPZGdtQWRtaW4SNwoJR2V0U3RhdHVzEhYub2Fhcy5HZXRTdGF0dXNSZXF1ZXN0GhIub2Fhcy5NZW1iZXJTdGF0dXMSOwoLV2F0Y2hTdGF0dXMSFi5vYWFzLkdldFN0YXR1c1JlcXVlc3QaEi5vYWFzLk1lbWJlclN0YXR1czABEjMKBkZvcm1hdBITLm9hYXMuRm9ybWF0UmVxdWVzdBoULm9hYXMuRm9ybWF0UmVzcG9uc2USNgoHUHJvcG9zZRIULm9hYXMuUHJvcG9zZVJlcXVlc3QaFS5vYWFzLlByb3Bvc2VSZXNwb25zZRIwCgVBZG9wdBISLm9hYXMuQWRvcHRSZXF1ZXN0GhMub2Fhcy5BZG9wdFJlc3BvbnNlEjAKBUFwcGx5EhIub2Fhcy5BcHBseVJlcXVlc3QaEy5vYWFzLkFwcGx5UmVzcG9uc2USPAoJR2V0U2VydmVkEhYub2Fhcy5HZXRTZXJ2ZWRSZXF1ZXN0Ghcub2Fhcy5HZXRTZXJ2ZWRSZXNwb25zZRIzCgZSZXNpZ24SEy5vYWFzLlJlc2lnblJlcXVlc3QaFC5vYWFzLlJlc2lnblJlc3BvbnNlYgZwcm90bzM");
 
 /**
  * @generated from message oaas.GetStatusRequest
@@ -154,6 +154,13 @@ export type MemberStatus = Message<"oaas.MemberStatus"> & {
    * @generated from field: bool enforces_rules = 20;
    */
   enforcesRules: boolean;
+
+  /**
+   * It converts a Basic partition that names founders to Raft. False from releases that do not.
+   *
+   * @generated from field: bool converts_basic = 21;
+   */
+  convertsBasic: boolean;
 
   /**
    * It was started as a member of a grid. False from releases that know no grids.
@@ -308,6 +315,13 @@ export type ShardStatus = Message<"oaas.ShardStatus"> & {
   inherited: string[];
 
   /**
+   * Basic, while its owner converts it to Raft. A converted partition reports `raft` instead.
+   *
+   * @generated from field: oaas.ConversionStatus conversion = 14;
+   */
+  conversion?: ConversionStatus | undefined;
+
+  /**
    * On a member of a grid: the class of this partition.
    *
    * @generated from field: string collection = 40;
@@ -321,6 +335,30 @@ export type ShardStatus = Message<"oaas.ShardStatus"> & {
  */
 export const ShardStatusSchema: GenMessage<ShardStatus> = /*@__PURE__*/
   messageDesc(file_oaas_admin, 3);
+
+/**
+ * @generated from message oaas.ConversionStatus
+ */
+export type ConversionStatus = Message<"oaas.ConversionStatus"> & {
+  /**
+   * @generated from field: oaas.ConversionState state = 1;
+   */
+  state: ConversionState;
+
+  /**
+   * Why it is blocked.
+   *
+   * @generated from field: string message = 2;
+   */
+  message: string;
+};
+
+/**
+ * Describes the message oaas.ConversionStatus.
+ * Use `create(ConversionStatusSchema)` to create a new message.
+ */
+export const ConversionStatusSchema: GenMessage<ConversionStatus> = /*@__PURE__*/
+  messageDesc(file_oaas_admin, 4);
 
 /**
  * @generated from message oaas.SlotMoveStatus
@@ -344,7 +382,7 @@ export type SlotMoveStatus = Message<"oaas.SlotMoveStatus"> & {
  * Use `create(SlotMoveStatusSchema)` to create a new message.
  */
 export const SlotMoveStatusSchema: GenMessage<SlotMoveStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 4);
+  messageDesc(file_oaas_admin, 5);
 
 /**
  * One replica of a Raft group as it knows itself. Members are named by their incarnation.
@@ -413,7 +451,7 @@ export type RaftStatus = Message<"oaas.RaftStatus"> & {
  * Use `create(RaftStatusSchema)` to create a new message.
  */
 export const RaftStatusSchema: GenMessage<RaftStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 5);
+  messageDesc(file_oaas_admin, 6);
 
 /**
  * A member as its group's leader sees it.
@@ -460,7 +498,7 @@ export type RaftMemberStatus = Message<"oaas.RaftMemberStatus"> & {
  * Use `create(RaftMemberStatusSchema)` to create a new message.
  */
 export const RaftMemberStatusSchema: GenMessage<RaftMemberStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 6);
+  messageDesc(file_oaas_admin, 7);
 
 /**
  * @generated from message oaas.FormatRequest
@@ -489,7 +527,7 @@ export type FormatRequest = Message<"oaas.FormatRequest"> & {
  * Use `create(FormatRequestSchema)` to create a new message.
  */
 export const FormatRequestSchema: GenMessage<FormatRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 7);
+  messageDesc(file_oaas_admin, 8);
 
 /**
  * @generated from message oaas.FormatResponse
@@ -506,7 +544,7 @@ export type FormatResponse = Message<"oaas.FormatResponse"> & {
  * Use `create(FormatResponseSchema)` to create a new message.
  */
 export const FormatResponseSchema: GenMessage<FormatResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 8);
+  messageDesc(file_oaas_admin, 9);
 
 /**
  * The content of a generation: everything that a member needs to serve.
@@ -635,7 +673,7 @@ export type CollectionSpec = Message<"oaas.CollectionSpec"> & {
  * Use `create(CollectionSpecSchema)` to create a new message.
  */
 export const CollectionSpecSchema: GenMessage<CollectionSpec> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 9);
+  messageDesc(file_oaas_admin, 10);
 
 /**
  * The classes that share the members of one generation.
@@ -664,7 +702,7 @@ export type Grid = Message<"oaas.Grid"> & {
  * Use `create(GridSchema)` to create a new message.
  */
 export const GridSchema: GenMessage<Grid> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 10);
+  messageDesc(file_oaas_admin, 11);
 
 /**
  * @generated from message oaas.GridClass
@@ -720,7 +758,7 @@ export type GridClass = Message<"oaas.GridClass"> & {
  * Use `create(GridClassSchema)` to create a new message.
  */
 export const GridClassSchema: GenMessage<GridClass> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 11);
+  messageDesc(file_oaas_admin, 12);
 
 /**
  * Slots that go from one partition to another, with everything that is in them.
@@ -763,7 +801,7 @@ export type SlotMove = Message<"oaas.SlotMove"> & {
  * Use `create(SlotMoveSchema)` to create a new message.
  */
 export const SlotMoveSchema: GenMessage<SlotMove> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 12);
+  messageDesc(file_oaas_admin, 13);
 
 /**
  * Slots first..last, both included.
@@ -787,7 +825,7 @@ export type SlotSpan = Message<"oaas.SlotSpan"> & {
  * Use `create(SlotSpanSchema)` to create a new message.
  */
 export const SlotSpanSchema: GenMessage<SlotSpan> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 13);
+  messageDesc(file_oaas_admin, 14);
 
 /**
  * Everybody who holds a replica, shall hold one, or is to be reached until it holds none any more.
@@ -835,7 +873,7 @@ export type CollectionMember = Message<"oaas.CollectionMember"> & {
  * Use `create(CollectionMemberSchema)` to create a new message.
  */
 export const CollectionMemberSchema: GenMessage<CollectionMember> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 14);
+  messageDesc(file_oaas_admin, 15);
 
 /**
  * @generated from message oaas.PartitionAssignment
@@ -867,6 +905,7 @@ export type PartitionAssignment = Message<"oaas.PartitionAssignment"> & {
   /**
    * Raft: incarnations of the members that the group was founded with; never changed. One of them
    * that never had the replica begins with these as voters; everybody else joins.
+   * Basic: the owner's incarnation once it shall convert the partition to Raft, otherwise empty.
    *
    * @generated from field: repeated string founders = 4;
    */
@@ -909,7 +948,7 @@ export type PartitionAssignment = Message<"oaas.PartitionAssignment"> & {
  * Use `create(PartitionAssignmentSchema)` to create a new message.
  */
 export const PartitionAssignmentSchema: GenMessage<PartitionAssignment> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 15);
+  messageDesc(file_oaas_admin, 16);
 
 /**
  * @generated from message oaas.SlotAssignment
@@ -936,7 +975,7 @@ export type SlotAssignment = Message<"oaas.SlotAssignment"> & {
  * Use `create(SlotAssignmentSchema)` to create a new message.
  */
 export const SlotAssignmentSchema: GenMessage<SlotAssignment> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 16);
+  messageDesc(file_oaas_admin, 17);
 
 /**
  * @generated from message oaas.CollectionFunction
@@ -1080,7 +1119,7 @@ export type CollectionFunction = Message<"oaas.CollectionFunction"> & {
  * Use `create(CollectionFunctionSchema)` to create a new message.
  */
 export const CollectionFunctionSchema: GenMessage<CollectionFunction> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 17);
+  messageDesc(file_oaas_admin, 18);
 
 /**
  * @generated from message oaas.ProposeRequest
@@ -1102,7 +1141,7 @@ export type ProposeRequest = Message<"oaas.ProposeRequest"> & {
  * Use `create(ProposeRequestSchema)` to create a new message.
  */
 export const ProposeRequestSchema: GenMessage<ProposeRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 18);
+  messageDesc(file_oaas_admin, 19);
 
 /**
  * @generated from message oaas.ProposeResponse
@@ -1119,7 +1158,7 @@ export type ProposeResponse = Message<"oaas.ProposeResponse"> & {
  * Use `create(ProposeResponseSchema)` to create a new message.
  */
 export const ProposeResponseSchema: GenMessage<ProposeResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 19);
+  messageDesc(file_oaas_admin, 20);
 
 /**
  * @generated from message oaas.ApplyRequest
@@ -1136,7 +1175,7 @@ export type ApplyRequest = Message<"oaas.ApplyRequest"> & {
  * Use `create(ApplyRequestSchema)` to create a new message.
  */
 export const ApplyRequestSchema: GenMessage<ApplyRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 20);
+  messageDesc(file_oaas_admin, 21);
 
 /**
  * @generated from message oaas.ApplyResponse
@@ -1153,7 +1192,7 @@ export type ApplyResponse = Message<"oaas.ApplyResponse"> & {
  * Use `create(ApplyResponseSchema)` to create a new message.
  */
 export const ApplyResponseSchema: GenMessage<ApplyResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 21);
+  messageDesc(file_oaas_admin, 22);
 
 /**
  * @generated from message oaas.AdoptRequest
@@ -1170,7 +1209,7 @@ export type AdoptRequest = Message<"oaas.AdoptRequest"> & {
  * Use `create(AdoptRequestSchema)` to create a new message.
  */
 export const AdoptRequestSchema: GenMessage<AdoptRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 22);
+  messageDesc(file_oaas_admin, 23);
 
 /**
  * @generated from message oaas.AdoptResponse
@@ -1187,7 +1226,7 @@ export type AdoptResponse = Message<"oaas.AdoptResponse"> & {
  * Use `create(AdoptResponseSchema)` to create a new message.
  */
 export const AdoptResponseSchema: GenMessage<AdoptResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 23);
+  messageDesc(file_oaas_admin, 24);
 
 /**
  * @generated from message oaas.GetServedRequest
@@ -1200,7 +1239,7 @@ export type GetServedRequest = Message<"oaas.GetServedRequest"> & {
  * Use `create(GetServedRequestSchema)` to create a new message.
  */
 export const GetServedRequestSchema: GenMessage<GetServedRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 24);
+  messageDesc(file_oaas_admin, 25);
 
 /**
  * @generated from message oaas.GetServedResponse
@@ -1219,7 +1258,7 @@ export type GetServedResponse = Message<"oaas.GetServedResponse"> & {
  * Use `create(GetServedResponseSchema)` to create a new message.
  */
 export const GetServedResponseSchema: GenMessage<GetServedResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 25);
+  messageDesc(file_oaas_admin, 26);
 
 /**
  * @generated from message oaas.ResignRequest
@@ -1238,7 +1277,7 @@ export type ResignRequest = Message<"oaas.ResignRequest"> & {
  * Use `create(ResignRequestSchema)` to create a new message.
  */
 export const ResignRequestSchema: GenMessage<ResignRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 26);
+  messageDesc(file_oaas_admin, 27);
 
 /**
  * @generated from message oaas.ResignResponse
@@ -1251,7 +1290,7 @@ export type ResignResponse = Message<"oaas.ResignResponse"> & {
  * Use `create(ResignResponseSchema)` to create a new message.
  */
 export const ResignResponseSchema: GenMessage<ResignResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 27);
+  messageDesc(file_oaas_admin, 28);
 
 /**
  * @generated from enum oaas.StoreState
@@ -1342,6 +1381,48 @@ export const ShardStateSchema: GenEnum<ShardState> = /*@__PURE__*/
   enumDesc(file_oaas_admin, 1);
 
 /**
+ * @generated from enum oaas.ConversionState
+ */
+export const ConversionState = {
+  /**
+   * @generated from enum value: CONVERSION_STATE_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED: 0,
+
+  /**
+   * The partition serves while its records are verified.
+   *
+   * @generated from enum value: CONVERSION_STATE_CHECKING = 1;
+   */
+  CHECKING: 1,
+
+  /**
+   * Writes wait while its records are rewritten.
+   *
+   * @generated from enum value: CONVERSION_STATE_PAUSED = 2;
+   */
+  PAUSED: 2,
+
+  /**
+   * The last attempt has failed, and another one follows.
+   *
+   * @generated from enum value: CONVERSION_STATE_BLOCKED = 3;
+   */
+  BLOCKED: 3,
+} as const;
+
+/**
+ * @generated from enum oaas.ConversionState
+ */
+export type ConversionState = (typeof ConversionState)[keyof typeof ConversionState] | UnknownEnum;
+
+/**
+ * Describes the enum oaas.ConversionState.
+ */
+export const ConversionStateSchema: GenEnum<ConversionState> = /*@__PURE__*/
+  enumDesc(file_oaas_admin, 2);
+
+/**
  * As the partition that gives the slots away knows it, durably from CUT_OVER on. Of Mst the replicas
  * of the other partition say how far they are, up to ACTIVATED: everything is here; then those that
  * gave the slots away that they are CLEANED.
@@ -1401,7 +1482,7 @@ export type SlotMoveProgress = (typeof SlotMoveProgress)[keyof typeof SlotMovePr
  * Describes the enum oaas.SlotMoveProgress.
  */
 export const SlotMoveProgressSchema: GenEnum<SlotMoveProgress> = /*@__PURE__*/
-  enumDesc(file_oaas_admin, 2);
+  enumDesc(file_oaas_admin, 3);
 
 /**
  * @generated from enum oaas.RaftRole
@@ -1439,7 +1520,7 @@ export type RaftRole = (typeof RaftRole)[keyof typeof RaftRole] | UnknownEnum;
  * Describes the enum oaas.RaftRole.
  */
 export const RaftRoleSchema: GenEnum<RaftRole> = /*@__PURE__*/
-  enumDesc(file_oaas_admin, 3);
+  enumDesc(file_oaas_admin, 4);
 
 /**
  * How far the generation lets a move go. Each next one is a generation of its own; after ACTIVATED,
@@ -1487,7 +1568,7 @@ export type SlotMoveState = (typeof SlotMoveState)[keyof typeof SlotMoveState] |
  * Describes the enum oaas.SlotMoveState.
  */
 export const SlotMoveStateSchema: GenEnum<SlotMoveState> = /*@__PURE__*/
-  enumDesc(file_oaas_admin, 4);
+  enumDesc(file_oaas_admin, 5);
 
 /**
  * @generated from service oaas.OdgmAdmin

@@ -37,6 +37,9 @@ export const FULLY_REPLICATED = "FullyReplicated";
 /** OdgmCollection: partitions or slots are moving. */
 export const REBALANCING = "Rebalancing";
 
+/** OdgmCollection: Basic data is being converted to Raft. Present only while it is true. */
+export const CONVERTING = "Converting";
+
 /** Environment: its API server answers. */
 export const REACHABLE = "Reachable";
 /** Environment: an operator of a known version works there. */

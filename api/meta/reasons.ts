@@ -18,6 +18,7 @@ export const REASONS = {
   WaitingForData: "WaitingForData",
   Formatting: "Formatting",
   Moving: "Moving",
+  Converting: "Converting",
   Draining: "Draining",
   Deleting: "Deleting",
   Resyncing: "Resyncing",
@@ -48,6 +49,7 @@ export const REASONS = {
   RollbackBlocked: "RollbackBlocked",
   // Data trouble.
   IdentityLost: "IdentityLost",
+  ConversionBlocked: "ConversionBlocked",
   StorageFull: "StorageFull",
   StoreSuspect: "StoreSuspect",
   ClockSkew: "ClockSkew",
@@ -86,6 +88,7 @@ export const REASONS = {
   DataRetained: "DataRetained",
   DataDeleted: "DataDeleted",
   Restored: "Restored",
+  Converted: "Converted",
   AttachmentRevoked: "AttachmentRevoked",
   ForceDeleted: "ForceDeleted",
   NotForceDeleted: "NotForceDeleted",

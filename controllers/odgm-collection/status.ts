@@ -21,6 +21,8 @@ import type { Observed } from "./plan/observed.ts";
 import type { CollectionPlan } from "./plan/plan.ts";
 import { slotsLeft, slotsToMove } from "./plan/slots.ts";
 import { podSelector } from "./render.ts";
+import type { ConversionEvent } from "./status/conversion.ts";
+import { conversionConditions, conversionEvents } from "./status/conversion.ts";
 import type { Summary } from "./status/partitions.ts";
 import { summarize } from "./status/partitions.ts";
 import { protectionConditions } from "./status/protection.ts";
@@ -112,23 +114,32 @@ function work(
     if (length === 0) return undefined;
     return { reason: REASONS.Progressing, message: `${length} data pods are being stopped` };
   }
+  if (plan.conversion?.isBusy === true) return plan.conversion;
   if (plan.progress !== undefined) return plan.progress;
   if (data.status !== "True" && data.reason !== REASONS.StorageFull) return data;
   const moves = rebalancing(plan, summary);
   if (moves.status === "True") return moves;
-  if (!isOutdated(observed)) return undefined;
+  if (!isOutdated(observed)) return plan.conversion;
   return { reason: REASONS.Progressing, message: "pods are being restarted one by one" };
 }
 
 /** Whether every replica of every partition serves. */
 function fullyReplicated(
   observed: Observed,
+  plan: CollectionPlan,
   data: ConditionDraft,
   summary: Summary,
 ): ConditionDraft {
   const type = conditions.FULLY_REPLICATED;
   if (data.status !== "True") return { ...data, type };
   const { replicas } = effectiveOdgmCollection(observed.collection.spec);
+  const few = plan.groups.filter((group) => !group.empty && group.replicas.length < replicas);
+  if (plan.committed !== undefined && few.length > 0) {
+    const counts = `${few.length} of ${summary.total} partitions`;
+    const message = `${counts} have fewer than ${replicas} replicas`;
+    const reason = plan.conversion?.reason ?? REASONS.WaitingForData;
+    return { type, status: "False", reason, message };
+  }
   const kept = replicas === 1 ? "its one replica" : `its ${replicas} replicas`;
   if (summary.whole === summary.total)
     return { ...data, type, message: `every partition has ${kept}` };
@@ -214,8 +225,9 @@ function drafts(
   return [
     readyCondition(plan, blocked === undefined ? data : { ...data, ...blocked, status: "False" }),
     data,
-    fullyReplicated(observed, data, summary),
+    fullyReplicated(observed, plan, data, summary),
     rebalancing(plan, summary),
+    ...conversionConditions(observed, plan),
     ...protectionConditions(observed, plan),
     ...(told === undefined
       ? []
@@ -269,7 +281,11 @@ export function computeStatus(
   plan: CollectionPlan,
   outcome?: { readonly kind: string; readonly refusal?: FieldRefusal },
   now?: Date,
-): { readonly fields: CollectionFields; readonly conditions: readonly ConditionDraft[] } {
+): {
+  readonly fields: CollectionFields;
+  readonly conditions: readonly ConditionDraft[];
+  readonly events: readonly ConversionEvent[];
+} {
   const { namespace, name } = observed.collection.metadata;
   const summary = summarize(groupsToTell(observed, plan));
   const { leaders, moving, troubled } = summary;
@@ -300,5 +316,6 @@ export function computeStatus(
       service: collectionNames(namespace, name).service,
     },
     conditions: drafts(observed, plan, { data, summary, isStuck }),
+    events: conversionEvents(observed, plan),
   };
 }

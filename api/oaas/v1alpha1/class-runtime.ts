@@ -75,14 +75,19 @@ export interface ClassRuntime extends KubeResource<ClassRuntimeSpec, ClassRuntim
  *     default: "Hashed",
  *     mend: "ids would be looked for in other partitions; copy the objects into a new class",
  *   },
- *   {field: "collection.shardType", default: "Basic", mend: "copy the objects into a new class"}
+ *   {
+ *     field: "collection.shardType",
+ *     default: "Basic",
+ *     except: {from: "Basic", to: "Raft"},
+ *     mend: "keep it (Raft also runs with one replica), or copy the objects into a new class",
+ *   }
  * ]
  * @x-kubernetes-validations [
  *   {
  *     rule: "!has(self.collection) || !has(self.collection.replicas) || self.collection.replicas \
  *       == 1 || (has(self.collection.shardType) && self.collection.shardType != 'Basic')",
- *     message: "collection.shardType Basic (the default) has one replica; use Mst or Raft for \
- *       more",
+ *     message: "collection.shardType Basic (the default) has one replica; set shardType Raft, \
+ *       which also converts existing data",
  *     fieldPath: ".collection.replicas",
  *   },
  *   {

@@ -36,8 +36,8 @@ export interface CollectionShape {
    */
   readonly grid?: DnsLabel;
   /**
-   * Replication protocol. Basic: one replica. Mst: merging replicas. Raft: a replicated log. Cannot
-   * be changed. Default Basic.
+   * Replication protocol. Basic: one replica. Mst: merging replicas. Raft: a replicated log. Can
+   * only change from Basic to Raft, which converts the data. Default Basic.
    */
   readonly shardType?: ShardType;
   /** How objects are assigned to partitions. Cannot be changed. Default Hashed. */

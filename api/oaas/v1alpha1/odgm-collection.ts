@@ -70,7 +70,12 @@ export interface OdgmCollection extends KubeResource<OdgmCollectionSpec, OdgmCol
  *     default: "Hashed",
  *     mend: "ids would be looked for in other partitions; copy the objects into a new collection",
  *   },
- *   {field: "shardType", default: "Basic", mend: "copy the objects into a new collection"},
+ *   {
+ *     field: "shardType",
+ *     default: "Basic",
+ *     except: {from: "Basic", to: "Raft"},
+ *     mend: "keep it (Raft also runs with one replica), or copy the objects into a new collection",
+ *   },
  *   {field: "grid", default: "", mend: "move the objects by backup and restore"},
  *   {field: "gridOf", default: "", mend: "create another OdgmCollection"},
  *   {field: "storage.provider", default: "Volume", mend: "copy the objects into a new collection"},
@@ -93,7 +98,8 @@ export interface OdgmCollection extends KubeResource<OdgmCollectionSpec, OdgmCol
  *   {
  *     rule: "!has(self.replicas) || self.replicas == 1 || (has(self.shardType) && self.shardType \
  *       != 'Basic')",
- *     message: "shardType Basic (the default) has one replica; use Mst or Raft for more",
+ *     message: "shardType Basic (the default) has one replica; set shardType Raft, which also \
+ *       converts existing data",
  *     fieldPath: ".replicas",
  *   },
  *   {

@@ -223,7 +223,8 @@ export interface OPackageClass extends ClassBody {
  *   {
  *     rule: "!has(self.replicas) || self.replicas == 1 || !has(self.shardType) || self.shardType \
  *       != 'Basic'",
- *     message: "shardType Basic has one replica; use Mst or Raft for more",
+ *     message: "shardType Basic has one replica; set shardType Raft, which also converts \
+ *       existing data",
  *     fieldPath: ".replicas",
  *   },
  * ]
@@ -279,7 +280,10 @@ export interface OPackageDeployment {
    * @maximum 9
    */
   readonly replicas?: Int32;
-  /** Replication protocol. Default: by the class's consistency. */
+  /**
+   * Replication protocol. Default: by the class's consistency. Setting Raft converts existing Basic
+   * data; no other change is possible.
+   */
   readonly shardType?: ShardType;
   /**
    * Members of each partition by id: one entry per partition, in their order. Not served yet:

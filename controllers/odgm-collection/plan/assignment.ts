@@ -17,6 +17,8 @@ import {
 } from "#api/gen/oaas-admin_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
 
+import type { ConversionStep } from "./conversion.ts";
+import { hasBegunConversion, withConversionMarks } from "./conversion.ts";
 import type { RoutedFunction } from "./functions.ts";
 import type { HandoversSeen } from "./handover.ts";
 import { placePartitions } from "./placement.ts";
@@ -41,6 +43,8 @@ export interface WantedCollection {
   readonly objectIds?: "Exact" | "Folded";
   readonly partitions: number;
   readonly shardType: "Basic" | "Mst" | "Raft";
+  /** The next step while Basic data is converted to Raft. Default: wait. */
+  readonly conversion?: ConversionStep | undefined;
   /** Of each partition; 1 for Basic. */
   readonly replicas: number;
   readonly persistent: boolean;
@@ -120,15 +124,34 @@ function placeVoters(
   return voters.sort((a, b) => a.ordinal - b.ordinal).map(({ id }) => id);
 }
 
+/** What the next generation shall be: Basic until every partition is converted to Raft. */
+function whileConverting(
+  current: CollectionSpec | undefined,
+  wanted: WantedCollection,
+): WantedCollection {
+  if (current?.shardType !== "Basic" || wanted.shardType !== "Raft") return wanted;
+  if (wanted.conversion === "finish") return wanted;
+  // No slot may move during a conversion, so further partitions wait for its end.
+  const most = hasBegunConversion(current) ? current.partitions.length : wanted.partitions;
+  const partitions = Math.min(wanted.partitions, most);
+  return { ...wanted, shardType: "Basic", replicas: 1, partitions };
+}
+
+/** Why the data cannot get this shard type; undefined if it has that type or can be converted. */
+function shardTypeProblem(current: CollectionSpec, wanted: string): string | undefined {
+  if (current.shardType === "Basic" && wanted === "Raft") return undefined;
+  if (hasBegunConversion(current)) {
+    return "the conversion of the existing data to Raft has begun and cannot be undone; set Raft";
+  }
+  if (wanted === current.shardType) return undefined;
+  return `the existing data is of type ${current.shardType}; set it back`;
+}
+
 function refusal(
   current: CollectionSpec | undefined,
   wanted: WantedCollection,
 ): Extract<NextGeneration, { kind: "refused" }> | undefined {
   if (current === undefined) return undefined;
-  if (wanted.shardType !== current.shardType) {
-    const message = `the existing data is of type ${current.shardType}; set it back`;
-    return { kind: "refused", path: "shardType", message };
-  }
   const had = current.partitions.length;
   if (wanted.partitions < had) {
     return {
@@ -179,12 +202,17 @@ function refusedLoss(
 /** Computes the next generation. `current` is the meta group's committed one. Pure, repeatable. */
 export function nextGeneration(
   current: CollectionSpec | undefined,
-  wanted: WantedCollection,
+  goal: WantedCollection,
 ): NextGeneration {
+  const message = current && shardTypeProblem(current, goal.shardType);
+  if (message !== undefined) return { kind: "refused", path: "shardType", message };
+  const wanted = whileConverting(current, goal);
   const refused = refusal(current, wanted);
   if (refused !== undefined) return refused;
   const members = placeMembers(current, wanted.members);
-  const partitions = placePartitions({ ...wanted, current, members });
+  const placed = placePartitions({ ...wanted, current, members });
+  const partitions =
+    wanted.shardType === "Basic" ? withConversionMarks(placed, members, wanted.conversion) : placed;
   const areStaying = partitions.every(({ retiring }) => retiring.length === 0);
   const { slots, moves } = nextSlots(current, wanted, areStaying);
   const spec = create(CollectionSpecSchema, {

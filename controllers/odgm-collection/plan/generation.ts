@@ -10,6 +10,7 @@ import { memberAddresses } from "#api/workload/odgm-names.ts";
 import type { FormattedMember, WantedCollection } from "./assignment.ts";
 import { nextGeneration } from "./assignment.ts";
 import type { CollectionCall } from "./calls.ts";
+import type { ConversionPlan } from "./conversion.ts";
 import { routedFunctions } from "./functions.ts";
 import type { GroupSeen } from "./groups.ts";
 import { isWhole } from "./groups.ts";
@@ -34,6 +35,7 @@ export interface GenerationInput {
   readonly leaving: ReadonlySet<number>;
   readonly meta: MetaSeen;
   readonly groups: readonly GroupSeen[];
+  readonly conversion: ConversionPlan | undefined;
 }
 
 /** What is proposed and handed out, or why not. */
@@ -152,6 +154,7 @@ function wantedCollection(
     // New partitions wait for new members, because those of Basic never move afterwards.
     partitions: settled ? effective.partitions : Math.min(effective.partitions, placed),
     shardType: effective.shardType,
+    conversion: input.conversion?.step,
     replicas: effective.replicas,
     persistent: effective.persistent,
     inMemory: effective.inMemory,

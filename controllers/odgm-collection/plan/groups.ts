@@ -105,7 +105,10 @@ export function groupsTold(
     partition,
     members: told.map(({ ordinal }) => BigInt(ordinal)),
   }));
-  const spec = create(CollectionSpecSchema, { shardType, members, partitions });
+  // A partition that is not converted to Raft yet reports no group.
+  const areGroups = [...reports.values()].flat().every(({ shard }) => shard.raft !== undefined);
+  const type = shardType === "Raft" && !areGroups ? "Basic" : shardType;
+  const spec = create(CollectionSpecSchema, { shardType: type, members, partitions });
   const away = [...observed.members].find(([, seen]) => !isServing(seen));
   const why = away === undefined ? "" : `: member ${away[0]} ${memberWord(away[1])}`;
   return groupsSeen(observed, spec, total).map((group) =>

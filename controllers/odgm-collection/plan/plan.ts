@@ -20,6 +20,8 @@ import {
 
 import type { CollectionCall } from "./calls.ts";
 import { durableProblems } from "./functions.ts";
+import type { ConversionPlan } from "./conversion.ts";
+import { planConversion } from "./conversion.ts";
 import { planGeneration } from "./generation.ts";
 import { maySpareUnready } from "./eviction.ts";
 import type { GroupSeen } from "./groups.ts";
@@ -53,6 +55,8 @@ export interface CollectionPlan {
   readonly progress?: { readonly reason: string; readonly message: string };
   /** Newest committed generation, if a voter told it. */
   readonly committed?: CollectionSpec;
+  /** Set while Basic data is converted to Raft. */
+  readonly conversion?: ConversionPlan | undefined;
   /** Every partition as its members tell of it. */
   readonly groups: readonly GroupSeen[];
   /** Nothing is under way and no group lacks a replica: one pod may be evicted. */
@@ -89,7 +93,9 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
   const groups = groupsSeen(observed, committed, effective.partitions);
   const nodes = record === undefined ? undefined : planNodes(observed, record, meta, groups);
   const refusal = lost ?? nodes?.refusal;
+  const conversion = planConversion(observed, committed, effective);
   const stay = {
+    conversion,
     suspended: effective.suspend,
     nodes: nodes?.nodes ?? effective.nodes,
     groups,
@@ -110,11 +116,12 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
   const members = planMembers(observed, nodes.record, effective.nodes, { meta, groups });
   const inTrouble = new Set(members.troubles.map((trouble) => trouble.ordinal));
   const { leaving } = nodes;
-  const generation = planGeneration(observed, { ...members, inTrouble, leaving, meta, groups });
+  const seen = { inTrouble, leaving, meta, groups, conversion };
+  const generation = planGeneration(observed, { ...members, ...seen });
   if (generation.refusal !== undefined) {
     return { ...stay, refusal: generation.refusal, calls: [], troubles: members.troubles };
   }
-  const progress = members.progress ?? generation.progress ?? nodes.progress;
+  const progress = members.progress ?? ifBusy(conversion) ?? generation.progress ?? nodes.progress;
   const areWhole = groups.every(isWhole);
   const isQuiet = progress === undefined && meta.isWhole && areWhole;
   const restarts = nodes.nodes === 0 ? { calls: [] } : planRestart(observed, inTrouble, isQuiet);
@@ -127,9 +134,7 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
     ...restarts.calls,
     ...planGrowth(observed, record),
   ];
-  // A deletion may fail with 409, and no watch event would report that.
-  const isLookedAfter = calls.some(isDeletion) || lacksPods(observed);
-  const wakeAfterMs = isLookedAfter ? LOOK_AGAIN_MS : restarts.wakeAfterMs;
+  const wakeAfterMs = isPolled(observed, calls) ? LOOK_AGAIN_MS : restarts.wakeAfterMs;
   const wakeAtMs = earliest(certificate.wakeAtMs, now, wakeAfterMs);
   // Disks that grow hold up nothing else.
   const told = progress ?? growthProgress(observed, record);
@@ -151,6 +156,16 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
 /** No event that wakes a controller tells why pods are refused. */
 function lacksPods({ set, pods }: Observed): boolean {
   return set !== undefined && pods.length < set.replicas;
+}
+
+/** A deletion may fail with 409, and no watch event would report that. */
+function isPolled(observed: Observed, calls: readonly CollectionCall[]): boolean {
+  return calls.some(isDeletion) || lacksPods(observed);
+}
+
+/** A conversion that waits must not hold up the restarts that it may be waiting for. */
+function ifBusy(conversion: ConversionPlan | undefined): ConversionPlan | undefined {
+  return conversion?.isBusy === true ? conversion : undefined;
 }
 
 function isDeletion({ kind }: CollectionCall): boolean {
@@ -186,7 +201,7 @@ function unsupportedValue(observed: Observed): Refusal | undefined {
     message,
   });
   if (effective.shardType === "Basic" && effective.replicas !== 1) {
-    return refuse("replicas", "Basic has one replica; set 1");
+    return refuse("replicas", "Basic has one replica; set 1, or set shardType Raft to convert it");
   }
   if (effective.inMemory && effective.storage.class !== undefined) {
     return refuse("storage.class", "data in memory has no claims; leave it out");

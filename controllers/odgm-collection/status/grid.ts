@@ -10,10 +10,12 @@ import type { ObservedShared } from "../plan/grid/observed.ts";
 import type { SharedPlan } from "../plan/grid/choose-plan.ts";
 import type { CollectionFields } from "../status.ts";
 import { computeStatus } from "../status.ts";
+import type { ConversionEvent } from "./conversion.ts";
 
 interface Status {
   readonly fields: CollectionFields;
   readonly conditions: readonly ConditionDraft[];
+  readonly events?: readonly ConversionEvent[];
 }
 
 /** Conditions about replicas, which each class reports for itself. */

@@ -141,6 +141,25 @@ describe("planData", () => {
       want: { replicas: 1, shardType: "Basic", problems: [] },
     },
     {
+      name: "Strong alone does not convert Basic data, and the edit that does is told",
+      given: { consistency: "Strong", memory: { replicas: 1, shardType: "Basic" } },
+      want: {
+        replicas: 1,
+        shardType: "Basic",
+        why: expect.arrayContaining([expect.stringContaining("set shardType Raft to convert")]),
+      },
+    },
+    {
+      name: "Raft by name converts Basic data",
+      given: { deployment: { shardType: "Raft" }, memory: { replicas: 1, shardType: "Basic" } },
+      want: { replicas: 3, shardType: "Raft", problems: [] },
+    },
+    {
+      name: "removing the edit keeps Raft and its replicas",
+      given: { memory: { replicas: 3, shardType: "Raft" } },
+      want: { replicas: 3, shardType: "Raft", problems: [] },
+    },
+    {
       name: "maxReplicas limits a plan, which is told",
       given: {
         deployment: { requirements: { availability: "0.999" }, constraints: { maxReplicas: 1 } },
@@ -160,6 +179,16 @@ describe("planData", () => {
     {
       name: "Mst for a class that is Strong",
       given: { consistency: "Strong", deployment: { shardType: "Mst" } },
+      want: ["Invalid spec.deployments[0].shardType"],
+    },
+    {
+      name: "the way back from Raft, as its only problem",
+      given: { deployment: { shardType: "Basic" }, memory: { replicas: 3, shardType: "Raft" } },
+      want: ["Invalid spec.deployments[0].shardType"],
+    },
+    {
+      name: "Mst for Basic data",
+      given: { deployment: { shardType: "Mst" }, memory: { shardType: "Basic" } },
       want: ["Invalid spec.deployments[0].shardType"],
     },
     {

@@ -151,11 +151,25 @@ function shardTypeOf(input: DataInput, replicas: Decision<number>): Decision<Sha
   const why = `shardType ${planned}: ${given}`;
   const there = memory?.shardType;
   if (there === undefined || there === planned) return { value: planned, why, path: cause };
-  return {
-    value: there,
-    why: `shardType ${there}: of the existing data; it cannot be changed to ${planned}`,
-    path: cause,
-  };
+  const change = isConversion(there, planned)
+    ? "set shardType Raft to convert it"
+    : `it cannot be changed to ${planned}`;
+  return { value: there, why: `shardType ${there}: of the existing data; ${change}`, path: cause };
+}
+
+/** The only change of type that existing data can make, and only if the deployment names it. */
+function isConversion(from: ShardType, to: ShardType): boolean {
+  return from === "Basic" && to === "Raft";
+}
+
+/** Why the existing data cannot get this type; undefined if it can, or if there is none. */
+function changeProblem(there: ShardType | undefined, wanted: ShardType): string | undefined {
+  if (there === undefined || there === wanted || isConversion(there, wanted)) return undefined;
+  const fix =
+    there === "Raft" && wanted === "Basic"
+      ? "set Raft, with replicas 1 if one replica is enough"
+      : `set ${there}, or copy the objects into a new class`;
+  return `the existing data is ${there}, and only Basic can be converted, to Raft; ${fix}`;
 }
 
 /** Which type gives this consistency with this many replicas. */
@@ -202,9 +216,12 @@ function problemsOf(
   const { deployment, path, consistency, consistencyPath } = input;
   const found: Problem[] = [];
   if (shard.value === "Basic" && replicas > 1) {
-    const message = "shardType Basic has one replica; use Mst or Raft for more";
+    const message =
+      "shardType Basic has one replica; set shardType Raft, which also converts existing data";
     found.push(invalid(`${path}.replicas`, message));
   }
+  const change = changeProblem(input.memory?.shardType, shard.value);
+  if (change !== undefined) found.push(invalid(`${path}.shardType`, change));
   if (shard.value === "Mst" && (consistency === "Strong" || consistency === "ReadYourWrites")) {
     const message = `Mst cannot give consistency ${consistency} of ${consistencyPath}; use Raft`;
     found.push(invalid(`${path}.shardType`, message));

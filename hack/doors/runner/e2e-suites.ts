@@ -47,6 +47,7 @@ const GUARDING_DATA: readonly E2eSuite[] = [
     about: ["config/operators", "docs/guides/upgrade.md"],
     cluster: "own",
   },
+  { name: "growth", minutes: 4, about: ["workloads/odgm/convert", "controllers/odgm-collection"] },
   { name: "grid", minutes: 7, about: GRID },
   { name: "claim", minutes: 6, about: [...CLAIMS, "docs/guides/volumes.md"] },
   { name: "disaster", minutes: 4, about: BACKUPS },

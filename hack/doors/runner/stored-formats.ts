@@ -24,6 +24,7 @@ export const STORED_FORMATS: readonly string[] = [
   ...inFolder("workloads/platform/kv", "checkpoint-meta", "checkpoint-writer", "segment-log"),
   ...inFolder("workloads/odgm", "storage/data-dir", "archive/partition-file"),
   ...inFolder("workloads/odgm", "raft/commands", "shards/raft/raft-commands"),
+  ...inFolder("workloads/odgm", "convert/records", "raft/state-digest", "shards/raft/raft-records"),
   ...inFolder("workloads/ost", "blocks", "intents", "layout", "superblock"),
   ...inFolder("workloads/ost/volumes", "dirty", "owner", "records", "sealed"),
 ];

@@ -16,13 +16,25 @@ export interface HeldField {
   readonly mend: string;
 }
 
+/** A field that cannot change, or only in one way. */
+export interface ImmutableField extends HeldField {
+  /** The one change of a string that is allowed. */
+  readonly except?: { readonly from: string; readonly to: string };
+}
+
 /** The rules of `@immutable`. */
-export function immutableRules(fields: readonly HeldField[]): readonly Schema[] {
-  return fields.map((held) => ({
-    rule: `${valueOf(held, "self")} == ${valueOf(held, "oldSelf")}`,
-    message: `${held.field} is immutable: ${held.mend}`,
-    fieldPath: `.${held.field}`,
-  }));
+export function immutableRules(fields: readonly ImmutableField[]): readonly Schema[] {
+  return fields.map((held) => {
+    const { field, except, mend } = held;
+    const [now, before] = [valueOf(held, "self"), valueOf(held, "oldSelf")];
+    const allowed = except && ` || (${before} == '${except.from}' && ${now} == '${except.to}')`;
+    const limit = except && `can only change from ${except.from} to ${except.to}`;
+    return {
+      rule: `${now} == ${before}${allowed ?? ""}`,
+      message: `${field} ${limit ?? "is immutable"}: ${mend}`,
+      fieldPath: `.${field}`,
+    };
+  });
 }
 
 /** A quantity that may only grow. */

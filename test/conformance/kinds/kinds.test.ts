@@ -196,6 +196,12 @@ describe("immutable fields", () => {
         ok: false,
         message: refused,
       });
+      if (held.oneWay === undefined) return;
+      expect((await api.update(make(held.oneWay, "unset"), { dryRun: false })).ok).toBe(true);
+      for (const spec of [held.base, held.written, held.set]) {
+        const answer = await api.update(make(spec, "unset"), { dryRun: true });
+        expect(answer).toMatchObject({ ok: false, message: refused });
+      }
     },
   );
 });

@@ -14,6 +14,8 @@ export interface HeldField {
    * written.
    */
   readonly written?: object;
+  /** Spec with the one value that `written` may change to, and that cannot change back. */
+  readonly oneWay?: object;
   /** True for a required field: it cannot be unset. */
   readonly required?: boolean;
 }
@@ -62,9 +64,10 @@ export const heldFields: readonly HeldField[] = [
     kind: "ClassRuntime",
     field: "collection.shardType",
     base: runtime,
-    set: { ...runtime, collection: { shardType: "Raft" } },
-    other: { ...runtime, collection: { shardType: "Mst" } },
+    set: { ...runtime, collection: { shardType: "Mst" } },
+    other: { ...runtime, collection: { shardType: "Raft" } },
     written: { ...runtime, collection: { shardType: "Basic" } },
+    oneWay: { ...runtime, collection: { shardType: "Raft", replicas: 3 } },
   },
   {
     kind: "OdgmCollection",
@@ -86,9 +89,10 @@ export const heldFields: readonly HeldField[] = [
     kind: "OdgmCollection",
     field: "shardType",
     base: collection,
-    set: { ...collection, shardType: "Raft" },
-    other: { ...collection, shardType: "Mst" },
+    set: { ...collection, shardType: "Mst" },
+    other: { ...collection, shardType: "Raft" },
     written: { ...collection, shardType: "Basic" },
+    oneWay: { ...collection, shardType: "Raft", replicas: 3 },
   },
   {
     kind: "OdgmCollection",

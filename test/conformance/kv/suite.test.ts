@@ -196,6 +196,8 @@ describe.each(WAYS)("an engine: $name, values in $where", ({ place, settle }) =>
     await store.commit([put("renewed", "4")]);
     expect(contentOf(store)).toEqual(["renewed=4", "stays=2"]);
     expect([store.get(bytes("gone")), store.get(bytes("stays"))?.index]).toEqual([undefined, 3]);
+    const expiries = [...store.scan(EVERYTHING)].map(({ expiresAtMs }) => expiresAtMs);
+    expect(expiries).toEqual([undefined, future.expiresAtMs]);
     expect(await store.count(EVERYTHING)).toBe(2);
     const absent = { key: bytes("gone"), index: undefined };
     expect(await store.commitIf([absent], [put("other", "5")])).toEqual({ kind: "committed" });

@@ -4,6 +4,7 @@ import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
 import type { WantedCollection } from "#controllers/odgm-collection/plan/assignment.ts";
 import { nextGeneration } from "#controllers/odgm-collection/plan/assignment.ts";
+import { planConversion } from "#controllers/odgm-collection/plan/conversion.ts";
 import { routedFunctions } from "#controllers/odgm-collection/plan/functions.ts";
 import type { GroupSeen } from "#controllers/odgm-collection/plan/groups.ts";
 import { groupsSeen, isWhole } from "#controllers/odgm-collection/plan/groups.ts";
@@ -83,6 +84,7 @@ export class Expander {
     const { committed, groups } = this;
     const { partitions, replicas, leaving = [] } = this.#shape;
     if (committed?.partitions.length !== partitions) return false;
+    if (committed.shardType !== this.#shape.shardType) return false;
     const going = committed.members.filter(({ ordinal }) => leaving.includes(ordinal));
     const isHeld = committed.partitions.some(({ members, retiring }) => {
       return going.some(({ id }) => members.includes(id) || retiring.includes(id));
@@ -121,7 +123,7 @@ export class Expander {
     this.committed = committed;
     const { partitions } = this.#shape;
     // Of all that was observed only the members are looked at.
-    const observed = { members } as unknown as Observed;
+    const observed = { members, pods: [] } as unknown as Observed;
     this.groups = groupsSeen(observed, committed, partitions);
     const next = nextGeneration(committed, this.#wanted(observed, committed));
     if (next.kind === "refused") throw new Error(next.message);
@@ -154,6 +156,7 @@ export class Expander {
       package: "shop",
       partitioning: "Hashed",
       shardType,
+      conversion: planConversion(observed, committed, { shardType, partitions, nodes: 0 })?.step,
       replicas,
       partitions,
       resolvedClassJson,

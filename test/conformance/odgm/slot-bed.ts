@@ -15,6 +15,7 @@ import { makeFolder, startGatewayProgram } from "../gateway/support/process.ts";
 import { explicitClass, writeRoutes } from "../gateway/support/routes.ts";
 import type { Shape } from "./expansion.ts";
 import { Expander } from "./expansion.ts";
+import type { MemberProgram } from "./members.ts";
 import { COLLECTION, GATEWAY, Grid, MEMBER } from "./members.ts";
 import { clearAll } from "./odgm-process.ts";
 
@@ -58,8 +59,8 @@ export class Bed {
     });
   }
 
-  static async make(members: number, shape: Shape): Promise<Bed> {
-    const grid = await Grid.make();
+  static async make(members: number, shape: Shape, program: MemberProgram = {}): Promise<Bed> {
+    const grid = await Grid.make(program);
     await Promise.all(Array.from({ length: members }, (_, ordinal) => grid.start(ordinal)));
     grid.pods.sort((one, two) => one.ordinal - two.ordinal);
     const incarnations = [...(await grid.format())];

@@ -41,7 +41,7 @@ export const INVOCATION_MUTANTS: readonly Mutant[] = [
     id: "effects-of-a-stale-call",
     breaks: "a call that lost its turn changes the object behind the back of the newest one",
     file: MACHINE,
-    find: "if (effects !== undefined && isStale(effects.token, place, state)) {",
+    find: "if (effects !== undefined && this.isStale(effects.token, place, state)) {",
     replace: 'if (effects !== undefined && place === "") {',
     killers: [LEAVES],
   },

@@ -10,7 +10,7 @@ import type {
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
 import { objectIdsOf } from "#api/workload/object-ids.ts";
-import { PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
+import { isRaftPartition, PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
 import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
 import { slotSet } from "#workloads/core/grid/moves/index.ts";
 import type { GroupId } from "#workloads/core/grid/raft/index.ts";
@@ -20,7 +20,8 @@ import type { Store } from "#workloads/core/grid/store/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";
-import { replicasOf, retiringOf } from "../meta/replicas.ts";
+import { Conversions } from "../convert/conversions.ts";
+import { assignmentOf, replicasOf, retiringOf } from "../meta/replicas.ts";
 import { contentDigest } from "../meta/spec.ts";
 import type { GroupHost } from "../raft/host.ts";
 import { BasicShard } from "../shards/basic/basic-shard.ts";
@@ -84,6 +85,7 @@ export class ServedCollection {
   readonly #shards = new Map<number, Shard>();
   readonly #raftShards = new Map<number, RaftShard>();
   readonly #mstShards: MstShards;
+  readonly #conversions: Conversions;
   #spec: CollectionSpec;
   #digest: string;
   #owners: readonly Owner[] = [];
@@ -101,6 +103,7 @@ export class ServedCollection {
     this.#digest = "";
     const isDamaged = (): boolean => host.groups.damage !== undefined;
     this.#mstShards = new MstShards({ ...host, node: host.incarnation, isDamaged });
+    this.#conversions = new Conversions(host);
     this.apply(spec);
   }
 
@@ -172,6 +175,7 @@ export class ServedCollection {
   /** Ends what runs by itself. */
   close(): void {
     this.#mstShards.close();
+    this.#conversions.close();
     for (const shard of this.#shards.values()) shard.close();
   }
 
@@ -327,8 +331,8 @@ export class ServedCollection {
     const { ordinal } = this.#host;
     const holders = [member, ...others, ...retiringOf(this.#spec, partition)];
     const isHere = ordinal === undefined || holders.some((replica) => replica.ordinal === ordinal);
-    if (this.#spec.shardType === "Raft") {
-      const shard = this.#raftShardFor(partition, isHere);
+    if (isRaftPartition(this.#spec, partition)) {
+      const shard = this.#convertingShardFor(partition) ?? this.#raftShardFor(partition, isHere);
       if (shard !== undefined) return { kind: "local", shard };
     } else if (isHere) {
       return { kind: "local", shard: this.#shardFor(partition) };
@@ -338,6 +342,28 @@ export class ServedCollection {
       this.#mstShards.leave({ partition, number }, () => this.#mstPart(partition));
     }
     return { kind: "remote", member, others, partition };
+  }
+
+  /** The Basic shard of a partition whose group this member founds, until it is converted. */
+  #convertingShardFor(partition: number): Shard | undefined {
+    const { groups, incarnation, events } = this.#host;
+    const isFounder = assignmentOf(this.#spec, partition)?.founders.join() === incarnation;
+    // A damaged store may have lost the log of a group, whose state must not be taken for Basic's.
+    if (!isFounder || groups.damage !== undefined) return undefined;
+    return this.#conversions.basicShardOf({
+      name: `${this.name}/${partition}`,
+      number: this.#position * PARTITIONS_MAX + partition,
+      served: this.#shards.get(partition),
+      openBasic: () => this.#shardFor(partition),
+      openGroup: () => {
+        const owner = this.#ownerFor(partition);
+        assert(owner.kind === "local", "the founder holds the group that it has just founded");
+        owner.shard.events?.setRules(classEvents(this.#spec, events).rules);
+        this.#owners = this.#owners.with(partition, owner);
+        this.#host.onChange();
+        return owner.shard;
+      },
+    });
   }
 
   /**

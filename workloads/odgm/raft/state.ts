@@ -9,6 +9,7 @@ import { scanWithChanges, shardKey } from "#workloads/core/grid/store/index.ts";
 import type { GroupWriter } from "./group.ts";
 import { copyOf, keyText } from "./keys.ts";
 import type { GroupCommitMember, GroupCommitter } from "./ports.ts";
+import { StateDigest } from "./state-digest.ts";
 
 /** What the state's own record says. */
 export interface StateRecord {
@@ -58,10 +59,6 @@ export interface StateOptions {
  * read there yet. Its own record says up to which entry it is complete; it is written with every
  * commit that holds any of the state, so that store and record never contradict each other. None of
  * it waits for the disk: it can be made again from the log, of which nothing is removed before.
- *
- * The digest is the xor of the hashes of all records, so it does not depend on how the state came
- * about: replicas that hold the same have the same, and the receiver of a snapshot can tell that
- * nothing of it is missing.
  */
 export class GroupState implements GroupWriter, GroupCommitMember {
   readonly number: number;
@@ -72,14 +69,11 @@ export class GroupState implements GroupWriter, GroupCommitMember {
   private writes: StoreWrite[] = [];
   /** What this entry has read last: what is set has nearly always been read just before. */
   private readonly reads = new Map<string, StoreValue | undefined>();
-  /** Room for what is hashed; nothing keeps it. */
-  private scratch = new Uint8Array(1024);
+  private readonly sum: StateDigest;
   private index: LogIndex;
   private unsealed = 0;
   /** Everything up to here is in the store, and on the disk before anything that is added now. */
   durableIndex: LogIndex;
-  bytes: number;
-  digest: bigint;
   /** Hears of the keys of each batch as it becomes durable. */
   follower: ((keys: readonly string[]) => void) | undefined;
 
@@ -88,8 +82,15 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     this.number = options.number;
     const record = this.record();
     this.index = this.durableIndex = record.applied;
-    this.bytes = record.bytes;
-    this.digest = record.digest;
+    this.sum = new StateDigest(options.hasher, record);
+  }
+
+  get bytes(): number {
+    return this.sum.bytes;
+  }
+
+  get digest(): bigint {
+    return this.sum.digest;
   }
 
   /** The record as it is in the store. */
@@ -149,9 +150,9 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     const { committer } = this.options;
     const text = keyText(key);
     const old = this.reads.has(text) ? this.reads.get(text) : this.get(key);
-    if (old !== undefined) this.count(key, old, -1);
+    if (old !== undefined) this.sum.remove(key, old.value);
     const next = value === undefined ? undefined : { value, index };
-    if (next !== undefined) this.count(key, next, 1);
+    if (next !== undefined) this.sum.add(key, next.value);
     const batch = committer.openBatch;
     this.pending.set(text, { key, value: next, batch });
     this.reads.delete(text);
@@ -159,21 +160,6 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     if (keys === undefined) this.batches.set(batch, [text]);
     else keys.push(text);
     this.writes.push({ key, value, index });
-  }
-
-  private count(key: Uint8Array, value: StoreValue, sign: 1 | -1): void {
-    const size = key.byteLength + value.value.byteLength;
-    // The prefix is the replica's own affair.
-    const length = size - 4 + 6;
-    if (length > this.scratch.byteLength) this.scratch = new Uint8Array(2 * length);
-    const hashed = this.scratch;
-    hashed.set(key, 2);
-    const view = new DataView(hashed.buffer);
-    view.setUint16(0, key.byteLength);
-    view.setUint32(2, value.value.byteLength);
-    hashed.set(value.value, 2 + key.byteLength);
-    this.digest ^= this.options.hasher(hashed.subarray(0, length));
-    this.bytes += sign * size;
   }
 
   /**

@@ -24,6 +24,7 @@ import type { Member, StoreView } from "../member/member.ts";
 import type { ProposeOutcome } from "../meta/meta-log.ts";
 import { moveProgressOf } from "../moves/slot-mover.ts";
 import { raftStatusOf } from "../raft/raft-status.ts";
+import { BasicShard } from "../shards/basic/basic-shard.ts";
 import { MstShard } from "../shards/mst/mst-shard.ts";
 import { RaftShard } from "../shards/raft/raft-shard.ts";
 import type { Shard } from "../shards/shard.ts";
@@ -122,6 +123,7 @@ export function statusOf(member: Member, version: string): MemberStatus {
     objectIds: collection?.objectIds ?? "Folded",
     wantedObjectIds: collection?.wantedObjectIds ?? "",
     enforcesRules: true,
+    convertsBasic: true,
     ...(member.committed === undefined ? {} : { committed: member.committed }),
     ...(member.metaStatus === undefined ? {} : { meta: member.metaStatus }),
   });
@@ -162,6 +164,7 @@ function shardStatus(member: Member, shard: Shard, bytesPerObject: number): Shar
     bytes: BigInt(view?.stateBytes ?? Math.round(bytesPerObject * shard.objects)),
     ...(view === undefined ? {} : { raft: raftStatusOf(view) }),
     ...(shard instanceof MstShard ? handoverOf(shard) : {}),
+    ...(shard instanceof BasicShard && shard.conversion ? { conversion: shard.conversion } : {}),
   });
 }
 
@@ -222,6 +225,7 @@ function fingerprint(status: MemberStatus): string {
       moves.map(({ id, progress }) => `${id}:${progress}`),
       groupPrint(raft),
     ]),
+    shards.map(({ conversion }) => [conversion?.state, conversion?.message]),
   ]);
 }
 

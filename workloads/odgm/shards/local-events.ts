@@ -10,6 +10,7 @@ import { isOutboxItem, Outbox, readEvents } from "#workloads/core/grid/events/in
 import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
 import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectWrite, StoreWrite } from "#workloads/core/grid/store/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { OnEvents, ShardEvents } from "./shard-events.ts";
 
@@ -19,6 +20,8 @@ export type EventWrite = Omit<StoreWrite, "index">;
 /** The operations of a Basic or Mst shard that {@link LocalEvents} depends on. */
 export interface LocalEventHost {
   readonly clock: Pick<Clock, "nowMs">;
+  /** Basic only: `refusal` is set once the shard accepts no more writes. */
+  readonly gate?: { readonly refusal: GrpcFailure | undefined; readonly isClosed: boolean };
   /** Returns the index that the shard will assign to the next {@link add}. */
   nextIndex(): number;
   /** Adds the writes to the shard's next commit, as one atomic operation. */
@@ -48,7 +51,6 @@ const NO_WRITES: readonly EventWrite[] = [];
  * Events are stored in the same commit as the write that fires them.
  */
 export class LocalEvents implements ShardEvents {
-  readonly isDeliverer = true;
   readonly reader: OutboxReader;
   readonly #host: LocalEventHost;
   readonly #outbox = new Outbox();
@@ -60,6 +62,10 @@ export class LocalEvents implements ShardEvents {
     this.#host = host;
     this.#outbox.load(reader);
     this.#outbox.setRules(undefined);
+  }
+
+  get isDeliverer(): boolean {
+    return this.#host.gate?.isClosed !== true;
   }
 
   /** True if the outbox holds an event that is undelivered, or delivered but not yet settled. */
@@ -143,7 +149,12 @@ export class LocalEvents implements ShardEvents {
     if (changesPlaces(command)) this.slotsChanged();
   }
 
-  run(command: OutboxCommand, done: (failure: undefined) => void): void {
+  run(command: OutboxCommand, done: (failure: GrpcFailure | undefined) => void): void {
+    const refusal = this.#host.gate?.refusal;
+    if (refusal !== undefined) {
+      done(refusal);
+      return;
+    }
     const buffer = new WriteBuffer(this.reader);
     const at = { index: this.#host.nextIndex(), timeMs: this.#host.clock.nowMs() };
     const hasNew = this.#outbox.run(command, at, buffer, (id) => this.#host.triggersOf(id));
@@ -154,7 +165,7 @@ export class LocalEvents implements ShardEvents {
 
   /** Deletes a damaged outbox record, which cannot be repaired: no other replica has a copy. */
   discard(key: Uint8Array, done: () => void): boolean {
-    if (!isOutboxItem(key)) return false;
+    if (!isOutboxItem(key) || !this.isDeliverer) return false;
     this.#host.add([{ key, value: undefined }]);
     this.#host.whenDurable(done);
     return true;

@@ -62,7 +62,7 @@ export interface ShardSlots extends SlotPlaces {
   readonly reader: RecordReader;
   /** With which slot records of the shard itself go. */
   readonly slotOfRecord: RecordSlots;
-  /** Term of the newest exclusive token that was given out here; 0 if tokens go as records. */
+  /** The last term of the exclusive tokens that do not move as records; 0 if there are none. */
   readonly tokenTerm: number;
   /**
    * Runs the command where writes are decided; `done` is called once, when it is durable.

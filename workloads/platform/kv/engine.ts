@@ -429,8 +429,8 @@ export class LogEngine implements KvEngine {
   }
 
   #alive({ value, index, expiresAtMs }: ReturnType<typeof readSealed>): StoreValue | undefined {
-    const isOver = expiresAtMs !== undefined && expiresAtMs <= this.#parts.timers.nowMs();
-    return isOver ? undefined : { value, index };
+    if (expiresAtMs === undefined) return { value, index };
+    return expiresAtMs <= this.#parts.timers.nowMs() ? undefined : { value, index, expiresAtMs };
   }
 
   #acceptedIndex(key: Uint8Array): number | undefined {

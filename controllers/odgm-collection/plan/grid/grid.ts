@@ -9,6 +9,7 @@ import type { DeletionPolicy, OdgmCollectionSpec, ShardType } from "#api/oaas/v1
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 
 import type { CollectionCall } from "../calls.ts";
+import { hasBegunConversion, planConversion } from "../conversion.ts";
 import type { GenerationInput, GenerationPlan } from "../generation.ts";
 import { behind, planGeneration } from "../generation.ts";
 import type { GroupSeen } from "../groups.ts";
@@ -48,7 +49,10 @@ export function planGrid(
   const planned = plan(view, now, {
     metaSeen: () => ({ ...meta, committed: committed && withAllPartitions(committed) }),
     groupsSeen: () => allGroups(grid),
-    planGeneration: (_view, input) => planGridGeneration(grid, classes, input, now),
+    planGeneration: (_view, input) => ({
+      ...planGridGeneration(grid, classes, input, now),
+      ...conversionProgress(grid),
+    }),
   });
   const refusal = gridRefusal(grid);
   return {
@@ -56,6 +60,22 @@ export function planGrid(
     view: withStatuses(view, (status) => ({ ...status, shards: [] })),
     plan: refusal === undefined ? planned : { ...planned, refusal, calls: [] },
   };
+}
+
+/** A class that is being converted to Raft holds up the restarts and evictions of all pods. */
+function conversionProgress(grid: GridSeen): Pick<GenerationPlan, "progress"> {
+  const { nodes } = effectiveOdgmCollection(grid.observed.collection.spec);
+  for (const entry of entriesOf(grid.meta.committed)) {
+    const { spec, wantedShardType: shardType } = entry;
+    if (spec === undefined || !hasBegunConversion(spec)) continue;
+    const view = classView(grid, { spec: { collection: spec.collection } }, entry);
+    const goal = { shardType, nodes, partitions: spec.partitions.length };
+    const conversion = planConversion(view, spec, goal);
+    if (conversion?.isBusy !== true) continue;
+    const message = `class ${spec.collection}: ${conversion.message}`;
+    return { progress: { reason: conversion.reason, message } };
+  }
+  return {};
 }
 
 function withSpec(observed: Observed, fields: Partial<OdgmCollectionSpec>): Observed {

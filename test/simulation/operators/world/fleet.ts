@@ -12,6 +12,8 @@ import { MemberError, MemberStore } from "./stores.ts";
 import { all, dataVolumeOf } from "./look.ts";
 
 const ADMIN_PORT = 8082;
+/** How long the conversion of one partition to Raft takes. */
+const CONVERSION_MS = 1_500;
 
 /** What the operator made a member do, after it was done. Read by invariants. */
 export type MemberDeed =
@@ -281,7 +283,21 @@ export class Fleet {
     }
   }
 
+  /** The owner of a marked Basic partition founds its group after a while. */
+  #convert(format: StoreFormat, { partitions }: CollectionSpec): void {
+    const { incarnation } = format;
+    for (const { partition, founders } of partitions) {
+      if (founders[0] !== incarnation) continue;
+      this.#schedule(CONVERSION_MS, () => {
+        if (this.#group(format, partition) === undefined) this.#found(format, partition, founders);
+        const address = this.#addressOf(incarnation);
+        if (address !== undefined) this.changed(address);
+      });
+    }
+  }
+
   #tellGroups(format: StoreFormat, spec: CollectionSpec): void {
+    if (spec.shardType === "Basic") this.#convert(format, spec);
     if (spec.shardType === "Raft") {
       for (const { partition, members, founders } of spec.partitions) {
         const known = this.#group(format, partition);

@@ -11,6 +11,7 @@ import type {
 } from "#api/gen/oaas-admin_pb.ts";
 import {
   CollectionSpecSchema,
+  ConversionState,
   MemberStatusSchema,
   RaftRole,
   ShardState,
@@ -64,7 +65,11 @@ export class MemberStore {
       generation: served?.generation ?? 0n,
       objectIds: objectIdsOf(served?.objectIds),
       metaGeneration: committed?.generation ?? 0n,
-      shards: served?.shardType === "Raft" ? raftShards(served, raftOf) : this.#plainShards(hears),
+      shards:
+        served?.shardType === "Raft"
+          ? raftShards(served, raftOf)
+          : this.#plainShards(hears).map((shard) => withConversion(shard, served, raftOf)),
+      convertsBasic: true,
       resigned,
       ...(committed === undefined ? {} : { committed: clone(CollectionSpecSchema, committed) }),
       ...(meta === undefined ? {} : { meta }),
@@ -150,6 +155,19 @@ export class MemberStore {
     this.served = undefined;
     this.committed = undefined;
   }
+}
+
+/** A marked Basic partition is paused until its owner has founded the group. */
+function withConversion(
+  shard: ShardStatus,
+  served: CollectionSpec | undefined,
+  raftOf: (group: number) => RaftStatus | undefined,
+): ShardStatus {
+  const { partition, state, leader } = shard;
+  if (served?.partitions[partition]?.founders[0] === undefined) return shard;
+  const raft = raftOf(partition);
+  const report = raft === undefined ? { conversion: { state: ConversionState.PAUSED } } : { raft };
+  return create(ShardStatusSchema, { partition, state, leader, ...report });
 }
 
 /** Replicas that this member has, wanted or not yet let go of. */

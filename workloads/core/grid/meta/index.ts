@@ -7,6 +7,7 @@ export {
   encodeOutcome,
   encodeState,
 } from "./codec.ts";
+export { isRaftPartition } from "./conversion.ts";
 export type { SpecProblem } from "./problem.ts";
 export { checkSpec, checkTransition, PARTITIONS_MAX } from "./rules.ts";
 export { applyMeta, EMPTY_META_STATE, isBootstrapped } from "./state.ts";

@@ -98,15 +98,19 @@ export function checkMoveSteps(
   return checkPartitionKinds(current, wanted) ?? checkMap(current, wanted);
 }
 
-/** A partition that serves only what was brought to it stays so, and the others do. */
+/**
+ * Whether a partition serves only the slots that moves have brought to it does not change, except
+ * when a Basic partition is marked for conversion: it has all its slots then.
+ */
 function checkPartitionKinds(
   current: CollectionSpec,
   wanted: CollectionSpec,
 ): SpecProblem | undefined {
   const before = new Map(current.partitions.map((entry) => [entry.partition, entry.unslotted]));
-  for (const { partition, unslotted } of wanted.partitions) {
+  for (const { partition, unslotted, founders } of wanted.partitions) {
     const was = before.get(partition) ?? true;
-    if (was === unslotted) continue;
+    const isMarked = wanted.shardType === "Basic" && founders.length > 0 && before.has(partition);
+    if (was === unslotted || (isMarked && !unslotted)) continue;
     return before.has(partition)
       ? invalid(`partition ${partition} cannot change whether it began with slots`)
       : invalid(`partition ${partition} is new: it serves only what moves bring to it`);

@@ -5,6 +5,7 @@ import { ODGM_SLOTS } from "#api/workload/odgm.ts";
 import { makeSlotTable } from "#workloads/core/grid/slots/index.ts";
 
 import { checkGrid, checkGridTransition } from "./grid-rules.ts";
+import { checkConversion, checkConversionSteps } from "./conversion.ts";
 import { checkMoves, checkMoveSteps } from "./moves.ts";
 import type { SpecProblem } from "./problem.ts";
 import { invalid, unsupported } from "./problem.ts";
@@ -32,6 +33,7 @@ export function checkSpec(spec: CollectionSpec): SpecProblem | undefined {
     checkVoters(spec) ??
     checkPartitions(spec) ??
     checkSlots(spec) ??
+    checkConversion(spec) ??
     checkFunctions(spec)
   );
 }
@@ -49,7 +51,8 @@ export function checkTransition(
     return checkGridTransition(current.grid, wanted.grid, checkTransition);
   }
   if (current.grid !== wanted.grid) return unsupported("changing between a grid and a collection");
-  if (wanted.shardType !== current.shardType) return unsupported("changing the shard type");
+  const conversion = checkConversionSteps(current, wanted);
+  if (conversion !== undefined) return conversion;
   if (wanted.partitioning !== current.partitioning) return unsupported("changing the partitioning");
   // The operator disables a collection and sees that it is empty before it changes the rule.
   if (wanted.objectIds !== current.objectIds && !current.disabled) {

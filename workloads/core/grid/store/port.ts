@@ -27,6 +27,8 @@ export function writeBytes({ key, value }: StoreWrite): number {
 export interface StoreValue {
   readonly value: Uint8Array;
   readonly index: number;
+  /** See {@link StoreWrite.expiresAtMs}. Absent if the key does not expire. */
+  readonly expiresAtMs?: number;
 }
 
 /** A key and its value, in a scan. */

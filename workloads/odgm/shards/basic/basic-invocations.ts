@@ -24,6 +24,10 @@ import { refuse } from "../../base/errors.ts";
 import type { InvocationProposal, ShardInvocations } from "../invocations.ts";
 import { effectsOutdated } from "../invocations.ts";
 import type { FormatGate } from "./format-gate.ts";
+import type { WriteGate } from "./write-gate.ts";
+
+/** Commands that no running function waits for. They are refused while the gate is closed. */
+const REFUSED_WHEN_CLOSED = new Set(["open", "accept", "start", "sweep", "forget"]);
 
 /** A record that an invocation has changed; `value` undefined removes it. */
 interface WrittenRecord {
@@ -33,6 +37,7 @@ interface WrittenRecord {
 
 /** The shard, as far as its invocations need it. */
 export interface BasicInvocationHost {
+  readonly gate: WriteGate;
   /** With the next commit, as one operation. */
   add(writes: readonly WrittenRecord[]): void;
   whenDurable(done: () => void): void;
@@ -73,6 +78,13 @@ export class BasicInvocations implements ShardInvocations {
 
   #commit(ask: InvocationProposal, done: (outcome: InvocationOutcome | GrpcFailure) => void): void {
     const host = this.#host;
+    const { refusal } = host.gate;
+    if (refusal !== undefined) {
+      // The result of a function that has run must be stored, or a retry would run it again.
+      if (REFUSED_WHEN_CLOSED.has(ask.command.kind)) done(refusal);
+      else host.gate.defer((successor) => successor.invocations?.run(ask, done), done);
+      return;
+    }
     const written: WrittenRecord[] = [];
     const outcome = this.#run(ask, written);
     if (written.length > 0) host.add(written);

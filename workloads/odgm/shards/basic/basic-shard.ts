@@ -1,6 +1,7 @@
 // A Basic shard: one partition with one replica. Writes are planned one after the other against the
 // newest state, durable or not, and answered when their batch is; reads see what is durable.
 import { assert } from "#api/base/index.ts";
+import type { ConversionState } from "#api/gen/oaas-admin_pb.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
 import { entriesBefore, hasTriggers } from "#workloads/core/grid/events/index.ts";
 import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
@@ -67,6 +68,7 @@ import { ExclusiveTokens } from "./exclusive.ts";
 import { FormatGate } from "./format-gate.ts";
 import type { DecidedOutcome, KeyedIdentity, IdempotencyRecord } from "./idempotency-records.ts";
 import { IdempotencyRecords } from "./idempotency-records.ts";
+import { WriteGate } from "./write-gate.ts";
 
 type PlannedWrite = Extract<WritePlan, { kind: "planned" }>;
 
@@ -90,6 +92,10 @@ export class BasicShard implements Shard, CommitMember {
   readonly #idempotency: IdempotencyRecords;
   /** False: writes are answered before they are on the disk, and come there with the next sync. */
   isPersistent = true;
+  /** Closed by the conversion to Raft. Every path that writes checks it first. */
+  readonly gate: WriteGate;
+  /** The state of the conversion to Raft, which sets it; undefined if none has begun. */
+  conversion: { readonly state: ConversionState; readonly message: string } | undefined;
   readonly slots: BasicSlots;
   readonly events: LocalEvents;
   readonly invocations: BasicInvocations;
@@ -113,6 +119,7 @@ export class BasicShard implements Shard, CommitMember {
     readonly allowExtendedFormat?: () => Promise<void>;
   }) {
     this.partition = options.partition;
+    this.gate = new WriteGate(options.partition);
     this.#incarnation = options.incarnation;
     this.number = options.number;
     this.#store = options.store;
@@ -123,20 +130,10 @@ export class BasicShard implements Shard, CommitMember {
     this.#term = counters.term;
     this.#tokens = new ExclusiveTokens(counters.term + 1);
     this.#idempotency = new IdempotencyRecords(options.number, options.store);
-    const { number, store } = options;
-    let newestMs = 0;
-    this.#source = {
-      number,
-      get: (key) => store.get(key),
-      scan: (range, order) => store.scan(range, order),
-      // What has ended stays so when the clock is set back.
-      get nowMs() {
-        newestMs = Math.max(newestMs, systemClock.nowMs());
-        return newestMs;
-      },
-    };
+    this.#source = sourceOf(options.store, options.number);
     this.#durable = objectReader(this.#source);
     this.events = new LocalEvents(this.#source, {
+      gate: this.gate,
       clock: systemClock,
       nextIndex: () => this.#index + 1,
       add: (writes) => this.#add(writes),
@@ -146,6 +143,7 @@ export class BasicShard implements Shard, CommitMember {
     });
     const format = new FormatGate(options.allowExtendedFormat ?? (() => Promise.resolve()));
     this.slots = new BasicSlots(this.#source, {
+      gate: this.gate,
       format,
       add: (writes) => this.#add(writes),
       whenDurable: (done) => this.#committer.whenDurable(done),
@@ -160,6 +158,7 @@ export class BasicShard implements Shard, CommitMember {
       },
     });
     this.invocations = new BasicInvocations(this.#source, {
+      gate: this.gate,
       format,
       runOutbox: (command) => this.events.run(command, () => undefined),
       add: (writes) => this.#add(writes),
@@ -185,6 +184,16 @@ export class BasicShard implements Shard, CommitMember {
     return { incarnation: this.#incarnation, index: this.#durableIndex };
   }
 
+  /** The time at which objects are read. It never goes back. */
+  get nowMs(): number {
+    return this.#source.nowMs;
+  }
+
+  /** See {@link ExclusiveTokens.newest}. */
+  get newestTokens(): ExclusiveTokens["newest"] {
+    return this.#tokens.newest;
+  }
+
   /** There is one copy: what was answered is here, or it is in no copy at all. */
   whenReadable(wish: ReadWish, done: (failure: GrpcFailure | undefined) => void): void {
     const lost = wish.marks.some(
@@ -207,7 +216,7 @@ export class BasicShard implements Shard, CommitMember {
   }
 
   issueToken(id: string, done: (result: ExclusiveToken | GrpcFailure) => void): void {
-    const elsewhere = refusalOfMark(this.slots.markOf(id), this.partition);
+    const elsewhere = this.gate.refusal ?? refusalOfMark(this.slots.markOf(id), this.partition);
     if (elsewhere !== undefined) {
       done(elsewhere);
       return;
@@ -230,6 +239,7 @@ export class BasicShard implements Shard, CommitMember {
   }
 
   sweep(): boolean {
+    if (this.gate.isClosed) return false;
     // Incoming objects are not counted yet, so they must not be subtracted.
     if (this.slots.ledger.incoming.length > 0) return false;
     const { nowMs } = this.#source;
@@ -263,7 +273,7 @@ export class BasicShard implements Shard, CommitMember {
       return;
     }
     // Before the key is asked: what is known of the object has gone with its slot.
-    const failure = refusalOfMark(this.slots.markOf(write.id), this.partition);
+    const failure = this.gate.refusal ?? refusalOfMark(this.slots.markOf(write.id), this.partition);
     if (failure !== undefined) {
       done({ kind: "refused", failure });
       return;
@@ -372,6 +382,7 @@ export class BasicShard implements Shard, CommitMember {
 
   /** Records of a move. */
   #add(writes: readonly Omit<StoreWrite, "index">[]): void {
+    assert(!this.gate.isClosed, "a shard that is being converted does not write");
     this.#index += 1;
     const index = this.#index;
     this.#committer.add(
@@ -416,6 +427,7 @@ export class BasicShard implements Shard, CommitMember {
     plan: Pick<PlannedWrite, "changes" | "objects">,
     events: readonly EventWrite[] = [],
   ): void {
+    assert(!this.gate.isClosed, "a shard that is being converted does not write");
     this.#index += 1;
     this.#objects += plan.objects;
     const batch = this.#committer.openBatch;
@@ -478,4 +490,19 @@ export class BasicShard implements Shard, CommitMember {
     for (const change of changesOf(id, this.#pending.get(id))) keepChange(change, state);
     return timedSource({ state }, this.#source);
   }
+}
+
+/** The shard's durable records, read at the time of the wall clock. */
+function sourceOf(store: Store, number: number): ObjectSource {
+  let newestMs = 0;
+  return {
+    number,
+    get: (key) => store.get(key),
+    scan: (range, order) => store.scan(range, order),
+    // What has ended stays so when the clock is set back.
+    get nowMs() {
+      newestMs = Math.max(newestMs, systemClock.nowMs());
+      return newestMs;
+    },
+  };
 }

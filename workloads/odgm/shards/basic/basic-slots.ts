@@ -15,9 +15,9 @@ import type {
 } from "#workloads/core/grid/moves/index.ts";
 import { SlotMoves } from "#workloads/core/grid/moves/index.ts";
 import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
-import type { GrpcFailure } from "#workloads/platform/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { LocalEvents } from "../local-events.ts";
 import type { ShardSlots, SlotWatcher } from "../slots.ts";
@@ -27,6 +27,7 @@ import {
   IDEMPOTENCY_TTL_MS,
   slotOfIdempotencyRecord,
 } from "./idempotency-records.ts";
+import type { WriteGate } from "./write-gate.ts";
 
 /** The shard, as far as its slots need it. */
 export interface BasicSlotHost {
@@ -37,6 +38,7 @@ export interface BasicSlotHost {
   tokenTerm(): number;
   /** So many objects more are served, and tokens have this term at least. Before {@link add}. */
   arrived(objects: number, term: number): void;
+  readonly gate: Pick<WriteGate, "refusal">;
   readonly events: Pick<LocalEvents, "noteImported" | "onMoveCommand">;
   readonly format: FormatGate;
 }
@@ -105,9 +107,9 @@ export class BasicSlots implements ShardSlots {
     this.#host.format.pass(bringsDurableCalls(command), () => this.#enqueue(command, done), done);
   }
 
-  #enqueue(command: MoveCommand, done: (outcome: MoveOutcome) => void): void {
+  #enqueue(command: MoveCommand, done: (outcome: MoveOutcome | GrpcFailure) => void): void {
     this.#queue.push(() => {
-      const outcome = this.#run(command);
+      const outcome = this.#host.gate.refusal ?? this.#run(command);
       this.#host.whenDurable(() => {
         this.#queue.shift();
         done(outcome);

@@ -40,6 +40,11 @@ export class ExclusiveTokens {
     return isOlderToken(token, { term: this.term, sequence });
   }
 
+  /** The newest token of each object that is remembered by itself. */
+  get newest(): readonly (readonly [string, ExclusiveToken])[] {
+    return [...this.#newest].map(([id, sequence]) => [id, { term: this.term, sequence }]);
+  }
+
   #forgetOldest(): void {
     for (const [id, sequence] of this.#newest) {
       this.#newest.delete(id);

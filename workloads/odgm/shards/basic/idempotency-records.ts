@@ -58,7 +58,7 @@ export class IdempotencyRecords {
     const pending = this.#pending.get(key);
     if (pending !== undefined) return pending.record;
     const stored = this.#store.get(rememberedKey(this.#shard, key));
-    return stored === undefined ? undefined : decodeRecord(stored.value);
+    return stored === undefined ? undefined : decodeIdempotencyRecord(stored.value);
   }
 
   /**
@@ -100,7 +100,7 @@ export function isIdempotencyRecord(key: Uint8Array): boolean {
 
 /** Returns the slot of the object that the request wrote. The record moves with that slot. */
 export function slotOfIdempotencyRecord(value: Uint8Array): number {
-  return decodeRecord(value).slot;
+  return decodeIdempotencyRecord(value).slot;
 }
 
 function encodeRecord({ fingerprint, slot, outcome }: IdempotencyRecord): Uint8Array {
@@ -120,7 +120,8 @@ function encodeRecord({ fingerprint, slot, outcome }: IdempotencyRecord): Uint8A
   return writer.finish();
 }
 
-function decodeRecord(bytes: Uint8Array): IdempotencyRecord {
+/** Decodes the stored value of an idempotency record. */
+export function decodeIdempotencyRecord(bytes: Uint8Array): IdempotencyRecord {
   let fingerprint: string | undefined;
   const numbers = new Map<number, number>();
   const entries: Entry[] = [];

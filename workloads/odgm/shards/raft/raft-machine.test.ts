@@ -327,3 +327,20 @@ describe("forms", () => {
     expect(decodeOutcome(encodeOutcome(outcome))).toEqual(outcome);
   });
 });
+
+it("rejects Basic's tokens of objects that arrive from a converted partition", () => {
+  const replica = new Replica();
+  const move = { id: 1, chain: 1 };
+  const spans = [{ first: 0, last: 4095 }];
+  replica.do({
+    kind: "move",
+    command: { kind: "take", ...move, from: 0, spans, part: 1, changes: [] },
+  });
+  replica.do({ kind: "move", command: { kind: "arrive", ...move, parts: 1, term: 7 } });
+  replica.restart();
+  const old = write(set("a", "1"), { token: { term: 7, sequence: 9 } });
+  expect(replica.do(old)).toEqual({ kind: "token-stale" });
+  const issued = replica.do({ kind: "token", id: "a" });
+  expect(issued).toEqual({ kind: "token", token: { term: 8, sequence: 1 } });
+  expect(replica.do(old)).toEqual({ kind: "token-stale" });
+});

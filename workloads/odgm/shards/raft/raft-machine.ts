@@ -13,12 +13,7 @@ import {
 import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
 import { SlotMoves } from "#workloads/core/grid/moves/index.ts";
 import type { RequestOutcome, SessionSettings } from "#workloads/core/grid/raft/index.ts";
-import {
-  ByteReader,
-  ByteWriter,
-  DEFAULT_SESSION_SETTINGS,
-  SessionTable,
-} from "#workloads/core/grid/raft/index.ts";
+import { DEFAULT_SESSION_SETTINGS, SessionTable } from "#workloads/core/grid/raft/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { planEnding, planWrite } from "#workloads/core/grid/store/index.ts";
@@ -34,9 +29,11 @@ import { decodeCommand, decodeOutcome, encodeOutcome, termsOf } from "./raft-com
 import { MachineEvents, unwrapCommand } from "./raft-events.ts";
 import {
   answerKey,
+  decodeSealed,
   decodeTokenRecord,
   encodeHeader,
   encodeKeyRecord,
+  encodeSealed,
   encodeTokenRecord,
   isSessionRecord,
   readSessions,
@@ -60,6 +57,8 @@ export class RaftMachine implements GroupMachine {
   /** Hears of what is written while slots are copied away. */
   watcher: SlotWatcher | undefined;
   readonly events = new MachineEvents((id) => !this.moves.isOnItsWay(id));
+  /** See `SealedCounters.tokenFloor`. Set by `load`, and raised by slots that arrive. */
+  tokenFloor = 0;
   private readonly sessions: SessionTable;
   private state: GroupWriter | undefined;
   private count = 0;
@@ -96,21 +95,18 @@ export class RaftMachine implements GroupMachine {
   }
 
   load(state: GroupReader, sealed: Uint8Array): void {
-    const reader = new ByteReader(sealed);
-    this.count = sealed.byteLength === 0 ? 0 : reader.varint();
-    const timeMs = sealed.byteLength === 0 ? 0 : reader.varint();
-    this.timeMs = reader.remaining === 0 ? 0 : reader.varint();
+    const { sessionTimeMs: timeMs, ...counters } = decodeSealed(sealed);
+    this.count = counters.objects;
+    this.timeMs = counters.timeMs;
+    this.tokenFloor = counters.tokenFloor;
     this.sessions.restore(readSessions(state, timeMs));
     this.moves.load(state);
     this.events.outbox.load(state);
   }
 
   seal(): Uint8Array {
-    const writer = new ByteWriter();
-    writer.varint(this.count);
-    writer.varint(this.sessions.timeMs);
-    if (this.timeMs > 0) writer.varint(this.timeMs);
-    return writer.finish();
+    const { count: objects, timeMs, tokenFloor } = this;
+    return encodeSealed({ objects, sessionTimeMs: this.sessions.timeMs, timeMs, tokenFloor });
   }
 
   apply(command: GroupCommand, state: GroupWriter): Uint8Array {
@@ -174,6 +170,7 @@ export class RaftMachine implements GroupMachine {
   private move(command: MoveCommand, state: GroupWriter): PartitionOutcome {
     const { outcome, objects } = this.moves.run(command, state);
     this.count += objects;
+    if (command.kind === "arrive") this.tokenFloor = Math.max(this.tokenFloor, command.term);
     this.events.onMoveCommand(command, state);
     return { kind: "move", outcome };
   }
@@ -188,9 +185,15 @@ export class RaftMachine implements GroupMachine {
   }
 
   private issue(command: GroupCommand, id: string, state: GroupWriter): ExclusiveToken {
-    const token = issue(command, id, state);
+    const token = issue(Math.max(command.term, this.tokenFloor + 1), id, state);
     this.recordWritten((shard) => tokenKey(shard, id));
     return token;
+  }
+
+  private isStale(token: ExclusiveToken, id: string, state: GroupReader): boolean {
+    const newest = newestToken(id, state);
+    if (newest !== undefined) return isOlderToken(token, newest);
+    return this.tokenFloor > 0 && token.term <= this.tokenFloor;
   }
 
   private decide(command: WriteCommand, at: WriteMoment, state: GroupWriter): PartitionOutcome {
@@ -209,7 +212,7 @@ export class RaftMachine implements GroupMachine {
     at: WriteMoment,
     state: GroupWriter,
   ): PartitionOutcome {
-    if (token !== undefined && isStale(token, write.id, state)) return { kind: "token-stale" };
+    if (token !== undefined && this.isStale(token, write.id, state)) return { kind: "token-stale" };
     const plan = planWrite(objectReader(state), write, this.timeMs);
     if (plan.kind !== "planned") return plan;
     this.count += plan.objects;
@@ -237,7 +240,7 @@ export class RaftMachine implements GroupMachine {
     if (command.kind === "end" && !isCurrentAttempt(state, command, timeMs)) {
       return { kind: "invocation", outcome: { kind: "superseded" } };
     }
-    if (effects !== undefined && isStale(effects.token, place, state)) {
+    if (effects !== undefined && this.isStale(effects.token, place, state)) {
       return { kind: "token-stale" };
     }
     const at = { index, timeMs, depth: effects?.depth ?? 0 };
@@ -323,20 +326,15 @@ function newestToken(id: string, state: GroupReader): ExclusiveToken | undefined
   return stored === undefined ? undefined : decodeTokenRecord(stored.value);
 }
 
-function isStale(token: ExclusiveToken, id: string, state: GroupReader): boolean {
-  const newest = newestToken(id, state);
-  return newest !== undefined && isOlderToken(token, newest);
-}
-
 /**
  * Later than all before: terms only rise, and within one the sequence does. A token that came with
  * its slot may be of a term that this group has not reached yet.
  */
-function issue(command: GroupCommand, id: string, state: GroupWriter): ExclusiveToken {
+function issue(term: number, id: string, state: GroupWriter): ExclusiveToken {
   const newest = newestToken(id, state);
-  const isNew = newest === undefined || newest.term < command.term;
+  const isNew = newest === undefined || newest.term < term;
   const token = isNew
-    ? { term: command.term, sequence: 1 }
+    ? { term, sequence: 1 }
     : { term: newest.term, sequence: newest.sequence + 1 };
   state.set(tokenKey(state.number, id), encodeTokenRecord(token));
   return token;

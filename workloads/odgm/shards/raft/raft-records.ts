@@ -88,6 +88,38 @@ export function decodeTokenRecord(bytes: Uint8Array): ExclusiveToken {
   return readToken(new ByteReader(bytes));
 }
 
+/** The counters that a partition stores in the record of its state. */
+export interface SealedCounters {
+  readonly objects: number;
+  /** The time of the session table. */
+  readonly sessionTimeMs: number;
+  /** The time at which objects are read; 0 until an object can expire. */
+  readonly timeMs: number;
+  /**
+   * The last term in which a Basic shard issued tokens for these objects; 0 if none did. A token of
+   * this or an earlier term is stale unless the object's token record says otherwise.
+   */
+  readonly tokenFloor: number;
+}
+
+/** Encodes the counters as varints. The last two are left out while they are 0. */
+export function encodeSealed(counters: SealedCounters): Uint8Array {
+  const { timeMs, tokenFloor } = counters;
+  const writer = new ByteWriter();
+  writer.varint(counters.objects);
+  writer.varint(counters.sessionTimeMs);
+  if (timeMs > 0 || tokenFloor > 0) writer.varint(timeMs);
+  if (tokenFloor > 0) writer.varint(tokenFloor);
+  return writer.finish();
+}
+
+/** The inverse of {@link encodeSealed}. An empty state has no bytes, and all its counters are 0. */
+export function decodeSealed(bytes: Uint8Array): SealedCounters {
+  const reader = new ByteReader(bytes);
+  const next = (): number => (reader.remaining === 0 ? 0 : reader.varint());
+  return { objects: next(), sessionTimeMs: next(), timeMs: next(), tokenFloor: next() };
+}
+
 /** With which slot a record of the partition itself moves. */
 export const slotOfRecord: RecordSlots = (key, value) => {
   switch (key[HEAD - 1]) {

@@ -67,6 +67,7 @@ export function openRaftShard(
     onChange,
     self: host.self,
     history: historyOf(founders, hasher),
+    ...(founders.length === 1 ? { basicHistory: founders[0] } : {}),
     timers: host.world.timers,
     // The number of a shard is the prefix of its keys, and that of its group.
     open: (more) =>

@@ -67,6 +67,8 @@ export interface RaftShardOptions {
   readonly self: MemberId;
   /** Names the history of the partition, the same on all replicas. */
   readonly history: string;
+  /** Its name before a conversion from Basic, which session tokens may still carry. */
+  readonly basicHistory?: string | undefined;
   readonly settings: RaftShardSettings;
   readonly timers: Scheduler;
   /** Opens the group for this machine. */
@@ -164,7 +166,9 @@ export class RaftShard implements Shard {
       },
       mayReplace: () => group.reaches(REPLACE_LEVEL),
       slotOfRecord,
-      tokenTerm: 0,
+      get tokenTerm() {
+        return machine.tokenFloor;
+      },
       markOf: (id) => machine.moves.markOf(id),
       run: (command, done) => {
         if (group.level < COMMAND_LEVELS.move) {
@@ -312,8 +316,9 @@ export class RaftShard implements Shard {
 
   /** Waits until the state has got as far as the caller's marks say. */
   private whenSeen(wish: ReadWish, done: (failure: GrpcFailure | undefined) => void): void {
-    const { history } = this.options;
-    if (wish.marks.some(({ incarnation }) => incarnation !== history)) {
+    const { history, basicHistory } = this.options;
+    const isKnown = (name: string): boolean => name === history || name === basicHistory;
+    if (wish.marks.some(({ incarnation }) => !isKnown(incarnation))) {
       const text = `partition ${this.partition} was reset after the session wrote to it`;
       done(refuse("SESSION_LOST", text));
       return;

@@ -95,5 +95,6 @@ function unseal(key: Uint8Array, sealed: Uint8Array): StoreValue | undefined {
   const opened = openSealed(storeCrc32, key, sealed);
   if (opened === undefined) throw damagedValue(key);
   const { value, index, expiresAtMs } = opened;
-  return expiresAtMs !== undefined && expiresAtMs <= Date.now() ? undefined : { value, index };
+  if (expiresAtMs === undefined) return { value, index };
+  return expiresAtMs <= Date.now() ? undefined : { value, index, expiresAtMs };
 }

@@ -1,0 +1,44 @@
+// The condition and the Events that report the conversion of a Basic collection to Raft.
+import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions, REASONS } from "#api/meta/index.ts";
+
+import type { Observed } from "../plan/observed.ts";
+import type { CollectionPlan } from "../plan/plan.ts";
+
+/** An Event about the collection. */
+export interface ConversionEvent {
+  readonly type: "Normal" | "Warning";
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** The condition Converting, which exists only until the shard type has changed. */
+export function conversionConditions(
+  observed: Observed,
+  plan: CollectionPlan,
+): readonly ConditionDraft[] {
+  // While no voter of the meta group answers, the last known state is kept.
+  const state = plan.committed === undefined ? previousCondition(observed) : plan.conversion;
+  if (state === undefined) return [];
+  const { reason, message } = state;
+  return [{ type: conditions.CONVERTING, status: "True", reason, message }];
+}
+
+/** One Event when the conversion begins, is blocked, continues, and ends. */
+export function conversionEvents(
+  observed: Observed,
+  { committed, conversion }: CollectionPlan,
+): readonly ConversionEvent[] {
+  const previous = previousCondition(observed);
+  if (previous !== undefined && committed?.shardType === "Raft") {
+    const message = "the data is of type Raft; FullyReplicated tells when it has all replicas";
+    return [{ type: "Normal", reason: REASONS.Converted, message }];
+  }
+  if (conversion === undefined || conversion.reason === previous?.reason) return [];
+  const { reason, message } = conversion;
+  return [{ type: reason === REASONS.ConversionBlocked ? "Warning" : "Normal", reason, message }];
+}
+
+function previousCondition({ collection }: Observed) {
+  return collection.status?.conditions?.find(({ type }) => type === conditions.CONVERTING);
+}

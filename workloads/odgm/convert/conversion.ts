@@ -1,0 +1,152 @@
+import { setImmediate as nextTurn, setTimeout as delay } from "node:timers/promises";
+
+import type { Hasher, Logger } from "#api/base/index.ts";
+import { errorReasons } from "#api/base/index.ts";
+import { ConversionState } from "#api/gen/oaas-admin_pb.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
+import { DEFAULT_SESSION_SETTINGS } from "#workloads/core/grid/raft/index.ts";
+import type { Store } from "#workloads/core/grid/store/index.ts";
+
+import type { BasicShard } from "../shards/basic/basic-shard.ts";
+import type { Shard } from "../shards/shard.ts";
+import type { Committer } from "../storage/committer.ts";
+import type { PartitionRecords } from "./records.ts";
+import { countKeys, foundGroup, hasRewrittenKeys, rewriteKeys, verifyRecords } from "./records.ts";
+
+/** Delay before a conversion that waits for a restore looks again. */
+const RESTORE_RETRY_MS = 1_000;
+/** Delay before any other blocked conversion is retried, which may read the whole partition. */
+const RETRY_MS = 60_000;
+const ELECTION_POLL_MS = 5;
+/** A group with one voter elects it at once. After this time it is taken to have failed. */
+const ELECTION_MS_MAX = 10_000;
+
+/** The parts of the member that a {@link Conversion} uses. */
+export interface ConversionHost {
+  readonly store: Store;
+  readonly committer: Pick<Committer, "drain">;
+  readonly hasher: Hasher;
+  readonly incarnation: string;
+  readonly log: Logger;
+  readonly allowExtendedFormat: () => Promise<void>;
+  /** Called when the conversion's state has changed. */
+  readonly onChange: () => void;
+}
+
+/** Why an attempt has not converted the partition, and when the next one begins. */
+interface Obstacle {
+  readonly message: string;
+  readonly retryMs: number;
+}
+
+const RESTORING: Obstacle = {
+  message: "a restore into it has not finished",
+  retryMs: RESTORE_RETRY_MS,
+};
+
+/**
+ * Converts one Basic partition to a Raft group whose only voter is this member. It has these
+ * states, which it reports in {@link BasicShard.conversion}:
+ *
+ * - Checking: the Basic shard serves while its records are verified. Nothing has changed yet.
+ * - Paused: the shard serves only reads while its records are rewritten; writers wait. A crash
+ *   leads back here if a key was rewritten, and otherwise to Checking.
+ * - Blocked: an obstacle has ended the attempt, and another attempt follows.
+ */
+export class Conversion {
+  readonly shard: BasicShard;
+  readonly #host: ConversionHost;
+  readonly #records: PartitionRecords;
+  readonly #abort = new AbortController();
+
+  /** The store must not hold a Raft replica of the partition. */
+  constructor(host: ConversionHost, shard: BasicShard) {
+    this.#host = host;
+    this.shard = shard;
+    const { signal } = this.#abort;
+    this.#records = {
+      store: host.store,
+      number: shard.number,
+      nextTurn: () => nextTurn(undefined, { signal }),
+    };
+    if (hasRewrittenKeys(this.#records)) shard.gate.close();
+  }
+
+  /**
+   * Converts the partition, then calls `openGroup`, which must return its Raft shard. Resolves when
+   * that shard has taken over, or after {@link close}.
+   */
+  async run(openGroup: () => Shard): Promise<void> {
+    const { signal } = this.#abort;
+    try {
+      for (let obstacle = await this.#attempt(); obstacle; obstacle = await this.#attempt()) {
+        this.#report(ConversionState.BLOCKED, obstacle.message);
+        await delay(obstacle.retryMs, undefined, { signal });
+      }
+      signal.throwIfAborted();
+      const successor = openGroup();
+      const endMs = performance.now() + ELECTION_MS_MAX;
+      while (successor.lead.kind !== "here" && performance.now() < endMs) {
+        await delay(ELECTION_POLL_MS, undefined, { signal });
+      }
+      this.shard.gate.handOver(successor);
+      this.#host.log.info("partition converted to Raft", { objects: successor.objects });
+    } catch (cause: unknown) {
+      if (!signal.aborted) throw cause;
+    }
+  }
+
+  /** Stops before the next commit. A later conversion of the same store continues the work. */
+  close(): void {
+    this.#abort.abort();
+  }
+
+  async #attempt(): Promise<Obstacle | undefined> {
+    const { shard } = this;
+    const { committer, hasher, incarnation } = this.#host;
+    try {
+      const obstacle = shard.gate.isClosed ? undefined : await this.#checkAndClose();
+      if (obstacle !== undefined) return obstacle;
+      this.#report(ConversionState.PAUSED);
+      await committer.drain();
+      await rewriteKeys(this.#records);
+      const { nowMs, newestTokens: tokens } = shard;
+      await foundGroup(this.#records, { founder: incarnation as MemberId, hasher, nowMs, tokens });
+      return undefined;
+    } catch (cause: unknown) {
+      if (this.#abort.signal.aborted) throw cause;
+      return { message: errorReasons(cause), retryMs: RETRY_MS };
+    }
+  }
+
+  /** Closes the shard, unless the partition could not serve as a Raft group. */
+  async #checkAndClose(): Promise<Obstacle | undefined> {
+    if (this.#isRestoring) return RESTORING;
+    this.#report(ConversionState.CHECKING);
+    const keys = await countKeys(this.#records);
+    const { keysMax } = DEFAULT_SESSION_SETTINGS;
+    if (keys > keysMax) {
+      const has = `it has ${keys} idempotency keys of the last day`;
+      return { message: `${has}, and a Raft partition holds ${keysMax}`, retryMs: RETRY_MS };
+    }
+    await verifyRecords(this.#records);
+    await this.#host.allowExtendedFormat();
+    if (this.#isRestoring) return RESTORING;
+    this.shard.gate.close();
+    return undefined;
+  }
+
+  get #isRestoring(): boolean {
+    return this.shard.slots.ledger.incoming.length > 0;
+  }
+
+  #report(state: ConversionState, message = ""): void {
+    const { shard } = this;
+    if (shard.conversion?.state === state && shard.conversion.message === message) return;
+    shard.conversion = { state, message };
+    const { log, onChange } = this.#host;
+    if (state === ConversionState.BLOCKED) log.warn("conversion is blocked", { reason: message });
+    else log.info(state === ConversionState.PAUSED ? "writes are paused" : "conversion begins");
+    onChange();
+  }
+}

@@ -1,0 +1,58 @@
+import { BasicShard } from "../shards/basic/basic-shard.ts";
+import type { Shard } from "../shards/shard.ts";
+import type { ConversionHost } from "./conversion.ts";
+import { Conversion } from "./conversion.ts";
+import { hasGroup, hasRecords } from "./records.ts";
+
+/** A partition that the generation assigns to a Raft group of which this member is the founder. */
+export interface FoundedPartition {
+  /** Collection and partition, for the log. */
+  readonly name: string;
+  /** The shard number. */
+  readonly number: number;
+  /** The shard that has served the partition so far in this process, if any. */
+  readonly served: Shard | undefined;
+  /** Returns the partition's Basic shard, and opens it if necessary. */
+  readonly openBasic: () => Shard;
+  /** Opens the converted partition as a Raft shard, and routes its calls there. */
+  readonly openGroup: () => Shard;
+}
+
+/** The running conversions of one collection on this member. */
+export class Conversions {
+  readonly #host: ConversionHost;
+  /** By shard number. `basicShardOf` adds an entry and removes it when the group is founded. */
+  readonly #running = new Map<number, Conversion>();
+
+  constructor(host: ConversionHost) {
+    this.#host = host;
+  }
+
+  /**
+   * Returns the Basic shard that serves the partition until it is converted, and starts its
+   * conversion if necessary. Returns undefined if the group can be opened: it exists already, or
+   * the partition has never held Basic data.
+   */
+  basicShardOf(partition: FoundedPartition): Shard | undefined {
+    const { name, number, served } = partition;
+    const running = this.#running.get(number);
+    if (running !== undefined) return running.shard;
+    const stored = { store: this.#host.store, number };
+    const isBasic = served === undefined ? hasRecords(stored) : served instanceof BasicShard;
+    if (!isBasic || hasGroup(stored)) return undefined;
+    const shard = partition.openBasic();
+    if (!(shard instanceof BasicShard)) return undefined;
+    const log = this.#host.log.child({ group: name });
+    const conversion = new Conversion({ ...this.#host, log }, shard);
+    this.#running.set(number, conversion);
+    void conversion.run(() => {
+      this.#running.delete(number);
+      return partition.openGroup();
+    });
+    return shard;
+  }
+
+  close(): void {
+    for (const conversion of this.#running.values()) conversion.close();
+  }
+}

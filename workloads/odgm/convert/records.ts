@@ -1,0 +1,178 @@
+// Turns the records of a Basic partition into the state of a Raft group, in place. Both shard types
+// store objects, events, timers, invocations and the slot ledger alike, so only the idempotency
+// records and the partition's own record change.
+//
+// Every function can be repeated after a crash. The partition is a Raft group from the one commit
+// of `foundGroup` on; until then its own record holds the counters of the Basic shard.
+import type { Hasher } from "#api/base/index.ts";
+import { assert, utf8Decode } from "#api/base/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
+import { foundingBase, makeConfiguration } from "#workloads/core/grid/raft/index.ts";
+import type { Store, StoreItem, StoreRange, StoreWrite } from "#workloads/core/grid/store/index.ts";
+import { rememberedKey, shardKey } from "#workloads/core/grid/store/index.ts";
+
+import { baseKey, keyAfter, stateRanges } from "../raft/keys.ts";
+import { GroupLog } from "../raft/log.ts";
+import { StateDigest } from "../raft/state-digest.ts";
+import { encodeStateRecord } from "../raft/state.ts";
+import { readCounters } from "../shards/basic/basic-records.ts";
+import {
+  decodeIdempotencyRecord,
+  IDEMPOTENCY_TTL_MS,
+} from "../shards/basic/idempotency-records.ts";
+import { encodeOutcome } from "../shards/raft/raft-commands.ts";
+import {
+  encodeKeyRecord,
+  encodeSealed,
+  encodeTokenRecord,
+  requestKey,
+  tokenKey,
+} from "../shards/raft/raft-records.ts";
+
+/** The feature level of a converted group: replicas below it do not know its token floor. */
+const CONVERTED_LEVEL = 8;
+/** Records that are read in one turn of the event loop, and rewritten by one commit. */
+const SLICE_RECORDS = 1_000;
+/** A slice ends early at this size. */
+const SLICE_BYTES = 1 << 20;
+/** Bytes of a partition's own keys before their name: shard number, empty id, kind. */
+const KEY_HEAD_BYTES = 6;
+
+/** One partition in one store. */
+export interface PartitionRecords {
+  readonly store: Store;
+  /** The shard number, which is also the id of the group. */
+  readonly number: number;
+  /** Lets the event loop serve other work. Rejects to abort the conversion. */
+  readonly nextTurn: () => Promise<void>;
+}
+
+/** What the founding commit needs beside the records. */
+export interface Founding {
+  readonly founder: MemberId;
+  readonly hasher: Hasher;
+  /** The partition's time: objects that have expired by then stay expired. */
+  readonly nowMs: number;
+  /** The newest tokens that the Basic shard knows, by object. All other tokens become stale. */
+  readonly tokens: Iterable<readonly [string, ExclusiveToken]>;
+}
+
+type Stored = Pick<PartitionRecords, "store" | "number">;
+
+/** Whether the store has ever held a Raft replica of the partition. */
+export function hasGroup({ store, number }: Stored): boolean {
+  return store.get(baseKey(number as GroupId)) !== undefined;
+}
+
+/** Whether a partition without a group has been written to. */
+export function hasRecords({ store, number }: Stored): boolean {
+  return store.get(shardKey(number)) !== undefined;
+}
+
+/** Whether keys were rewritten. A Basic shard would not find them, so it must not write. */
+export function hasRewrittenKeys({ store, number }: Stored): boolean {
+  return [...store.scan(kindRange(requestKey(number, "")), { limit: 1 })].length > 0;
+}
+
+/** Counts the idempotency keys of the Basic shard, which may go on writing. */
+export async function countKeys(records: PartitionRecords): Promise<number> {
+  let count = 0;
+  for await (const items of slices(records, basicKeys(records))) count += items.length;
+  return count;
+}
+
+/** Reads every record, while the Basic shard may go on writing. Rejects with STORE_DAMAGED. */
+export async function verifyRecords(records: PartitionRecords): Promise<void> {
+  for (const range of stateRanges(records.number)) {
+    // The store verifies the checksum of each record that it returns.
+    for await (const _items of slices(records, range));
+  }
+}
+
+/** Replaces each idempotency record with Raft's, which expires at the same time. */
+export async function rewriteKeys(records: PartitionRecords): Promise<void> {
+  for await (const items of slices(records, basicKeys(records))) {
+    const writes = items.flatMap((item) => rewrittenKey(records.number, item));
+    // Unsynced commits survive a crash as a prefix, and the founding commit syncs them all.
+    await records.store.commit(writes, { sync: false });
+  }
+}
+
+/** Computes the digest of the state, and durably commits the state record and the log's base. */
+export async function foundGroup(records: PartitionRecords, founding: Founding): Promise<void> {
+  const { store, number } = records;
+  const counters = readCounters(store, number);
+  // Event ids and session tokens contain Basic's index, so the log continues above it.
+  const index = counters.index + 1;
+  const tokens = [...founding.tokens].map(([id, token]) => {
+    return { key: tokenKey(number, id), value: encodeTokenRecord(token), index };
+  });
+  const state = new StateDigest(founding.hasher, { bytes: 0, digest: 0n });
+  for (const { key, value } of tokens) state.add(key, value);
+  const [own, objects] = stateRanges(number);
+  for (const range of [{ start: keyAfter(shardKey(number)), end: own.end }, objects]) {
+    for await (const items of slices(records, range)) {
+      for (const { key, value } of items) state.add(key, value);
+    }
+  }
+  const sealed = encodeSealed({
+    objects: counters.objects,
+    sessionTimeMs: founding.nowMs,
+    timeMs: founding.nowMs,
+    tokenFloor: counters.term,
+  });
+  const { bytes, digest } = state;
+  const value = encodeStateRecord({ applied: index, bytes, digest, sealed });
+  const base = { ...foundingBase(makeConfiguration([founding.founder]), CONVERTED_LEVEL), index };
+  const log = GroupLog.begin(store, number as GroupId, base);
+  await store.commit([...tokens, { key: shardKey(number), value, index }, ...log.writes]);
+}
+
+function rewrittenKey(number: number, item: StoreItem): readonly StoreWrite[] {
+  const { key, index, expiresAtMs } = item;
+  const name = utf8Decode(key.subarray(KEY_HEAD_BYTES));
+  assert(name !== undefined && expiresAtMs !== undefined, "a key has a name and an expiry time");
+  const { fingerprint, slot, outcome } = decodeIdempotencyRecord(item.value);
+  const result = encodeOutcome(
+    outcome.kind === "done" ? { kind: "done", version: outcome.version, repeated: false } : outcome,
+  );
+  const atMs = expiresAtMs - IDEMPOTENCY_TTL_MS;
+  const value = encodeKeyRecord({ fingerprint, slot, atMs, result });
+  return [
+    { key, value: undefined, index },
+    { key: requestKey(number, name), value, index },
+  ];
+}
+
+function basicKeys({ number }: Stored): StoreRange {
+  return kindRange(rememberedKey(number, ""));
+}
+
+/** All records of a kind, given its key with an empty name. */
+function kindRange(start: Uint8Array): StoreRange {
+  const end = Uint8Array.from(start);
+  end[KEY_HEAD_BYTES - 1] = (start[KEY_HEAD_BYTES - 1] ?? 0) + 1;
+  return { start, end };
+}
+
+/** The records of a range in slices, one per turn. */
+async function* slices(
+  { store, nextTurn }: PartitionRecords,
+  range: StoreRange,
+): AsyncGenerator<readonly StoreItem[]> {
+  for (let { start } = range; ;) {
+    await nextTurn();
+    const items: StoreItem[] = [];
+    let bytes = 0;
+    for (const item of store.scan({ start, end: range.end }, { limit: SLICE_RECORDS })) {
+      items.push(item);
+      bytes += item.value.byteLength;
+      if (bytes >= SLICE_BYTES) break;
+    }
+    const last = items.at(-1);
+    if (last === undefined) return;
+    start = keyAfter(last.key);
+    yield items;
+  }
+}
