@@ -343,3 +343,15 @@ describe("a rollback", () => {
     expect(got?.spec?.volumes).toEqual(want?.spec?.volumes);
   });
 });
+
+it("the functions of a class in a grid call, trust and admit the grid's pods", () => {
+  const runtime = read<ClassRuntime>("dev.yaml");
+  const resolvedClass = { ...runtime.spec.resolvedClass, allow: {} };
+  const spec = { ...runtime.spec, resolvedClass, collection: { grid: "pool" } };
+  const objects = renderAll(observe({ ...runtime, spec }));
+  const textOf = (kind: string): string => JSON.stringify(objects.find((one) => one.kind === kind));
+  expect(textOf("Deployment")).toMatch(/"ODGM_SERVICE","value":"pool-/);
+  expect(textOf("Deployment")).toContain("/odgm/pool");
+  expect(textOf("NetworkPolicy")).toContain('"app.kubernetes.io/instance":"pool"');
+  expect(textOf("OdgmCollection")).toContain('"grid":"pool"');
+});

@@ -233,13 +233,29 @@ function packageWithRules(spec: OPackage["spec"]): OPackage["spec"] {
   return { ...spec, ...callers, classes };
 }
 
+// Nor do they name a grid, so that their goldens show what a class with its own data pods gets.
+function runtimeInGrid(spec: ClassRuntime["spec"]): ClassRuntime["spec"] {
+  return { ...spec, collection: { ...spec.collection, grid: "main" } };
+}
+
+function packageWithGrid(spec: OPackage["spec"]): OPackage["spec"] {
+  const deployments = (spec.deployments ?? []).map((one) =>
+    one.name === "cart" ? { ...one, grid: "main" } : one,
+  );
+  return { ...spec, deployments };
+}
+
 const honoured = [
   {
     kind: "ClassRuntime",
     crd: "classruntimes.oaas.io.yaml",
     table: CLASS_RUNTIME_SERVED,
     spec: withIdleTime(
-      runtimeWithRules(withBundle(document<ClassRuntime>("class-runtime/testdata/full.yaml").spec)),
+      runtimeInGrid(
+        runtimeWithRules(
+          withBundle(document<ClassRuntime>("class-runtime/testdata/full.yaml").spec),
+        ),
+      ),
     ),
     effect: runtimeEffect as (spec: never) => string,
     // The three probes are one shape, and rendered by one function.
@@ -278,7 +294,9 @@ const honoured = [
     kind: "OPackage",
     crd: "opackages.oaas.io.yaml",
     table: OPACKAGE_SERVED,
-    spec: withIdleTime(packageWithRules(document<OPackage>("opackage/testdata/full.yaml").spec)),
+    spec: withIdleTime(
+      packageWithGrid(packageWithRules(document<OPackage>("opackage/testdata/full.yaml").spec)),
+    ),
     effect: packageEffect as (spec: never) => string,
     // What is handed down whole is one field here; the runtime's own test goes deeper.
     unit: (path: string) =>

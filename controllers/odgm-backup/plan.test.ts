@@ -388,3 +388,19 @@ describe("status", () => {
     ]);
   });
 });
+
+it("a class of a grid is reached at the grid's pods, with the grid's certificate", () => {
+  const collections = [{ name: "cart", collection: "shop.Cart", nodes: 1, grid: "main" }];
+  const pod = renderJob({ ...backup(), collections }, NOW.getTime(), DEFAULTS).spec?.template.spec;
+  expect(pod?.volumes).toContainEqual({ name: "tls-0", secret: { secretName: "main-tls" } });
+  expect(JSON.parse(pod?.containers[0]?.env?.[0]?.value ?? "")).toMatchObject({
+    collections: [
+      {
+        name: "cart",
+        collection: "shop.Cart",
+        members: [expect.stringMatching(/^main-/)],
+        tls: { identity: "spiffe://c/ns/shop/odgm/main" },
+      },
+    ],
+  });
+});

@@ -14,7 +14,7 @@ import { initialSlots } from "#controllers/odgm-collection/plan/slots.ts";
 
 import { wantedAddresses } from "./addresses.ts";
 import { routingChanges } from "./grpc/routing-server.ts";
-import { routedClasses } from "./routed.ts";
+import { classGeneration, routedClasses } from "./routed.ts";
 import { parseRoutesJson, routesJson, RouteTable, routingTable } from "./routes.ts";
 
 const UID = "cluster";
@@ -87,6 +87,32 @@ function table(world: World, before?: ClsRoutingTable): ClsRoutingTable {
 
 const routeOf = (found: ClsRoutingTable, name: string) =>
   found.clss.find((route) => route.name === name);
+
+describe("the classes of a grid", () => {
+  const collections = [
+    collection("main", { collection: "shop._grid.main", gridOf: "shop" }),
+    ...["Cart", "Order"].map((name) => collection(name, { grid: "main" })),
+  ];
+  const classes = [
+    { position: 0, spec: { ...committed(7n), collection: "shop.Cart" } },
+    { position: 1, spec: { ...committed(), collection: "shop.Order", resting: true } },
+  ];
+  const generation = create(CollectionSpecSchema, { generation: 9n, grid: { classes } });
+
+  it("have their own routes to its pods, unless they rest; the grid has none", () => {
+    const routed = routedClasses([], collections, (one) => classGeneration(one, generation));
+    const addresses = wantedAddresses(new Map(), [], collections);
+    expect([...addresses.keys()].sort()).toEqual(["shop.Cart", "shop.Order"]);
+    expect(routingTable(routed, { clusterUid: UID, addresses }, undefined).clss).toMatchObject([
+      {
+        name: "shop.Cart",
+        generation: 7n,
+        linkAddress: expect.stringMatching(/^main-/),
+        linkIdentity: "spiffe://cluster/ns/shop/odgm/main",
+      },
+    ]);
+  });
+});
 
 describe("a class with data", () => {
   const spec: Partial<OdgmCollection["spec"]> = {

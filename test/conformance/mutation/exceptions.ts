@@ -137,6 +137,7 @@ export const CHOSEN_ONCE: ByProperty<string> = {
   OPackage: {
     "classes[].partitioning": "a collection keeps it, by a rule of its own kind",
     "deployments[].availableEnvironments": "what is placed stays where it is",
+    "deployments[].grid": "objects move only by backup and restore",
     "deployments[].requirements.locality.regions": "what is placed stays where it is",
     "deployments[].requirements.locality.zones": "what is placed stays where it is",
   },

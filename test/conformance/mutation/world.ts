@@ -188,6 +188,7 @@ class Members implements CollectionPort {
         storeState: StoreState.EMPTY,
         ordinal,
         objectIds: "Folded",
+        isGrid: true,
       });
     }
     const { identity, incarnation, spec, committed } = store;
@@ -204,6 +205,8 @@ class Members implements CollectionPort {
       incarnation,
       generation: spec?.generation ?? 0n,
       objectIds: objectIdsOf(spec?.objectIds),
+      // Only a grid reads this.
+      isGrid: true,
       // Who is to go has handed over at once.
       shards: own.map(({ partition, retiring }) => ({
         partition,

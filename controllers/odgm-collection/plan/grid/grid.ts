@@ -93,7 +93,8 @@ function gridRefusal({ observed, meta }: GridSeen): CollectionPlan["refusal"] {
   const reason = REASONS.Invalid;
   const field = CLASS_FIELDS.find((name) => spec[name] !== undefined);
   if (field !== undefined) {
-    return { reason, path: `spec.${field}`, message: "set it on the classes, not on their grid" };
+    const message = "a grid (spec.gridOf) has no objects of its own; set this on its classes";
+    return { reason: REASONS.Unsupported, path: `spec.${field}`, message };
   }
   if (inMemory) {
     return { reason, path: "spec.storage.provider", message: "a grid keeps its data on volumes" };

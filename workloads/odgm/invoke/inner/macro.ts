@@ -224,7 +224,7 @@ class MacroRun {
     const { cls, object, fn, payload = "", key } = call;
     // A forwarded run names its own partition, but a Hashed class finds each object by its id.
     const partition = this.#host.specOf(cls)?.partitioning === "Hashed" ? 0 : call.partition;
-    const invoker = routes.serves(cls) ? routes.local : routes.gateway;
+    const invoker = routes.serves(cls, this.#job.spec.collection) ? routes.local : routes.gateway;
     if (invoker === undefined || key.length > IDEMPOTENCY_KEY_BYTES_MAX) {
       const text =
         invoker === undefined ? `no gateway is known for class ${cls}` : "its key is too long";
