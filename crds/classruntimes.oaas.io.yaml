@@ -3209,6 +3209,11 @@ spec:
                   description: Path at the gateway, with the namespace unless it owns the short address.
                   type: string
                   maxLength: 512
+                codeRevision:
+                  description: Identifies the versions of the class's code that serve. Watches are evaluated again
+                    when it changes.
+                  type: string
+                  maxLength: 128
                 collection:
                   description: Summary of the OdgmCollection.
                   type: object

@@ -24,6 +24,8 @@ export function routeOf(spec: CollectionSpec, rules: DevRules, linkAddress: stri
     namespace: DEV_NAMESPACE,
     package: spec.package,
     generation: spec.generation,
+    // Every restart of the class is a new generation.
+    codeRevision: String(spec.generation),
     partitions: 1,
     partitioning: Partitioning.HASHED,
     slots: spec.slots.map(({ first, last, partition }) => ({ first, last, partition })),

@@ -26,6 +26,7 @@ import {
 import type { FunctionPlan, ObservedRuntime, RuntimePlan } from "./plan.ts";
 import { functionChildName } from "./render/names.ts";
 import { addressOf, elsewhere } from "./status/address.ts";
+import { codeRevisionOf } from "./status/code-revision.ts";
 import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
 import { goalsStatus } from "./status/goals.ts";
 import { protectionStatus } from "./status/protection.ts";
@@ -77,6 +78,7 @@ export function computeStatus(
       address: addressOf(observed)?.path,
       functions: functions.length === 0 ? undefined : functions.map((fn) => fn.status),
       methods: nonEmpty(plan.methods),
+      codeRevision: codeRevisionOf(observed.runtime, observed.pods),
       collection: collectionSummary(observed.collection),
       confirmedRules: rules?.confirmedRules,
       nfr: goals.nfr,

@@ -17,6 +17,8 @@ export interface RoutedCollection {
   readonly committed: CollectionSpec;
   /** The class is switched off. */
   readonly disabled: boolean;
+  /** `status.codeRevision` of its ClassRuntime. */
+  readonly codeRevision?: string | undefined;
 }
 
 /** A class without data: its functions are called directly. */
@@ -98,6 +100,9 @@ export function routedClasses(
       .filter((runtime) => runtime.spec.state === "Disabled")
       .map((runtime) => classKey(runtime, runtime.spec.class)),
   );
+  const revisions = new Map(
+    runtimes.map((one) => [classKey(one, one.spec.class), one.status?.codeRevision]),
+  );
   for (const collection of collections) {
     const { spec } = collection;
     if (spec.gridOf !== undefined) continue;
@@ -107,7 +112,10 @@ export function routedClasses(
     if (committed === undefined) {
       const access = collectionAccess(collection, undefined);
       unknown.push({ ...placeOf(collection, spec.collection), disabled, access });
-    } else routed.push({ kind: "collection", collection, committed, disabled });
+      continue;
+    }
+    const codeRevision = revisions.get(classKey(collection, spec.collection));
+    routed.push({ kind: "collection", collection, committed, disabled, codeRevision });
   }
   for (const runtime of runtimes) {
     const disabled = runtime.spec.state === "Disabled";

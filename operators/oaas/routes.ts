@@ -105,6 +105,7 @@ function collectionRoute(routed: RoutedCollection, clusterUid: string): ClsRouti
     exactIds: exactIdsOf(committed.objectIds),
     package: committed.package,
     shardType: committed.shardType,
+    codeRevision: routed.codeRevision ?? "",
   });
 }
 

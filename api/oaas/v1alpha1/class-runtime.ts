@@ -227,6 +227,13 @@ export interface ClassRuntimeStatus extends StatusBase {
    */
   readonly methods?: readonly MethodStatus[];
   /**
+   * Identifies the versions of the class's code that serve. Watches are evaluated again when it
+   * changes.
+   *
+   * @maxLength 128
+   */
+  readonly codeRevision?: string;
+  /**
    * Digest of the rules that every gateway has confirmed. Unset until then.
    *
    * @maxLength 64

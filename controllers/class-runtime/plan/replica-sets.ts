@@ -7,7 +7,8 @@ import type { Pod, PodTemplateSpec } from "kubernetes-types/core/v1.js";
 import type { FunctionProtocol } from "#api/oaas/v1alpha1/index.ts";
 import { FUNCTION_ENV, parseFunctionEnv } from "#api/workload/function.ts";
 
-const HASH_LABEL = "pod-template-hash";
+/** The label that tells the versions of a Deployment apart. */
+export const HASH_LABEL = "pod-template-hash";
 const REVISION = "deployment.kubernetes.io/revision";
 
 /** Number of a ReplicaSet's version, or of a Deployment's present one. */

@@ -2,7 +2,7 @@
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { WATCH_OPTION } from "#api/workload/watch.ts";
-import { NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
+import { NO_CALL_HEADERS } from "#workloads/core/grid/demand/index.ts";
 import { typedRequest } from "#workloads/core/net/rest/index.ts";
 
 import type { GatewayCall } from "../calls/call.ts";
@@ -58,14 +58,7 @@ function runOf({ pass, headers }: RestCall, route: Watch, request: Uint8Array): 
     fn: route.fn,
     request,
     timeoutMs: undefined,
-    headers: {
-      idempotencyKey: undefined,
-      demand: NO_DEMAND,
-      session: undefined,
-      token: undefined,
-      respondAsync: false,
-      caller: headers?.caller,
-    },
+    headers: { ...NO_CALL_HEADERS, caller: headers?.caller },
     pass,
     isWatch: true,
   };

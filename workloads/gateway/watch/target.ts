@@ -25,7 +25,7 @@ export function findTarget(
   if (route === undefined || fn === undefined) {
     return unsupported("a gateway without a routing table serves no watches");
   }
-  if (!fn.immutable || fn.stateless) {
+  if (!fn.immutable || fn.stateless || fn.durable) {
     const message = `"${fn.name}" cannot be watched: it is not a readonly method of an object`;
     const fault = { code: GrpcCode.invalidArgument, reason: "INVALID_REQUEST", message };
     return { kind: "fault", fault };

@@ -1,0 +1,210 @@
+// A protected class from its source on real programs: a gateway, a runner, and data pods that hold
+// one partition. Callers are the holders of API keys.
+import { hash } from "node:crypto";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+
+import { stop as stopEsbuild } from "esbuild";
+
+import { RaftRole } from "#api/gen/oaas-admin_pb.ts";
+import { renderFunctionEnv } from "#api/workload/function.ts";
+import { RUNNER_ENV } from "#api/workload/runner.ts";
+import { freePorts } from "#test/support/free-ports.ts";
+import { waitUntil } from "#test/support/wait.ts";
+import { checkSource } from "#workloads/runner/check.ts";
+
+import { COLLECTION, GATEWAY, Grid, MEMBER, options } from "../../odgm/members.ts";
+import { clearAll, scratch } from "../../odgm/odgm-process.ts";
+import type { GatewayProgram, Program } from "./process.ts";
+import { startGatewayProgram, startProgram } from "./process.ts";
+import { hashedClass, writeRoutes } from "./routes.ts";
+import { serverCertificate } from "./server-certificate.ts";
+
+const SOURCE = `import { method, OaaSError, OaaSObject } from "oaas";
+
+export default class Room extends OaaSObject {
+  count = 0;
+
+  @method()
+  add() {
+    return (this.count += 1);
+  }
+
+  @method({ readonly: true })
+  total() {
+    if (this.count < 0) throw new OaaSError("closed");
+    return this.count;
+  }
+
+  @method({ readonly: true })
+  large() {
+    return [this.count, "x".repeat(1_000_000)];
+  }
+
+  @method({ readonly: true })
+  mine() {
+    return this.count === 0 ? "nobody" : this.caller?.id + " " + this.count;
+  }
+}
+`;
+const READONLY = ["total", "large", "mine"];
+const RUNNER = join(import.meta.dirname, "../../../../workloads/runner/main.ts");
+
+/** The names of the API keys. */
+export const USERS: readonly string[] = Array.from({ length: 10 }, (_, at) => `user${at}`);
+/** The origin whose pages may call. */
+export const ORIGIN = "https://page.example";
+
+/** The API key of a user. */
+export function keyOf(user: string): string {
+  return `oaas_${user.padEnd(43, "k")}`;
+}
+
+/** The path of an object. */
+export function pathOf(object: string): string {
+  return `/api/class/${COLLECTION}/objects/${object}`;
+}
+
+/** The programs. Those that are started again keep their ports. */
+export class WatchBed {
+  grid!: Grid;
+  gateway!: GatewayProgram;
+  runner!: Program;
+  /** The certificate of the gateway's TLS port. */
+  ca = "";
+  readonly #folder = scratch();
+  #ports: readonly number[] = [];
+
+  /** Starts a Basic shard on one member, or a Raft group on three. */
+  async start(shardType: "Basic" | "Raft"): Promise<void> {
+    const folder = this.#folder;
+    await checkSource(SOURCE, "room.ts", join(folder, "class.mjs"));
+    await stopEsbuild();
+    const { cert, key } = await serverCertificate();
+    this.ca = cert;
+    await writeFile(join(folder, "tls.crt"), cert);
+    await writeFile(join(folder, "tls.key"), key);
+    this.#ports = await freePorts(2);
+    const grid = (this.grid = await Grid.make());
+    await Promise.all((shardType === "Raft" ? [0, 1, 2] : [0]).map((at) => grid.start(at)));
+    grid.pods.sort((one, two) => one.ordinal - two.ordinal);
+    const founders = [...(await grid.format())];
+    const members = grid.spec(1).members.map((member) => {
+      return { ...member, incarnation: founders[member.ordinal] ?? "" };
+    });
+    const group = shardType === "Raft" ? { founded: 1n, founders } : {};
+    const spec = grid.spec(1, {
+      members,
+      shardType,
+      functions: this.#functions,
+      // As for every class with code: its methods may read a follower.
+      resolvedClassJson: JSON.stringify({ allow: {}, consistency: "ReadYourWrites" }),
+      partitions: [{ partition: 0, members: members.map(({ id }) => id), ...group }],
+    });
+    await grid.rollOut(0n, spec);
+    await this.publish(USERS);
+    await Promise.all([this.startGateway(), this.startRunner(0)]);
+  }
+
+  get #functions() {
+    const url = `http://127.0.0.1:${this.#ports[0]}`;
+    return [
+      { name: "add", url, concurrency: "Exclusive" },
+      ...READONLY.map((name) => ({ name, url, immutable: true })),
+    ];
+  }
+
+  /** Writes the routing table, with the keys of these users. */
+  async publish(users: readonly string[]): Promise<void> {
+    const { members } = this.grid.spec(1);
+    const replicas = members.map(({ id, linkAddress }) => ({ member: id, linkAddress }));
+    const link = members[0]?.linkAddress ?? "";
+    const apiKeys = users.map((name) => ({ name, sha256: hash("sha256", keyOf(name)) }));
+    const route = hashedClass(COLLECTION, [link, link], {
+      partitions: 1,
+      slots: [{ first: 0, last: 4095, partition: 0 }],
+      routing: [{ data: { linkAddress: link }, replicas }],
+      namespace: "shop",
+      linkIdentity: MEMBER,
+      shardType: members.length > 1 ? "Raft" : "Basic",
+      functions: this.#functions,
+      origins: [ORIGIN],
+      protection: { call: 'caller.id != ""', write: 'caller.id != ""', apiKeys },
+    });
+    await writeRoutes(join(this.#folder, "routes.json"), [route]);
+  }
+
+  async startGateway(): Promise<void> {
+    this.gateway = await startGatewayProgram([
+      ...["--listen", `127.0.0.1:${this.#ports[1]}`, "--tls-listen", "127.0.0.1:0"],
+      ...["--server-cert-dir", this.#folder, "--routes", join(this.#folder, "routes.json")],
+      ...["--tls-dir", this.grid.tlsDir(GATEWAY)],
+    ]);
+  }
+
+  /** Starts the runner, which reads its objects at this member. */
+  async startRunner(ordinal: number): Promise<void> {
+    const caFile = join(this.grid.tlsDir(MEMBER), "ca.crt");
+    const config = {
+      host: "127.0.0.1",
+      port: this.#ports[0] ?? 0,
+      class: COLLECTION,
+      odgmService: this.grid.pod(ordinal).odgm.at("grpc"),
+      trust: { namespace: "shop", caFile, signers: [GATEWAY, MEMBER] },
+    };
+    const env = {
+      ...renderFunctionEnv(config),
+      [RUNNER_ENV.gateway]: `127.0.0.1:${this.#ports[1]}`,
+    };
+    const args = ["serve", this.#folder];
+    this.runner = await startProgram("runner", args, "functions are served", env, RUNNER);
+  }
+
+  /** Starts a member again where the others expect it. */
+  async restartMember(ordinal: number): Promise<void> {
+    const { odgm } = this.grid.pod(ordinal);
+    const listen = ["--listen", odgm.at("grpc"), "--link-listen", odgm.at("link")];
+    await this.grid.start(ordinal, listen);
+  }
+
+  /** The ordinal of the Raft leader, once there is one. */
+  async leader(): Promise<number> {
+    let found: number | undefined;
+    const isFound = async (): Promise<boolean> => {
+      for (const { ordinal, admin } of this.grid.pods) {
+        const status = await admin.getStatus({}, options);
+        if (status.shards[0]?.raft?.role === RaftRole.LEADER) found = ordinal;
+      }
+      return found !== undefined;
+    };
+    await waitUntil(isFound, { what: "a leader", deadlineMs: 30_000 });
+    return found ?? 0;
+  }
+
+  /** A request as the first user. Throws unless it succeeds; returns its body. */
+  async send(method: string, path: string, body?: string): Promise<string> {
+    const headers = { authorization: `Bearer ${keyOf("user0")}` };
+    const response = await fetch(this.gateway.url + path, { method, headers, body: body ?? null });
+    const text = await response.text();
+    if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${text}`);
+    return text;
+  }
+
+  /** Calls `add`; returns the new count. */
+  async add(object: string): Promise<number> {
+    return Number(await this.send("POST", `${pathOf(object)}/invokes/add`));
+  }
+
+  /** The sum of the gateway's series with this name, or of the one with this name and labels. */
+  async metric(series: string): Promise<number> {
+    const text = await (await fetch(`${this.gateway.healthUrl}/metrics`)).text();
+    const lines = text.split("\n").filter((line) => /^[ {]/.test(line.replace(series, "")));
+    return lines.reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.gateway.kill(), this.runner.kill()]);
+    this.grid.close();
+    await clearAll();
+  }
+}
