@@ -101,7 +101,7 @@ export class DataClient {
 
   async listValues(
     objectId: string,
-    page: { keyPrefix?: string; limit?: number; cursor?: Uint8Array } = {},
+    page: { keyPrefix?: string; limit?: number; cursor?: Uint8Array; reverse?: boolean } = {},
   ): Promise<readonly Listed[]> {
     const items: Listed[] = [];
     for await (const item of this.raw.listValues(

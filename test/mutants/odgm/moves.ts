@@ -49,7 +49,7 @@ export const MOVES_MUTANTS: readonly Mutant[] = [
     id: "changes-behind-the-copy-dropped",
     breaks: "what was written while slots were copied is not there afterwards",
     file: COPY,
-    find: "    this.resendIds.push(...this.changedIds);\n",
+    find: "    this.resendIds = [...this.resendIds, ...this.changedIds];\n",
     replace: "",
     killers: [AGAIN],
   },

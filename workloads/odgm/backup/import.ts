@@ -46,6 +46,8 @@ const RESTORE_MAX = 2n ** 48n;
 const ALL_SLOTS: readonly SlotSpan[] = [{ first: 0, last: ODGM_SLOTS.count - 1 }];
 /** Objects or calls that are removed by one command. */
 const WIPE_MAX = 1_000;
+/** Such a command also ends with the object that brings it to this many records. */
+const WIPE_RECORDS_MAX = 10_000;
 
 /** The imports of one member. Every method throws the refusal. */
 export class Imports {
@@ -207,8 +209,10 @@ class Target {
     const { reader } = this.#slots;
     const range = { start: firstObject(reader.number, ""), end: afterShard(reader.number) };
     const ids = new Set<string>();
+    let records = 0;
     for (const { key } of reader.scan(range)) {
-      if (ids.size === WIPE_MAX) break;
+      if (ids.size === WIPE_MAX || records === WIPE_RECORDS_MAX) break;
+      records += 1;
       ids.add(parseKey(key).id);
     }
     return [...ids].map((id) => ({ kind: "wipe", id }));

@@ -218,7 +218,7 @@ class MoveAttempt {
     const { slots, log } = this.#context;
     // Writes must be tracked before the first part is read, or the copy could miss one.
     slots.watch({
-      objectWritten: (id) => this.#copy.changed(id),
+      objectWritten: (id, changes) => this.#copy.changed(id, changes),
       recordWritten: (key) => this.#copy.recordChanged(key),
     });
     const { to } = this.#move;

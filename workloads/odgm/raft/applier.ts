@@ -11,6 +11,9 @@ import type { Requests } from "./requests.ts";
 /** Part of the log's limits that is kept when it is cut. */
 const KEPT_SHARE = 0.25;
 
+type Commands = NonNullable<ReturnType<typeof decodeCommands>>;
+const NO_COMMANDS: Commands = { timeMs: 0, commands: [] };
+
 /** The replica, as far as it matters here. */
 export interface ApplierReplica {
   readonly storage: ReplicaStorage;
@@ -63,36 +66,46 @@ export class Applier {
 
   /**
    * Applies entries in order until none is left or `isOver` says so after one, and notifies their
-   * proposers. Throws STORE_DAMAGED if the state cannot be read, and what the machine throws: the
-   * state is of no use then.
+   * proposers. An entry that removes many records takes several calls. Throws STORE_DAMAGED if the
+   * state cannot be read, and what the machine throws: the state is of no use then.
    */
   apply(isOver: () => boolean): void {
-    for (let entry = this.take(); entry !== undefined; entry = isOver() ? undefined : this.take()) {
-      this.applyEntry(entry);
+    for (
+      let entry = this.waiting[this.next];
+      entry !== undefined;
+      entry = this.waiting[this.next]
+    ) {
+      const batch = entry.kind === "command" ? decodeCommands(entry.data) : NO_COMMANDS;
+      assert(batch !== undefined, `the commands of entry ${entry.index} can be read`);
+      if (!this.prepare(batch)) break;
+      this.next += 1;
+      this.applyEntry(entry, batch);
+      if (isOver()) break;
     }
     const { state } = this.replica.storage;
     state.flush();
     this.replica.step({ kind: "applied", index: state.applied });
   }
 
-  private take(): Entry | undefined {
-    const entry = this.waiting[this.next];
-    this.next += 1;
-    return entry;
+  /** Reads a part of what the commands will remove. False: the entry waits for another turn. */
+  private prepare({ commands, timeMs }: Commands): boolean {
+    const { machine, storage } = this.replica;
+    const { state } = storage;
+    if (!state.isPreparing) {
+      const ranges = commands.flatMap((data) => machine.removedBy?.({ data, timeMs }, state) ?? []);
+      if (ranges.length === 0) return true;
+      state.expectRemovals(ranges);
+    }
+    return state.prepareSome();
   }
 
-  private applyEntry(entry: Entry): void {
-    const { index, term } = entry;
+  private applyEntry({ index, term }: Entry, batch: Commands): void {
     const { machine, requests, settings, storage } = this.replica;
     const { state } = storage;
     state.begin(index);
-    if (entry.kind === "command") {
-      const batch = decodeCommands(entry.data);
-      assert(batch !== undefined, `the commands of entry ${index} can be read`);
-      for (const [position, data] of batch.commands.entries()) {
-        const command = { index, term, position, timeMs: batch.timeMs, data };
-        requests.applied(command, machine.apply(command, state));
-      }
+    for (const [position, data] of batch.commands.entries()) {
+      const command = { index, term, position, timeMs: batch.timeMs, data };
+      requests.applied(command, machine.apply(command, state));
     }
     requests.entryApplied(index, this.replica.leader);
     if (index % settings.digestEntries === 0) this.takeDigest(index);

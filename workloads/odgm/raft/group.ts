@@ -14,6 +14,7 @@ import type {
 } from "#workloads/core/grid/raft/index.ts";
 import { DIGEST_INTERVAL_ENTRIES } from "#workloads/core/grid/raft/index.ts";
 import type {
+  RangeShortcuts,
   ScanOrder,
   StoreItem,
   StoreRange,
@@ -40,7 +41,7 @@ export interface GroupReader {
 }
 
 /** Read and write access to the state, given to the state machine while it applies a command. */
-export interface GroupWriter extends GroupReader {
+export interface GroupWriter extends GroupReader, RangeShortcuts {
   /** Sets a key, or deletes it if `value` is undefined. The bytes must not change afterwards. */
   set(key: Uint8Array, value: Uint8Array | undefined): void;
 }
@@ -67,6 +68,14 @@ export interface GroupMachine {
    * depend only on its arguments and on earlier commands.
    */
   apply(command: GroupCommand, state: GroupWriter): Uint8Array;
+  /**
+   * Predicts the large ranges that `apply` will clear, so that the replica can read them first
+   * without blocking the event loop. Changes nothing. A wrong prediction only costs time.
+   */
+  removedBy?(
+    command: Pick<GroupCommand, "data" | "timeMs">,
+    state: GroupReader,
+  ): readonly StoreRange[];
   /** Returns a few bytes, such as counters, to store with the state. Called before each commit. */
   seal(): Uint8Array;
   /**

@@ -30,6 +30,12 @@ export class StateDigest {
     this.bytes -= key.byteLength + value.byteLength;
   }
 
+  /** Removes all the records that another digest counts. */
+  subtract(other: StateDigest): void {
+    this.digest ^= other.digest;
+    this.bytes -= other.bytes;
+  }
+
   private hash(key: Uint8Array, value: Uint8Array): bigint {
     const length = 2 + key.byteLength + value.byteLength;
     if (length > this.scratch.byteLength) this.scratch = new Uint8Array(2 * length);

@@ -9,6 +9,7 @@ import { scanWithChanges, shardKey } from "#workloads/core/grid/store/index.ts";
 import type { GroupWriter } from "./group.ts";
 import { copyOf, keyText } from "./keys.ts";
 import type { GroupCommitMember, GroupCommitter } from "./ports.ts";
+import { Removal, stepBudget } from "./removal.ts";
 import { StateDigest } from "./state-digest.ts";
 
 /** What the state's own record says. */
@@ -35,6 +36,8 @@ const RECORD_VERSION = 1;
 const UNSEALED_MAX = 512;
 /** A write reads the record of its object and what it sets. */
 const READS_MAX = 8;
+
+const NO_REMOVALS: readonly Removal[] = [];
 
 interface Pending {
   readonly value: StoreValue | undefined;
@@ -70,6 +73,12 @@ export class GroupState implements GroupWriter, GroupCommitMember {
   /** What this entry has read last: what is set has nearly always been read just before. */
   private readonly reads = new Map<string, StoreValue | undefined>();
   private readonly sum: StateDigest;
+  /** What the next entry is expected to clear. Set by `expectRemovals`, taken over by `begin`. */
+  private expected: readonly Removal[] = NO_REMOVALS;
+  /** Whether `prepareSome` has read all of `expected`. */
+  private isPrepared = false;
+  /** The same for the entry that is being applied. `set` keeps them current, `flush` drops them. */
+  private removals: readonly Removal[] = NO_REMOVALS;
   private index: LogIndex;
   private unsealed = 0;
   /** Everything up to here is in the store, and on the disk before anything that is added now. */
@@ -137,25 +146,83 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     return this.pending.keys();
   }
 
+  /** True from {@link expectRemovals} until the next entry begins. */
+  get isPreparing(): boolean {
+    return this.expected.length > 0;
+  }
+
+  /** Announces the ranges that the next entry will clear. */
+  expectRemovals(ranges: readonly StoreRange[]): void {
+    const removals = ranges.map((range) => new Removal(this, range, this.options.hasher));
+    // An entry may delete one object several times.
+    this.expected = [...new Map(removals.map((removal) => [removal.start, removal])).values()];
+    this.isPrepared = false;
+  }
+
+  /** Reads the next part of those ranges and changes nothing. True once all are read. */
+  prepareSome(): boolean {
+    const budget = stepBudget();
+    this.isPrepared = this.expected.every((removal) => removal.read(budget));
+    return this.isPrepared;
+  }
+
   /** Entries from here on are this one. */
   begin(index: LogIndex): void {
     assert(index > this.index, `entry ${index} was applied before`);
     this.index = index;
     this.unsealed += 1;
     this.reads.clear();
+    this.removals = this.isPrepared ? this.expected : NO_REMOVALS;
+    this.expected = NO_REMOVALS;
+  }
+
+  keysIn(range: StoreRange): Iterable<Uint8Array> {
+    const removal = this.removalOf(range);
+    if (removal === undefined) return Array.from(this.scan(range), ({ key }) => key);
+    return Array.from(removal.keys(), ([, key]) => key);
+  }
+
+  /** Reads no record if the range was prepared. The state is the same either way. */
+  clear(range: StoreRange): void {
+    const removal = this.removalOf(range);
+    if (removal === undefined) {
+      for (const key of this.keysIn(range)) this.set(key, undefined);
+      return;
+    }
+    const { start, end } = removal;
+    const isApart = (other: Removal): boolean => other.end <= start || other.start >= end;
+    this.removals = [removal, ...this.removals.filter(isApart)];
+    this.sum.subtract(removal.sum);
+    for (const [text, key] of removal.keys()) this.keep(text, key, undefined, this.index);
+    removal.noteCleared();
+    this.reads.clear();
+  }
+
+  private removalOf(range: StoreRange): Removal | undefined {
+    if (this.removals.length === 0) return undefined;
+    const [start, end] = [keyText(range.start), keyText(range.end)];
+    return this.removals.find((removal) => removal.start === start && removal.end === end);
   }
 
   /** As {@link GroupWriter.set}; `index` if it is not of the entry that is being applied. */
   set(key: Uint8Array, value: Uint8Array | undefined, index: LogIndex = this.index): void {
-    const { committer } = this.options;
     const text = keyText(key);
     const old = this.reads.has(text) ? this.reads.get(text) : this.get(key);
     if (old !== undefined) this.sum.remove(key, old.value);
-    const next = value === undefined ? undefined : { value, index };
-    if (next !== undefined) this.sum.add(key, next.value);
-    const batch = committer.openBatch;
-    this.pending.set(text, { key, value: next, batch });
+    if (value !== undefined) this.sum.add(key, value);
+    for (const removal of this.removals) removal.noteWrite(key, old?.value, value);
     this.reads.delete(text);
+    this.keep(text, key, value, index);
+  }
+
+  private keep(
+    text: string,
+    key: Uint8Array,
+    value: Uint8Array | undefined,
+    index: LogIndex,
+  ): void {
+    const batch = this.options.committer.openBatch;
+    this.pending.set(text, { key, value: value && { value, index }, batch });
     const keys = this.batches.get(batch);
     if (keys === undefined) this.batches.set(batch, [text]);
     else keys.push(text);
@@ -166,6 +233,7 @@ export class GroupState implements GroupWriter, GroupCommitMember {
    * Gives what was set to the commit that is open. To be called in the turn in which it was set.
    */
   flush(): void {
+    this.removals = NO_REMOVALS;
     if (this.writes.length === 0 && this.unsealed < UNSEALED_MAX) return;
     const { writes } = this;
     this.writes = [];

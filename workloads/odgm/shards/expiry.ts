@@ -4,9 +4,12 @@ import { dueIdOf, dueKey } from "#workloads/core/grid/store/index.ts";
 
 import type { GroupReader } from "../raft/group.ts";
 import type { ObjectSource } from "./objects.ts";
+import { objectReader } from "./objects.ts";
 
 /** Objects that are cleared up after at once: a few milliseconds of the event loop. */
-export const EXPIRED_MAX = 200;
+const EXPIRED_MAX = 200;
+/** A batch of them also ends with the object that brings it to this many entries. */
+const EXPIRED_ENTRIES_MAX = 10_000;
 
 /** A record that says to look at an object now. */
 export interface Due {
@@ -28,6 +31,20 @@ export function dueObjects(
     if (due.length === limit) break;
   }
   return due;
+}
+
+/** The due objects that one step clears up after. `isFull`: more may be due. */
+export function dueBatch(
+  source: ObjectSource,
+  nowMs: number,
+): { readonly due: readonly Due[]; readonly isFull: boolean } {
+  const due = dueObjects(source, nowMs, EXPIRED_MAX);
+  let entries = 0;
+  for (const [at, { id }] of due.entries()) {
+    entries += objectReader(source).record(id)?.entryCount ?? 0;
+    if (entries >= EXPIRED_ENTRIES_MAX) return { due: due.slice(0, at + 1), isFull: true };
+  }
+  return { due, isFull: due.length === EXPIRED_MAX };
 }
 
 /** The applied state of a group, read at the time that its machine has got to. */

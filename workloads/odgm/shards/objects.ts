@@ -1,6 +1,6 @@
 // Reading the objects of a shard out of records, whatever holds these: records, entries and
 // triggers under the keys of workloads/core/grid/store.
-import { assert, assertNever } from "#api/base/index.ts";
+import { assert, assertNever, utf8Decode } from "#api/base/index.ts";
 import { WHOLE_READ_BYTES_MAX, WHOLE_READ_ROWS_MAX } from "#api/workload/tables.ts";
 import type { RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import type {
@@ -21,6 +21,7 @@ import {
   afterObject,
   afterShard,
   ALL_TABLES,
+  clearRange,
   compareText,
   decodeRecord,
   dueKey,
@@ -31,6 +32,7 @@ import {
   firstObject,
   hasEnded,
   isInBounds,
+  keysIn,
   objectKey,
   parseKey,
   RECORD_KIND,
@@ -59,8 +61,17 @@ export function objectReader(source: Records): ObjectReader {
   return {
     record: (id) => storedRecord(source, id),
     entry: (id, key) => source.get(entryKey(source.number, id, key))?.value,
-    entries: (id) => entriesOf(source, id, {}),
+    keys: (id) => entryKeysOf(source, id),
   };
+}
+
+function* entryKeysOf(source: Records, id: string): Iterable<string> {
+  const range = entryRange(source.number, id, {});
+  for (const key of keysIn(source, range)) {
+    const text = utf8Decode(key.subarray(range.start.byteLength));
+    assert(text !== undefined, "keys of the store are UTF-8");
+    yield text;
+  }
 }
 
 /** See `Shard.get`. Reads a bounded number of rows, however many the object has. */
@@ -260,6 +271,9 @@ export function keepChange(change: ObjectChange, writer: RecordWriter): void {
       return;
     case "entry":
       writer.set(entryKey(number, change.id, change.key), change.value);
+      return;
+    case "clear":
+      clearRange(writer, entryRange(number, change.id, {}));
       return;
     case "event":
       writer.set(eventKey(number, change.id), change.value);

@@ -56,7 +56,7 @@ function answer(bed: RowBed, id: string, hidden: HiddenEntries, page?: ValuesPag
 
 describe.each([
   ["Basic", basicBed],
-  ["Raft", raftBed],
+  ["Raft", () => raftBed()],
 ])("%s", (_name, makeBed) => {
   it("lists and reads as a sorted list does, also with staged writes", async () => {
     const letter = fc.constantFrom("a", "/", "0", ".", "\u0000", "\uffff", "\u{1f600}");
@@ -95,6 +95,16 @@ describe.each([
     });
     await fc.assert(property, { numRuns: 150 });
   }, 60_000);
+
+  it("starts a deleted object without its former rows", async () => {
+    const bed = await makeBed();
+    const rows = (from: number) => Array.from({ length: 50 }, (_, at) => row(from + at));
+    await bed.write(mutation("a", rows(0)));
+    // On a Basic shard, these writes are planned before any of them is durable.
+    const writes = [mutation("a", rows(50)), { kind: "delete", id: "a" } as const];
+    await Promise.all([...writes, mutation("a", rows(200))].map((write) => bed.write(write)));
+    expect(listAll(bed.view, "a", PAGE)).toEqual(rows(200));
+  });
 
   it("refuses a whole read of rows that would not fit into a message", async () => {
     const bed = await makeBed();

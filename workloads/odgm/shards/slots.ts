@@ -9,13 +9,14 @@ import type {
   SlotLedger,
   SlotMark,
 } from "#workloads/core/grid/moves/index.ts";
+import type { ObjectChange } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";
 
 /** Hears of every change as it is decided, before it can be read. */
 export interface SlotWatcher {
-  objectWritten(id: string): void;
+  objectWritten(id: string, changes: readonly ObjectChange[]): void;
   /** A record of the shard itself, such as a remembered request. */
   recordWritten(key: Uint8Array): void;
 }
@@ -34,8 +35,8 @@ export function withListener(
 ): SlotWatcher | undefined {
   if (listener === undefined) return watcher;
   return {
-    objectWritten: (id) => {
-      watcher?.objectWritten(id);
+    objectWritten: (id, changes) => {
+      watcher?.objectWritten(id, changes);
       listener.objectWritten(id);
     },
     recordWritten: (key) => watcher?.recordWritten(key),

@@ -72,6 +72,8 @@ export class LogEngine implements KvEngine {
   #isRunning = false;
   readonly #maintenance = new SerialQueue();
   #isMaintaining = false;
+  /** Set by `#flush` after a frame of {@link BULK_RECORDS}; reset when it starts a checkpoint. */
+  #hasBulkFrame = false;
   readonly #restoring = new SerialQueue();
   #cancelMark: (() => void) | undefined;
   #broken: StoreError | undefined;
@@ -309,7 +311,10 @@ export class LogEngine implements KvEngine {
     this.#accepted = undefined;
     for (const { applied } of commits) applied();
     const { checkpointBytes } = this.#parts.limits;
-    if (this.#isMaintaining || this.#isEnding || this.#logBytes() < checkpointBytes) return;
+    this.#hasBulkFrame ||= records.length >= BULK_RECORDS;
+    const isDue = this.#hasBulkFrame || this.#logBytes() >= checkpointBytes;
+    if (this.#isMaintaining || this.#isEnding || !isDue) return;
+    this.#hasBulkFrame = false;
     this.checkpoint().catch((cause: unknown) => this.#fail(cause));
   }
 
@@ -477,6 +482,11 @@ export class LogEngine implements KvEngine {
 /** Items of the first page of a scan, which is often the only one, and of the largest. */
 const FIRST_PAGE = 16;
 const LAST_PAGE = 256;
+/**
+ * A frame of this many records starts a checkpoint. Removed keys take little of the log, but every
+ * scan of their range steps over them until they are checkpointed.
+ */
+const BULK_RECORDS = 20_000;
 const ZERO = new Uint8Array(1);
 const NOTHING = (): void => undefined;
 

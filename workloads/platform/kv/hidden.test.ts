@@ -3,7 +3,7 @@ import { expect, test } from "@jest/globals";
 
 import { MemoryCheckpoint } from "#workloads/core/grid/store/testing/memory-checkpoint.ts";
 
-import { memoryBackend, openMemoryEngine } from "./testing/memory-engine.ts";
+import { memoryBackend, memoryEngine, openMemoryEngine } from "./testing/memory-engine.ts";
 import { VirtualTimers } from "./testing/virtual-timers.ts";
 
 /** Counts the bytes of the values that it hands out. */
@@ -39,4 +39,15 @@ test.each([false, true])("a scan reads the newest values alone, reverse: %s", as
   const found = [...engine.scan(range, { reverse })].map(({ value }) => [...value].length);
   expect(found).toEqual([10, 20, 10]);
   expect(checkpoint.readBytes).toBeLessThan(200);
+});
+
+test("a removal of many keys is checkpointed at once, so that scans do not step over them", async () => {
+  const timers = new VirtualTimers();
+  const engine = await memoryEngine(timers);
+  const writes = Array.from({ length: 20_000 }, (_, n) => {
+    return { key: Uint8Array.of(1, n >> 8, n & 0xff), value: undefined, index: 1 };
+  });
+  await engine.commit(writes);
+  for (let turn = 0; turn < 100 && engine.stats().overlayKeys > 0; turn += 1) await timers.settle();
+  expect(engine.stats()).toMatchObject({ checkpoints: 1, overlayKeys: 0 });
 });

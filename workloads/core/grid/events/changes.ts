@@ -3,7 +3,7 @@
 import type { ObjectChange, ObjectReader, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { hasEnded, recordAsOf } from "#workloads/core/grid/store/index.ts";
 
-import type { EventKind, GridEvent } from "./event.ts";
+import type { EventKind, EventTarget, GridEvent } from "./event.ts";
 import type { EventRule, EventRules } from "./rules.ts";
 import { objectRules, targetsOf } from "./rules.ts";
 
@@ -47,7 +47,7 @@ export function entriesBefore(reader: ObjectReader, id: string, nowMs: number): 
     const isThere = (key: string): boolean => !hasEnded(stored?.expiry, key, nowMs);
     return {
       has: (key) => isThere(key) && reader.entry(id, key) !== undefined,
-      keys: () => [...reader.entries(id)].map(({ key }) => key).filter(isThere),
+      keys: () => [...reader.keys(id)].filter(isThere),
     };
   }
   return {
@@ -83,8 +83,9 @@ export function changeEvents(
   for (const { key, kind } of changes) {
     const found = targetsOf(listening, { kind, source: key, object: cause.object });
     for (const target of found) events.push({ ...blank(cause, kind), key, target });
+    if (events.length > EVENTS_PER_WRITE_MAX) return summaries(listening, changes, cause);
   }
-  return events.length <= EVENTS_PER_WRITE_MAX ? events : summaries(events);
+  return events;
 }
 
 /** The events of a function that has ended. */
@@ -118,20 +119,40 @@ function blank(cause: EventCause, kind: EventKind): Omit<GridEvent, "target"> {
   return { ...nothing, kind, depth: depth + 1, atMs, object };
 }
 
+/** The entries whose changes of one kind call one target. */
+interface KeyGroup {
+  readonly kind: EntryChange["kind"];
+  readonly target: EventTarget;
+  readonly keys: string[];
+}
+
 /** One event for each target and kind, which says how many entries there are and names some. */
-function summaries(events: readonly GridEvent[]): readonly GridEvent[] {
-  const groups = new Map<string, GridEvent[]>();
-  for (const event of events) {
-    const name = JSON.stringify([event.kind, event.target]);
-    const group = groups.get(name);
-    if (group === undefined) groups.set(name, [event]);
-    else group.push(event);
+function summaries(
+  listening: readonly EventRule[],
+  changes: readonly EntryChange[],
+  cause: EventCause,
+): readonly GridEvent[] {
+  const groups = new Map<string, KeyGroup>();
+  // A deletion may have 100,000 changes, so the group of a rule is looked up only once per kind.
+  const rules = listening.map((rule) => ({ rule, byKind: new Map<EventKind, KeyGroup>() }));
+  const groupOf = (kind: KeyGroup["kind"], target: EventTarget): KeyGroup => {
+    const name = JSON.stringify([kind, target]);
+    const group = groups.get(name) ?? { kind, target, keys: [] };
+    groups.set(name, group);
+    return group;
+  };
+  for (const { key, kind } of changes) {
+    for (const { rule, byKind } of rules) {
+      const [target] = targetsOf([rule], { kind, source: key, object: cause.object });
+      if (target === undefined) continue;
+      const group = byKind.get(kind) ?? groupOf(kind, target);
+      byKind.set(kind, group);
+      group.keys.push(key);
+    }
   }
-  return [...groups.values()].flatMap(([first, ...others]) => {
-    if (first === undefined) return [];
-    if (others.length === 0) return [first];
-    const keys = [first, ...others].map(({ key }) => key ?? "");
+  return [...groups.values()].map(({ kind, target, keys }) => {
+    if (keys.length === 1) return { ...blank(cause, kind), key: keys[0], target };
     const context = { keys: String(keys.length), sample: keys.slice(0, SAMPLE_MAX).join(",") };
-    return [{ ...first, key: undefined, context }];
+    return { ...blank(cause, kind), context, target };
   });
 }

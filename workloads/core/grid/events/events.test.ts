@@ -105,7 +105,7 @@ it.each([true, false])("what has ended is no entry before a write, inline: %s", 
   const reader = {
     record: () => record,
     entry: (_id: string, name: string) => stored.find(({ key }) => key === name)?.value,
-    entries: () => stored,
+    keys: () => stored.map(({ key }) => key),
   };
   const seen = [999, 1_000, 2_000].map((nowMs) => {
     const before = entriesBefore(reader, "x", nowMs);

@@ -13,8 +13,10 @@ export type PartChange =
   | { readonly kind: "put"; readonly key: Uint8Array; readonly value: Uint8Array }
   /** Appends to a value that was too large for one part. */
   | { readonly kind: "append"; readonly key: Uint8Array; readonly value: Uint8Array }
-  /** Deletes a bookkeeping record of the shard. Only restores send it; it needs feature level 7. */
-  | { readonly kind: "remove"; readonly key: Uint8Array };
+  /** Deletes a record other than that of an object itself. It needs feature level 7. */
+  | { readonly kind: "remove"; readonly key: Uint8Array }
+  /** Replaces the record of an object and keeps its entries. It needs feature level 8. */
+  | { readonly kind: "replace"; readonly key: Uint8Array; readonly value: Uint8Array };
 
 /** A command that the source or the target partition of a move applies to its state. */
 export type MoveCommand =
@@ -71,6 +73,7 @@ const CHANGES = [
   "put",
   "append",
   "remove",
+  "replace",
 ] as const satisfies readonly PartChange["kind"][];
 const STATES: readonly OutgoingState[] = ["copying", "cut-over", "activated", "cleaned"];
 
@@ -79,6 +82,11 @@ export function changesPlaces(command: MoveCommand): boolean {
   const { kind } = command;
   if (kind === "take") return command.part === 1;
   return kind === "cut-over" || kind === "arrive" || kind === "activated";
+}
+
+/** True if the command updates an object in place, which older releases cannot do. */
+export function replacesObject(command: MoveCommand): boolean {
+  return command.kind === "take" && command.changes.some(({ kind }) => kind === "replace");
 }
 
 /** Encodes a command as one byte for its kind, followed by its fields. */

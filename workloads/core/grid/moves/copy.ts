@@ -1,8 +1,12 @@
 import type { Hasher } from "#api/base/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
+import type { ObjectChange } from "#workloads/core/grid/store/index.ts";
 import {
   afterObject,
   afterShard,
+  decodeRecord,
+  entryKey,
+  eventKey,
   objectKey,
   parseKey,
   RECORD_KIND,
@@ -33,6 +37,14 @@ const PIECE_BYTES = 512 * 1024;
 const KEYS_MAX = 2_000;
 /** The lowest record kind of a shard's bookkeeping records; scans start there. */
 const FIRST_KIND = 1;
+/**
+ * A changed object with at most this many entries is resent whole, which every release can apply.
+ * Of a larger one, only the changed records are resent.
+ */
+const WHOLE_ENTRIES_MAX = 1_000;
+
+/** The keys of an object's changed entries, or "all" after its deletion. */
+type ChangedEntries = Set<string> | "all";
 
 /** The result of one step of a copy. */
 export interface CopyStep {
@@ -53,24 +65,36 @@ export class SlotCopy {
   private readonly hasher: Hasher;
   private readonly isMoving: (slot: number) => boolean;
   private readonly slotOfRecord: RecordSlots;
+  private readonly wholeEntriesMax: number;
   /** The key at which the initial scan resumes. Set by `scan`; undefined before the first step. */
   private scanCursor: Uint8Array | undefined;
   private isScanned = false;
   /** Objects written since the last `queueChanges`. Their new values may not be readable yet. */
-  private readonly changedIds = new Set<string>();
+  private readonly changedIds = new Map<string, ChangedEntries>();
   private readonly changedKeys = new Map<string, Uint8Array>();
   /** Objects to resend. `queueChanges` adds them; `resendChanged` removes each when it is done. */
-  private resendIds: string[] = [];
+  private resendIds: (readonly [string, ChangedEntries])[] = [];
   private resendKeys: Uint8Array[] = [];
   /**
    * The key at which to resume the last object of `resendIds` if it did not fit into one step. Set
    * and reset by `resendObject`; undefined between objects.
    */
   private objectCursor: Uint8Array | undefined;
+  /**
+   * The changed records of a large object that are still to be resent. `resendEntries` sets them,
+   * and `resendChanged` sends them before it turns to the next object.
+   */
+  private entryKeys: Uint8Array[] = [];
   /** The key at which `last` resumes its scan of the bookkeeping records. */
   private finalCursor: Uint8Array | undefined;
 
-  constructor(hasher: Hasher, isMoving: (slot: number) => boolean, slotOfRecord: RecordSlots) {
+  constructor(
+    hasher: Hasher,
+    isMoving: (slot: number) => boolean,
+    slotOfRecord: RecordSlots,
+    wholeEntriesMax = WHOLE_ENTRIES_MAX,
+  ) {
+    this.wholeEntriesMax = wholeEntriesMax;
     this.hasher = hasher;
     this.isMoving = isMoving;
     this.slotOfRecord = slotOfRecord;
@@ -87,8 +111,13 @@ export class SlotCopy {
   }
 
   /** Reports a write to an object. Objects outside the moving slots are ignored. */
-  changed(id: string): void {
-    if (this.isMoving(slotOf(this.hasher, id))) this.changedIds.add(id);
+  changed(id: string, changes: readonly ObjectChange[]): void {
+    if (!this.isMoving(slotOf(this.hasher, id))) return;
+    const isCleared = changes.some(({ kind }) => kind === "clear");
+    const keys = isCleared ? "all" : (this.changedIds.get(id) ?? new Set<string>());
+    this.changedIds.set(id, keys);
+    if (keys === "all") return;
+    for (const change of changes) if (change.kind === "entry") keys.add(change.key);
   }
 
   /** Reports a write to one of the shard's bookkeeping records. */
@@ -101,7 +130,7 @@ export class SlotCopy {
    * before it calls `next`.
    */
   queueChanges(): void {
-    this.resendIds.push(...this.changedIds);
+    this.resendIds = [...this.resendIds, ...this.changedIds];
     this.resendKeys.push(...this.changedKeys.values());
     this.changedIds.clear();
     this.changedKeys.clear();
@@ -116,7 +145,7 @@ export class SlotCopy {
   }
 
   private get hasResends(): boolean {
-    return this.resendIds.length + this.resendKeys.length > 0;
+    return this.resendIds.length + this.resendKeys.length + this.entryKeys.length > 0;
   }
 
   /** Reads the next parts of the bookkeeping records that are sent only after the cut-over. */
@@ -174,10 +203,32 @@ export class SlotCopy {
         builder.put(key, stored.value);
     }
     while (!builder.isFull) {
-      const id = this.resendIds.at(-1);
-      if (id === undefined) return;
-      if (this.resendObject(reader, id, builder)) this.resendIds.pop();
+      const key = this.entryKeys.pop();
+      const object = this.resendIds.at(-1);
+      if (key !== undefined) builder.putOrRemove(key, reader.get(key)?.value);
+      else if (object === undefined) return;
+      else if (this.resendEntries(reader, object, builder)) this.resendIds.pop();
+      else if (this.resendObject(reader, object[0], builder)) this.resendIds.pop();
     }
+  }
+
+  /** Begins to resend only what has changed of an object. False if it is to be resent whole. */
+  private resendEntries(
+    reader: RecordReader,
+    [id, keys]: readonly [string, ChangedEntries],
+    builder: PartBuilder,
+  ): boolean {
+    if (keys === "all" || this.objectCursor !== undefined) return false;
+    const { number } = reader;
+    const record = reader.get(objectKey(number, id))?.value;
+    if (record === undefined || decodeRecord(record).entryCount <= this.wholeEntriesMax)
+      return false;
+    builder.replace(objectKey(number, id), record);
+    this.entryKeys = [
+      eventKey(number, id),
+      ...Array.from(keys, (key) => entryKey(number, id, key)),
+    ];
+    return true;
   }
 
   /** Adds an object's records to the step. Returns false if the step filled up before the end. */
@@ -217,6 +268,16 @@ class PartBuilder {
   record(id: string, key: Uint8Array, value: Uint8Array): void {
     if (parseKey(key).kind === RECORD_KIND.object) this.wipe(id);
     this.put(key, value);
+  }
+
+  /** Adds the record of an object whose entries stay at the target. */
+  replace(key: Uint8Array, value: Uint8Array): void {
+    this.add({ kind: "replace", key: key.subarray(4), value }, key.byteLength + value.byteLength);
+  }
+
+  putOrRemove(key: Uint8Array, value: Uint8Array | undefined): void {
+    if (value === undefined) this.add({ kind: "remove", key: key.subarray(4) }, key.byteLength);
+    else this.put(key, value);
   }
 
   put(key: Uint8Array, value: Uint8Array): void {

@@ -5,6 +5,7 @@ export {
   decodeMoveOutcome,
   encodeMoveCommand,
   encodeMoveOutcome,
+  replacesObject,
 } from "./commands.ts";
 export type { MoveCommand, MoveOutcome, PartChange } from "./commands.ts";
 export { SlotCopy } from "./copy.ts";

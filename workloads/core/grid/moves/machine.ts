@@ -10,11 +10,13 @@ import type {
 import {
   afterObject,
   afterShard,
+  clearRange,
   decodeRecord,
   dueKey,
   firstEndMs,
   firstObject,
   objectKey,
+  objectRange,
   parseKey,
   RECORD_KIND,
 } from "#workloads/core/grid/store/index.ts";
@@ -121,6 +123,13 @@ export class SlotMoves {
     }
   }
 
+  /** The ids of the objects that the command will wipe if it is accepted. Changes nothing. */
+  wipedBy(command: MoveCommand, reader: RecordReader): readonly string[] {
+    if (command.kind === "clean") return this.nextCleanBatch(command.id, reader)?.ids ?? [];
+    if (command.kind !== "take") return [];
+    return command.changes.filter((change) => change.kind === "wipe").map(({ id }) => id);
+  }
+
   private saveLedger(writer: RecordWriter, outcome: MoveOutcome, objects = 0) {
     writer.set(ledgerKey(writer.number), this.currentLedger.encode());
     return { outcome, objects };
@@ -171,6 +180,7 @@ export class SlotMoves {
     const value = new Uint8Array(applyChange.value);
     const isShardRecord = applyChange.key[0] === 0;
     if (isShardRecord && this.host.adopt(key, value)) return 0;
+    const replaced = applyChange.kind === "replace" ? exists(writer, key) : 0;
     writer.set(key, value);
     if (isShardRecord) return 0;
     const { kind, id } = parseKey(key);
@@ -179,17 +189,13 @@ export class SlotMoves {
     // The source's expiry index is not copied, so the target writes its own index entry.
     const endMs = firstEndMs(record.expiry);
     if (endMs !== undefined) writer.set(dueKey(number, endMs, id), new Uint8Array(0));
-    return record.tombstone ? 0 : 1;
+    return (record.tombstone ? 0 : 1) - replaced;
   }
 
   private clean(id: number, writer: RecordWriter) {
-    const move = this.currentLedger.outgoing.find((one) => one.id === id);
-    if (move?.state !== "activated") return this.saveLedger(writer, { kind: "done" });
+    const found = this.nextCleanBatch(id, writer);
+    if (found === undefined) return this.saveLedger(writer, { kind: "done" });
     const { number } = writer;
-    const isMoving = slotSet(move.spans);
-    const after = move.cleanedAfter;
-    const start = after === "" ? firstObject(number, "") : afterObject(number, after);
-    const found = this.nextCleanBatch(writer, start, isMoving);
     let objects = 0;
     for (const objectId of found.ids) {
       objects -= exists(writer, objectKey(number, objectId));
@@ -201,29 +207,35 @@ export class SlotMoves {
     return this.saveLedger(writer, outcome, objects);
   }
 
-  /**
-   * Scans one batch of keys from `start` and returns the ids of the objects in the moved slots.
-   * `last` is the last object id scanned, or undefined if the scan reached the end of the shard.
-   */
-  private nextCleanBatch(
-    writer: RecordWriter,
-    start: Uint8Array,
-    isMoving: (slot: number) => boolean,
-  ) {
-    const ids: string[] = [];
-    let keys = 0;
-    let last: string | undefined;
-    for (const { key } of writer.scan({ start, end: afterShard(writer.number) })) {
-      const { id } = parseKey(key);
-      if (id !== last) {
-        if (keys >= CLEAN_KEYS) return { ids, last };
-        if (isMoving(slotOf(this.hasher, id))) ids.push(id);
-        last = id;
-      }
-      keys += 1;
-    }
-    return { ids, last: undefined };
+  /** The next batch of an outgoing move to clean; undefined if the move is in another state. */
+  private nextCleanBatch(id: number, reader: RecordReader) {
+    const move = this.currentLedger.outgoing.find((one) => one.id === id);
+    if (move?.state !== "activated") return undefined;
+    const isMoving = slotSet(move.spans);
+    const { ids, last } = objectsAfter(reader, move.cleanedAfter);
+    return { ids: ids.filter((object) => isMoving(slotOf(this.hasher, object))), last };
   }
+}
+
+/**
+ * The ids of the objects in one batch of keys after the object `after`, or from the first if that
+ * is empty. `last` is the last of them, or undefined if no object follows it.
+ */
+function objectsAfter(reader: RecordReader, after: string) {
+  const { number } = reader;
+  const start = after === "" ? firstObject(number, "") : afterObject(number, after);
+  const end = afterShard(number);
+  const ids: string[] = [];
+  let keys = 0;
+  for (const { key } of reader.scan({ start, end })) {
+    const { id } = parseKey(key);
+    if (id !== ids.at(-1)) ids.push(id);
+    keys += 1;
+    if (keys < CLEAN_KEYS) continue;
+    const [next] = reader.scan({ start: afterObject(number, id), end });
+    return { ids, last: next === undefined ? undefined : id };
+  }
+  return { ids, last: undefined };
 }
 
 const PLAIN: SlotMark = { kind: "plain" };
@@ -249,9 +261,7 @@ function exists(reader: RecordReader, key: Uint8Array): 0 | 1 {
 }
 
 function wipe(writer: RecordWriter, id: string): void {
-  const { number } = writer;
-  const range = { start: objectKey(number, id), end: afterObject(number, id) };
-  for (const key of [...writer.scan(range)].map((item) => item.key)) writer.set(key, undefined);
+  clearRange(writer, objectRange(writer.number, id));
 }
 
 function withShardPrefix(shard: number, rest: Uint8Array): Uint8Array {

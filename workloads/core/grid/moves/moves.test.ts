@@ -6,7 +6,7 @@ import fc from "fast-check";
 
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
-import type { StoreItem, StoreRange } from "#workloads/core/grid/store/index.ts";
+import type { ObjectChange, StoreItem, StoreRange } from "#workloads/core/grid/store/index.ts";
 import {
   compareBytes,
   encodeRecord,
@@ -22,6 +22,7 @@ import {
   encodeMoveCommand,
   encodeMoveOutcome,
 } from "./commands.ts";
+import type { RecordSlots } from "./copy.ts";
 import { SlotCopy } from "./copy.ts";
 import { SlotLedger, slotSet } from "./ledger.ts";
 import type { RecordWriter } from "./machine.ts";
@@ -150,9 +151,11 @@ class World {
       inline: undefined,
     });
     const had = this.#expected.get(id);
+    const changes: ObjectChange[] = isDeleted ? [{ kind: "clear", id }] : [];
     for (let entry = 0; entry < 4; entry += 1) {
       const value = entry < entries ? Buffer.from(`v${version}e${entry}`) : undefined;
       at.set(entryKey(at.number, id, `e${entry}`), value && new Uint8Array(value));
+      if (!isDeleted) changes.push({ kind: "entry", id, key: `e${entry}`, value });
     }
     at.set(objectKey(at.number, id), record);
     at.objects += (isDeleted ? 0 : 1) - (had === undefined || had.startsWith("deleted") ? 0 : 1);
@@ -162,7 +165,7 @@ class World {
     at.set(own, new Uint8Array(Buffer.from(id)));
     at.set(recordKeyOf(at.number, WAITING, `${id} ${version}`), new Uint8Array(Buffer.from(id)));
     if (at === this.source) {
-      this.#copy?.changed(id);
+      this.#copy?.changed(id, changes);
       this.#copy?.recordChanged(own);
     }
   }
@@ -186,12 +189,14 @@ class World {
   }
 
   *#run(): Generator<undefined, void> {
-    const copy = new SlotCopy(xxh3, isIn, (key, value) => {
+    const slotOfRecord: RecordSlots = (key, value) => {
       if (key[5] === SESSION) return "last";
       if (key[5] !== REMEMBERED && key[5] !== WAITING) return undefined;
       const slot = slotOf(xxh3, Buffer.from(value).toString());
       return key[5] === WAITING ? { last: slot } : slot;
-    });
+    };
+    // Objects with one entry are resent whole, and larger ones by their changes.
+    const copy = new SlotCopy(xxh3, isIn, slotOfRecord, 1);
     this.#copy = copy;
     const begun = this.source.run({ kind: "begin", ...MOVE });
     if (begun.kind !== "begun") throw new Error("not begun");
@@ -336,6 +341,25 @@ describe("a move of slots", () => {
     for (let id = 0; id < 40; id += 3) world.write(`object-${id}`, 2);
     for (let step = 0; !world.isOver && step < 100; step += 1) world.advance();
     world.check();
+  });
+
+  it("resends only the changed rows of a large object", () => {
+    const source = new Partition(0);
+    const id = Array.from({ length: 100 }, (_, n) => `table-${n}`).find(moves) ?? "";
+    const record = { version: 1, tombstone: false, entryCount: 1_500, hasEvent: false };
+    source.set(objectKey(0, id), encodeRecord({ ...record, inline: undefined }));
+    for (let row = 0; row < 1_500; row += 1) source.set(entryKey(0, id, `t/${row}`), END);
+    const copy = new SlotCopy(xxh3, isIn, () => undefined);
+    while (!copy.hasScanned) copy.next(source);
+    source.set(entryKey(0, id, "t/new"), END);
+    source.set(entryKey(0, id, "t/7"), undefined);
+    copy.changed(id, [{ kind: "entry", id, key: "t/new", value: END }]);
+    copy.changed(id, [{ kind: "entry", id, key: "t/7", value: undefined }]);
+    copy.queueChanges();
+    const { parts, more } = copy.next(source);
+    // The last change removes the triggers, which the object does not have.
+    expect(parts.flat().map(({ kind }) => kind)).toEqual(["replace", "remove", "put", "remove"]);
+    expect(more).toBe(false);
   });
 
   it("keeps a value that is larger than a part whole", () => {

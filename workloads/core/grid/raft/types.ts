@@ -113,7 +113,8 @@ export interface Snapshot {
  * Feature level of this release: the highest whose entry types, commands and apply rules it knows.
  * 2 brought digests of the state, 3 the commands of slot moves, 4 events, invocations and writes
  * with terms of their class, 5 events that move with their slots, 6 calls that writes queue,
- * 7 restores that discard objects and calls, 8 calls of durable functions.
+ * 7 restores that discard objects and calls, 8 calls of durable functions, and moves that update
+ * large objects in place.
  */
 export const FEATURE_LEVEL = 8;
 /** Level that every group starts with. */

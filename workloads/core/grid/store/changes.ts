@@ -1,13 +1,13 @@
 // What is read of an object to decide about it, and what is changed then.
-import type { Entry, ObjectRecord } from "./record.ts";
+import type { ObjectRecord } from "./record.ts";
 
 /** What a write reads: all earlier writes of the shard, durable or not. */
 export interface ObjectReader {
   record(id: string): ObjectRecord | undefined;
   /** An entry of an object whose entries are not inline. */
   entry(id: string, key: string): Uint8Array | undefined;
-  /** All entries of such an object, sorted by key. */
-  entries(id: string): Iterable<Entry>;
+  /** The keys of all entries of such an object, sorted. */
+  keys(id: string): Iterable<string>;
 }
 
 /** A record to write; `value` undefined removes it. */
@@ -19,6 +19,8 @@ export type ObjectChange =
       readonly key: string;
       readonly value: Uint8Array | undefined;
     }
+  /** Removes all entries that have records of their own. */
+  | { readonly kind: "clear"; readonly id: string }
   | { readonly kind: "event"; readonly id: string; readonly value: Uint8Array | undefined }
   /** The record that says when to look at the object: written, or removed. */
   | { readonly kind: "due"; readonly id: string; readonly atMs: number; readonly isSet: boolean };

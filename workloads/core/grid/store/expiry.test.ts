@@ -32,6 +32,10 @@ class Model implements ObjectReader {
     return all.sort((a, b) => compareText(a.key, b.key));
   }
 
+  keys(): readonly string[] {
+    return this.entries().map(({ key }) => key);
+  }
+
   write(write: ObjectWrite, nowMs: number): number | string {
     const plan = planWrite(this, write, nowMs);
     if (plan.kind !== "planned") return plan.kind;
@@ -52,6 +56,7 @@ class Model implements ObjectReader {
       if (change.kind === "record") this.stored = encodeRecord(change.record).slice();
       else if (change.kind === "due" && change.isSet) this.due.add(change.atMs);
       else if (change.kind === "due") this.due.delete(change.atMs);
+      else if (change.kind === "clear") this.spilled.clear();
       else if (change.kind !== "entry") continue;
       else if (change.value === undefined) this.spilled.delete(change.key);
       else this.spilled.set(change.key, change.value);

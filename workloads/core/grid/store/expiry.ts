@@ -67,10 +67,9 @@ export function planEnding(
   const record = stored === undefined ? undefined : recordAsOf(stored, nowMs);
   if (stored === undefined || record === undefined || record === stored) return undefined;
   const changes: ObjectChange[] = [{ kind: "record", id, record }];
-  if (stored.inline === undefined) {
-    for (const key of record.tombstone
-      ? [...reader.entries(id)].map((entry) => entry.key)
-      : endedKeys(stored.expiry, nowMs)) {
+  if (stored.inline === undefined && record.tombstone) changes.push({ kind: "clear", id });
+  else if (stored.inline === undefined) {
+    for (const key of endedKeys(stored.expiry, nowMs)) {
       changes.push({ kind: "entry", id, key, value: undefined });
     }
   }
@@ -91,10 +90,11 @@ export function readerAfter(
 ): ObjectReader {
   const gone = new Set(changes.flatMap((one) => (one.kind === "entry" ? [one.key] : [])));
   const changed = changes.find((one) => one.kind === "record");
+  const isCleared = changes.some((one) => one.kind === "clear");
   return {
     record: (asked) => (asked === id ? changed?.record : reader.record(asked)),
-    entry: (asked, key) => (gone.has(key) ? undefined : reader.entry(asked, key)),
-    entries: (asked) => [...reader.entries(asked)].filter(({ key }) => !gone.has(key)),
+    entry: (asked, key) => (isCleared || gone.has(key) ? undefined : reader.entry(asked, key)),
+    keys: (asked) => (isCleared ? [] : [...reader.keys(asked)].filter((key) => !gone.has(key))),
   };
 }
 

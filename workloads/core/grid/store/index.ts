@@ -19,6 +19,7 @@ export {
   eventKey,
   firstObject,
   objectKey,
+  objectRange,
   parseKey,
   RECORD_KIND,
   rememberedKey,
@@ -80,6 +81,8 @@ export { mergedPage, Overlay } from "./overlay.ts";
 export type { Layer, LayerItem, MergedPage } from "./overlay.ts";
 export { byteText, textBytes } from "./sorted.ts";
 export type { TextRange } from "./sorted.ts";
+export { clearRange, keysIn } from "./ranges.ts";
+export type { RangeShortcuts } from "./ranges.ts";
 export { decodeRecord, encodeRecord, INLINE_BYTES_MAX, mergeEntries } from "./record.ts";
 export type { Entry, Expiry, ObjectRecord } from "./record.ts";
 export * from "./replies.ts";

@@ -79,6 +79,14 @@ export function afterObject(shard: number, id: string): Uint8Array {
   return key.subarray(0, key.byteLength - 1);
 }
 
+/** The keys of all records of the object. */
+export function objectRange(
+  shard: number,
+  id: string,
+): { readonly start: Uint8Array; readonly end: Uint8Array } {
+  return { start: objectKey(shard, id), end: afterObject(shard, id) };
+}
+
 /** The first key at or after every id that starts with `prefix`; ids start after shard records. */
 export function firstObject(shard: number, prefix: string): Uint8Array {
   const bytes = utf8Encode(prefix === "" ? "\u0001" : prefix);

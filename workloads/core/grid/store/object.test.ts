@@ -41,12 +41,17 @@ class Model implements ObjectReader {
       .sort((a, b) => compareText(a.key, b.key));
   }
 
+  keys(id: string): readonly string[] {
+    return this.entries(id).map(({ key }) => key);
+  }
+
   run(write: ObjectWrite): WritePlan {
     const plan = planWrite(this, write, this.nowMs);
     if (plan.kind !== "planned") return plan;
     this.objects += plan.objects;
     for (const change of plan.changes) {
       if (change.kind === "record") this.records.set(change.id, change.record);
+      if (change.kind === "clear") this.spilled.delete(change.id);
       if (change.kind !== "entry") continue;
       const entries = this.spilled.get(change.id) ?? new Map<string, Uint8Array>();
       this.spilled.set(change.id, entries);

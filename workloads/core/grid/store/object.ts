@@ -109,11 +109,11 @@ function planPresent(
   if (write.expectedVersion !== undefined && write.expectedVersion !== actual) {
     return { kind: "version-mismatch", expected: write.expectedVersion, actual };
   }
-  if (write.kind === "delete") return planDelete(reader, write.id, stored);
+  if (write.kind === "delete") return planDelete(write.id, stored);
   return planMutation(reader, write, stored, nowMs);
 }
 
-function planDelete(reader: ObjectReader, id: string, stored: ObjectRecord | undefined): WritePlan {
+function planDelete(id: string, stored: ObjectRecord | undefined): WritePlan {
   if (stored === undefined || stored.tombstone) return nothing(0);
   const version = stored.version + 1;
   const changes: ObjectChange[] = [
@@ -123,11 +123,7 @@ function planDelete(reader: ObjectReader, id: string, stored: ObjectRecord | und
       record: { version, tombstone: true, entryCount: 0, hasEvent: false, inline: [] },
     },
   ];
-  if (stored.inline === undefined) {
-    for (const { key } of reader.entries(id)) {
-      changes.push({ kind: "entry", id, key, value: undefined });
-    }
-  }
+  if (stored.inline === undefined) changes.push({ kind: "clear", id });
   if (stored.hasEvent) changes.push({ kind: "event", id, value: undefined });
   changes.push(...dueChanges(id, stored.expiry, undefined));
   return { kind: "planned", changes, version, objects: -1, grows: false };

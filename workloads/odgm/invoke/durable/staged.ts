@@ -109,10 +109,7 @@ export class StagedCall implements ObjectView {
       const text = `one call writes at most ${EFFECT_BYTES_MAX} bytes to its object`;
       return { kind: "refused", failure: refuse("INVALID_REQUEST", text) };
     }
-    const stored = objectReader(this.#layer);
-    // A deletion need not list the entries, because it drops the whole layer.
-    const reader = write.kind === "delete" ? { ...stored, entries: () => [] } : stored;
-    const plan = planWrite(reader, write, this.#source.nowMs);
+    const plan = planWrite(objectReader(this.#layer), write, this.#source.nowMs);
     if (plan.kind !== "planned") return plan;
     const { expectedVersion, expectedDigest: _, ...plain } = write;
     this.#isConditional ||= expectedVersion !== undefined || dependsOnCurrentState(write);

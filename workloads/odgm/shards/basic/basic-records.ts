@@ -1,6 +1,11 @@
 // What a Basic shard keeps beside its objects: its counters in the store, and in memory what is on
 // its way there.
-import type { ObjectChange, ObjectRecord, Store } from "#workloads/core/grid/store/index.ts";
+import type {
+  ObjectChange,
+  ObjectReader,
+  ObjectRecord,
+  Store,
+} from "#workloads/core/grid/store/index.ts";
 import { scanFields } from "#workloads/core/net/protobuf/index.ts";
 import { shardKey } from "#workloads/core/grid/store/index.ts";
 
@@ -24,8 +29,24 @@ export function newPending(batch: number): PendingObject {
   return { record: undefined, entries: undefined, event: undefined, lastBatch: batch };
 }
 
+/** A change of one record. */
+export type RecordChange = Exclude<ObjectChange, { kind: "clear" }>;
+
+/** The same changes, with one for each entry that a "clear" removes. */
+export function recordChanges(
+  changes: readonly ObjectChange[],
+  reader: ObjectReader,
+): readonly RecordChange[] {
+  if (changes.every((change) => change.kind !== "clear")) return changes;
+  return changes.flatMap((change): readonly RecordChange[] => {
+    if (change.kind !== "clear") return [change];
+    const { id } = change;
+    return Array.from(reader.keys(id), (key) => ({ kind: "entry", id, key, value: undefined }));
+  });
+}
+
 /** The newest state is that after this change. */
-export function remember(pending: PendingObject, change: ObjectChange): void {
+export function remember(pending: PendingObject, change: RecordChange): void {
   switch (change.kind) {
     case "record":
       pending.record = change.record;

@@ -7,7 +7,6 @@ import { entriesBefore, hasTriggers } from "#workloads/core/grid/events/index.ts
 import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
 import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
 import type {
-  ObjectChange,
   ObjectItem,
   ObjectReader,
   ObjectRecord,
@@ -34,7 +33,7 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import type { CommitMember, Committer } from "../../storage/committer.ts";
-import { dueObjects, EXPIRED_MAX, timedSource } from "../expiry.ts";
+import { dueBatch, timedSource } from "../expiry.ts";
 import type { EventWrite } from "../local-events.ts";
 import { LocalEvents } from "../local-events.ts";
 import type { ObjectSource } from "../objects.ts";
@@ -61,8 +60,15 @@ import type {
 import type { ChangeListener } from "../slots.ts";
 import { hasHere, refusalOfMark } from "../slots.ts";
 import { BasicInvocations } from "./basic-invocations.ts";
-import type { PendingObject } from "./basic-records.ts";
-import { changesOf, forgetDurable, newPending, readCounters, remember } from "./basic-records.ts";
+import type { PendingObject, RecordChange } from "./basic-records.ts";
+import {
+  changesOf,
+  forgetDurable,
+  newPending,
+  readCounters,
+  recordChanges,
+  remember,
+} from "./basic-records.ts";
 import { BasicSlots } from "./basic-slots.ts";
 import { ExclusiveTokens } from "./exclusive.ts";
 import { FormatGate } from "./format-gate.ts";
@@ -171,7 +177,7 @@ export class BasicShard implements Shard, CommitMember {
     this.#reader = {
       record: (id) => this.#newestRecord(id),
       entry: (id, key) => this.#newestEntry(id, key),
-      entries: (id) => objectReader(this.#newestState(id)).entries(id),
+      keys: (id) => objectReader(this.#newestState(id)).keys(id),
     };
   }
 
@@ -243,13 +249,13 @@ export class BasicShard implements Shard, CommitMember {
     // Incoming objects are not counted yet, so they must not be subtracted.
     if (this.slots.ledger.incoming.length > 0) return false;
     const { nowMs } = this.#source;
-    const due = dueObjects(this.#source, nowMs, EXPIRED_MAX);
+    const { due, isFull } = dueBatch(this.#source, nowMs);
     for (const { key, id } of due) {
       const ending = planEnding(this.#reader, id, nowMs);
       if (ending !== undefined) this.#keep(id, ending);
       this.#committer.add(this, [{ key, value: undefined, index: this.#index }]);
     }
-    return due.length === EXPIRED_MAX;
+    return isFull;
   }
 
   close(): void {
@@ -432,11 +438,12 @@ export class BasicShard implements Shard, CommitMember {
     this.#objects += plan.objects;
     const batch = this.#committer.openBatch;
     const pending = this.#pendingOf(id, batch);
-    for (const change of plan.changes) remember(pending, change);
-    const writes = plan.changes.map((change) => this.#encode(change));
+    const changes = recordChanges(plan.changes, this.#reader);
+    for (const change of changes) remember(pending, change);
+    const writes = changes.map((change) => this.#encode(change));
     for (const event of events) writes.push({ ...event, index: this.#index });
     this.#committer.add(this, writes, { sync: this.isPersistent });
-    this.slots.watcher?.objectWritten(id);
+    this.slots.watcher?.objectWritten(id, plan.changes);
     this.#listener?.objectWritten(id);
   }
 
@@ -448,7 +455,7 @@ export class BasicShard implements Shard, CommitMember {
     return pending;
   }
 
-  #encode(change: ObjectChange): StoreWrite {
+  #encode(change: RecordChange): StoreWrite {
     const index = this.#index;
     switch (change.kind) {
       case "record":

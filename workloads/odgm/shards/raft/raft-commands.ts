@@ -101,6 +101,9 @@ export const REPLACE_LEVEL = 7;
 /** As {@link COMMAND_LEVELS}, for the commands and records of durable calls. */
 export const DURABLE_LEVEL = 8;
 
+/** As {@link COMMAND_LEVELS}, for the parts of a move that update a large object in place. */
+export const IN_PLACE_LEVEL = 8;
+
 /** As {@link COMMAND_LEVELS}, for this proposal with its effects. */
 export function levelOfProposal({ command, effects, outbox = [] }: InvocationProposal): number {
   if (isDurableCommand(command) || outbox.length > 0) return DURABLE_LEVEL;
@@ -195,6 +198,12 @@ export function encodeCommand(command: PartitionCommand): Rope {
 /** The command; values are views into the bytes. Asserts that it is one: it was in the log. */
 export function decodeCommand(bytes: Uint8Array): PartitionCommand {
   return decodeKind(bytes, COMMANDS, readCommand);
+}
+
+/** Whether the bytes are a write that sets or deletes single entries. Decodes nothing. */
+export function isMutationCommand(bytes: Uint8Array): boolean {
+  const kind = COMMANDS[bytes[0] ?? 0];
+  return kind === TERMED || (kind === "write" && ((bytes[1] ?? 0) & MUTATES) > 0);
 }
 
 function readCommand(reader: ByteReader, kind: (typeof COMMANDS)[number]): PartitionCommand {

@@ -72,7 +72,8 @@ export function unwrapCommand(data: Uint8Array): UnwrappedCommand {
   return { kind: "other", depth, data: data.subarray(data.byteLength - reader.remaining) };
 }
 
-function wrapOutboxCommand(command: OutboxCommand): Rope {
+/** The bytes of an outbox command in the log. */
+export function wrapOutboxCommand(command: OutboxCommand): Rope {
   return [Uint8Array.of(OUTBOX_TAG), encodeOutboxCommand(command)];
 }
 

@@ -15,7 +15,7 @@ import { SlotMoves } from "#workloads/core/grid/moves/index.ts";
 import type { RequestOutcome, SessionSettings } from "#workloads/core/grid/raft/index.ts";
 import { DEFAULT_SESSION_SETTINGS, SessionTable } from "#workloads/core/grid/raft/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
-import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import type { ObjectWrite, StoreRange } from "#workloads/core/grid/store/index.ts";
 import { planEnding, planWrite } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
@@ -41,6 +41,7 @@ import {
   sessionKey,
   tokenKey,
 } from "./raft-records.ts";
+import { rangesRemovedBy } from "./raft-removals.ts";
 
 const DONE = new Uint8Array(0);
 const WITHOUT = { identity: undefined, token: undefined };
@@ -107,6 +108,13 @@ export class RaftMachine implements GroupMachine {
   seal(): Uint8Array {
     const { count: objects, timeMs, tokenFloor } = this;
     return encodeSealed({ objects, sessionTimeMs: this.sessions.timeMs, timeMs, tokenFloor });
+  }
+
+  removedBy(
+    command: Pick<GroupCommand, "data" | "timeMs">,
+    state: GroupReader,
+  ): readonly StoreRange[] {
+    return rangesRemovedBy(command, state, this.moves);
   }
 
   apply(command: GroupCommand, state: GroupWriter): Uint8Array {
@@ -218,7 +226,7 @@ export class RaftMachine implements GroupMachine {
     this.count += plan.objects;
     this.events.appendForWrite({ write, plan, depth: at.depth, nowMs: this.timeMs }, at, state);
     for (const change of plan.changes) keepChange(change, state);
-    if (plan.changes.length > 0) this.watcher?.objectWritten(write.id);
+    if (plan.changes.length > 0) this.watcher?.objectWritten(write.id, plan.changes);
     const later = termsOf(write)?.later;
     if (later !== undefined) {
       const of = { object: write.id, slot: slotOf(xxh3, write.id) };
@@ -273,7 +281,7 @@ export class RaftMachine implements GroupMachine {
       this.count += ending?.objects ?? 0;
       for (const change of ending?.changes ?? []) keepChange(change, state);
       state.set(key, undefined);
-      if (ending !== undefined) this.watcher?.objectWritten(id);
+      if (ending !== undefined) this.watcher?.objectWritten(id, ending.changes);
     }
   }
 

@@ -3,7 +3,7 @@
 import { assertNever, utf8Encode } from "#api/base/index.ts";
 import type { Scheduler } from "#api/base/index.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
-import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
+import { changesPlaces, replacesObject } from "#workloads/core/grid/moves/index.ts";
 import { bringsDurableCalls } from "#workloads/core/grid/invocations/index.ts";
 import type { LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { ObjectItem, ObjectWrite, TableFilter } from "#workloads/core/grid/store/index.ts";
@@ -18,7 +18,7 @@ import type {
   ReadReady,
   WantedGroup,
 } from "../../raft/group.ts";
-import { dueObjects, EXPIRED_MAX, timedSource } from "../expiry.ts";
+import { dueBatch, timedSource } from "../expiry.ts";
 import type { ShardInvocations } from "../invocations.ts";
 import { effectsOutdated } from "../invocations.ts";
 import type { ObjectSource } from "../objects.ts";
@@ -44,6 +44,7 @@ import {
   decodeOutcome,
   DURABLE_LEVEL,
   encodeCommand,
+  IN_PLACE_LEVEL,
   levelOf,
   levelOfProposal,
   REPLACE_LEVEL,
@@ -177,6 +178,10 @@ export class RaftShard implements Shard {
         }
         if (bringsDurableCalls(command) && !group.reaches(DURABLE_LEVEL)) {
           done(this.releaseBefore("durable calls are rejected"));
+          return;
+        }
+        if (replacesObject(command) && !group.reaches(IN_PLACE_LEVEL)) {
+          done(this.releaseBefore("large objects are rejected"));
           return;
         }
         group.propose(encodeCommand({ kind: "move", command }), (outcome) => {
@@ -473,12 +478,13 @@ export class RaftShard implements Shard {
   sweep(nowMs: number): boolean {
     const isAble = this.lead.kind === "here" && this.group.level >= COMMAND_LEVELS.expire;
     if (!isAble || this.isSweeping) return false;
-    if (!reportingDamage(this.group, () => dueObjects(this.source, nowMs, 1)).at(0)) return false;
+    const { due } = reportingDamage(this.group, () => dueBatch(this.source, nowMs));
+    if (due.length === 0) return false;
     // Incoming objects are not counted yet, so they must not be removed. Closing a session that
     // does not exist only advances the time, which hides expired objects from readers.
     const mayRemove = this.slots.ledger.incoming.length === 0;
     const command = mayRemove
-      ? encodeCommand({ kind: "expire", limit: EXPIRED_MAX })
+      ? encodeCommand({ kind: "expire", limit: due.length })
       : encodeCommand({ kind: "close-session", session: "" });
     this.isSweeping = true;
     this.group.propose(command, () => {

@@ -1,4 +1,5 @@
 // One partition of each kind over a real engine in memory, with the store's traffic counted.
+import type { Rope } from "#api/base/index.ts";
 import { joined } from "#api/base/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectWrite, Store } from "#workloads/core/grid/store/index.ts";
@@ -9,12 +10,16 @@ import { VirtualTimers } from "#workloads/platform/kv/testing/virtual-timers.ts"
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { StagedCall } from "../../invoke/durable/staged.ts";
+import { Applier } from "../../raft/applier.ts";
+import { encodeCommands } from "../../raft/commands.ts";
+import { DEFAULT_GROUP_SETTINGS } from "../../raft/group.ts";
+import type { ReplicaStorage } from "../../raft/replica-storage.ts";
+import type { Requests } from "../../raft/requests.ts";
 import { GroupState } from "../../raft/state.ts";
 import { Committer } from "../../storage/committer.ts";
 import { BasicShard } from "../basic/basic-shard.ts";
 import { timedSource } from "../expiry.ts";
 import { listValues, readObject, readValue } from "../objects.ts";
-import type { PartitionCommand } from "../raft/raft-commands.ts";
 import { encodeCommand } from "../raft/raft-commands.ts";
 import { RaftMachine } from "../raft/raft-machine.ts";
 import type { ObjectView } from "../shard.ts";
@@ -75,13 +80,32 @@ export async function basicBed(): Promise<RowBed> {
   return { traffic, view: shard, reader: shard.slots.reader, write };
 }
 
-/** The state machine of a Raft replica over its state, which keeps the digest. */
-export async function raftBed(): Promise<RowBed> {
+/** A Raft replica's state machine and state, behind the applier that feeds them. */
+export interface RaftBed extends RowBed {
+  readonly state: GroupState;
+  /** Applies one entry. Returns the most records that one turn has read. */
+  apply(commands: readonly Rope[], timeMs?: number): Promise<number>;
+}
+
+/** With `predicts: false`, the replica prepares no removal, as older releases do. */
+export async function raftBed({ predicts = true } = {}): Promise<RaftBed> {
   const { traffic, store, committer } = await countedStore();
   const machine = new RaftMachine();
   const seal = (): Uint8Array => machine.seal();
   const state = new GroupState({ number: 0, store, committer, hasher: xxh3, seal, isVoid: false });
   machine.load(state, new Uint8Array(0));
+  const ignore = (): void => undefined;
+  const applier = new Applier({
+    // Of a replica's parts, applying needs only the state.
+    storage: { state } as ReplicaStorage,
+    requests: { applied: ignore, entryApplied: ignore } as unknown as Requests,
+    machine: predicts ? machine : { apply: machine.apply.bind(machine), seal, load: ignore },
+    settings: DEFAULT_GROUP_SETTINGS,
+    hasher: xxh3,
+    leader: undefined,
+    matchedIndex: { index: 0, announce: ignore },
+    step: ignore,
+  });
   const source = timedSource({ state }, machine);
   const view: ObjectView = {
     partition: 0,
@@ -89,16 +113,27 @@ export async function raftBed(): Promise<RowBed> {
     getValue: (id, key) => readValue(source, id, key),
     listValues: (id, page) => listValues(source, id, page),
   };
-  const apply = (command: PartitionCommand): Promise<void> => {
-    const index = state.applied + 1;
-    state.begin(index);
-    const data = joined(encodeCommand(command));
-    machine.apply({ index, term: 1, position: 0, timeMs: index, data }, state);
-    return state.settle();
+  const apply = async (commands: readonly Rope[], timeMs = 1): Promise<number> => {
+    const data = encodeCommands({ timeMs, commands: commands.map(joined) });
+    applier.add([{ index: state.applied + 1, term: 1, kind: "command", data }]);
+    let most = 0;
+    while (applier.hasWork) {
+      const before = traffic.records;
+      applier.apply(() => true);
+      most = Math.max(most, traffic.records - before);
+    }
+    await state.settle();
+    return most;
   };
-  const write = (asked: ObjectWrite): Promise<void> =>
-    apply({ kind: "write", write: asked, identity: undefined, token: undefined });
-  return { traffic, view, reader: state, write };
+  const write = async (asked: ObjectWrite): Promise<void> => {
+    await apply([writeCommand(asked)]);
+  };
+  return { traffic, view, reader: state, state, write, apply };
+}
+
+/** The command of a write without identity or token. */
+export function writeCommand(write: ObjectWrite): Rope {
+  return encodeCommand({ kind: "write", write, identity: undefined, token: undefined });
 }
 
 /** A call that stages its writes to this object of the partition. */
