@@ -2,6 +2,8 @@
 import { afterAll, beforeAll, describe } from "@jest/globals";
 
 import { PROBE } from "#test/support/class-suite/everywhere.ts";
+import { LEDGER_SOURCE } from "#test/support/class-suite/ledger-source.ts";
+import { LEDGER } from "#test/support/class-suite/ledger.ts";
 import { describeServedClasses } from "#test/support/class-suite/served.ts";
 import { PROBE_SOURCE } from "#test/support/class-suite/source.ts";
 
@@ -14,7 +16,10 @@ const PACKAGE = {
   kind: "OPackage",
   metadata: { name: "suite" },
   spec: {
-    classes: [{ name: "Probe", code: { source: PROBE_SOURCE }, storage: { size: "128Mi" } }],
+    classes: [
+      { name: "Probe", code: { source: PROBE_SOURCE }, storage: { size: "128Mi" } },
+      { name: "Ledger", code: { source: LEDGER_SOURCE }, storage: { size: "128Mi" } },
+    ],
   },
 };
 
@@ -26,7 +31,8 @@ beforeAll(async () => {
   await waitCondition(world.kube, { kind: "opackage", name: "suite" }, ready, 180_000);
   await eventually("the first call", 120_000, async () => {
     const answer = await world.gateway.invokeOn(PROBE, "first", "calls", "");
-    return answer.status === 200 ? true : undefined;
+    const shown = await world.gateway.invokeOn(LEDGER, "first", "show", "");
+    return answer.status === 200 && shown.status === 200 ? true : undefined;
   });
 }, 600_000);
 afterAll(async () => await world.dispose(), 300_000);

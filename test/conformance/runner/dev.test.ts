@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { PROBE } from "#test/support/class-suite/everywhere.ts";
+import { LEDGER_SOURCE } from "#test/support/class-suite/ledger-source.ts";
 import { describeServedClasses } from "#test/support/class-suite/served.ts";
 import { PROBE_SOURCE } from "#test/support/class-suite/source.ts";
 import { freePort } from "#test/support/free-ports.ts";
@@ -23,9 +24,10 @@ beforeAll(async () => {
   await symlink(COMMAND, join(folder, "node_modules", ".bin", "oaas"));
   await writeFile(join(folder, "package.json"), JSON.stringify({ name: "suite" }));
   await writeFile(join(folder, "probe.ts"), PROBE_SOURCE);
+  await writeFile(join(folder, "ledger.ts"), LEDGER_SOURCE);
   port = await freePort();
   dev = new OaasDev(folder, port);
-  await dev.prints("is live");
+  for (let classes = 0; classes < 2; classes += 1) await dev.prints("is live");
 }, 120_000);
 afterAll(async () => {
   await dev.stop();

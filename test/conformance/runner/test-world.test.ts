@@ -8,7 +8,10 @@ import { stop } from "esbuild";
 
 import { encodeCodeReport, parseCodeReport } from "#api/workload/code.ts";
 import type { CodeReport } from "#api/workload/code.ts";
+import type { Place } from "#test/support/class-suite/everywhere.ts";
 import { describeClasses, PROBE } from "#test/support/class-suite/everywhere.ts";
+import { LEDGER_SOURCE } from "#test/support/class-suite/ledger-source.ts";
+import { describeLedger, LEDGER } from "#test/support/class-suite/ledger.ts";
 import { PROBE_SOURCE } from "#test/support/class-suite/source.ts";
 import { checkSource } from "#workloads/runner/check.ts";
 import { loadClass } from "#workloads/runner/load.ts";
@@ -16,6 +19,7 @@ import { TestWorld } from "#workloads/sdk/classes/index.ts";
 
 let folder: string;
 let report: CodeReport;
+let ledgerReport: CodeReport;
 let probe: new () => object;
 let world: TestWorld;
 
@@ -23,17 +27,26 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "test-world-"));
   report = await checkSource(PROBE_SOURCE, "probe.ts", join(folder, "probe.mjs"));
   probe = await loadClass(join(folder, "probe.mjs"));
-  world = new TestWorld({ [PROBE]: probe });
+  ledgerReport = await checkSource(LEDGER_SOURCE, "ledger.ts", join(folder, "ledger.mjs"));
+  world = new TestWorld({ [PROBE]: probe, [LEDGER]: await loadClass(join(folder, "ledger.mjs")) });
 });
 afterAll(async () => {
   await stop();
   await rm(folder, { recursive: true });
 });
 
-describeClasses({
-  object: (id) => world.object(PROBE, id),
+const place: Place = {
+  object: (id, cls = PROBE) => world.object(cls, id),
   pass: (ms) => world.pass(ms),
   log: () => Promise.resolve(world.lines.map(({ message }) => message).join("\n")),
+};
+describeClasses(place);
+describeLedger(place);
+
+it("reports durable methods, tables and migrations", () => {
+  const text = encodeCodeReport(ledgerReport);
+  expect(text).toMatch(/^methods check:::tm2 .* pay:d /);
+  expect(parseCodeReport(text)).toEqual(ledgerReport);
 });
 
 it("reports timeouts, capped at 15 minutes", () => {

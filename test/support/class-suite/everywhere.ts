@@ -10,7 +10,8 @@ export const PROBE = "suite.Probe";
 
 /** A place where the class runs. */
 export interface Place {
-  readonly object: (id: string) => ObjectProxy;
+  /** An object of Probe, or of the class with this wire id. */
+  readonly object: (id: string, cls?: string) => ObjectProxy;
   /** Lets at least this much time pass. */
   readonly pass: (ms: number) => Promise<void>;
   /** Everything that the class has logged. */

@@ -9,6 +9,7 @@ import { ObjectProxy, ObjectRef } from "#workloads/sdk/classes/index.ts";
 
 import type { Place } from "./everywhere.ts";
 import { describeClasses, logged, PROBE, until } from "./everywhere.ts";
+import { describeLedger, LEDGER } from "./ledger.ts";
 import { LONG_MS } from "./source.ts";
 
 /** Servers that run the class. */
@@ -23,7 +24,7 @@ export function describeServedClasses(servers: Servers): void {
   let world: GridWorld;
   let long: Promise<readonly string[]>;
   const place: Place = {
-    object: (id) => new ObjectProxy(ObjectRef.from(PROBE, 0, id), world),
+    object: (id, cls = PROBE) => new ObjectProxy(ObjectRef.from(cls, 0, id), world),
     pass: (ms) => delay(ms),
     log: servers.log,
   };
@@ -51,6 +52,7 @@ export function describeServedClasses(servers: Servers): void {
   afterAll(() => world.close());
 
   describeClasses(place);
+  describeLedger(place);
 
   describe("REST", () => {
     it("shows plain JSON and no type note", async () => {
@@ -58,6 +60,18 @@ export function describeServedClasses(servers: Servers): void {
       const answer = await post("rest", "kept", null);
       expect(await answer.json()).toEqual([["at", "1970-01-01T00:00:00.000Z"]]);
       expect([...answer.headers.keys()].filter((name) => name.includes("types"))).toEqual([]);
+    });
+
+    it("answers a violation of the input schema with 400 and its paths", async () => {
+      const url = `http://${servers.gateway()}/api/class/${LEDGER}/objects/rest/invokes/check`;
+      const answer = await fetch(url, { method: "POST", body: '{"cents":0}' });
+      expect([answer.status, await answer.json()]).toEqual([
+        400,
+        {
+          error: "argument.cents: must be positive",
+          issues: [{ path: ["cents"], message: "must be positive" }],
+        },
+      ]);
     });
 
     it("destroys an object in a call without an idempotency key", async () => {

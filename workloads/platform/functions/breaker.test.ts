@@ -1,11 +1,17 @@
 import { describe, expect, it } from "@jest/globals";
 
+import { OTHER_VERSION_MESSAGE } from "#api/workload/function.ts";
+
 import { GrpcFailure, status } from "../grpc/index.ts";
 import { Breaker } from "./breaker.ts";
 
 const ENDS = {
   ok: () => Promise.resolve(new Uint8Array()),
   down: () => Promise.reject(new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", "down")),
+  old: () =>
+    Promise.reject(
+      new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", `${OTHER_VERSION_MESSAGE}: x`),
+    ),
   late: () =>
     Promise.reject(new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", "late")),
 };
@@ -33,6 +39,7 @@ describe("the breaker of a function", () => {
     ["too few calls", ["down", "down"]],
     ["half of the calls failed", ["ok", "ok", "down", "down"]],
     ["timeouts", ["late", "late", "late"]],
+    ["refusals of a migrated object", ["old", "old", "old"]],
     ["failures that left the window", ["down", "down", 10_000, "down"]],
     ["the pause", [...opened, 1_000]],
     ["a failed probe and another pause", [...opened, 1_000, "down", 1_000]],

@@ -2,6 +2,7 @@
 // error of the function included, shows that the endpoint is up.
 import type { Admission, Clock } from "#api/base/index.ts";
 import { Circuit } from "#api/base/index.ts";
+import { OTHER_VERSION_MESSAGE } from "#api/workload/function.ts";
 
 import { systemClock } from "../clock/index.ts";
 import { GrpcFailure, status } from "../grpc/index.ts";
@@ -94,7 +95,11 @@ export class Breaker {
   }
 }
 
-/** A deadline says as much about the caller as about the function. */
+/**
+ * A deadline says as much about the caller as about the function. A function that refuses one
+ * object until a rollout ends still serves the others.
+ */
 function isAway(cause: unknown): boolean {
-  return cause instanceof GrpcFailure && cause.status === status.UNAVAILABLE;
+  const isUnavailable = cause instanceof GrpcFailure && cause.status === status.UNAVAILABLE;
+  return isUnavailable && !cause.message.startsWith(OTHER_VERSION_MESSAGE);
 }

@@ -1,24 +1,9 @@
-// Classes of objects in memory. Node reads no decorators, so they are applied by hand, as TypeScript's
-// older kind does.
+// Classes of objects in memory.
 import { describe, expect, it } from "@jest/globals";
 
 import { ObjectError } from "../errors.ts";
-import {
-  extractPackageMetadata,
-  method,
-  OaaSError,
-  OaaSObject,
-  ObjectRef,
-  TestWorld,
-} from "./index.ts";
-import type { MethodOptions } from "./index.ts";
-
-function callable(target: new () => object, methods: Record<string, MethodOptions>): void {
-  const prototype = target.prototype as object;
-  for (const [name, options] of Object.entries(methods)) {
-    method(options)(prototype, name, Object.getOwnPropertyDescriptor(prototype, name));
-  }
-}
+import { extractPackageMetadata, OaaSError, OaaSObject, ObjectRef, TestWorld } from "./index.ts";
+import { expose } from "./testing/expose.ts";
 
 class Account extends OaaSObject {
   balance = 0;
@@ -63,7 +48,7 @@ class Account extends OaaSObject {
     return "secret";
   }
 }
-callable(Account, {
+expose(Account, {
   deposit: {},
   transfer: {},
   peek: { readonly: true },
@@ -194,7 +179,7 @@ class Reminder extends OaaSObject {
     this.setAlarm("tick", { after: 1 });
   }
 }
-callable(Reminder, {
+expose(Reminder, {
   begin: {},
   tick: {},
   stop: {},

@@ -2,8 +2,9 @@
 import { create } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 
-import { DataService, ObjectResponseSchema } from "#api/gen/oprc-data_pb.ts";
+import { DataService, ObjectResponseSchema, ValueEnvelopeSchema } from "#api/gen/oprc-data_pb.ts";
 import { InvocationResponseSchema, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
+import { stillRunningMessage } from "#api/workload/durable.ts";
 import { IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
 import {
   addService,
@@ -13,6 +14,7 @@ import {
 } from "#workloads/platform/grpc/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
+import { ObjectClient } from "../object-client.ts";
 import { GridWorld } from "./grid-world.ts";
 import { ObjectRef } from "./object-ref.ts";
 
@@ -38,6 +40,7 @@ it("a method waits for its object while no data pod answers", async () => {
 it.each([
   { timeouts: 2, attempts: 3, want: "7" },
   { timeouts: 9, attempts: 3, want: "no answer in time" },
+  { timeouts: 5, attempts: 6, want: "7", message: stillRunningMessage("key") },
 ])("a call that times out $timeouts times is sent $attempts times, under one key", async (row) => {
   const keys: unknown[] = [];
   const invokeObj = (_request: unknown, call: { header(name: string): unknown }) => {
@@ -45,7 +48,7 @@ it.each([
     const late = new GrpcFailure(
       status.DEADLINE_EXCEEDED,
       "DEADLINE_EXCEEDED",
-      "no answer in time",
+      row.message ?? "no answer in time",
     );
     const answer = create(InvocationResponseSchema, { payload: Buffer.from("7") });
     return keys.length > row.timeouts ? Promise.resolve(answer) : Promise.reject(late);
@@ -87,4 +90,27 @@ it.each([
   world.close();
   await server.close(0);
   expect([refusals, probes]).toEqual([[row.want, row.want], row.probes]);
+});
+
+it("refuses, so that it is tried again, a range that an older data pod has ignored", async () => {
+  async function* listValues() {
+    yield await Promise.resolve(create(ValueEnvelopeSchema, { key: "rows/a" }));
+  }
+  const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
+    addService(server, DataService, { listValues } as never),
+  );
+  const client = new ObjectClient({ address: `127.0.0.1:${server.port}` });
+  const ref = { class: "shop.Cart", partition: 0, object: "anna" };
+  const ranges = [{ prefix: "rows/" }, { start: "b" }, { end: "a" }, { reverse: true }];
+  const outcomes = await Promise.all(
+    ranges.map((range) =>
+      client.listEntries(ref, range).then(
+        ({ entries }) => entries.length,
+        (cause) => cause.retry.kind,
+      ),
+    ),
+  );
+  client.close();
+  await server.close(0);
+  expect(outcomes).toEqual([1, "backoff", "backoff", "backoff"]);
 });

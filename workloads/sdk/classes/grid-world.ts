@@ -12,6 +12,7 @@ import {
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
+import { stillRunningMessage } from "#api/workload/durable.ts";
 import {
   CONSISTENCY_HEADER,
   IDEMPOTENCY_HEADER,
@@ -189,7 +190,9 @@ export class GridWorld implements HostWorld {
         }
         const isOver = performance.now() + PAUSE_MS > endMs;
         // The key makes it safe to ask again what came of it.
-        const isLate = cause.code === "DEADLINE_EXCEEDED" && (timeouts += 1) <= TIMEOUTS_MAX;
+        const isLate =
+          cause.code === "DEADLINE_EXCEEDED" &&
+          (isStillRunning(cause) || (timeouts += 1) <= TIMEOUTS_MAX);
         const isDecided =
           cause.retry.kind === "never" && cause.code !== "OUTCOME_UNKNOWN" && !isLate;
         if (isDecided || isOver) throw cause;
@@ -217,6 +220,12 @@ export class GridWorld implements HostWorld {
   #of(ref: ObjectRef): ObjectClient {
     return ref.cls === this.#options.class ? this.#own : this.#others;
   }
+}
+
+/** Whether a timeout is that of a durable call, which goes on and is worth waiting for. */
+function isStillRunning({ message }: GrpcFailure): boolean {
+  const id = /"(.*)"/.exec(message)?.[1];
+  return id !== undefined && message === stillRunningMessage(id);
 }
 
 /** Waits, as long as the method has time, for a data pod that is being replaced. */

@@ -2,7 +2,7 @@
 // what has changed at the version that was read.
 import { WATCH_OPTION } from "#api/workload/watch.ts";
 
-import { FunctionError, notNow, ObjectError, stateAway } from "../errors.ts";
+import { FunctionError, needsRollout, ObjectError, stateAway } from "../errors.ts";
 import type { Answer, FunctionHandler, FunctionHandlers } from "../serve.ts";
 import type { Alarms } from "./alarms.ts";
 import { ALARM_OPTION } from "./alarms.ts";
@@ -168,7 +168,7 @@ async function store(
 async function openSteps({ name, ref, call, world }: MethodCall, trace: Trace): Promise<Steps> {
   const { id, durable } = call;
   if (id === undefined || durable === undefined) {
-    throw notNow(`${name} is durable, but the data pod does not know that yet: try again`);
+    throw needsRollout(`${name} is durable, but the data pod does not know that yet`);
   }
   return await Steps.open({ ...durable, world, ref, id, trace });
 }

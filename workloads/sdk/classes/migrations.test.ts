@@ -1,5 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
+import { OTHER_VERSION_MESSAGE } from "#api/workload/function.ts";
+
 import { classHandlers } from "./host.ts";
 import type { Migration } from "./index.ts";
 import { OaaSObject, Table, TestWorld } from "./index.ts";
@@ -67,7 +69,7 @@ it("older code refuses a newer object retryably, before the method runs", async 
     await expect(callHandler(classHandlers(itemWith([RENAME]), world), name)).rejects.toMatchObject(
       {
         code: "FUNCTION_UNAVAILABLE",
-        message: expect.stringContaining("2 migrations, and this version of the class has 1"),
+        message: `${OTHER_VERSION_MESSAGE}: the object has been through 2 migrations, and this version of the class has 1`,
       },
     );
   }

@@ -3,7 +3,7 @@
 import { errorMessage } from "#api/base/index.ts";
 import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 
-import { notNow } from "../errors.ts";
+import { needsRollout } from "../errors.ts";
 import type { ObjectState } from "../object-client.ts";
 import { isRowKey, isTableMarker } from "./row-keys.ts";
 import type { Entries } from "./state.ts";
@@ -46,7 +46,7 @@ export function migrationsOf(target: abstract new () => object): readonly Migrat
 export function assertKnownMigrations(system: SystemEntry, known: number): void {
   if (system.migrations <= known) return;
   const counts = `${system.migrations} migrations, and this version of the class has ${known}`;
-  throw notNow(`the object has been through ${counts}: it needs the newer code`);
+  throw needsRollout(`the object has been through ${counts}`);
 }
 
 /** Applies the migrations that an object lacks. Throws if one fails. */
