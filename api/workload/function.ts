@@ -137,7 +137,7 @@ function readTrust(
 }
 
 /**
- * Begins the message of the FUNCTION_UNAVAILABLE with which a class refuses, before its method runs,
- * a call that needs another version of its code or data pods.
+ * Begins the message of the FUNCTION_UNAVAILABLE with which a class refuses, before its method
+ * runs, a call that needs another version of its code or data pods.
  */
 export const OTHER_VERSION_MESSAGE = "the call must wait for a rollout";

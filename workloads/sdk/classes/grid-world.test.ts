@@ -2,10 +2,15 @@
 import { create } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 
-import { DataService, ObjectResponseSchema, ValueEnvelopeSchema } from "#api/gen/oprc-data_pb.ts";
+import {
+  DataService,
+  ObjectResponseSchema,
+  ValueEnvelopeSchema,
+  ValueResponseSchema,
+} from "#api/gen/oprc-data_pb.ts";
 import { InvocationResponseSchema, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { stillRunningMessage } from "#api/workload/durable.ts";
-import { IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CONSISTENCY_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
 import {
   addService,
   GrpcFailure,
@@ -16,6 +21,7 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { ObjectClient } from "../object-client.ts";
 import { GridWorld } from "./grid-world.ts";
+import { ObjectProxy } from "./oaas-object.ts";
 import { ObjectRef } from "./object-ref.ts";
 
 it("a method waits for its object while no data pod answers", async () => {
@@ -113,4 +119,25 @@ it("refuses, so that it is tried again, a range that an older data pod has ignor
   client.close();
   await server.close(0);
   expect(outcomes).toEqual([1, "backoff", "backoff", "backoff"]);
+});
+
+it("a proxy asks for no Strong read, which Mst shards refuse", async () => {
+  const demands: unknown[] = [];
+  const answering =
+    (answer: object) => (_request: unknown, call: { header(name: string): unknown }) => {
+      demands.push(call.header(CONSISTENCY_HEADER));
+      return Promise.resolve(answer);
+    };
+  const get = answering(create(ObjectResponseSchema));
+  const getValue = answering(create(ValueResponseSchema));
+  const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
+    addService(server, DataService, { get, getValue } as never),
+  );
+  const address = `127.0.0.1:${server.port}`;
+  const options = { dataService: address, class: "shop.Cart", gateway: address };
+  const world = new GridWorld({ ...options, log: silentLogger });
+  await new ObjectProxy(ObjectRef.from("shop.Files", 0, "anna"), world).getMany("name", "dir/a");
+  world.close();
+  await server.close(0);
+  expect(demands).toEqual([undefined, undefined]);
 });

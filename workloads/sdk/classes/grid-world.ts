@@ -101,10 +101,9 @@ export class GridWorld implements HostWorld {
     return withRetries(() => this.#of(ref).get(scope(ref), { ...inTime(), headers, withoutRows }));
   }
 
-  readEntry(ref: ObjectRef, key: string): Promise<EntryState> {
-    return withRetries(() =>
-      this.#of(ref).getValue(scope(ref), key, { ...inTime(), headers: NEWEST }),
-    );
+  readEntry(ref: ObjectRef, key: string, options?: ReadOptions): Promise<EntryState> {
+    const headers = options?.newest === true ? NEWEST : {};
+    return withRetries(() => this.#of(ref).getValue(scope(ref), key, { ...inTime(), headers }));
   }
 
   listEntries(ref: ObjectRef, range: EntryRange): Promise<EntryPage> {

@@ -48,9 +48,7 @@ async function readSeparately(
   const reads = keys
     .filter(isRowKey)
     .map(async (key) => ({ key, ...(await world.readEntry(ref, key)) }));
-  const plain = keys.every(isRowKey)
-    ? undefined
-    : world.read(ref, { newest: true, withoutRows: true });
+  const plain = keys.every(isRowKey) ? undefined : world.read(ref, { withoutRows: true });
   const [fields, ...rows] = await Promise.all([plain, ...reads]);
   const version = plain === undefined ? (rows[0]?.version ?? 0n) : (fields?.version ?? 0n);
   if (rows.some((row) => row.version !== version)) return undefined;

@@ -35,10 +35,10 @@ export async function loadObject(
   return { stored: undefined, system: parseSystemEntry(undefined), version };
 }
 
-/** Where the tables of an object read their rows. */
+/** Where the tables of an object read their rows, which are never older than its fields. */
 export function entrySourceOf(world: HostWorld, ref: ObjectRef): EntrySource {
   return {
-    read: (key) => world.readEntry(ref, key),
+    read: (key) => world.readEntry(ref, key, { newest: true }),
     list: (range) => world.listEntries(ref, range),
   };
 }

@@ -7,7 +7,7 @@ export type LogLevel = "debug" | "info" | "warn" | "error";
 
 /** How to read an object. */
 export interface ReadOptions {
-  /** Never answer from a replica that lags. */
+  /** Never answer from a replica that lags. Mst shards refuse this. */
   readonly newest?: boolean;
   /** The entries whose key contains "/" are not needed. An older data pod sends them anyway. */
   readonly withoutRows?: boolean;
@@ -17,8 +17,11 @@ export interface ReadOptions {
 export interface World {
   /** The object at one version; undefined if it does not exist. */
   read(ref: ObjectRef, options?: ReadOptions): Promise<ObjectState | undefined>;
-  /** One entry, never from a replica that lags. */
-  readEntry(ref: ObjectRef, key: string): Promise<EntryState>;
+  readEntry(
+    ref: ObjectRef,
+    key: string,
+    options?: Pick<ReadOptions, "newest">,
+  ): Promise<EntryState>;
   /** One atomic change; throws ObjectError VERSION_MISMATCH if a version is expected and wrong. */
   write(ref: ObjectRef, batch: Batch): Promise<void>;
   delete(ref: ObjectRef, expectedVersion?: bigint): Promise<void>;
