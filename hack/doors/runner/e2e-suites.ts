@@ -49,6 +49,7 @@ const GUARDING_DATA: readonly E2eSuite[] = [
   },
   { name: "growth", minutes: 4, about: ["workloads/odgm/convert", "controllers/odgm-collection"] },
   { name: "grid", minutes: 7, about: GRID },
+  { name: "shared-pods", minutes: 5, about: [...GRID, "controllers/opackage"] },
   { name: "claim", minutes: 6, about: [...CLAIMS, "docs/guides/volumes.md"] },
   { name: "disaster", minutes: 4, about: BACKUPS },
   { name: "restore", minutes: 2, about: BACKUPS, cluster: "own" },

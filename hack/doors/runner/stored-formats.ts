@@ -25,6 +25,8 @@ export const STORED_FORMATS: readonly string[] = [
   ...inFolder("workloads/odgm", "storage/data-dir", "archive/partition-file"),
   ...inFolder("workloads/odgm", "raft/commands", "shards/raft/raft-commands"),
   ...inFolder("workloads/odgm", "convert/records", "raft/state-digest", "shards/raft/raft-records"),
+  "workloads/odgm/member/grid-classes.ts",
+  "controllers/odgm-collection/plan/grid/entries.ts",
   ...inFolder("workloads/ost", "blocks", "intents", "layout", "superblock"),
   ...inFolder("workloads/ost/volumes", "dirty", "owner", "records", "sealed"),
 ];
@@ -32,6 +34,7 @@ export const STORED_FORMATS: readonly string[] = [
 /** The test files, and folders of them, that open the data of another release. */
 export const FORMAT_SUITES: readonly string[] = [
   "test/conformance/compat",
+  "test/conformance/odgm/grid-release.test.ts",
   "test/conformance/odgm/other-release.test.ts",
   "test/conformance/odgm/principals-release.test.ts",
   "test/e2e/upgrade.test.ts",

@@ -25,6 +25,7 @@ import type { RunOf } from "./backup-bed.ts";
 import { OWNER } from "./backup-bed.ts";
 import { DataClient, failureOf } from "./data-client.ts";
 import { EventTarget } from "./event-target.ts";
+import { HeldFunction } from "./held-function.ts";
 import type { MemberProgram } from "./members.ts";
 import { COLLECTION, Grid, MEMBER, options } from "./members.ts";
 import { clearAll, scratch } from "./odgm-process.ts";
@@ -175,7 +176,10 @@ describe.each([
     expect(await bed.data(B).get("x")).toEqual({ of: "b" });
     expect(await bed.data(B).counts()).toHaveLength(count);
     const { odgm } = bed.grid.pod(0);
-    await waitUntil(() => odgm.log().includes("deleted class erased"), { what: "the erasure" });
+    await waitUntil(() => odgm.log().includes("deleted class erased"), {
+      what: "the erasure",
+      deadlineMs: 20_000,
+    });
     expect(await bed.storedPositions()).toEqual([1, 2]);
   }, 60_000);
 
@@ -187,14 +191,17 @@ describe.each([
     await b.set("only-b", { n: "1" });
     const copied = async (): Promise<boolean> =>
       (await bed.data(A, {}, count - 1).get("x")) !== undefined;
-    await waitUntil(copied, { what: "x on the last member" });
+    await waitUntil(copied, { what: "x on the last member", deadlineMs: 20_000 });
     expect(await bed.run(A, path, { keep: 1 })).toBe("done");
     await a.set("x", { n: "2" });
     await b.set("x", { n: "2" });
     const before = await b.listObjects();
 
     expect(await bed.run(A, path, { restore: 1, replace: true })).toBe("done");
-    await waitUntil(async () => (await a.get("x"))?.["n"] === "1", { what: "the restored x" });
+    await waitUntil(async () => (await a.get("x"))?.["n"] === "1", {
+      what: "the restored x",
+      deadlineMs: 20_000,
+    });
     expect((await a.listObjects()).map(({ name }) => name)).toEqual(["x"]);
     expect(await b.listObjects()).toEqual(before);
     expect(await b.get("x")).toEqual({ n: "2" });
@@ -239,6 +246,32 @@ describe("the classes of a grid", () => {
     expect((await failureOf(bed.data(A, asB).get("x"))).code).toBe("UNAUTHENTICATED");
   }, 30_000);
 
+  it("each get a share of the queue, and are counted apart", async () => {
+    const held = kept(await HeldFunction.start());
+    const bed = await Bed.start("Basic", 1);
+    const content = { functions: [{ name: "run", url: held.url, concurrency: "Shared" }] };
+    await bed.rollOut([0, A, content], [1, B, content]);
+    const { odgm } = bed.grid.pod(0);
+    const client = kept(createGrpcClient(OprcFunction, { address: odgm.at("grpc") }));
+    const queue = (clsId: string, objectId: string): Promise<unknown> =>
+      client.invokeObj(
+        { clsId, objectId, fnId: "run", payload: Buffer.from(clsId) },
+        { ...options, headers: { prefer: "respond-async" } },
+      );
+    await Promise.all(Array.from({ length: 70 }, (_, at) => queue(A, `o${at}`)));
+    await held.whenBegun(64);
+    await queue(B, "o");
+    const next = await held.whenBegun(65);
+    expect(next.payload).toBe(B);
+
+    next.answer();
+    const counted = async (): Promise<boolean> => {
+      const text = await (await fetch(`http://${odgm.at("health")}/metrics`)).text();
+      return /odgm_invocation_seconds_count\{collection="shop.B",function="run".*\} 1/.test(text);
+    };
+    await waitUntil(counted, { what: "the call of B in the metrics", deadlineMs: 20_000 });
+  }, 60_000);
+
   it("call each other through the gateway, and a resting one calls nothing", async () => {
     const [gateway, fn] = [new EventTarget(), new EventTarget()];
     for (const server of [gateway, fn]) {
@@ -255,7 +288,10 @@ describe("the classes of a grid", () => {
     await bed.rollOut([0, A, ofA], [1, B, ofB]);
     const beats = (count: number): Promise<unknown> =>
       waitUntil(() => fn.about("b").length >= count, { what: "timers of B", deadlineMs: 20_000 });
-    await waitUntil(() => gateway.about("a").length > 0, { what: "a call at the gateway" });
+    await waitUntil(() => gateway.about("a").length > 0, {
+      what: "a call at the gateway",
+      deadlineMs: 20_000,
+    });
     expect(fn.about("a")).toEqual([]);
 
     await bed.rollOut([0, A, { ...ofA, resting: true } as Content], [1, B, ofB]);

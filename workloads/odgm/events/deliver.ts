@@ -25,7 +25,7 @@ import { Invoker } from "./invoker.ts";
 /** The two routes to a target function: within this member, or through the gateway. */
 export interface DeliveryRoutes {
   /** Whether the `local` route applies to a call of the class `caller` to the class `cls`. */
-  readonly serves: (cls: string, caller?: string) => boolean;
+  readonly serves: (cls: string, caller: string) => boolean;
   readonly local: Pick<Invoker, "invoke">;
   /** The route to all other classes; undefined if no gateway address is configured. */
   readonly gateway: Pick<Invoker, "invoke"> | undefined;

@@ -32,7 +32,7 @@ export interface EventHost {
   readonly defaults: EventDefaults;
   readonly time: Time;
   readonly log: Logger;
-  readonly observer: EventObserver;
+  readonly observerOf: (collection: string) => EventObserver;
 }
 
 /** A finished function call, which may fire `Completed` or `Failed` triggers. */
@@ -137,8 +137,8 @@ export class Events {
   }
 
   /** Counts the dead letter of a durable call, and has the oldest beyond the limit evicted. */
-  deadCallStored(shard: Shard): void {
-    this.#host.observer.eventDead();
+  deadCallStored(collection: string, shard: Shard): void {
+    this.#host.observerOf(collection).eventDead();
     this.#dispatchers.get(shard)?.noteDeadCall();
   }
 
@@ -168,7 +168,7 @@ export class Events {
     const existing = this.#dispatchers.get(shard);
     const { events, partition } = shard;
     if (existing !== undefined || events === undefined) return existing;
-    const { routes, time, log, observer, defaults } = this.#host;
+    const { routes, time, log, observerOf, defaults } = this.#host;
     const source = eventSource(collection.spec, shard);
     const dispatcher = new Dispatcher({
       events,
@@ -181,7 +181,7 @@ export class Events {
       },
       time,
       log: log.child({ collection: collection.name, partition }),
-      observer,
+      observer: observerOf(collection.name),
     });
     this.#dispatchers.set(shard, dispatcher);
     return dispatcher;

@@ -99,6 +99,7 @@ export function callFunction(host: CallingHost, job: Job, done: CallEnded): () =
   if (isInner(fn)) {
     return host.inner.call({ ...job, call: { ...call, request } }, (result, fate) => {
       member.observeInvocation(fn.name, {
+        collection: spec.collection,
         status: result instanceof GrpcFailure ? result.status : 0,
         milliseconds: performance.now() - startedAt,
       });
@@ -130,6 +131,7 @@ export function callFunction(host: CallingHost, job: Job, done: CallEnded): () =
         return;
       }
       member.observeInvocation(fn.name, {
+        collection: spec.collection,
         status: failure?.status ?? 0,
         milliseconds: performance.now() - startedAt,
       });

@@ -9,12 +9,20 @@ import type { CommitObserver } from "../storage/committer.ts";
 import type { DataDir, Owner } from "../storage/data-dir.ts";
 import type { Peers } from "./peers.ts";
 
+/** How a call of a function has ended. */
+export interface InvocationResult {
+  readonly collection: string;
+  /** The gRPC status. */
+  readonly status: number;
+  readonly milliseconds: number;
+}
+
 /** Counts what a member does, for metrics. */
 export interface MemberObserver extends CommitObserver, GroupObserver {
   /** Takes the gauges of the store. */
   readonly registry: Registry;
   /** A function has answered. */
-  invoked(fn: string, result: { readonly status: number; readonly milliseconds: number }): void;
+  invoked(fn: string, result: InvocationResult): void;
 }
 
 /** What a member is made of. */

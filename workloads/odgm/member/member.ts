@@ -27,7 +27,7 @@ import { ServedCollection } from "./collection.ts";
 import type { HeldClass } from "./grid-classes.ts";
 import { GridClasses } from "./grid-classes.ts";
 import { groupLinks } from "./group-links.ts";
-import type { MemberOptions } from "./member-options.ts";
+import type { InvocationResult, MemberOptions } from "./member-options.ts";
 import type { Peers } from "./peers.ts";
 import { recordOfNames, standaloneNames } from "./standalone-names.ts";
 
@@ -198,10 +198,7 @@ export class Member {
   }
 
   /** Counts an invocation for the metrics. */
-  observeInvocation(
-    fn: string,
-    result: { readonly status: number; readonly milliseconds: number },
-  ): void {
+  observeInvocation(fn: string, result: InvocationResult): void {
     this.#options.metrics.invoked(fn, result);
   }
 

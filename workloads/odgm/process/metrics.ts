@@ -2,12 +2,12 @@
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from "prom-client";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import type { Verdict } from "#workloads/core/grid/events/index.ts";
 import { statusName } from "#workloads/platform/index.ts";
 import type { Count } from "#workloads/platform/metrics/index.ts";
 import { Counts, LazyMap } from "#workloads/platform/metrics/index.ts";
 
 import type { EventObserver } from "../events/dispatcher.ts";
+import type { InvocationResult } from "../member/member-options.ts";
 import type { GroupObserver } from "../raft/ports.ts";
 import type { HostStats } from "../raft/stats.ts";
 import type { CommitObserver } from "../storage/committer.ts";
@@ -40,13 +40,13 @@ const METHOD_NAMES: ReadonlyMap<number, string> = new Map(
 const SECONDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
 
 /** The registry of one process. */
-export class OdgmMetrics implements CommitObserver, GroupObserver, EventObserver {
+export class OdgmMetrics implements CommitObserver, GroupObserver {
   readonly registry = new Registry();
   /** By method and code. */
   readonly #calls: LazyMap<Method, LazyMap<number, Count>>;
   readonly #commitSeconds: Histogram;
   readonly #commitWrites: Counter;
-  readonly #invocationSeconds: Histogram<"function" | "code">;
+  readonly #invocationSeconds: Histogram;
   readonly #proposals: Counter;
   readonly #entries: Counter;
   readonly #proposedBytes: Counter;
@@ -55,11 +55,16 @@ export class OdgmMetrics implements CommitObserver, GroupObserver, EventObserver
   readonly #loopLagSeconds: Histogram;
   readonly #snapshots: Counter<"direction">;
   readonly #snapshotBytes: Counter<"direction">;
-  readonly #eventTries: Counter<"result">;
+  readonly #eventTries: Counter;
   readonly #deadEvents: Counter;
   readonly #connectionsCut: Counter;
 
-  constructor() {
+  readonly #isGrid: boolean;
+
+  /** The pod of a grid does not name a class, so there its calls have the label `collection`. */
+  constructor(isGrid: boolean) {
+    this.#isGrid = isGrid;
+    const ofClass = isGrid ? ["collection"] : [];
     const registers = [this.registry];
     collectDefaultMetrics({ register: this.registry });
     this.#calls = callsOf(this.registry);
@@ -77,11 +82,12 @@ export class OdgmMetrics implements CommitObserver, GroupObserver, EventObserver
     this.#invocationSeconds = new Histogram({
       name: "odgm_invocation_seconds",
       help: "Duration of function calls, by function and gRPC code",
-      labelNames: ["function", "code"],
+      labelNames: [...ofClass, "function", "code"],
       buckets: SECONDS,
       registers,
     });
-    const counter = (name: string, help: string): Counter => new Counter({ name, help, registers });
+    const counter = (name: string, help: string, labelNames: readonly string[] = []): Counter =>
+      new Counter({ name, help, labelNames, registers });
     this.#proposals = counter("odgm_raft_proposals_total", "Commands proposed to Raft groups");
     this.#entries = counter("odgm_raft_entries_total", "Log entries with proposed commands");
     this.#proposedBytes = counter("odgm_raft_proposed_bytes_total", "Bytes of proposed commands");
@@ -104,10 +110,14 @@ export class OdgmMetrics implements CommitObserver, GroupObserver, EventObserver
     this.#eventTries = new Counter({
       name: "odgm_event_tries_total",
       help: "Calls of triggers and timers by result",
-      labelNames: ["result"],
+      labelNames: [...ofClass, "result"],
       registers,
     });
-    this.#deadEvents = counter("odgm_dead_letters_total", "Events and durable calls given up");
+    this.#deadEvents = counter(
+      "odgm_dead_letters_total",
+      "Events and durable calls given up",
+      ofClass,
+    );
     this.#connectionsCut = counter(
       "odgm_connections_cut_total",
       "Client connections closed because unread answers filled the memory",
@@ -127,12 +137,17 @@ export class OdgmMetrics implements CommitObserver, GroupObserver, EventObserver
     });
   }
 
-  eventTried(result: Verdict): void {
-    this.#eventTries.inc({ result });
+  /** Counts the events of one class. */
+  eventsOf(collection: string): EventObserver {
+    const labels = this.#labelsOf(collection);
+    return {
+      eventTried: (result) => this.#eventTries.inc({ ...labels, result }),
+      eventDead: () => this.#deadEvents.inc(labels),
+    };
   }
 
-  eventDead(): void {
-    this.#deadEvents.inc();
+  #labelsOf(collection: string): { readonly collection?: string } {
+    return this.#isGrid ? { collection } : {};
   }
 
   /** A client did not read its answers. */
@@ -217,9 +232,9 @@ export class OdgmMetrics implements CommitObserver, GroupObserver, EventObserver
   }
 
   /** A function has answered. */
-  invoked(fn: string, result: { readonly status: number; readonly milliseconds: number }): void {
-    const code = statusName(result.status);
-    this.#invocationSeconds.observe({ function: fn, code }, result.milliseconds / 1000);
+  invoked(fn: string, { collection, status, milliseconds }: InvocationResult): void {
+    const labels = { ...this.#labelsOf(collection), function: fn, code: statusName(status) };
+    this.#invocationSeconds.observe(labels, milliseconds / 1000);
   }
 
   proposed(commands: number, bytes: number): void {

@@ -77,7 +77,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   for (const name of config.notServed) log.warn("setting without effect", { name });
   const tls = await openTls(config.role, log);
   const dataDir = DataDir.lock(config.dataDir, log);
-  const metrics = new OdgmMetrics();
+  const metrics = new OdgmMetrics("gridOf" in config.role);
   if (tls !== undefined) exposeExpiry(metrics.registry, tls.folder);
   const member = await Member.start({
     dataDir,
@@ -229,7 +229,7 @@ function startEvents(
     defaults: config.events,
     time: nodeTime,
     log,
-    observer: metrics,
+    observerOf: (collection) => metrics.eventsOf(collection),
   });
 }
 

@@ -151,7 +151,7 @@ function protectedTarget(
   call: DataCall,
 ): Collection | undefined {
   const first = collections.find(({ spec }) => isProtected(spec));
-  // Only a standalone program has several collections.
+  // Only a grid and a standalone program have several collections.
   if (first === undefined || collections.length === 1) return first;
   const cls = classOf(call);
   const named = collections.find(({ name }) => name === cls) ?? first;

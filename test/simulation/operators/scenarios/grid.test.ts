@@ -164,6 +164,18 @@ describe("a grid", () => {
     });
   });
 
+  it("converts all its classes to Raft by one edit, and a removed one when it returns", async () => {
+    await run(async (world, put) => {
+      const copies = (name: string): unknown => collectionOf(world, name)?.status?.copies;
+      await put({ A: {}, B: {}, C: {} });
+      await put({ A: {}, B: {} });
+      await put({ A: RAFT, B: {} });
+      expect([copies("A"), copies("B")]).toEqual(["3/3", "3/3"]);
+      await put({ A: RAFT, B: {}, C: {} });
+      expect([copies("C"), placeOf(world, "C")]).toEqual(["3/3", "2"]);
+    });
+  });
+
   it("serves the other classes while one is refused", async () => {
     await run(async (world, put) => {
       await put({ A: { partitions: 2 } });

@@ -2,13 +2,14 @@ import { clone } from "@bufbuild/protobuf";
 
 import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { LABELS } from "#api/meta/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 import type { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import type { StoreFormat } from "./stores.ts";
 import { SimGroup } from "./groups.ts";
-import { MemberError, MemberStore } from "./stores.ts";
+import { collectionsIn, MemberError, MemberStore } from "./stores.ts";
 import { all, dataVolumeOf } from "./look.ts";
 
 const ADMIN_PORT = 8082;
@@ -36,6 +37,7 @@ export interface PodAt {
   readonly name: string;
   readonly volume: string;
   readonly ordinal: number;
+  readonly isGrid: boolean;
 }
 
 /** All members of the simulated cluster, found by the address of their pod. */
@@ -87,7 +89,8 @@ export class Fleet {
     const { name, namespace = "" } = pod.metadata;
     const volume = dataVolumeOf(this.#server, pod);
     if (volume === undefined) return undefined;
-    return { namespace, name, volume, ordinal: Number(/-(\d+)$/.exec(name)?.[1]) };
+    const isGrid = pod.metadata.labels?.[LABELS.collection]?.includes("._grid.") === true;
+    return { namespace, name, volume, isGrid, ordinal: Number(/-(\d+)$/.exec(name)?.[1]) };
   }
 
   /** The store of a volume; an empty one if it is new. */
@@ -122,9 +125,9 @@ export class Fleet {
 
   /** As the member answers. Throws {@link MemberError} if it does not. */
   status(address: string): MemberStatus {
-    const { store } = this.#at(address);
+    const { store, pod } = this.#at(address);
     const { format } = store;
-    return store.status(
+    const status = store.status(
       (group) =>
         format === undefined ? undefined : this.#group(format, group)?.statusOf(format.incarnation),
       (other, generation) => {
@@ -132,6 +135,7 @@ export class Fleet {
         return served === generation && this.#addressOf(other) !== undefined;
       },
     );
+    return { ...status, isGrid: pod.isGrid };
   }
 
   /** Answers the incarnation of the store. */
@@ -284,9 +288,10 @@ export class Fleet {
   }
 
   /** The owner of a marked Basic partition founds its group after a while. */
-  #convert(format: StoreFormat, { partitions }: CollectionSpec): void {
+  #convert(format: StoreFormat, { partitions }: CollectionSpec, base: number): void {
     const { incarnation } = format;
-    for (const { partition, founders } of partitions) {
+    for (const { partition: number, founders } of partitions) {
+      const partition = base + number;
       if (founders[0] !== incarnation) continue;
       this.#schedule(CONVERSION_MS, () => {
         if (this.#group(format, partition) === undefined) this.#found(format, partition, founders);
@@ -296,10 +301,12 @@ export class Fleet {
     }
   }
 
-  #tellGroups(format: StoreFormat, spec: CollectionSpec): void {
-    if (spec.shardType === "Basic") this.#convert(format, spec);
-    if (spec.shardType === "Raft") {
-      for (const { partition, members, founders } of spec.partitions) {
+  #tellGroups(format: StoreFormat, generation: CollectionSpec): void {
+    for (const { spec, base } of collectionsIn(generation)) {
+      if (spec.shardType === "Basic") this.#convert(format, spec, base);
+      if (spec.shardType !== "Raft") continue;
+      for (const { partition: number, members, founders } of spec.partitions) {
+        const partition = base + number;
         const known = this.#group(format, partition);
         const isFounder = founders.includes(format.incarnation);
         const group = known ?? (isFounder ? this.#found(format, partition, founders) : undefined);

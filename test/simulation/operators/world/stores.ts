@@ -19,6 +19,7 @@ import {
   StoreState,
 } from "#api/gen/oaas-admin_pb.ts";
 import { objectIdsOf } from "#api/workload/object-ids.ts";
+import { checkSpec, checkTransition, PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
 
 /** How a store was formatted. */
 export interface StoreFormat {
@@ -31,6 +32,22 @@ export interface StoreFormat {
 /** A call that the member refuses. */
 export class MemberError extends Error {
   override readonly name = "MemberError";
+}
+
+/** A collection in a generation: the generation itself, or a class of its grid. */
+export interface HeldCollection {
+  readonly spec: CollectionSpec;
+  /** Added to a partition's number to name its Raft group. */
+  readonly base: number;
+}
+
+/** The collections of a generation. */
+export function collectionsIn(generation: CollectionSpec | undefined): readonly HeldCollection[] {
+  if (generation === undefined) return [];
+  if (generation.grid === undefined) return [{ spec: generation, base: 0 }];
+  return generation.grid.classes.flatMap(({ spec, position }) =>
+    spec === undefined ? [] : [{ spec, base: position * PARTITIONS_MAX }],
+  );
 }
 
 /** One store. */
@@ -59,16 +76,35 @@ export class MemberStore {
     }
     const { format, served, committed, resigned } = this;
     const meta = raftOf("meta");
+    const isGrid = served?.grid !== undefined;
+    // A class that still names the store which this one has replaced is not served.
+    const held = collectionsIn(served).filter(({ spec }) =>
+      spec.members.every(
+        (one) => one.ordinal !== format.ordinal || one.incarnation === format.incarnation,
+      ),
+    );
+    const shards = held.flatMap(({ spec, base }) => {
+      const groupOf = (partition: number): RaftStatus | undefined => raftOf(base + partition);
+      const own =
+        spec.shardType === "Raft"
+          ? raftShards(spec, groupOf)
+          : this.#plainShards(spec, hears).map((shard) => withConversion(shard, spec, groupOf));
+      return isGrid ? own.map((shard) => ({ ...shard, collection: spec.collection })) : own;
+    });
+    const classes = held.map(({ spec, base }) => ({
+      collection: spec.collection,
+      position: base / PARTITIONS_MAX,
+      generation: spec.generation,
+      objectIds: objectIdsOf(spec.objectIds),
+    }));
     return create(MemberStatusSchema, {
       ...format,
       storeState: StoreState.READY,
       generation: served?.generation ?? 0n,
       objectIds: objectIdsOf(served?.objectIds),
       metaGeneration: committed?.generation ?? 0n,
-      shards:
-        served?.shardType === "Raft"
-          ? raftShards(served, raftOf)
-          : this.#plainShards(hears).map((shard) => withConversion(shard, served, raftOf)),
+      shards,
+      classes: isGrid ? classes : [],
       convertsBasic: true,
       resigned,
       ...(committed === undefined ? {} : { committed: clone(CollectionSpecSchema, committed) }),
@@ -76,14 +112,17 @@ export class MemberStore {
     });
   }
 
-  #plainShards(hears: (incarnation: string, generation: bigint) => boolean): ShardStatus[] {
+  #plainShards(
+    spec: CollectionSpec,
+    hears: (incarnation: string, generation: bigint) => boolean,
+  ): ShardStatus[] {
     const { format, served } = this;
-    const id = served?.members.find((member) => member.incarnation === format?.incarnation)?.id;
+    const id = spec.members.find((member) => member.incarnation === format?.incarnation)?.id;
     if (served === undefined || id === undefined) return [];
-    return served.partitions.flatMap(({ partition, members, retiring }) => {
+    return spec.partitions.flatMap(({ partition, members, retiring }) => {
       const retired = retiring.includes(id);
       if (!retired && !members.includes(id)) return [];
-      const going = served.members.filter((member) => retiring.includes(member.id));
+      const going = spec.members.filter((member) => retiring.includes(member.id));
       const names = going.map(({ incarnation }) => incarnation);
       const inherited = names.filter((name) => !retired && hears(name, served.generation));
       const state = ShardState.READY;
@@ -121,6 +160,9 @@ export class MemberStore {
       return false;
     }
     if (expected !== current) throw new MemberError(`GENERATION_CONFLICT ${current}`);
+    const problem =
+      wanted.grid && (checkSpec(wanted) ?? (committed && checkTransition(committed, wanted)));
+    if (problem !== undefined) throw new MemberError(problem.message);
     this.committed = create(CollectionSpecSchema, { ...wanted, generation: current + 1n });
     return true;
   }

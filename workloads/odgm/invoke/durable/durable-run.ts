@@ -303,7 +303,7 @@ export class DurableRun {
       }
       const fields = { ...at, id, attempt, why: why.slice(0, LOGGED_MAX) };
       this.#host.log.error("a durable call was given up and stored as a dead letter", fields);
-      this.#host.events.deadCallStored(shard);
+      this.#host.events.deadCallStored(this.#call.collection.name, shard);
       this.#finish(result);
     });
   }

@@ -30,11 +30,12 @@ import { runKey } from "./durable-invocations.ts";
 import type { DurableMethods } from "./durable-methods.ts";
 import type { DurableCall, DurableEnd } from "./durable-run.ts";
 import { chooseDueCalls } from "./due-calls.ts";
+import { Places } from "./places.ts";
 import { lockNameOf } from "../object-locks.ts";
 
 /** Interval at which the partitions are scanned for due invocations. `wake` scans at once. */
 const POLL_MS = 1_000;
-/** Most queued invocations that one member runs concurrently. */
+/** Most queued invocations that one member runs concurrently; its classes share them. */
 const RUNNING_MAX = 64;
 /** Most due invocations that one scan reads from a partition. */
 const LISTED_MAX = 256;
@@ -93,8 +94,12 @@ export class InvocationQueue {
    * new leader retries at once.
    */
   readonly #retryAtMs = new Map<string, number>();
-  /** Number of attempts that `#start` has begun and that have not ended yet. */
-  #running = 0;
+  /** The attempts that have begun and not ended yet. */
+  readonly #running = new Places(RUNNING_MAX);
+  /** Those of them that are durable calls. */
+  readonly #durableRunning = new Places(DURABLE_RUNNING_MAX);
+  /** Number of classes that the member served at the last scan. */
+  #classCount = 1;
   /** Lock names of the objects on which `#startDurable` has begun an attempt that has not ended. */
   readonly #durableObjects = new Set<string>();
   /** Set by `close`. Attempts that end later must not start others. */
@@ -131,7 +136,9 @@ export class InvocationQueue {
 
   #poll(durableListedMax: number): void {
     const led: LedPartition[] = [];
-    for (const collection of this.#host.member.collections) {
+    const { collections } = this.#host.member;
+    this.#classCount = collections.length;
+    for (const collection of collections) {
       for (const shard of collection.ownShards) {
         const { invocations } = shard;
         if (invocations === undefined || shard.lead.kind !== "here") continue;
@@ -147,13 +154,10 @@ export class InvocationQueue {
 
   /** Starts the durable calls that have been due longest, over all partitions. */
   #pollDurable(led: readonly LedPartition[], listedMax: number): void {
-    const places = Math.min(
-      DURABLE_RUNNING_MAX - this.#durableObjects.size,
-      RUNNING_MAX - this.#running,
-    );
-    if (places <= 0) return;
     const chosen: (LedPartition & ListedDurableCall)[] = [];
     for (const at of led) {
+      const places = this.#durablePlaces(at);
+      if (places === 0) continue;
       this.#guard.run(() => {
         const due = dueDurableCalls(at.invocations.reader, this.#host.time.clock.nowMs());
         const mayStart = (call: ListedDurableCall): boolean => this.#mayStart({ ...at, ...call });
@@ -161,9 +165,14 @@ export class InvocationQueue {
         chosen.push(...calls.map((call) => ({ ...at, ...call })));
       });
     }
-    for (const call of chosen.sort((a, b) => a.atMs - b.atMs).slice(0, places)) {
-      this.#guard.run(() => this.#startDurable(call));
+    for (const call of chosen.sort((a, b) => a.atMs - b.atMs)) {
+      if (this.#durablePlaces(call) > 0) this.#guard.run(() => this.#startDurable(call));
     }
+  }
+
+  #durablePlaces({ collection: { name } }: LedPartition): number {
+    const count = this.#classCount;
+    return Math.min(this.#durableRunning.free(name, count), this.#running.free(name, count));
   }
 
   #mayStart(call: LedPartition & ListedDurableCall): boolean {
@@ -180,8 +189,10 @@ export class InvocationQueue {
     if (invocation === undefined) return;
     const call = { ...this.#host.prepare(listed, invocation), shard, invocations, id };
     const name = lockNameOf(listed);
+    const cls = listed.collection.name;
     const release = (): void => {
-      this.#running -= 1;
+      this.#running.release(cls);
+      this.#durableRunning.release(cls);
       this.#durableObjects.delete(name);
     };
     const onEnd = (): void => {
@@ -192,7 +203,8 @@ export class InvocationQueue {
         if (after?.durable === undefined || after.atMs !== atMs) this.wake();
       });
     };
-    this.#running += 1;
+    this.#running.take(cls);
+    this.#durableRunning.take(cls);
     this.#durableObjects.add(name);
     if (shard.slots?.markOf(object).kind === "gone") {
       invocations.run({ command: { kind: "forget", id }, place: object }, onEnd);
@@ -208,7 +220,7 @@ export class InvocationQueue {
       invocations.run({ command: { kind: "sweep" }, place: "" }, () => undefined);
     }
     for (const listed of waitingInvocations(invocations.reader, LISTED_MAX, time.clock.nowMs())) {
-      if (this.#running >= RUNNING_MAX) return;
+      if (this.#running.free(collection.name, this.#classCount) === 0) return;
       this.#start({ collection, shard, id: listed.id }, invocations, listed);
     }
   }
@@ -217,13 +229,14 @@ export class InvocationQueue {
     const { time, durable } = this.#host;
     const { shard, id } = at;
     const name = runKey(at);
+    const cls = at.collection.name;
     if ((this.#retryAtMs.get(name) ?? 0) > time.clock.monotonicMs()) return;
     const invocation = findInvocation(invocations.reader, id, time.clock.nowMs());
     if (invocation === undefined) return;
     const call = this.#prepareCall(at, invocation);
     if (call === undefined) return;
     const onEnd: DurableEnd = (result) => {
-      this.#running -= 1;
+      this.#running.release(cls);
       this.#retryAtMs.delete(name);
       if (result instanceof GrpcFailure) this.#scheduleRetry(name, invocation, result);
       this.wake();
@@ -232,10 +245,10 @@ export class InvocationQueue {
     const adoption = isAdopted ? adoptCommand(id, invocation) : undefined;
     if (adoption === undefined) {
       const first = { kind: "start" as const, id, atMs };
-      if (durable.start({ ...call, shard, invocations, id }, first, onEnd)) this.#running += 1;
+      if (durable.start({ ...call, shard, invocations, id }, first, onEnd)) this.#running.take(cls);
       return;
     }
-    this.#running += 1;
+    this.#running.take(cls);
     // Keeps later scans from proposing it again. `onEnd` resets this.
     this.#retryAtMs.set(name, Number.POSITIVE_INFINITY);
     invocations.run({ command: adoption, place: invocation.object }, (outcome) => {
