@@ -122,19 +122,12 @@ export class OdgmMetrics implements CommitObserver, GroupObserver {
       "odgm_connections_cut_total",
       "Client connections closed because unread answers filled the memory",
     );
-    const labelNames = ["direction"] as const;
-    this.#snapshots = new Counter({
-      name: "odgm_raft_snapshots_total",
-      help: "Snapshots sent to and received from other members",
-      labelNames,
-      registers,
-    });
-    this.#snapshotBytes = new Counter({
-      name: "odgm_raft_snapshot_bytes_total",
-      help: "Their bytes",
-      labelNames,
-      registers,
-    });
+    this.#snapshots = counter(
+      "odgm_raft_snapshots_total",
+      "Snapshots sent to and received from other members",
+      ["direction"],
+    );
+    this.#snapshotBytes = counter("odgm_raft_snapshot_bytes_total", "Their bytes", ["direction"]);
   }
 
   /** Counts the events of one class. */

@@ -4,7 +4,10 @@ import type { Invariant } from "#controllers/runtime/testing/index.ts";
 
 import type { World } from "../world/world.ts";
 
-/** No generation of a grid drops or moves a class whose deletionPolicy is Retain. */
+/**
+ * No generation of a grid drops or moves a class whose deletionPolicy is Retain. A grid of which no
+ * store is left begins anew.
+ */
 export const gridPositions: Invariant<World> = {
   name: "grid-positions",
   source: "a removed class keeps its data and position unless its deletionPolicy is Delete",
