@@ -129,3 +129,32 @@ describe.each([
     }
   }, 240_000);
 });
+
+it("a durable call that runs while its class becomes Raft is finished once", async () => {
+  const fn = new DurableFunction();
+  await fn.start();
+  const routes = [{ name: "pay", url: fn.url, durable: true }];
+  const shape = { replicas: 1, partitions: 1, resolvedClassJson: "{}", options: {}, routes };
+  const bed = await Bed.make(1, { shardType: "Basic", ...shape });
+  try {
+    await waitUntil(async () => (await read(bed, "any")).status === 404, soon("a link"));
+    const member = bed.grid.pod(0).odgm.at("grpc");
+    const paid = fetch(bed.url("/cart/invokes/pay"), { method: "POST", body: "500" });
+    const first = await fn.attempt("cart", 1);
+    await first.record(member, "reserve", "before");
+    bed.expander.want({ shardType: "Raft" });
+    await waitUntil(() => bed.expander.committed?.shardType === "Raft", soon("the conversion"));
+    await bed.done();
+    await first.record(member, "charge", "after");
+    first.crash();
+    const second = await fn.attempt("cart", 2);
+    expect(await second.steps(member)).toEqual({ reserve: "before", charge: "after" });
+    await second.count(member);
+    second.answer("paid");
+    expect(await (await paid).text()).toBe("paid");
+    expect((await fetch(bed.url("/cart/entries/n"))).headers.get("etag")).toBe('"1"');
+  } finally {
+    await bed.close();
+    fn.close();
+  }
+}, 180_000);
