@@ -75,6 +75,8 @@ export class BackupBed {
         const ordinals = Array.from({ length: replicas }, (_, at) => (partition + at) % members);
         const founders = ordinals.map((ordinal) => incarnations[ordinal] ?? "");
         const ids = ordinals.map((ordinal) => BigInt(ordinal + 1));
+        // A Basic partition with founders is being converted to Raft.
+        if (shardType === "Basic") return { partition, members: ids };
         return { partition, members: ids, founded: 1n, founders };
       }),
     });

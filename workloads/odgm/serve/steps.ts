@@ -58,6 +58,9 @@ export function answerSteps(
   if (owner.kind === "remote") return forward(member, { call, collection, owner }, respond);
   const { partition, lead, invocations } = owner.shard;
   if (lead.kind !== "here") return toLeader(member, { call, collection, partition, lead }, respond);
+  // This generation may still name the source of a move, which has deleted its copy of the steps.
+  const elsewhere = collection.refusalAt(owner.shard, object);
+  if (elsewhere !== undefined) throw elsewhere;
   const running = durable.findAttempt(token);
   if (running?.id !== id || invocations === undefined) throw staleAttempt(id);
   if (step === undefined) {
