@@ -1,14 +1,17 @@
 // Finds the classes of a project: default exports of the TypeScript files in its folder, and of
-// those below src/ that import "oaas". What looks like a class but is not served gets a warning.
+// those below src/ that import "oaas". What looks like a class but is not served gets a warning,
+// unless another file imports it.
 import { readdir, readFile } from "node:fs/promises";
 import { join, posix } from "node:path";
 
+import { importGraphOf } from "./import-graph.ts";
 import type { ClassFile } from "./project.ts";
 
 const SOURCE_FOLDER = "src";
 const IGNORED_FOLDER = /^(\..*|node_modules|tests?|__tests__)$/;
 const IGNORED_FILE = /\.(d|test|spec|config)\.ts$/;
 const DEFAULT_EXPORT = /^\s*export\s+(default\b|\{[^}]*\bas\s+default\b)/m;
+const ABSTRACT_EXPORT = /^\s*export\s+default\s+abstract\b/m;
 const IMPORTS_SDK = /\bfrom\s*["']oaas["']/;
 const DECORATED = /^[^/*\n]*@(\w+\.)?method\b/m;
 
@@ -33,13 +36,23 @@ export async function findClasses(root: string): Promise<FoundClasses> {
   const below = top.folders.includes(SOURCE_FOLDER) ? await listTree(root, SOURCE_FOLDER) : [];
   const others = top.folders.filter((path) => path !== SOURCE_FOLDER);
   const outside = await Promise.all(others.map((path) => list(root, path)));
-  const candidates = [...top.files, ...below.flatMap(({ files }) => files).filter(hasMethods)];
-  const misplaced = outside.flatMap(({ files }) => files).filter(hasMethods);
+  const inSource = below.flatMap(({ files }) => files);
+  const elsewhere = outside.flatMap(({ files }) => files);
+  const { isImported, lineageOf } = importGraphOf([...top.files, ...inSource, ...elsewhere]);
+  const isClass = (file: ClassFile): boolean => lineageOf(file).some(hasMethods);
+  const isServed = (file: ClassFile): boolean =>
+    DEFAULT_EXPORT.test(file.source) && !(isImported(file) && ABSTRACT_EXPORT.test(file.source));
+  const candidates = [
+    ...top.files.filter((file) => isClass(file) || !isImported(file)),
+    ...inSource.filter(isClass),
+  ];
+  const checked = candidates.filter((file) => hasMethods(file) && !isImported(file));
+  const misplaced = elsewhere.filter((file) => hasMethods(file) && !isImported(file));
   return {
-    files: candidates.filter(({ source }) => DEFAULT_EXPORT.test(source)),
+    files: candidates.filter(isServed),
     folders: [top, ...below].map(({ path }) => join(root, path)),
     warnings: [
-      ...candidates.filter(hasMethods).flatMap(exportWarnings),
+      ...checked.flatMap(exportWarnings),
       ...misplaced.map(({ file }) => `${file} is not served: move it to ${SOURCE_FOLDER}/`),
     ],
   };

@@ -7,6 +7,7 @@ import { command } from "./command.ts";
 import { Problem } from "./problem.ts";
 import { isPackageName, packageNameOf, readManifest } from "./project.ts";
 import { addEntry, closedClass, readRules, RULES_FILE, RULES_GUIDE } from "./rules/file.ts";
+import { addToGrid, SETTINGS_FILE } from "./settings/file.ts";
 
 const CLASS_NAME = /^[A-Za-z][A-Za-z0-9_]{0,62}$/;
 
@@ -60,8 +61,15 @@ export async function initClass(folder: string, name: string): Promise<readonly 
   }
   const manifest = { name: packageName, private: true, type: "module" };
   const written = [file];
-  const isProtected = await addRules(folder, className);
+  const isFirst = (await findClasses(folder)).files.length === 0;
+  const rules = await readRules(folder);
+  const isShared = await addToGrid({ folder, packageName }, className, isFirst);
+  // Rules would lock the callers of an open project out.
+  const isProtected = rules !== undefined || isFirst;
+  const isListed = rules?.classes.some((entry) => entry.name === className) ?? false;
+  if (isProtected && !isListed) await addEntry(folder, "classes", closedClass(className));
   if (isProtected) written.push(RULES_FILE);
+  if (isShared) written.push(SETTINGS_FILE);
   await writeFile(join(folder, file), classText(className));
   if (known === undefined) {
     const merged = { ...manifest, ...(await readManifest(folder)), name: packageName };
@@ -85,15 +93,6 @@ export async function initClass(folder: string, name: string): Promise<readonly 
     `serve it here: ${command("dev")}`,
     `serve it in the cluster of your kubeconfig: ${command("deploy")}`,
   ];
-}
-
-/** Returns false for a project that has classes but no rules: rules would lock its callers out. */
-async function addRules(folder: string, className: string): Promise<boolean> {
-  const rules = await readRules(folder);
-  if (rules === undefined && (await findClasses(folder)).files.length > 0) return false;
-  const isListed = rules?.classes.some(({ name }) => name === className) ?? false;
-  if (!isListed) await addEntry(folder, "classes", closedClass(className));
-  return true;
 }
 
 function namesOf(name: string): readonly [string | undefined, string] {

@@ -60,9 +60,10 @@ function commands(programOf: ProgramOf): Command {
   program
     .command("test [files...]")
     .description("runs tests written with node:test; default: every *.test.ts below this folder")
-    .action(async (files: readonly string[]) => {
+    .option("-w, --watch", "run a test again when a file that it imports is saved", false)
+    .action(async (files: readonly string[], options: { readonly watch: boolean }) => {
       const { runTests } = await import("./tests/run.ts");
-      process.exitCode = await runTests(files, programOf("cli/tests/hook/main"));
+      process.exitCode = await runTests(files, programOf("cli/tests/hook/main"), options);
     });
   addKeyCommands(program.command("key").description("manages API keys"));
   addClusterCommands(program, programOf);

@@ -8,8 +8,6 @@ import { errorMessage } from "#api/base/index.ts";
 import { command } from "./command.ts";
 import { Problem } from "./problem.ts";
 
-/** Most characters of a source, as in `spec.classes[].code.source`. */
-const SOURCE_CHARACTERS_MAX = 131_072;
 const PACKAGE_NAME = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 
 /** What the files of a folder say. */
@@ -68,10 +66,4 @@ export async function openProject(folder: string): Promise<Project> {
     );
   }
   return { folder, packageName };
-}
-
-/** What is wrong with the length of a source; undefined if nothing is. */
-export function lengthProblem({ file, source }: ClassFile): string | undefined {
-  if (source.length <= SOURCE_CHARACTERS_MAX) return undefined;
-  return `${file}: ${source.length} characters; a class has at most ${SOURCE_CHARACTERS_MAX}`;
 }

@@ -1,4 +1,4 @@
-// The commands that call a gateway: invoke, and object get, set, list and delete.
+// The commands that call a gateway: invoke, watch, and object get, set, list and delete.
 import type { Command } from "commander";
 import { Option } from "commander";
 
@@ -56,6 +56,15 @@ function print(text: string): void {
   process.stdout.write(text.endsWith("\n") ? text : `${text}\n`);
 }
 
+function warn(line: string): void {
+  process.stderr.write(`warning: ${line}\n`);
+}
+
+function tellWaiting(key: string): void {
+  const rest = `it continues if you stop this command, and --key ${key} waits for it again`;
+  process.stderr.write(`waiting: the call is stored and has not ended yet; ${rest}\n`);
+}
+
 function reading(options: TargetOptions, run: GatewayUse["run"]): Promise<void> {
   return withGateway(process.cwd(), options, { isWrite: false, run });
 }
@@ -82,10 +91,23 @@ export function addCallCommands(program: Command): void {
       ) => {
         const name = await nameOf(object);
         await writing(options, async (gateway) => {
-          print(await gateway.invoke(name, method, payload ?? "", options.key));
+          print(await gateway.invoke(name, method, payload ?? "", options.key, tellWaiting));
         });
       },
     );
+  withTarget(
+    program
+      .command("watch <object> <method> [payload]")
+      .description("prints the result of a readonly method, and a new line whenever it changes")
+      .addHelpText("after", `\nobject: ${OBJECT}`),
+  ).action(
+    async (object: string, method: string, payload: string | undefined, options: TargetOptions) => {
+      const name = requireObject(await nameOf(object));
+      const { printWatch, parseArgument } = await import("./watch.ts");
+      const argument = parseArgument(payload);
+      await reading(options, (gateway) => printWatch(gateway, { name, method, argument }, print));
+    },
+  );
   addObjectCommands(program.command("object").description("reads, writes and deletes objects"));
 }
 
@@ -95,7 +117,7 @@ function addObjectCommands(objects: Command): void {
     .action(async (object: string, options: TargetOptions) => {
       const name = requireObject(await nameOf(object));
       await reading(options, async (gateway) => {
-        print(JSON.stringify(await getObject(gateway, name), undefined, 2));
+        print(JSON.stringify(await getObject(gateway, name, warn), undefined, 2));
       });
     });
   withTarget(
@@ -112,7 +134,7 @@ function addObjectCommands(objects: Command): void {
       await writing(options, async (gateway) => {
         const warnings = await typeChanges(gateway, name, values);
         await setFields(gateway, name, values);
-        for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`);
+        for (const warning of warnings) warn(warning);
       });
     });
   withTarget(objects.command("delete <object>").description("deletes an object"))

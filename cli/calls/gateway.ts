@@ -21,7 +21,12 @@ import type { ObjectName } from "./object-name.ts";
 const PASSING: ReadonlySet<number> = new Set([502, 503, 504]);
 const TRIES = 4;
 const PAUSE_MS = 250;
+/** A stored call outlasts a change of leader or gateway, so polls for its result get more tries. */
+const POLL_TRIES = 16;
+const POLL_MS_MAX = 2000;
+const ACCEPTED = 202;
 const UNAUTHENTICATED = 401;
+const RATE_LIMITED = 429;
 const NOT_SERVED = 501;
 const TIMED_OUT = 504;
 
@@ -35,6 +40,8 @@ export interface GatewayRequest {
   readonly isRepeatable: boolean;
   /** It runs a method, which may still be running after a timeout. */
   readonly isInvocation?: boolean;
+  /** How often a repeatable request is sent at most. */
+  readonly tries?: number;
 }
 
 /** An answer, whatever its status. */
@@ -43,16 +50,28 @@ export interface GatewayAnswer {
   readonly text: string;
   /** Seconds, from the header Retry-After. */
   readonly retryAfter: string | undefined;
+  /** The header Location, which a 202 has. */
+  readonly location: string | undefined;
   /** The gateway itself, not a method, has refused the request for its credential. */
   readonly isUnauthenticated: boolean;
+}
+
+/** An answer with a status of 300 or more. */
+export interface Refusal {
+  readonly status: number;
+  readonly code: string;
+  readonly message: string;
+  readonly retryAfter?: string | undefined;
 }
 
 /** How a client identifies its user. */
 export interface Credential {
   /** Sent with every request. */
   readonly token?: string | undefined;
-  /** Gets a token when the gateway refuses a request that had none. */
+  /** Gets a token when the gateway refuses a request that had none, or one from this function. */
   readonly requestToken?: () => Promise<string>;
+  /** `token` has come from `requestToken`. */
+  readonly isRequested?: boolean;
 }
 
 /** The gateway does not serve the class in the namespace that was asked for; nothing was done. */
@@ -63,20 +82,31 @@ export class NoClass extends Problem {
   }
 }
 
+/** The object has more rows in its tables than one read returns. */
+export class TooManyRows extends Problem {}
+
 /** A gateway at an address. */
 export class GatewayClient {
-  readonly #url: string;
+  readonly url: string;
+  readonly namespace: string | undefined;
   readonly #headers: Readonly<Record<string, string>>;
-  readonly #requestToken: Credential["requestToken"];
-  /** Given at the start, or requested after the first 401. */
+  /** Undefined if the user has chosen the token, which is never replaced. */
+  readonly requestToken: Credential["requestToken"];
+  /** Given at the start, or requested after a 401. */
   #token: string | undefined;
 
   /** `namespace`: whose classes are meant; those with the short address if undefined. */
   constructor(url: string, namespace: string | undefined, credential: Credential = {}) {
-    this.#token = credential.token;
-    this.#requestToken = credential.requestToken;
-    this.#url = url.replace(/\/$/, "");
+    const { token, requestToken, isRequested = false } = credential;
+    this.#token = token;
+    this.requestToken = token === undefined || isRequested ? requestToken : undefined;
+    this.url = url.replace(/\/$/, "");
+    this.namespace = namespace;
     this.#headers = namespace === undefined ? {} : { [NAMESPACE_HEADER]: namespace };
+  }
+
+  get token(): string | undefined {
+    return this.#token;
   }
 
   /** Sends a request. Throws Problem if the gateway cannot be reached or refuses. */
@@ -86,12 +116,25 @@ export class GatewayClient {
     throw problemOf(answer);
   }
 
-  /** Calls a method, once however often it has to be sent; answers its JSON. */
-  async invoke(object: ObjectName, method: string, payload: string, key?: string): Promise<string> {
+  /**
+   * Calls a method, once however often it has to be sent; answers its JSON. For a durable method
+   * that outlasts the request, it calls `onWaiting` with the call's key and polls for the result.
+   */
+  async invoke(
+    object: ObjectName,
+    method: string,
+    payload: string,
+    key?: string,
+    onWaiting?: (key: string) => void,
+  ): Promise<string> {
     const path = `${pathOf(object)}/invokes/${encodeURIComponent(method)}`;
     const request = { method: "POST", path, body: payload, isInvocation: true } as const;
     const headers = { [IDEMPOTENCY_HEADER]: key ?? randomUUID() };
     const answer = await this.#send({ ...request, headers, isRepeatable: true });
+    if (answer.status === ACCEPTED && answer.location !== undefined) {
+      onWaiting?.(headers[IDEMPOTENCY_HEADER]);
+      return await this.#resultAt(answer.location);
+    }
     if (answer.status < 300) return answer.text;
     // The class remembers no calls and has done nothing.
     if (answer.status === NOT_SERVED && key === undefined) {
@@ -100,12 +143,22 @@ export class GatewayClient {
     throw problemOf(answer);
   }
 
+  async #resultAt(path: string): Promise<string> {
+    const poll = { method: "GET", path, isRepeatable: true, tries: POLL_TRIES } as const;
+    for (let polls = 1; ; polls += 1) {
+      await delay(Math.min(PAUSE_MS * polls, POLL_MS_MAX));
+      const answer = await this.#send(poll);
+      if (answer.status === ACCEPTED || answer.status === RATE_LIMITED) continue;
+      if (answer.status < 300) return answer.text;
+      throw problemOf(answer);
+    }
+  }
+
   /** The gateway refuses before anything runs, so every request can be repeated with a token. */
   async #send(request: GatewayRequest): Promise<GatewayAnswer> {
     const answer = await this.#sendWithRetries(request);
-    const needsToken = answer.isUnauthenticated && this.#token === undefined;
-    if (!needsToken || this.#requestToken === undefined) return answer;
-    this.#token = await this.#requestToken();
+    if (!answer.isUnauthenticated || this.requestToken === undefined) return answer;
+    this.#token = await this.requestToken();
     return await this.#sendWithRetries(request);
   }
 
@@ -119,19 +172,19 @@ export class GatewayClient {
       ...request.headers,
     };
     for (let tries = 1; ; tries += 1) {
-      const isLast = !isRepeatable || tries === TRIES;
+      const isLast = !isRepeatable || tries === (request.tries ?? TRIES);
       try {
-        const response = await exchange(this.#url + path, request, headers);
+        const response = await exchange(this.url + path, request, headers);
         const { statusCode: status = 0 } = response;
         const text = await readText(response);
         const mayHaveRun = status === TIMED_OUT || STATUS_HEADER in response.headers;
         const isFinal = !PASSING.has(status) || (isInvocation && mayHaveRun);
         const isUnauthenticated =
           status === UNAUTHENTICATED && !mayHaveRun && faultOf(text).code === "UNAUTHENTICATED";
-        const retryAfter = response.headers["retry-after"];
-        if (isLast || isFinal) return { status, text, retryAfter, isUnauthenticated };
+        const { "retry-after": retryAfter, location } = response.headers;
+        if (isLast || isFinal) return { status, text, retryAfter, location, isUnauthenticated };
       } catch (cause: unknown) {
-        if (isLast) throw unreachable(this.#url, cause);
+        if (isLast) throw unreachable(this.url, cause);
       }
       await delay(PAUSE_MS * tries);
     }
@@ -157,7 +210,8 @@ export function pathOf({ cls, partition, id }: ObjectName): string {
   return `/api/class/${scope}${object}`;
 }
 
-function unreachable(url: string, cause: unknown): Problem {
+/** The problem of a gateway that does not answer. */
+export function unreachable(url: string, cause: unknown): Problem {
   const reason = cause instanceof Error && cause.cause !== undefined ? cause.cause : cause;
   const isUntrusted = /CERT|SIGNATURE/.test((reason as NodeJS.ErrnoException).code ?? "");
   const advice = isUntrusted
@@ -167,17 +221,29 @@ function unreachable(url: string, cause: unknown): Problem {
 }
 
 function problemOf(answer: GatewayAnswer): Problem {
-  const { code, message } = faultOf(answer.text);
-  if (code === "NO_CLASS") return new NoClass(message, adviceOn(answer, code));
-  return new Problem(message === "" ? `status ${answer.status}` : message, adviceOn(answer, code));
+  return refusalOf({ ...answer, ...faultOf(answer.text) });
 }
 
-/** Faults of the gateway are `{"error":{"code","message"}}`; a method's own answer is its text. */
+/** The problem of a request that the gateway or a method has refused. */
+export function refusalOf(refusal: Refusal): Problem {
+  const { status, code, message } = refusal;
+  if (code === "NO_CLASS") return new NoClass(message, adviceOn(refusal));
+  if (code === "TOO_MANY_ROWS") return new TooManyRows(message, adviceOn(refusal));
+  return new Problem(message === "" ? `status ${status}` : message, adviceOn(refusal));
+}
+
+/**
+ * Faults of the gateway are `{"error":{"code","message"}}`, and violations of a method's `input`
+ * are `{"error","issues"}`. A method's own answer is its text.
+ */
 function faultOf(text: string): { readonly code: string; readonly message: string } {
   try {
-    const { error } = JSON.parse(text) as {
-      readonly error?: { readonly code?: unknown; readonly message?: unknown };
+    const { error, issues } = JSON.parse(text) as {
+      readonly error?: string | { readonly code?: unknown; readonly message?: unknown };
+      readonly issues?: unknown;
     };
+    if (typeof error === "string")
+      return { code: "", message: issues === undefined ? text : error };
     if (typeof error?.message !== "string") return { code: "", message: text };
     return { code: String(error.code), message: error.message };
   } catch {
@@ -185,7 +251,7 @@ function faultOf(text: string): { readonly code: string; readonly message: strin
   }
 }
 
-function adviceOn({ status, retryAfter = "1" }: GatewayAnswer, code: string): string {
+function adviceOn({ status, code, retryAfter = "1" }: Refusal): string {
   if (code === "UNAUTHENTICATED") {
     return `send a valid token or API key with --token-file or ${TOKEN_ENV}`;
   }
@@ -194,7 +260,7 @@ function adviceOn({ status, retryAfter = "1" }: GatewayAnswer, code: string): st
   }
   if (code === "ISSUER_UNAVAILABLE") return "try again later, or check: kubectl get issuers";
   if (code === "RULES_PENDING") return "the rules are being rolled out; try again";
-  if (status === 429) return `try again in ${retryAfter} s`;
+  if (status === RATE_LIMITED) return `try again in ${retryAfter} s`;
   if (code === "NO_CLASS") {
     const check = "see whether its package is deployed and ready: kubectl get opackages -A";
     return `${check}; choose a namespace with -n`;

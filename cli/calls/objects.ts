@@ -3,19 +3,29 @@ import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 
 import { Problem } from "../problem.ts";
 import type { GatewayClient } from "./gateway.ts";
-import { pathOf } from "./gateway.ts";
+import { pathOf, TooManyRows } from "./gateway.ts";
 import type { ObjectName } from "./object-name.ts";
 
 /** Entries that classes write have this type: bytes. */
 const BYTES = 0;
 const PAGE = 1000;
 
-/** The fields of an object, by name. An entry that is no JSON is given as text. */
+/**
+ * The fields and rows of an object, by name. An entry that is no JSON is given as text. If there
+ * are too many rows, it leaves them out and calls `warn`.
+ */
 export async function getObject(
   gateway: GatewayClient,
   name: ObjectName,
+  warn?: (line: string) => void,
 ): Promise<Readonly<Record<string, unknown>>> {
-  const text = await gateway.ask({ method: "GET", path: pathOf(name), isRepeatable: true });
+  const read = (path: string): Promise<string> =>
+    gateway.ask({ method: "GET", path, isRepeatable: true });
+  const text = await read(pathOf(name)).catch((cause: unknown) => {
+    if (!(cause instanceof TooManyRows)) throw cause;
+    warn?.("the rows of its tables are left out, because there are too many for one read");
+    return read(`${pathOf(name)}?rows=false`);
+  });
   const { entries } = JSON.parse(text) as {
     readonly entries: Readonly<Record<string, { readonly data: string }>>;
   };

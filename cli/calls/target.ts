@@ -74,10 +74,10 @@ async function inCluster(
         return await requestToken(cluster.config, { namespace: owner, name });
       throw new Problem("the class has rules and its namespace is not known", "name it with -n");
     };
-    const first = options.serviceAccount === undefined ? token : await accountToken();
-    await run(
-      new GatewayClient(tunnel.url, namespace, { token: first, requestToken: accountToken }),
-    );
+    const isRequested = options.serviceAccount !== undefined;
+    const first = isRequested ? await accountToken() : token;
+    const credential = { token: first, requestToken: accountToken, isRequested };
+    await run(new GatewayClient(tunnel.url, namespace, credential));
   };
   try {
     tell(`namespace ${named ?? "default"}`);

@@ -1,21 +1,10 @@
 // The commands for a cluster: deploy and logs.
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-
 import type { Command } from "commander";
 import { InvalidArgumentError } from "commander";
 
 import { parseObjectName } from "../calls/object-name.ts";
-import { findClasses } from "../class-files.ts";
-import { EnvFile } from "../env-file.ts";
-import { Problem } from "../problem.ts";
 import { openProject, packageNameOf } from "../project.ts";
-import type { ClassFile, Project } from "../project.ts";
-import { command } from "../command.ts";
 import type { ProgramOf } from "../command.ts";
-import { nameClass } from "../dev/class-name.ts";
-import type { PackagedClass } from "./deploy.ts";
 import type { Cluster } from "./kubeconfig.ts";
 
 const DEPLOY_SECONDS = 180;
@@ -41,55 +30,31 @@ function say(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-/** Every class of the project, loaded once here, so that a broken one is told before it is sent. */
-async function packagedClasses(
-  project: Project,
-  programOf: ProgramOf,
-): Promise<readonly PackagedClass[]> {
-  const { files, warnings } = await findClasses(project.folder);
-  for (const warning of warnings) warn(warning);
-  if (files.length === 0) {
-    throw new Problem("there is no class in this folder", `write one: ${command("init NAME")}`);
-  }
-  await new EnvFile(project.folder).load();
-  const scratch = await mkdtemp(join(tmpdir(), "oaas-"));
-  const program = programOf("cli/dev/class/main");
-  // Every process must have ended before the folder that it writes to is removed.
-  const loading = files.map(async (file) => ({
-    file,
-    named: await nameClass(file, { scratch, program }),
-  }));
-  await Promise.allSettled(loading);
-  await rm(scratch, { recursive: true, force: true, maxRetries: 5 });
-  const classes = new Map<string, ClassFile & PackagedClass>();
-  const problems: string[] = [];
-  for (const { file, named } of await Promise.all(loading)) {
-    if (named.kind === "refused") {
-      problems.push(named.problem);
-      continue;
-    }
-    const other = classes.get(named.name)?.file;
-    if (other !== undefined) problems.push(`${file.file}: ${other} has a class ${named.name}, too`);
-    classes.set(named.name, { ...file, name: named.name, methods: named.methods });
-  }
-  if (problems.length > 0) throw new Problem(problems.join("\n"), "correct it and deploy again");
-  return [...classes.values()];
-}
-
 async function deployFolder(options: DeployFlags, programOf: ProgramOf): Promise<void> {
   const project = await openProject(process.cwd());
   const { packageName } = project;
   const target = options.print === true ? undefined : await clusterOf(options);
   const [
     { readRules },
+    { gridWarnings, readSettings },
+    { packagedClasses },
     { afterDeploy, checkEntries, deploy, openWarning, packageOf, packageText },
-  ] = await Promise.all([import("../rules/file.ts"), import("./deploy.ts")]);
+  ] = await Promise.all([
+    import("../rules/file.ts"),
+    import("../settings/file.ts"),
+    import("./classes.ts"),
+    import("./deploy.ts"),
+  ]);
   const rules = await readRules(project.folder);
-  const classes = await packagedClasses(project, programOf);
+  const classes = await packagedClasses(project, programOf("cli/dev/class/main"), warn);
   for (const note of rules === undefined ? [] : checkEntries(rules, classes)) warn(note);
-  const document = packageOf(packageName, target?.namespace ?? options.namespace, classes, rules);
+  const names = classes.map(({ name }) => name);
+  const settings = await readSettings(project, names);
+  for (const note of gridWarnings(settings, names)) warn(note);
+  const namespace = target?.namespace ?? options.namespace;
+  const document = packageOf(packageName, namespace, classes, rules, settings);
   if (target === undefined) {
-    process.stdout.write(packageText(document));
+    process.stdout.write(packageText(document, classes));
     warn(openWarning(document));
     return;
   }
@@ -100,9 +65,10 @@ async function deployFolder(options: DeployFlags, programOf: ProgramOf): Promise
     open: options.open,
     timeoutMs: options.timeout * 1000,
     tell: (line) => say(`waiting: ${line}`),
+    warn,
   });
-  const names = classes.map(({ name }) => `${packageName}.${name}`);
-  for (const line of afterDeploy(names, options)) say(line);
+  const ids = names.map((name) => `${packageName}.${name}`);
+  for (const line of afterDeploy(ids, options)) say(line);
   warn(openWarning(served));
 }
 
@@ -116,7 +82,7 @@ export function addClusterCommands(program: Command, programOf: ProgramOf): void
     .option("--timeout <seconds>", "how long to wait until it is served", secondsOf, DEPLOY_SECONDS)
     .option("--force", "take over fields of other programs, and remove their extra rules", false)
     .option("--open", "allow removing the rules that the deployed package has", false)
-    .option("--print", "print the package instead of applying it")
+    .option("--print", "print the package and its ConfigMaps instead of applying them")
     .action((options: DeployFlags) => deployFolder(options, programOf));
   program
     .command("logs <class>")

@@ -30,7 +30,7 @@ export interface Tunnel {
 
 /** Opens a way to the gateway. Throws Problem if there is none that is ready. */
 export async function openTunnel(config: KubeConfig): Promise<Tunnel> {
-  const pod = await gatewayPod(config);
+  let pod = await gatewayPod(config);
   const forward = new PortForward(config);
   const sockets = new Set<Socket>();
   let problem: Problem | undefined;
@@ -49,8 +49,10 @@ export async function openTunnel(config: KubeConfig): Promise<Tunnel> {
         if (socket.destroyed) link.close();
       })
       // The caller sees the end of its connection, and may try again.
-      .catch((cause: unknown) => {
+      .catch(async (cause: unknown) => {
         problem = forwardProblem(config, cause);
+        // A watch outlasts the pod. While no other is ready, `problem` reports the failure.
+        pod = await gatewayPod(config).catch(() => pod);
         socket.destroy();
       });
   });

@@ -2,7 +2,7 @@
 // say about the package, so that environment, triggers and the like may be written elsewhere.
 import { setTimeout as delay } from "node:timers/promises";
 
-import type { KubeConfig, KubernetesObject } from "@kubernetes/client-node";
+import type { KubeConfig, KubernetesObject, V1Pod } from "@kubernetes/client-node";
 import {
   ApiException,
   CoreV1Api,
@@ -14,26 +14,33 @@ import { stringify } from "yaml";
 
 import { ANNOTATIONS, LABELS, labelValue } from "#api/meta/index.ts";
 import type { OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
+import type { BundlePartConfigMap } from "#api/workload/bundle.ts";
 import type { CodeMethod } from "#api/workload/code.ts";
+import { CHECK_CONTAINER } from "#controllers/class-runtime/plan/methods.ts";
 import { codeFunctionName } from "#controllers/opackage/plan/code.ts";
 
+import type { PackedBundle } from "../bundle/parts.ts";
 import { command } from "../command.ts";
 import { Problem } from "../problem.ts";
 import { entryProblems, entryWarnings } from "../rules/entries.ts";
 import { RULES_FILE, RULES_GUIDE, rulesOf } from "../rules/file.ts";
 import type { ProjectRules } from "../rules/parse.ts";
+import { mergeSpec } from "../settings/merge.ts";
+import type { Settings } from "../settings/parse.ts";
+import { applyParts, FIELD_MANAGER, placedParts, removeUnusedParts } from "./bundle-parts.ts";
 import { clusterProblem } from "./connection.ts";
 import { extraRules, managersOf, removalOf } from "./extra-rules.ts";
 
 const RESOURCE = { group: "oaas.io", version: "v1alpha1", plural: "opackages" } as const;
 const API_VERSION = `${RESOURCE.group}/${RESOURCE.version}`;
-const FIELD_MANAGER = "oaas";
 const POLL_MS = 500;
 
 /** A class with its source. */
 export interface PackagedClass {
   readonly name: string;
   readonly source: string;
+  /** Sent instead of the source, for a class with imports. */
+  readonly bundle?: PackedBundle;
   readonly methods: readonly CodeMethod[];
 }
 
@@ -57,18 +64,17 @@ export function packageOf(
   namespace: string | undefined,
   classes: readonly PackagedClass[],
   rules: ProjectRules | undefined,
+  { metadata, spec = {} }: Settings = {},
 ): PackageObject {
+  const own = classes.map(({ name: cls, source, bundle }) => ({
+    ...(rules === undefined ? { name: cls } : rulesOf(rules, cls)),
+    code: bundle === undefined ? { source } : { bundle: bundle.reference },
+  }));
   return {
     apiVersion: API_VERSION,
     kind: "OPackage",
-    metadata: { name, ...(namespace === undefined ? {} : { namespace }) },
-    spec: {
-      ...rules,
-      classes: classes.map(({ name: cls, source }) => ({
-        ...(rules === undefined ? { name: cls } : rulesOf(rules, cls)),
-        code: { source },
-      })),
-    },
+    metadata: { name, ...(namespace === undefined ? {} : { namespace }), ...metadata },
+    spec: mergeSpec({ ...rules, classes: own }, spec),
   };
 }
 
@@ -95,9 +101,18 @@ function hasRules({ spec }: PackageObject): boolean {
   return spec?.classes?.some(({ allow }) => allow !== undefined) ?? false;
 }
 
-/** The same as YAML, for `kubectl apply --server-side -f -`. */
-export function packageText(document: KubernetesObject): string {
-  return stringify(document, { lineWidth: 0 });
+/** The package as YAML for `kubectl apply -f -` or Git, after the parts of its bundles. */
+export function packageText(
+  document: PackageObject,
+  classes: readonly PackagedClass[] = [],
+): string {
+  return [...placedParts(partsOf(classes), document), document]
+    .map((one) => stringify(one, { lineWidth: 0, compat: "yaml-1.1" }))
+    .join("---\n");
+}
+
+function partsOf(classes: readonly PackagedClass[]): readonly BundlePartConfigMap[] {
+  return classes.flatMap(({ bundle }) => bundle?.parts ?? []);
 }
 
 /** How to deploy a package. */
@@ -109,6 +124,8 @@ export interface DeployOptions {
   /** The package may lose its rules. */
   readonly open: boolean;
   readonly tell: (line: string) => void;
+  /** Hears of each class that the deploy is about to remove. */
+  readonly warn?: (line: string) => void;
 }
 
 function headerOf(document: PackageObject): PackageObject & { metadata: { name: string } } {
@@ -128,34 +145,77 @@ function refuseExtraRules(live: PackageObject, document: PackageObject): void {
   );
 }
 
-/** Applies the package and returns it as it is stored. */
+/** A warning for each class of `before` that is served and that `after` lacks. */
+function removalWarnings(
+  before: PackageObject | undefined,
+  after: PackageObject,
+): readonly string[] {
+  const isKept = (name: string): boolean =>
+    after.spec?.classes?.some((cls) => cls.name === name && cls.code !== undefined) ?? false;
+  const { classes = [], deployments = [] } = before?.spec ?? {};
+  return classes
+    .filter(({ name, code }) => code !== undefined && !isKept(name))
+    .map(({ name }) => {
+      const isDeleted = deployments.some(
+        (one) => one.class === name && one.deletionPolicy === "Delete",
+      );
+      const objects = isDeleted ? "deleted (deletionPolicy Delete)" : "kept";
+      const id = `${before?.metadata?.name}.${name}`;
+      return `class ${id} is not in this folder, so it is removed; its objects are ${objects}`;
+    });
+}
+
+/** Throws Problem if `preview`, the result of a dry run, has other rules than the user wants. */
+function refuseRuleChanges(
+  document: PackageObject,
+  {
+    before,
+    preview,
+  }: { readonly before: PackageObject | undefined; readonly preview: PackageObject },
+  { force, open }: DeployOptions,
+): void {
+  if (open || hasRules(document)) {
+    if (!force) refuseExtraRules(preview, document);
+    return;
+  }
+  // Rules that another field manager has written survive the apply.
+  if (before !== undefined && hasRules(before) && !hasRules(preview)) {
+    throw new Problem(
+      `package ${document.metadata?.name} has rules in the cluster, and this would remove them`,
+      `restore ${RULES_FILE}, or open the package to every caller with --open`,
+    );
+  }
+}
+
+/**
+ * Applies the parts of the bundles, then the package, and returns it as it is stored. A package
+ * that is refused changes no part.
+ */
 async function applyPackage(
   config: KubeConfig,
   api: KubernetesObjectApi,
   document: PackageObject,
-  { force, open }: DeployOptions,
+  options: DeployOptions,
 ): Promise<PackageObject> {
+  const { force, open, warn } = options;
   const header = headerOf(document);
   const apply = (dryRun?: "All"): Promise<PackageObject> =>
     api.patch(document, undefined, dryRun, FIELD_MANAGER, force, PatchStrategy.ServerSideApply);
-  if (!open && !hasRules(document)) {
-    const before: PackageObject = await api.read(header).catch((cause: unknown) => {
-      if (cause instanceof ApiException && cause.code === 404) return {};
-      throw cause;
-    });
-    // Rules that another field manager has written survive the apply.
-    if (hasRules(before) && !hasRules(await apply("All"))) {
-      throw new Problem(
-        `package ${header.metadata.name} has rules in the cluster, and this would remove them`,
-        `restore ${RULES_FILE}, or open the package to every caller with --open`,
-      );
-    }
-    return await apply();
-  }
-  if (!force) refuseExtraRules(await apply("All"), document);
+  const before: PackageObject | undefined = await api.read(header).catch((cause: unknown) => {
+    if (cause instanceof ApiException && cause.code === 404) return undefined;
+    throw cause;
+  });
+  const preview = await apply("All");
+  refuseRuleChanges(document, { before, preview }, options);
+  for (const warning of removalWarnings(before, preview)) warn?.(warning);
+  const parts = partsOf(options.classes);
+  await applyParts(api, parts, before ?? document);
   const applied = await apply();
+  // A new package has a uid only now.
+  if (applied.metadata?.uid !== before?.metadata?.uid) await applyParts(api, parts, applied);
+  await removeUnusedParts(config, before, applied);
   const extras = extraRules(applied.spec ?? {}, document.spec ?? {});
-  if (!force || extras.length === 0) return applied;
+  if (!force || !(open || hasRules(document)) || extras.length === 0) return applied;
   const { name, namespace = "default" } = header.metadata;
   const body = removalOf(applied, extras);
   return (await config
@@ -209,14 +269,17 @@ export async function deploy(
   }
 }
 
-/** Whether a pod is there that has another source: until its end calls may still reach it. */
+/** Whether a pod is there that has other code: until its end calls may still reach it. */
 async function isOldCodeCalled(
   config: KubeConfig,
   { metadata }: KubernetesObject,
   classes: readonly PackagedClass[],
 ): Promise<boolean> {
-  const sources = new Map(
-    classes.map(({ name, source }) => [labelValue(codeFunctionName(name)), source]),
+  const versions = new Map(
+    classes.map(({ name, source, bundle }) => [
+      labelValue(codeFunctionName(name)),
+      bundle?.reference.sha256 ?? source,
+    ]),
   );
   const pods = await config
     .makeApiClient(CoreV1Api)
@@ -227,11 +290,18 @@ async function isOldCodeCalled(
     .catch((cause: unknown) => {
       throw clusterProblem(config, cause);
     });
-  return pods.items.some(({ metadata: pod }) => {
-    const source = pod?.annotations?.[ANNOTATIONS.classSource];
-    const wanted = sources.get(pod?.labels?.[LABELS.function] ?? "");
-    return source !== undefined && wanted !== undefined && source !== wanted;
+  return pods.items.some((pod) => {
+    const version = versionOf(pod);
+    const wanted = versions.get(pod.metadata?.labels?.[LABELS.function] ?? "");
+    return version !== undefined && wanted !== undefined && version !== wanted;
   });
+}
+
+/** The source that a pod runs, or the digest of its bundle. */
+function versionOf({ metadata, spec }: V1Pod): string | undefined {
+  const args = spec?.initContainers?.find(({ name }) => name === CHECK_CONTAINER)?.args ?? [];
+  const at = args.indexOf("--bundle");
+  return at === -1 ? metadata?.annotations?.[ANNOTATIONS.classSource] : args[at + 1];
 }
 
 /** How to call the classes, with the options that chose where they were deployed. */

@@ -48,6 +48,8 @@ export function startHost(options: ClassHostOptions): ChildProcess {
 export interface ClassVersion {
   /** Compiled module. */
   readonly module: string;
+  /** Folder of the project. */
+  readonly folder: string;
   /** Name of the source in messages. */
   readonly file: string;
   /** Package of the class. */
@@ -79,7 +81,7 @@ export type ClassStart =
 
 /** Serves a version in a waiting process; answers once it can be called, or says why it cannot. */
 export async function startClass(child: ChildProcess, version: ClassVersion): Promise<ClassStart> {
-  const { module, file, packageName, print, signal } = version;
+  const { module, folder, file, packageName, print, signal } = version;
   const ended = once(child, "exit").then(([code, by]) => (by === null ? `code ${code}` : `${by}`));
   const problem = Promise.withResolvers<ClassStart>();
   const report = Promise.withResolvers<Extract<ClassReport, { kind: "loaded" }>>();
@@ -106,7 +108,7 @@ export async function startClass(child: ChildProcess, version: ClassVersion): Pr
     // What it had to say comes first.
     setImmediate(giveUp(`the process of the class has ended (${by}) while it was loaded`));
   });
-  order(child, { kind: "serve", module, file, packageName });
+  order(child, { kind: "serve", module, folder, file, packageName });
   const serving = Promise.all([report.promise, port]).then(([loaded, at]): ClassStart => {
     return { kind: "serves", process: running(child, { loaded, port: at, ended }) };
   });

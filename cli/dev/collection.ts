@@ -37,19 +37,18 @@ export function collectionOf(
     members: [{ id: 1n, ordinal: 0 }],
     partitions: [{ partition: 0, members: [1n] }],
     slots: [{ first: 0, last: ODGM_SLOTS.count - 1, partition: 0 }],
-    functions: withMethods([], "code", methods).map((binding) =>
-      create(CollectionFunctionSchema, {
+    functions: withMethods([], "code", methods).map((binding) => {
+      const method = methods.find((one) => one.name === binding.name);
+      return create(CollectionFunctionSchema, {
         name: binding.name,
         url,
         stateless: binding.stateless ?? false,
         immutable: binding.immutable ?? false,
+        durable: method?.durable ?? false,
         access: "Public",
-        timeoutMs: callTimeoutOf(
-          methods.find((method) => method.name === binding.name)?.timeoutMs,
-          DEFAULT_FUNCTION_TIMEOUT_MS,
-        ),
+        timeoutMs: callTimeoutOf(method?.timeoutMs, DEFAULT_FUNCTION_TIMEOUT_MS),
         concurrency: binding.concurrency ?? "Shared",
-      }),
-    ),
+      });
+    }),
   });
 }

@@ -1,5 +1,5 @@
 // `oaas dev`: the classes of a folder at the addresses that they have in a cluster, served anew
-// when a file is saved.
+// when one of their files is saved.
 import type { ChildProcess } from "node:child_process";
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -12,6 +12,7 @@ import { findClasses } from "../class-files.ts";
 import { command } from "../command.ts";
 import { EnvFile } from "../env-file.ts";
 import type { Project } from "../project.ts";
+import { settingsNotes } from "../settings/file.ts";
 import type { ClassHostOptions } from "./class-process.ts";
 import { startHost } from "./class-process.ts";
 import { FolderWatch } from "./folder-watch.ts";
@@ -38,7 +39,6 @@ export interface DevOptions {
 /** Serves the project until a signal. */
 export async function runDev(project: Project, options: DevOptions): Promise<void> {
   const state = join(project.folder, STATE_FOLDER);
-  const modules = join(state, "modules");
   await mkdir(state, { recursive: true });
   const log = createLogger({ service: "oaas", level: "warn", format: "plain" });
   const platform = await startPlatform({
@@ -53,7 +53,6 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
       process.exit(4);
     },
   });
-  await rm(modules, { recursive: true, force: true });
   const url = `http://localhost:${platform.port}`;
   const { packageName, folder } = project;
   const hosts = new SpareHost({
@@ -66,7 +65,6 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
   const files = new Files(options.inspectPort, hosts, rules, {
     folder,
     packageName,
-    modules,
     takeHost: () => hosts.take(),
     prepareHost: () => hosts.prepare(),
     serve: async (served) => {
@@ -153,8 +151,10 @@ class Files {
   readonly #watch = new FolderWatch(() => this.look());
   #warnings: readonly string[] = [];
   #ruleWarnings: readonly string[] = [];
+  #settingsNotes: readonly string[] = [];
   #timer: NodeJS.Timeout | undefined;
   #count = 0;
+  #isStopped = false;
 
   constructor(
     inspectPort: number | undefined,
@@ -180,6 +180,7 @@ class Files {
   /** Something in the folder has changed. */
   look(): void {
     clearTimeout(this.#timer);
+    if (this.#isStopped) return;
     this.#timer = setTimeout(() => {
       this.update().catch((cause: unknown) => tell(`the folder: ${errorMessage(cause)}`));
     }, SETTLE_MS);
@@ -187,9 +188,10 @@ class Files {
 
   /** Serves what has changed. */
   async update(): Promise<void> {
+    const stale = await this.#staleFiles();
     const { files, folders, warnings } = await findClasses(this.#host.folder);
     // A file may have been written to a new folder before it was watched.
-    if (this.#watch.follow(folders)) {
+    if (this.#follow(folders)) {
       await this.update();
       return;
     }
@@ -205,7 +207,9 @@ class Files {
     }
     const found = new Map(files.map(({ file, source }) => [file, source]));
     const gone = [...this.#served].filter(([file]) => !found.has(file));
-    const changed = [...found].filter(([file, source]) => this.#sources.get(file) !== source);
+    const changed = [...found].filter(
+      ([file, source]) => this.#sources.get(file) !== source || stale.includes(file),
+    );
     await Promise.all([
       ...gone.map(async ([file, served]) => {
         this.#served.delete(file);
@@ -219,6 +223,9 @@ class Files {
     ]);
     await this.#rules.update(isComplete());
     this.#ruleWarnings = tellNew(this.#rules.warnings(), this.#ruleWarnings);
+    await this.#checkSettings(isComplete());
+    // An imported file may have been saved during the build, or before its folder was watched.
+    if (this.#follow(folders) || (await this.#staleFiles()).length > 0) this.look();
   }
 
   restart(file: string): void {
@@ -227,9 +234,29 @@ class Files {
   }
 
   async stop(): Promise<void> {
+    this.#isStopped = true;
     this.#watch.close();
     clearTimeout(this.#timer);
     await Promise.all([...this.#served.values()].map((served) => served.stop()));
+  }
+
+  /** Watches these folders and those of all imports; true if one of them is new. */
+  #follow(folders: readonly string[]): boolean {
+    const imported = [...this.#served.values()].flatMap((served) => served.folders);
+    return this.#watch.follow([...folders, ...imported]);
+  }
+
+  async #staleFiles(): Promise<readonly string[]> {
+    const stale: string[] = [];
+    for (const [file, served] of [...this.#served]) if (await served.isStale()) stale.push(file);
+    return stale;
+  }
+
+  async #checkSettings(isComplete: boolean): Promise<void> {
+    const classes = this.names.map((name) => name.slice(name.lastIndexOf(".") + 1));
+    const notes = await settingsNotes(this.#host, isComplete ? classes : undefined);
+    for (const note of notes) if (!this.#settingsNotes.includes(note)) tell(note);
+    this.#settingsNotes = notes;
   }
 
   #servedFile(file: string): ServedFile {

@@ -1,6 +1,6 @@
 // Watches a changing set of folders, each by itself: a recursive watch would include node_modules.
 import type { FSWatcher } from "node:fs";
-import { statSync, watch } from "node:fs";
+import { existsSync, statSync, watch } from "node:fs";
 
 /** Reports every change in the folders that it follows. */
 export class FolderWatch {
@@ -17,7 +17,8 @@ export class FolderWatch {
     // A folder that was removed and made again, as by a Git checkout, needs a new watch.
     const wanted = new Map(
       (this.#isClosed ? [] : folders).flatMap((folder) => {
-        const found = statSync(folder, { throwIfNoEntry: false });
+        // statSync throws for a path below a file, which a mistyped import can name.
+        const found = existsSync(folder) ? statSync(folder, { throwIfNoEntry: false }) : undefined;
         return found === undefined ? [] : [[`${found.ino} ${found.birthtimeMs} ${folder}`, folder]];
       }),
     );

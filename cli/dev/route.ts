@@ -40,6 +40,7 @@ export function routeOf(spec: CollectionSpec, rules: DevRules, linkAddress: stri
       url: fn.url,
       stateless: fn.stateless,
       immutable: fn.immutable,
+      durable: fn.durable,
       timeoutMs: fn.timeoutMs,
       allow: functions.find((ruled) => ruled.name === fn.name)?.allow ?? "",
     })),

@@ -1,27 +1,22 @@
 // A file with a class while it is edited: each save is compiled and started beside the version that
 // serves, and takes its place when it can be called. A broken one replaces nothing.
 import type { ChildProcess } from "node:child_process";
-import { createHash } from "node:crypto";
-import { mkdir, rm, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
-import { pathToFileURL } from "node:url";
 
 import { errorMessage } from "#api/base/index.ts";
 import type { CodeMethod } from "#api/workload/code.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
-import { compileClass } from "#workloads/runner/compile.ts";
 
-import type { ClassFile } from "../project.ts";
-import { lengthProblem } from "../project.ts";
+import { buildClass } from "../bundle/build.ts";
+import { Inputs } from "../bundle/inputs.ts";
 import type { ClassProcess } from "./class-process.ts";
 import { startClass } from "./class-process.ts";
 import type { ServedClass } from "./collection.ts";
+import { withModuleFile } from "./module-file.ts";
 
 /** A process that ends sooner than this after its start is restarted after a growing pause. */
 const SETTLED_MS = 2000;
 const PAUSE_MS = 250;
 const PAUSE_MS_MAX = 10_000;
-const PROBLEMS_SHOWN = 5;
 
 /** What all files of a project have in common. */
 export interface FileHost {
@@ -31,8 +26,6 @@ export interface FileHost {
   readonly prepareHost: () => void;
   /** Folder of the project. */
   readonly folder: string;
-  /** Folder for compiled modules. */
-  readonly modules: string;
   /** Serves a class; throws if it cannot be. */
   readonly serve: (served: ServedClass) => Promise<void>;
   /** File by class, of those that serve. */
@@ -52,8 +45,10 @@ export class ServedFile {
   #current: ClassProcess | undefined;
   #loading = new AbortController();
   readonly #loads = new SerialQueue();
-  /** Source of the last version that served. */
-  #servedSource: string | undefined;
+  /** Module of the last version that served. */
+  #servedModule: string | undefined;
+  /** What the newest build has read. `update` clears it, and sets it when that build has ended. */
+  #inputs: Inputs | undefined;
   #restart: NodeJS.Timeout | undefined;
   #pauseMs = 0;
 
@@ -73,21 +68,42 @@ export class ServedFile {
     return this.#current?.methods ?? [];
   }
 
+  /** The folders of the files that it imports. */
+  get folders(): readonly string[] {
+    return this.#inputs?.folders(this.#host.folder) ?? [];
+  }
+
+  /** Whether a file that it imports has changed since the newest build; false during a build. */
+  async isStale(): Promise<boolean> {
+    const inputs = this.#inputs;
+    return inputs !== undefined && (await inputs.haveChanged()) && inputs === this.#inputs;
+  }
+
   /** Serves this source. Returns when it is served or refused; the newest call wins. */
   update(source: string): Promise<void> {
     this.#loading.abort();
     const loading = (this.#loading = new AbortController());
+    this.#inputs = undefined;
     return this.#loads.run(async () => {
       if (loading.signal.aborted) return;
       const startedAt = performance.now();
-      const problem = await this.#replace({ file: this.#file, source }, loading.signal);
+      const inputs = new Inputs();
+      const built = await buildClass(this.#host.folder, { file: this.#file, source }, inputs);
+      if (loading.signal.aborted) return;
+      this.#inputs = inputs;
+      if (built.kind === "refused") {
+        this.#tellRefused(built.problem);
+        return;
+      }
+      const { module } = built;
+      const problem = await this.#replace(module, loading.signal);
       if (loading.signal.aborted && problem !== undefined) return;
       const seconds = `${((performance.now() - startedAt) / 1000).toFixed(2)} s`;
       if (problem === undefined) this.#tellServed(seconds);
       else this.#tellRefused(problem);
-      if (problem === undefined) this.#servedSource = source;
+      if (problem === undefined) this.#servedModule = module;
       // A version that has served may fail to load for a passing reason.
-      else if (this.#current === undefined && source === this.#servedSource) this.#restartLater();
+      else if (this.#current === undefined && module === this.#servedModule) this.#restartLater();
     });
   }
 
@@ -111,28 +127,15 @@ export class ServedFile {
     this.#host.tell(`${this.#file}: removed; ${name} is not served any more, its objects are kept`);
   }
 
-  /** What keeps the source from being served; undefined if it is. */
-  async #replace(file: ClassFile, signal: AbortSignal): Promise<string | undefined> {
-    const { host, name: fileName } = { host: this.#host, name: this.#file };
-    const tooLong = lengthProblem(file);
-    if (tooLong !== undefined) return tooLong;
-    const compiled = await compileClass(file.source, fileName);
-    if (compiled.kind === "invalid") return compiled.problems.slice(0, PROBLEMS_SHOWN).join("\n");
-    const digest = createHash("sha256").update(file.source).digest("hex").slice(0, 12);
-    const module = join(host.modules, `${fileName.slice(0, -3)}-${digest}.mjs`);
-    await mkdir(dirname(module), { recursive: true });
-    await writeFile(module, withSourceRoot(compiled.code, host.folder));
-    const print = (line: string): void => host.print(this.name ?? fileName, line);
-    const { packageName } = host;
-    const started = await startClass(host.takeHost(), {
-      module,
-      file: fileName,
-      packageName,
-      print,
-      signal,
-    });
+  /** What keeps the module from being served; undefined if it is served. */
+  async #replace(code: string, signal: AbortSignal): Promise<string | undefined> {
+    const [host, file] = [this.#host, this.#file];
+    const { folder, packageName } = host;
+    const print = (line: string): void => host.print(this.name ?? file, line);
+    const started = await withModuleFile(code, folder, (module) =>
+      startClass(host.takeHost(), { module, folder, file, packageName, print, signal }),
+    );
     host.prepareHost();
-    await rm(module, { force: true });
     if (started.kind === "refused") return started.problem;
     return await this.#takeOver(started.process);
   }
@@ -204,16 +207,4 @@ export class ServedFile {
       this.name === undefined ? "" : `\n  ${this.name} keeps running the previous version`;
     this.#host.tell(`${problem}${rest}`);
   }
-}
-
-const MAP = /\/\/# sourceMappingURL=data:application\/json;base64,(\S+)\s*$/;
-
-/** Names the folder of the source in the map, so that a debugger finds the file that is edited. */
-function withSourceRoot(code: string, folder: string): string {
-  return code.replace(MAP, (_all, encoded: string) => {
-    const map = JSON.parse(Buffer.from(encoded, "base64").toString("utf8")) as object;
-    const rooted = JSON.stringify({ ...map, sourceRoot: `${pathToFileURL(folder).href}/` });
-    const text = Buffer.from(rooted).toString("base64");
-    return `//# sourceMappingURL=data:application/json;base64,${text}`;
-  });
 }

@@ -5,9 +5,17 @@ import { pathToFileURL } from "node:url";
 
 import { CLOSED_PIPE_CODE, onClosedPipe } from "../closed-pipe.ts";
 
-/** Runs these test files, or all that Node finds in the folder. Returns the exit code. */
-export async function runTests(files: readonly string[], hookProgram: string): Promise<number> {
+/**
+ * Runs these test files, or all that Node finds in the folder. With `watch`, a test runs again when
+ * a file that it imports changes. Returns the exit code.
+ */
+export async function runTests(
+  files: readonly string[],
+  hookProgram: string,
+  { watch = false }: { readonly watch?: boolean } = {},
+): Promise<number> {
   const flags = ["--enable-source-maps", `--import=${pathToFileURL(hookProgram).href}`, "--test"];
+  if (watch) flags.push("--watch");
   // The runner crashes when its output is closed, so it writes to a pipe only through this process.
   const output = process.stdout.isTTY ? "inherit" : "pipe";
   const child = spawn(process.execPath, [...flags, ...files], {

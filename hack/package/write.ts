@@ -6,7 +6,13 @@ import { dirname, join } from "node:path";
 import { buildPackage, PackageError } from "./build.ts";
 import type { BuildOptions, RootManifest } from "./build.ts";
 
-const COPIED = { "README.md": "hack/package/front-page.md", LICENSE: "LICENSE" } as const;
+/** The command `oaas` checks oaas.yaml against this CRD. */
+const PACKAGE_CRD = "crds/opackages.oaas.io.yaml";
+const COPIED = {
+  "README.md": "hack/package/front-page.md",
+  LICENSE: "LICENSE",
+  [PACKAGE_CRD]: PACKAGE_CRD,
+} as const;
 const STARTERS = "bin";
 
 /** Writes the package of the repository in `root` into an empty folder. Throws PackageError. */

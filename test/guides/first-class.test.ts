@@ -74,6 +74,9 @@ it("a new class is the one in the guide, and its types check", async () => {
   expect(await readFile(join(folder, "oaas-rules.yaml"), "utf8")).toContain(
     filesOf(readBlocks(guide)).get("oaas-rules.yaml"),
   );
+  expect(await readFile(join(folder, "oaas.yaml"), "utf8")).toContain(
+    filesOf(readBlocks(guide)).get("oaas.yaml"),
+  );
   expect(await shell(`node ${join(ROOT, "node_modules/typescript/bin/tsc")} -p .`)).toBe("");
 }, 120_000);
 

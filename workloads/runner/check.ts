@@ -1,17 +1,29 @@
-// From source to report: compile, write, load, construct.
-import { writeFile } from "node:fs/promises";
+// From a source or a bundle to its report: compile or verify, write, load, construct.
+import { createHash } from "node:crypto";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { dirname, join, sep } from "node:path";
+import { gunzipSync } from "node:zlib";
 
 import { errorMessage } from "#api/base/index.ts";
+import { BUNDLE_MODULE_BYTES_MAX, bundlePartFile } from "#api/workload/bundle.ts";
 import type { CodeReport } from "#api/workload/code.ts";
 
-import { compileClass } from "./compile.ts";
+import { compileClass, sdkModule } from "./compile.ts";
 import { loadClass, reportOf } from "./load.ts";
 
 const PROBLEMS_SHOWN = 5;
+const BUNDLE = "the bundle";
 
 /** A source that cannot run; the message says file, line and fault. */
 export class SourceError extends Error {
   override readonly name = "SourceError";
+}
+
+/** The parts of a bundle in a folder, and the digest that they must have. */
+export interface MountedBundle {
+  readonly folder: string;
+  readonly parts: number;
+  readonly sha256: string;
 }
 
 /** Compiles the source of `file` to the module `path`, loads it, returns the class's methods. */
@@ -21,21 +33,61 @@ export async function checkSource(source: string, file: string, path: string): P
     throw new SourceError(compiled.problems.slice(0, PROBLEMS_SHOWN).join("\n"));
   }
   await writeFile(path, compiled.code);
+  return await checkModule(path, file);
+}
+
+/** The same for a bundle. Nothing is written or run unless its digest matches. */
+export async function checkBundle(bundle: MountedBundle, path: string): Promise<CodeReport> {
+  const module = await joinParts(bundle).catch((cause: unknown) => {
+    throw new SourceError(`${BUNDLE} cannot be read: ${errorMessage(cause)}`, { cause });
+  });
+  const found = createHash("sha256").update(module).digest("hex");
+  if (found !== bundle.sha256) {
+    throw new SourceError(`${BUNDLE} has the digest ${found}, not ${bundle.sha256}`);
+  }
+  await writeModule(path, module);
+  return await checkModule(path, BUNDLE);
+}
+
+/** Writes a module, and beside it the package "oaas" that leads to this program's SDK. */
+export async function writeModule(path: string, module: string | Uint8Array): Promise<void> {
+  const sdk = join(dirname(path), "node_modules", "oaas");
+  await mkdir(sdk, { recursive: true });
+  await writeFile(join(sdk, "package.json"), '{"type":"module","exports":"./index.js"}');
+  await writeFile(join(sdk, "index.js"), sdkModule());
+  await writeFile(path, module);
+}
+
+/**
+ * What is wrong with a module that does not load, after its place in the sources below `root`.
+ * `file` stands in for the place if the error has none.
+ */
+export function faultOf(cause: unknown, file: string, root: string): string {
+  return `${placeOf(cause, root) ?? file}: ${errorMessage(cause)}`;
+}
+
+async function joinParts({ folder, parts }: MountedBundle): Promise<Uint8Array> {
+  const files = Array.from({ length: parts }, (_, index) => join(folder, bundlePartFile(index)));
+  const compressed = Buffer.concat(await Promise.all(files.map((file) => readFile(file))));
+  return gunzipSync(compressed, { maxOutputLength: BUNDLE_MODULE_BYTES_MAX });
+}
+
+async function checkModule(path: string, file: string): Promise<CodeReport> {
   try {
     return reportOf(await loadClass(path));
   } catch (cause: unknown) {
-    throw new SourceError(faultOf(cause, file), { cause });
+    throw new SourceError(faultOf(cause, file, dirname(path)), { cause });
   }
 }
 
-/** What is wrong with a module that does not load, after its place in the source. */
-export function faultOf(cause: unknown, file: string): string {
-  return `${placeOf(cause, file)}: ${errorMessage(cause)}`;
-}
-
-/** File, line and column of the source in the stack of an error; the file where it has none. */
-function placeOf(cause: unknown, file: string): string {
+/** File, line and column of the innermost frame in the author's files, else of one in a package. */
+function placeOf(cause: unknown, root: string): string | undefined {
   const stack = cause instanceof Error ? (cause.stack ?? "") : "";
-  const at = stack.indexOf(`${file}:`);
-  return /^[^\s:)]+:\d+:\d+/.exec(at === -1 ? "" : stack.slice(at))?.[0] ?? file;
+  const places = stack.split("\n").flatMap((line) => {
+    // A frame with a URL is not mapped to a source: it is in this program or in esbuild's helpers.
+    const isMapped = /^\s+at /.test(line) && !line.includes("file://");
+    const place = isMapped ? line.split(root + sep)[1] : undefined;
+    return /^.+:\d+:\d+/.exec(place ?? "")?.[0].replaceAll(sep, "/") ?? [];
+  });
+  return places.find((place) => !place.includes("node_modules/")) ?? places[0];
 }

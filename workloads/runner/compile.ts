@@ -22,6 +22,8 @@ export async function compileClass(source: string, file: string): Promise<Compil
       format: "esm",
       platform: "node",
       target: "node24",
+      // The name of a class is its address, and esbuild renames a class that refers to itself.
+      keepNames: true,
       sourcemap: "inline",
       logLevel: "silent",
       plugins: [ownModule()],
@@ -41,25 +43,29 @@ export function offerSdk(): void {
   Object.defineProperty(globalThis, SDK, { value: sdk, configurable: true });
 }
 
-function problemOf({ text, location }: Message): string {
+/** The text of the module "oaas", whose exports are those that {@link offerSdk} provides. */
+export function sdkModule(): string {
+  return `export const { ${Object.keys(sdk).join(", ")} } = globalThis[Symbol.for("oaas.sdk")];`;
+}
+
+/** A message of esbuild after its file, line and column. */
+export function problemOf({ text, location }: Message): string {
   if (location === null) return text;
   return `${location.file}:${location.line}:${location.column}: ${text}`;
 }
 
 function ownModule(): Plugin {
-  const names = Object.keys(sdk).join(", ");
   return {
     name: "oaas",
     setup(builder) {
       builder.onResolve({ filter: /^[^./]/ }, ({ path, kind }) => {
         if (path === "oaas") return { path, namespace: "oaas" };
         if (kind === "entry-point" || path.startsWith("node:")) return undefined;
-        const text = `"${path}" cannot be imported; "oaas" and Node's own modules (node:...) can`;
+        const advice = 'deploy a class with imports with "oaas deploy", which bundles them';
+        const text = `"${path}" cannot be imported by a source: ${advice}`;
         return { errors: [{ text }] };
       });
-      builder.onLoad({ filter: /.*/, namespace: "oaas" }, () => ({
-        contents: `export const { ${names} } = globalThis[Symbol.for("oaas.sdk")];`,
-      }));
+      builder.onLoad({ filter: /.*/, namespace: "oaas" }, () => ({ contents: sdkModule() }));
     },
   };
 }

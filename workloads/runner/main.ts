@@ -1,5 +1,6 @@
 // The runner program: a class from its source. `check SOURCE FOLDER` compiles it and reports its
-// methods; `serve FOLDER` serves what was compiled.
+// methods, and with `--bundle` joins the parts of a bundle instead. `serve FOLDER` serves the
+// result.
 import { existsSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
@@ -7,9 +8,10 @@ import { basename, join } from "node:path";
 import { Command } from "commander";
 
 import { errorMessage } from "#api/base/index.ts";
-import { encodeCodeReport, REPORT_BYTES_MAX } from "#api/workload/code.ts";
+import { encodeCodeReport, mstProblemOf, REPORT_BYTES_MAX } from "#api/workload/code.ts";
+import { RUNNER_ENV } from "#api/workload/runner.ts";
 
-import { checkSource } from "./check.ts";
+import { checkBundle, checkSource, SourceError } from "./check.ts";
 import { serveClass } from "./serve.ts";
 import { logUnhandledErrors } from "./unhandled.ts";
 
@@ -23,11 +25,19 @@ function tell(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
-async function check(source: string, folder: string): Promise<void> {
+async function check(
+  source: string,
+  folder: string,
+  { bundle, parts }: { readonly bundle?: string; readonly parts: string },
+): Promise<void> {
   const path = join(folder, MODULE);
   try {
-    const text = await readFile(source, "utf8");
-    const report = await checkSource(text, basename(source), path);
+    const report =
+      bundle === undefined
+        ? await checkSource(await readFile(source, "utf8"), basename(source), path)
+        : await checkBundle({ folder: source, parts: Number(parts), sha256: bundle }, path);
+    const problem = process.env[RUNNER_ENV.shardType] === "Mst" ? mstProblemOf(report) : undefined;
+    if (problem !== undefined) throw new SourceError(problem);
     tell(encodeCodeReport(report));
     // The module may have started something that goes on.
     process.exit(0);
@@ -42,6 +52,8 @@ const program = new Command("runner").description("Runs a class of objects from 
 program
   .command("check <source> <folder>")
   .description("compiles a TypeScript file into the folder and reports the methods of its class")
+  .option("--bundle <sha256>", "the source is a folder with the parts of the bundle of this digest")
+  .option("--parts <count>", "number of parts of the bundle", "1")
   .action(check);
 program
   .command("serve <folder>")

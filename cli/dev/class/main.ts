@@ -35,7 +35,7 @@ const admit: Admit = (call) => {
 };
 
 async function serve(order: Extract<ClassOrder, { kind: "serve" }>): Promise<void> {
-  const { module, file, packageName } = order;
+  const { module, folder, file, packageName } = order;
   let name = "";
   await tell({ kind: "loading" });
   try {
@@ -45,7 +45,7 @@ async function serve(order: Extract<ClassOrder, { kind: "serve" }>): Promise<voi
     name = `${packageName}.${described?.name ?? target.name}`;
     await tell({ kind: "loaded", name, methods });
   } catch (cause: unknown) {
-    await tell({ kind: "refused", problem: faultOf(cause, file) });
+    await tell({ kind: "refused", problem: faultOf(cause, file, folder) });
     process.exit(1);
   }
   await serveClass(module, { ...process.env, [FUNCTION_ENV.class]: name }, admit);

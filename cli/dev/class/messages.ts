@@ -10,10 +10,11 @@ export type ClassReport =
 
 /** To the process of a class. */
 export type ClassOrder =
-  /** Once: serve the class of this compiled module; `file` is the name of its source. */
+  /** Once: serve the class of this compiled module; its source is `file` in `folder`. */
   | {
       readonly kind: "serve";
       readonly module: string;
+      readonly folder: string;
       readonly file: string;
       readonly packageName: string;
     }

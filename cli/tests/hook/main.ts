@@ -1,16 +1,39 @@
 // Loaded before each test file of `oaas test`. Node strips types but cannot run decorators, so
-// TypeScript files are compiled with esbuild, like the classes in a cluster.
-import { readFileSync } from "node:fs";
+// TypeScript files are compiled with esbuild, like the classes in a cluster. The project's imports
+// are resolved as in a bundle: an ending may be left out, and JSON needs no import attribute.
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { registerHooks } from "node:module";
 
 import { transformSync } from "esbuild";
 
+import { candidatesOf } from "../../bundle/endings.ts";
+
+function isOwn(url: string): boolean {
+  return url.startsWith("file:") && !url.includes("/node_modules/");
+}
+
+function isFile(url: URL): boolean {
+  return existsSync(url) && statSync(url).isFile();
+}
+
+function loaderOf(url: string, isImported: boolean): "ts" | "json" | undefined {
+  if (!isOwn(url)) return undefined;
+  if (/\.m?ts$/.test(url)) return "ts";
+  return isImported && url.endsWith(".json") ? "json" : undefined;
+}
+
 registerHooks({
+  resolve(specifier, context, nextResolve) {
+    const { parentURL = "" } = context;
+    if (!specifier.startsWith(".") || !isOwn(parentURL)) return nextResolve(specifier, context);
+    const found = candidatesOf(specifier).find((path) => isFile(new URL(path, parentURL)));
+    return nextResolve(found ?? specifier, context);
+  },
   load(url, context, nextLoad) {
-    const isOwn = /^file:.*\.m?ts$/.test(url) && !url.includes("/node_modules/");
-    if (!isOwn) return nextLoad(url, context);
+    const loader = loaderOf(url, [...context.conditions].includes("import"));
+    if (loader === undefined) return nextLoad(url, context);
     const { code } = transformSync(readFileSync(new URL(url), "utf8"), {
-      loader: "ts",
+      loader,
       format: "esm",
       target: "node24",
       sourcefile: url,

@@ -15,27 +15,86 @@ import { afterEach, expect, it } from "@jest/globals";
 import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 import { GatewayClient } from "#cli/calls/gateway.ts";
 import { getObject } from "#cli/calls/objects.ts";
+import { printWatch } from "#cli/calls/watch.ts";
 import { makeServerCertificate } from "#test/conformance/compat/server-certificate.ts";
 
 const OAAS = join(import.meta.dirname, "../../../bin/oaas.mjs");
 const ANNA = { cls: "shop.Cart", id: "anna" };
+const EXPIRED = '{"error":{"code":"UNAUTHENTICATED","message":"expired"}}';
 
 let close = (): void => undefined;
 afterEach(() => close());
 
-/** A gateway that gives these answers, one after the other, and notes the keys that it gets. */
+/** A gateway that gives these answers, one after the other, and notes the requests that it gets. */
 async function gateway(...answers: readonly (readonly [status: number, text: string])[]) {
   const keys: unknown[] = [];
-  const server = createServer((request, response) => {
+  const requests: string[] = [];
+  const server = createServer(({ method, url, headers }, response) => {
     const [status, text] = answers[keys.length] ?? [500, "too many requests"];
-    keys.push(request.headers["idempotency-key"]);
-    response.writeHead(status, { "retry-after": "7" }).end(text);
+    keys.push(headers["idempotency-key"]);
+    requests.push(`${method} ${url} ${headers.authorization ?? ""}`.trim());
+    if (text.startsWith("event:")) response.setHeader("content-type", "text/event-stream");
+    response.writeHead(status, { "retry-after": "7", location: "/api/result" }).end(text);
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   close = () => void server.close();
-  const { port } = server.address() as AddressInfo;
-  return { keys, client: new GatewayClient(`http://127.0.0.1:${port}`, undefined) };
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return { keys, requests, url, client: new GatewayClient(url, undefined) };
 }
+
+it("follows a 202 to the result, through a failover and an expired token", async () => {
+  const { requests, url } = await gateway(
+    [202, "{}"],
+    [202, "{}"],
+    [503, ""],
+    [401, EXPIRED],
+    [200, "3"],
+  );
+  const requestToken = (): Promise<string> => Promise.resolve("new");
+  const client = new GatewayClient(url, undefined, {
+    token: "old",
+    isRequested: true,
+    requestToken,
+  });
+  const told: string[] = [];
+  expect(await client.invoke(ANNA, "pay", "{}", "order-7", (key) => told.push(key))).toBe("3");
+  expect(told).toEqual(["order-7"]);
+  expect(requests.slice(1)).toEqual(
+    ["old", "old", "old", "new"].map((token) => `GET /api/result Bearer ${token}`),
+  );
+}, 60_000);
+
+it("a durable call that ends with an error is an error", async () => {
+  const { client } = await gateway([202, "{}"], [422, "declined"]);
+  await expect(client.invoke(ANNA, "pay", "{}")).rejects.toThrow("declined");
+});
+
+it("a violation of `input` is shown as its message", async () => {
+  const { client } = await gateway([400, '{"error":"argument.cents: too small","issues":[]}']);
+  await expect(client.invoke(ANNA, "pay", "{}")).rejects.toThrow(/^argument\.cents: too small$/);
+});
+
+it("a watch prints each result across connections, and ends with a refusal", async () => {
+  const result = (value: string): string => `event: result\ndata: {"value":${value}}\n\n`;
+  const refusal = 'event: error\ndata: {"status":403,"code":"ACCESS_DENIED","message":"no"}\n\n';
+  const { requests, url } = await gateway(
+    [401, EXPIRED],
+    [200, result("[1]")],
+    [200, result('"b"') + refusal],
+  );
+  let tokens = 0;
+  const requestToken = (): Promise<string> => Promise.resolve(`t${(tokens += 1)}`);
+  const lines: string[] = [];
+  const request = { name: ANNA, method: "list", argument: undefined };
+  const client = new GatewayClient(url, "prod", { requestToken });
+  await expect(printWatch(client, request, (line) => lines.push(line))).rejects.toMatchObject({
+    message: "no",
+    advice: expect.stringContaining("change its rules"),
+  });
+  expect(lines).toEqual(["[1]", '"b"']);
+  const path = "POST /api/namespaces/prod/class/shop.Cart/objects/anna/watches/list";
+  expect(requests).toEqual([path, `${path} Bearer t1`, `${path} Bearer t2`]);
+}, 60_000);
 
 it("a call comes again under its key while the class is not there", async () => {
   const { keys, client } = await gateway([503, ""], [502, ""], [200, "3"]);
@@ -80,6 +139,16 @@ it("the system entry of an object is not shown as a field", async () => {
   const entries = { count: { data: btoa("3") }, [SYSTEM_ENTRY]: { data: btoa("{}") } };
   const { client } = await gateway([200, JSON.stringify({ entries })]);
   expect(await getObject(client, ANNA)).toEqual({ count: 3 });
+});
+
+it("an object with too many rows is shown without them", async () => {
+  const refusal = '{"error":{"code":"TOO_MANY_ROWS","message":"too many"}}';
+  const fields = JSON.stringify({ entries: { count: { data: btoa("3") } } });
+  const { client, requests } = await gateway([409, refusal], [200, fields]);
+  const warnings: string[] = [];
+  expect(await getObject(client, ANNA, (line) => warnings.push(line))).toEqual({ count: 3 });
+  expect(requests[1]).toMatch(/anna\?rows=false$/);
+  expect(warnings).toEqual([expect.stringContaining("left out")]);
 });
 
 it.each([

@@ -50,7 +50,7 @@ it("every class of a new project is closed, also one that is added by hand", asy
   expect((parse(stdout) as PackageObject).spec?.classes).toMatchObject(
     ["Cart", "Order", "Wish"].map((name) => ({ name, allow: CLOSED })),
   );
-  expect(stderr).toMatch(/^warning: .* no entry for class Wish[^\n]*\n$/);
+  expect(stderr).toMatch(/^warning: .* no entry for class Wish.*\nwarning: .* Wish.*\n$/);
 }, 120_000);
 
 it("a project without rules stays open, and init and deploy say so", async () => {

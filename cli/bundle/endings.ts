@@ -1,0 +1,10 @@
+// The files that a relative import may mean, in the order in which esbuild tries them.
+
+const IMPLIED_ENDINGS = [".ts", ".js", ".json", "/index.ts", "/index.js"];
+
+/** An ending may be left out, and TypeScript lets "./a.js" stand for a.ts. */
+export function candidatesOf(path: string): readonly string[] {
+  if (/\.m?js$/.test(path)) return [path, path.replace(/js$/, "ts")];
+  if (/\.(m?ts|json)$/.test(path)) return [path];
+  return [path, ...IMPLIED_ENDINGS.map((ending) => path + ending)];
+}

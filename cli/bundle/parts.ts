@@ -1,0 +1,40 @@
+// Turns a bundle into what a cluster stores: `code.bundle` and its ConfigMaps.
+import { createHash } from "node:crypto";
+import { constants, gzipSync } from "node:zlib";
+
+import type { CodeBundle } from "#api/oaas/v1alpha1/index.ts";
+import type { BundleOwner, BundlePartConfigMap } from "#api/workload/bundle.ts";
+import { renderBundlePart, splitBundle } from "#api/workload/bundle.ts";
+import type { CodeMethod } from "#api/workload/code.ts";
+
+/** The byte of a gzip header that names the operating system, and its value for "unknown". */
+const SYSTEM_BYTE = { at: 9, unknown: 255 };
+
+/** A bundle as it is applied. */
+export interface PackedBundle {
+  readonly reference: CodeBundle;
+  readonly parts: readonly BundlePartConfigMap[];
+}
+
+/** The module as gzip, without a time or the name of this system. */
+export function compress(module: string): Buffer {
+  const compressed = gzipSync(module, { level: constants.Z_BEST_COMPRESSION });
+  compressed[SYSTEM_BYTE.at] = SYSTEM_BYTE.unknown;
+  return compressed;
+}
+
+/** Compresses and cuts the module of a class with these methods. */
+export function packBundle(
+  owner: BundleOwner,
+  module: string,
+  methods: readonly CodeMethod[],
+): PackedBundle {
+  const sha256 = createHash("sha256").update(module).digest("hex");
+  const parts = splitBundle(compress(module)).map((bytes, index) =>
+    renderBundlePart(owner, sha256, index, Buffer.from(bytes).toString("base64")),
+  );
+  const names = parts.map(({ metadata }) => metadata.name);
+  const methodTimeoutMs = Math.max(0, ...methods.map(({ timeoutMs = 0 }) => timeoutMs));
+  const timeout = methodTimeoutMs === 0 ? {} : { methodTimeoutMs };
+  return { reference: { sha256, parts: names, ...timeout }, parts };
+}

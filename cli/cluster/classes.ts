@@ -1,0 +1,61 @@
+// The classes of a project as `oaas deploy` sends them. Each is built and loaded once here, so that
+// a broken one is reported before anything is sent.
+import { buildClass } from "../bundle/build.ts";
+import { Inputs } from "../bundle/inputs.ts";
+import { packBundle } from "../bundle/parts.ts";
+import { findClasses } from "../class-files.ts";
+import { command } from "../command.ts";
+import { nameClass } from "../dev/class-name.ts";
+import { EnvFile } from "../env-file.ts";
+import { Problem } from "../problem.ts";
+import type { ClassFile, Project } from "../project.ts";
+import type { PackagedClass } from "./deploy.ts";
+
+type Packaged =
+  | { readonly kind: "packaged"; readonly cls: ClassFile & PackagedClass }
+  | { readonly kind: "refused"; readonly problem: string };
+
+/** Every class of the project. `program` is cli/dev/class/main. Throws Problem. */
+export async function packagedClasses(
+  project: Project,
+  program: string,
+  warn: (line: string) => void,
+): Promise<readonly PackagedClass[]> {
+  const { files, warnings } = await findClasses(project.folder);
+  for (const warning of warnings) warn(warning);
+  if (files.length === 0) {
+    throw new Problem("there is no class in this folder", `write one: ${command("init NAME")}`);
+  }
+  await new EnvFile(project.folder).load();
+  const classes = new Map<string, ClassFile & PackagedClass>();
+  // A set, because all classes that import a broken file report it.
+  const problems = new Set<string>();
+  for (const one of await Promise.all(files.map((file) => packageClass(project, file, program)))) {
+    if (one.kind === "refused") {
+      problems.add(one.problem);
+      continue;
+    }
+    const { name, file } = one.cls;
+    const other = classes.get(name)?.file;
+    if (other !== undefined) problems.add(`${file}: ${other} has a class ${name}, too`);
+    classes.set(name, one.cls);
+  }
+  if (problems.size > 0) throw new Problem([...problems].join("\n"), "correct it and deploy again");
+  return [...classes.values()];
+}
+
+async function packageClass(
+  { folder, packageName }: Project,
+  file: ClassFile,
+  program: string,
+): Promise<Packaged> {
+  const built = await buildClass(folder, file, new Inputs());
+  if (built.kind === "refused") return built;
+  const named = await nameClass(built.module, { folder, file: file.file, program });
+  if (named.kind === "refused") return named;
+  const { name, methods } = named;
+  const cls = { ...file, name, methods };
+  if (built.kind === "source") return { kind: "packaged", cls };
+  const bundle = packBundle({ package: packageName, class: name }, built.module, methods);
+  return { kind: "packaged", cls: { ...cls, bundle } };
+}

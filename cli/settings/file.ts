@@ -1,0 +1,136 @@
+// The file oaas.yaml of a project: `oaas deploy` applies it, `oaas dev` checks it, and `oaas init`
+// lists each new class in it.
+import { readdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+
+import { isSeq, parseDocument } from "yaml";
+
+import { errorMessage } from "#api/base/index.ts";
+import type { OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
+import { withCode } from "#controllers/opackage/plan/code.ts";
+
+import { Problem } from "../problem.ts";
+import type { Project } from "../project.ts";
+import type { Settings } from "./parse.ts";
+import { parseSettings } from "./parse.ts";
+import type { Schema } from "./schema.ts";
+import { loadSpecSchema } from "./schema.ts";
+
+/** Name of the file in the project's folder. */
+export const SETTINGS_FILE = "oaas.yaml";
+
+const SIMILAR_FILE = /^oaas\.ya?ml$/i;
+const FIRST_GRID = "data";
+
+const TEMPLATE = `\
+# Settings that "oaas deploy" adds to the OPackage of this folder. Classes with the same grid share
+# data pods. The name and the grid of a deployment cannot be changed once it is deployed.
+apiVersion: oaas.io/v1alpha1
+kind: OPackage
+`;
+
+let schema: Promise<Schema> | undefined;
+
+/**
+ * The valid settings of a project; undefined if it has no such file. `classes` are all classes of
+ * the folder, if they are known. Throws Problem.
+ */
+export async function readSettings(
+  { folder, packageName }: Project,
+  classes: readonly string[] | undefined,
+): Promise<Settings | undefined> {
+  const text = await readText(folder);
+  if (text === undefined) return undefined;
+  const parsed = parseSettings(text, await (schema ??= loadSpecSchema()), { packageName, classes });
+  if (parsed.kind === "ok") return parsed.settings;
+  const message = parsed.problems.map((problem) => `${SETTINGS_FILE}:${problem}`).join("\n");
+  throw new Problem(message, 'correct the file; "kubectl explain opackage.spec" lists the fields');
+}
+
+/** A warning for each class that would get data pods of its own only because it is not listed. */
+export function gridWarnings(
+  settings: Settings | undefined,
+  classes: readonly string[],
+): readonly string[] {
+  const grid = gridOf(settings);
+  if (grid === undefined) return [];
+  return classes
+    .filter((name) => !isDeployed(settings, name))
+    .map(
+      (name) =>
+        `${SETTINGS_FILE} has no deployment of class ${name}, so it gets data pods of its own; ` +
+        `to share them, add { name: ${deploymentOf(name, grid).name}, class: ${name}, ` +
+        `grid: ${grid} } before its first deploy`,
+    );
+}
+
+/** What `oaas dev` says about the file. */
+export async function settingsNotes(
+  project: Project,
+  classes: readonly string[] | undefined,
+): Promise<readonly string[]> {
+  try {
+    const settings = await readSettings(project, classes);
+    if (settings === undefined) return [];
+    const warnings = gridWarnings(settings, classes ?? []).map((text) => `warning: ${text}`);
+    return [`${SETTINGS_FILE}: valid; its settings apply only in a cluster`, ...warnings];
+  } catch (cause: unknown) {
+    if (!(cause instanceof Problem)) throw cause;
+    return [`${cause.message}\n  the package cannot be deployed until the file is corrected`];
+  }
+}
+
+/**
+ * Puts a new class into the project's grid, and keeps the comments of the file. Only the first
+ * class of a project starts a grid. Returns whether the file was written. Throws Problem.
+ */
+export async function addToGrid(
+  project: Project,
+  name: string,
+  isFirst: boolean,
+): Promise<boolean> {
+  const settings = await readSettings(project, undefined);
+  const grid = settings === undefined && isFirst ? FIRST_GRID : gridOf(settings);
+  if (grid === undefined || isDeployed(settings, name)) return false;
+  const text = (await readText(project.folder)) ?? TEMPLATE;
+  const document = parseDocument(text.replaceAll("\r\n", "\n"));
+  const entries = document.getIn(["spec", "deployments"]);
+  const entry = document.createNode(deploymentOf(name, grid));
+  if (isSeq(entries)) entries.add(entry);
+  else document.setIn(["spec", "deployments"], document.createNode([entry]));
+  const lineEnd = text.includes("\r\n") ? "\r\n" : "\n";
+  const changed = document.toString({ lineWidth: 0 }).replaceAll("\n", lineEnd);
+  await writeFile(join(project.folder, SETTINGS_FILE), changed);
+  return true;
+}
+
+function gridOf(settings: Settings | undefined): string | undefined {
+  return settings?.spec?.deployments?.find(({ grid }) => grid !== undefined)?.grid;
+}
+
+function isDeployed(settings: Settings | undefined, name: string): boolean {
+  return settings?.spec?.deployments?.some((one) => one.class === name) ?? false;
+}
+
+/** The deployment has the name that the operator would give it. */
+function deploymentOf(name: string, grid: string): OPackageDeployment {
+  const [implied] = withCode({ classes: [{ name, code: {} }] }).deployments ?? [];
+  return { name: implied?.name ?? name, class: name, grid };
+}
+
+async function readText(folder: string): Promise<string | undefined> {
+  const found = (await readdir(folder)).filter((name) => SIMILAR_FILE.test(name));
+  const misnamed = found.find((name) => name !== SETTINGS_FILE);
+  if (misnamed !== undefined) {
+    throw new Problem(
+      `${misnamed}: settings are read only from ${SETTINGS_FILE}`,
+      "rename the file",
+    );
+  }
+  if (found.length === 0) return undefined;
+  return await readFile(join(folder, SETTINGS_FILE), "utf8").catch((cause: unknown) => {
+    throw new Problem(`${SETTINGS_FILE}: ${errorMessage(cause)}`, "make the file readable", {
+      cause,
+    });
+  });
+}

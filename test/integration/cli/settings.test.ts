@@ -1,0 +1,57 @@
+// What `oaas init` writes into oaas.yaml, and what the other commands say about the file.
+import { existsSync } from "node:fs";
+import { readFile, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
+
+import { afterEach, beforeEach, expect, it } from "@jest/globals";
+
+import { packageOf, packageText } from "#cli/cluster/deploy.ts";
+import { initClass } from "#cli/init.ts";
+import { gridWarnings, readSettings, SETTINGS_FILE } from "#cli/settings/file.ts";
+
+import { makeFolder, writeFiles } from "./project-folder.ts";
+
+let folder: string;
+beforeEach(async () => {
+  folder = await makeFolder();
+  await initClass(folder, "shop.Cart");
+});
+afterEach(() => rm(folder, { recursive: true }));
+
+const read = (...classes: readonly string[]) =>
+  readSettings({ folder, packageName: "shop" }, classes);
+
+it("a further class joins the grid, and the file keeps its comments and line ends", async () => {
+  const text =
+    "\uFEFF# ours\r\nspec:\r\n  deployments:\r\n    - { name: a, class: Cart, grid: main }\r\n";
+  await writeFiles(folder, { [SETTINGS_FILE]: text });
+  await initClass(folder, "Wish_List");
+  expect(await readFile(join(folder, SETTINGS_FILE), "utf8")).toBe(
+    `${text.slice(1)}    - name: wish-list\r\n      class: Wish_List\r\n      grid: main\r\n`,
+  );
+}, 60_000);
+
+it("a project without the file keeps separate data pods", async () => {
+  await rm(join(folder, SETTINGS_FILE));
+  await initClass(folder, "Order");
+  expect(existsSync(join(folder, SETTINGS_FILE))).toBe(false);
+});
+
+it("a class that is added by hand gets a warning with its entry", async () => {
+  expect(gridWarnings(await read("Cart", "Wish"), ["Cart", "Wish"])).toEqual([
+    expect.stringContaining("add { name: wish, class: Wish, grid: data }"),
+  ]);
+}, 60_000);
+
+it("errors name file, line and field, and a misnamed file is an error", async () => {
+  await expect(read("Order")).rejects.toThrow(/^oaas\.yaml:8: spec\.deployments\[0\]\.class: /);
+  await rename(join(folder, SETTINGS_FILE), join(folder, "oaas.yml"));
+  await expect(read("Cart")).rejects.toThrow("oaas.yml: settings are read only from oaas.yaml");
+}, 60_000);
+
+it("prints text in quotes that kubectl would read as a boolean", () => {
+  const document = packageOf("shop", undefined, [], undefined, {
+    metadata: { labels: { a: "on" } },
+  });
+  expect(packageText(document)).toContain('a: "on"');
+});
