@@ -16,7 +16,7 @@ import { ANNOTATIONS, LABELS, labelValue } from "#api/meta/index.ts";
 import type { OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
 import type { BundlePartConfigMap } from "#api/workload/bundle.ts";
 import type { CodeMethod } from "#api/workload/code.ts";
-import { CHECK_CONTAINER } from "#controllers/class-runtime/plan/methods.ts";
+import { CHECK_CONTAINER } from "#controllers/class-runtime/plan/reports.ts";
 import { codeFunctionName } from "#controllers/opackage/plan/code.ts";
 
 import type { PackedBundle } from "../bundle/parts.ts";
