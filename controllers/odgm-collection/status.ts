@@ -54,8 +54,10 @@ function dataReady(observed: Observed, plan: CollectionPlan, summary: Summary): 
   }
   const first = summary.troubled[0]?.message ?? "";
   if (summary.serving === summary.total) {
+    // The owners of a collection repeat this message, so it also tells of a conversion.
+    const told = plan.conversion === undefined ? counts : `${counts}; ${plan.conversion.message}`;
     if (summary.full === 0)
-      return { type, status: "True", reason: REASONS.Available, message: counts };
+      return { type, status: "True", reason: REASONS.Available, message: told };
     const message = `${counts}, ${summary.full} take no new data: ${summary.whyFull}`;
     return not(REASONS.StorageFull, message);
   }

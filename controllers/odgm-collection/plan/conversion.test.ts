@@ -185,7 +185,10 @@ describe("the status", () => {
         message,
       });
     }
-    expect(conditionOf(second, "Ready")?.status).toBe("True");
+    expect(conditionOf(second, "Ready")).toMatchObject({
+      status: "True",
+      message: `2 of 2 partitions serve; ${message}`,
+    });
     expect(conditionOf(second, "FullyReplicated")).toMatchObject({
       status: "False",
       message: "2 of 2 partitions have fewer than 3 replicas",

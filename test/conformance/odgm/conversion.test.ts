@@ -13,6 +13,7 @@ import type { GrpcClient } from "#workloads/platform/index.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 
 import { DataClient, failureOf } from "./data-client.ts";
+import { DurableFunction, textOf } from "./durable-function.ts";
 import { HeldFunction } from "./held-function.ts";
 import { COLLECTION, Grid, MEMBER, options } from "./members.ts";
 import { clearAll } from "./odgm-process.ts";
@@ -26,6 +27,7 @@ const PATIENT = { timeoutMs: 60_000 };
 
 let grid: Grid;
 let held: HeldFunction;
+let durable: DurableFunction;
 let client: DataClient;
 let invoker: GrpcClient<typeof OprcFunction>;
 let incarnation: string;
@@ -40,12 +42,15 @@ function specOf(shardType: string, founders: string[]) {
     functions: [
       { ...call, name: "shared" },
       { ...call, name: "alone", concurrency: "Exclusive" },
+      { ...call, name: "pay", url: durable.url, concurrency: "Exclusive", durable: true },
     ],
   });
 }
 
 beforeEach(async () => {
   held = await HeldFunction.start();
+  durable = new DurableFunction();
+  await durable.start();
   grid = await Grid.make(PROGRAM);
   const address = (await grid.start(0)).odgm.at("grpc");
   [incarnation = ""] = await grid.format();
@@ -59,6 +64,7 @@ afterEach(async () => {
   invoker.close();
   grid.close();
   held.close();
+  durable.close();
   await clearAll();
 });
 
@@ -140,15 +146,40 @@ it("lets running calls finish, each with one effect", async () => {
   await exclusive.answer;
   for (const { answer, send } of [staged, keyed]) {
     for (const { payload } of [await answer, await send()]) {
-      expect(Buffer.from(payload ?? []).toString()).toBe("done");
+      expect(textOf(payload)).toBe("done");
     }
   }
   const headers = { "idempotency-key": "q" };
   const request = { clsId: COLLECTION, fnId: "shared", objectId: "queued" };
   const { payload } = await invoker.invokeObj(request, { ...options, headers });
-  expect(Buffer.from(payload ?? []).toString()).toBe("done");
+  expect(textOf(payload)).toBe("done");
   expect(held.begun).toHaveLength(5);
   expect([await client.version("staged"), await client.version("superseded")]).toEqual([1n, 1n]);
+}, 120_000);
+
+it("keeps durable calls, their steps and their callers", async () => {
+  const address = grid.pod(0).odgm.at("grpc");
+  const pay = (objectId: string) =>
+    invoker.invokeObj({ clsId: COLLECTION, fnId: "pay", objectId }, PATIENT);
+  const answers = [pay("finishes"), pay("retried")];
+  const finishes = await durable.attempt("finishes", 1);
+  const retried = await durable.attempt("retried", 1);
+  await retried.record(address, "charge", "before");
+  await finishes.count(address);
+
+  await mark();
+  await paused();
+  const recorded = retried.record(address, "ship", "during");
+  finishes.answer("first");
+  await finish();
+  await recorded;
+  retried.crash();
+  const again = await durable.attempt("retried", 2);
+  expect(await again.steps(address)).toEqual({ charge: "before", ship: "during" });
+  again.answer("second");
+  const payloads = (await Promise.all(answers)).map(({ payload }) => textOf(payload));
+  expect(payloads).toEqual(["first", "second"]);
+  expect([durable.of("finishes").length, await client.get("finishes")]).toEqual([1, { n: "1" }]);
 }, 120_000);
 
 it("rejects the tokens of calls that began before a crash", async () => {

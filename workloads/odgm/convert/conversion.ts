@@ -29,6 +29,8 @@ export interface ConversionHost {
   readonly incarnation: string;
   readonly log: Logger;
   readonly allowExtendedFormat: () => Promise<void>;
+  /** The most idempotency keys that a Raft partition holds, if not the default. */
+  readonly keysMax?: number;
   /** Called when the conversion's state has changed. */
   readonly onChange: () => void;
 }
@@ -115,7 +117,8 @@ export class Conversion {
       return undefined;
     } catch (cause: unknown) {
       if (this.#abort.signal.aborted) throw cause;
-      return { message: errorReasons(cause), retryMs: RETRY_MS };
+      const effect = shard.gate.isClosed ? "writes stay paused: " : "";
+      return { message: effect + errorReasons(cause), retryMs: RETRY_MS };
     }
   }
 
@@ -124,7 +127,7 @@ export class Conversion {
     if (this.#isRestoring) return RESTORING;
     this.#report(ConversionState.CHECKING);
     const keys = await countKeys(this.#records);
-    const { keysMax } = DEFAULT_SESSION_SETTINGS;
+    const { keysMax = DEFAULT_SESSION_SETTINGS.keysMax } = this.#host;
     if (keys > keysMax) {
       const has = `it has ${keys} idempotency keys of the last day`;
       return { message: `${has}, and a Raft partition holds ${keysMax}`, retryMs: RETRY_MS };

@@ -3,9 +3,14 @@ import { expect, it } from "@jest/globals";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
+import { simulate } from "#controllers/runtime/testing/index.ts";
 import { checkSpec, checkTransition } from "#workloads/core/grid/meta/index.ts";
 
+import { INVARIANTS } from "../invariants/index.ts";
+import { oaasSimulation } from "../oaas.ts";
 import { PARTITIONS, runNotes } from "../world/notes.ts";
+import type { Classes } from "../world/shop.ts";
+import { applyShop, collectionOf, served, told } from "../world/shop.ts";
 
 it.each([1, 2, 3, 4])("converts every partition and adds replicas, seed %d", async (seed) => {
   await runNotes({ seed, shape: { nodes: 1 } }, async (notes) => {
@@ -38,3 +43,44 @@ it.each([1, 2, 3, 4])("converts every partition and adds replicas, seed %d", asy
     expect(reasons).toEqual(expect.arrayContaining(["Converting", "Converted"]));
   });
 });
+
+const BASIC: Classes = { A: { partitions: 3 }, B: {} };
+
+it.each<[string, Classes, RegExp]>([
+  ["removed", BASIC, /^absent/],
+  ["replaced by Basic", { A: { shardType: "Basic" }, B: {} }, /^True Invalid .*set Raft/],
+])(
+  "converts all classes of a grid although the edit is %s midway",
+  async (_, reverted, stalled) => {
+    const { violations } = await simulate(
+      oaasSimulation({
+        seed: 1,
+        // The children of a refused package go on changing here.
+        invariants: INVARIANTS.filter(({ name }) => name !== "refused-untouched"),
+        async script(world) {
+          const { clock } = world.sim;
+          const classes = () => served(world)?.grid?.classes.map(({ spec }) => spec) ?? [];
+          const isMarked = (): boolean => classes()[0]?.partitions[0]?.founders.length === 1;
+          applyShop(world, BASIC);
+          await clock.advance(60_000);
+          applyShop(world, { ...BASIC, B: { shardType: "Raft", replicas: 3 } });
+          for (let passedMs = 0; !isMarked() && passedMs < 120_000; passedMs += 100) {
+            await clock.advance(100);
+          }
+          await clock.advance(1_000);
+          expect(told(world, "Converting", "A")).toMatch(/^True Converting 0 of 3/);
+          expect(told(world, "Reconciling", "grid")).toMatch(/^True Converting class shop/);
+
+          applyShop(world, reverted);
+          await clock.advance(120_000);
+          expect(told(world, "Stalled")).toMatch(stalled);
+          expect(classes().map((spec) => spec?.shardType)).toEqual(["Raft", "Raft"]);
+          for (const name of ["A", "B"]) {
+            expect(collectionOf(world, name)?.status?.copies).toBe("3/3");
+          }
+        },
+      }),
+    );
+    expect(violations).toEqual([]);
+  },
+);

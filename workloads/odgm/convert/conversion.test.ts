@@ -1,0 +1,158 @@
+// A conversion on the real engine in memory: what the records are afterwards, also after a power
+// failure, and what blocks it. Calls are tested in test/conformance/odgm/conversion*.test.ts.
+import { expect, it } from "@jest/globals";
+
+import { seededRng } from "#api/base/testing/seeded-rng.ts";
+import { ConversionState } from "#api/gen/oaas-admin_pb.ts";
+import type { Store } from "#workloads/core/grid/store/index.ts";
+import {
+  objectKey,
+  rememberedKey,
+  shardKey,
+  StoreError,
+} from "#workloads/core/grid/store/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
+import type { MemoryBackend } from "#workloads/platform/kv/testing/memory-engine.ts";
+import {
+  crashed,
+  memoryBackend,
+  openMemoryEngine,
+} from "#workloads/platform/kv/testing/memory-engine.ts";
+import { VirtualTimers } from "#workloads/platform/kv/testing/virtual-timers.ts";
+import { silentLogger } from "#workloads/platform/log/index.ts";
+
+import { stateRanges, withNumber } from "../raft/keys.ts";
+import { decodeStateRecord, GroupState } from "../raft/state.ts";
+import { BasicShard } from "../shards/basic/basic-shard.ts";
+import { IDEMPOTENCY_TTL_MS } from "../shards/basic/idempotency-records.ts";
+import { decodeSealed, readSessions } from "../shards/raft/raft-records.ts";
+import type { WriteOutcome } from "../shards/shard.ts";
+import { Committer } from "../storage/committer.ts";
+import type { ConversionHost } from "./conversion.ts";
+import { Conversion } from "./conversion.ts";
+
+const NUMBER = 3;
+/** More keys than one commit rewrites. */
+const KEYS = 1_500;
+
+async function openPartition(backend: MemoryBackend) {
+  const opened = await openMemoryEngine(backend, { timers: new VirtualTimers() });
+  if (opened.kind === "damaged") throw new Error(opened.message);
+  const store: Store = opened.engine;
+  const observer = { committed: () => undefined };
+  const committer = new Committer(store, { observer, log: silentLogger });
+  const shard = new BasicShard({
+    partition: 0,
+    number: NUMBER,
+    incarnation: "i",
+    store,
+    committer,
+  });
+  const host: ConversionHost = {
+    store,
+    committer,
+    hasher: xxh3,
+    incarnation: "i",
+    log: silentLogger,
+    allowExtendedFormat: () => Promise.resolve(),
+    onChange: () => undefined,
+  };
+  return { store, committer, shard, host };
+}
+
+type Partition = Awaited<ReturnType<typeof openPartition>>;
+
+function write({ shard }: Partition, key: string): Promise<WriteOutcome> {
+  const sets = [{ key: "k", value: Uint8Array.of(1) }];
+  const identity = { kind: "key" as const, key, fingerprint: "f", slot: 1 };
+  const asked = { kind: "mutate" as const, id: key, sets, deletes: [], create: true };
+  return new Promise((done) => shard.write(asked, { mayGrow: true, view: false, identity }, done));
+}
+
+async function filled(backend: MemoryBackend, keys: number): Promise<Partition> {
+  const partition = await openPartition(backend);
+  await Promise.all(Array.from({ length: keys }, (_, at) => write(partition, `key-${at}`)));
+  return partition;
+}
+
+/** The store with some methods replaced. */
+function storeWith(store: Store, changes: Partial<Store>): Store {
+  return {
+    get: (key) => store.get(key),
+    scan: (range, options) => store.scan(range, options),
+    commit: (writes, options) => store.commit(writes, options),
+    usage: () => store.usage(),
+    close: () => store.close(),
+    ...changes,
+  };
+}
+
+/** Runs a conversion until it is blocked, and returns the reason. */
+async function obstacleOf({ shard, host }: Partition, changes: Partial<ConversionHost>) {
+  const onChange = (): void => {
+    if (shard.conversion?.state === ConversionState.BLOCKED) conversion.close();
+  };
+  const conversion = new Conversion({ ...host, ...changes, onChange }, shard);
+  await conversion.run(() => shard);
+  return shard.conversion?.message;
+}
+
+/** Size and digest as the receiver of a snapshot computes them. */
+function receivedSum({ store, committer }: Partition) {
+  const options = { store, committer, hasher: xxh3, isVoid: true, seal: undefined };
+  const copy = new GroupState({ ...options, number: NUMBER + 1 });
+  const [, ...items] = stateRanges(NUMBER).flatMap((range) => [...store.scan(range)]);
+  for (const { key, value } of items) copy.set(withNumber(key, copy.number), value);
+  return { bytes: copy.bytes, digest: copy.digest };
+}
+
+it.each([0, 1, 2])("continues after a power failure that follows %d commits", async (commits) => {
+  const backend = memoryBackend();
+  const before = await filled(backend, KEYS);
+  const expiresAtMs = before.store.get(rememberedKey(NUMBER, "key-0"))?.expiresAtMs ?? 0;
+  const { appliedIndex, nowMs } = before.shard;
+  let left = commits;
+  const commit: Store["commit"] = async (writes, options) => {
+    if (left === 0) throw new Error("no power");
+    left -= 1;
+    // The first commit has reached the disk; the second may be lost.
+    await before.store.commit(writes, left === commits - 1 ? {} : options);
+  };
+  const store = storeWith(before.store, { commit });
+  expect(await obstacleOf(before, { store })).toMatch(/^writes stay paused: .*no power/);
+
+  const after = await openPartition(crashed(backend, seededRng(commits)));
+  const conversion = new Conversion(after.host, after.shard);
+  expect(after.shard.gate.isClosed).toBe(commits > 0);
+  await conversion.run(() => after.shard);
+  const record = decodeStateRecord(after.store.get(shardKey(NUMBER))?.value ?? new Uint8Array());
+  expect(record).toMatchObject({ applied: appliedIndex + 1, ...receivedSum(after) });
+  expect(decodeSealed(record.sealed).objects).toBe(KEYS);
+  expect(decodeSealed(record.sealed).timeMs).toBeGreaterThanOrEqual(nowMs);
+  const source = { number: NUMBER, scan: after.store.scan.bind(after.store) };
+  const keys = new Map(readSessions(source, 0).keys);
+  expect(keys.size).toBe(KEYS);
+  expect(keys.get("key-0")?.atMs).toBe(expiresAtMs - IDEMPOTENCY_TTL_MS);
+  expect([...keys.keys()].filter((key) => after.store.get(rememberedKey(NUMBER, key)))).toEqual([]);
+});
+
+it("leaves a partition with more keys than Raft holds in service", async () => {
+  const partition = await filled(memoryBackend(), 3);
+  expect(await obstacleOf(partition, { keysMax: 2 })).toContain("3 idempotency keys");
+  expect((await write(partition, "more")).kind).toBe("done");
+});
+
+it("leaves a partition with a damaged record in service", async () => {
+  const partition = await filled(memoryBackend(), 3);
+  const damaged = Buffer.from(objectKey(NUMBER, "key-2"));
+  const store = storeWith(partition.store, {
+    *scan(range, options) {
+      for (const item of partition.store.scan(range, options)) {
+        if (damaged.equals(item.key)) throw new StoreError("STORE_DAMAGED", "wrong checksum");
+        yield item;
+      }
+    },
+  });
+  expect(await obstacleOf(partition, { store })).toContain("wrong checksum");
+  expect((await write(partition, "more")).kind).toBe("done");
+});
