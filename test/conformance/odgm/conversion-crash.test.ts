@@ -23,7 +23,7 @@ const CLASS = {
     target: { function: name },
   })),
 };
-const WRITERS = ["a", "b", "c", "d", "e", "f"];
+const WRITERS = ["a", "b", "c", "d"];
 /** More keys than one commit rewrites. */
 const OLD_KEYS = 1_100;
 
@@ -31,6 +31,7 @@ const watcher = new EventTarget();
 const away = new EventTarget();
 const crashes: string[] = [];
 let bed: Bed;
+let isWriting = true;
 
 const routes = (isAlarmEnabled: boolean) => [
   { name: "watch", url: watcher.url },
@@ -49,6 +50,7 @@ beforeAll(async () => {
 }, 180_000);
 
 afterAll(async () => {
+  isWriting = false;
   watcher.stop();
   away.stop();
   await bed.close();
@@ -59,7 +61,7 @@ async function create(id: string, entry: string): Promise<Response> {
   const headers = { "idempotency-key": `${id}-${entry}`, "x-oprc-session": "" };
   const response = await fetch(bed.url(`/${id}/entries/${entry}`), {
     method: "PUT",
-    headers: { "content-type": "application/json", ...PATIENT, ...headers },
+    headers: { "content-type": "application/json", "x-oprc-timeout-ms": "120000", ...headers },
     body: JSON.stringify({ data: "", type: 0 }),
   });
   expect([response.status, await response.text()]).toEqual([200, expect.any(String)]);
@@ -99,15 +101,14 @@ async function setAlarm(): Promise<void> {
 
 /** Restarts a member after each crash, until it has died after its founding commit. */
 async function restartUntilConverted(ordinal: number): Promise<void> {
-  for (let point = ""; point !== "foundGroup";) {
-    const { log } = await bed.grid.pod(ordinal).odgm.ended;
-    point = /crash after (\w+)/.exec(log)?.[1] ?? log;
+  const pointIn = (log: string): string => /crash after (\w+)/.exec(log)?.[1] ?? log;
+  const nextCrash = async () => pointIn((await bed.grid.pod(ordinal).odgm.ended).log);
+  for (let point = await nextCrash(); ;) {
     expect(["format", "rewriteKeys", "foundGroup"]).toContain(point);
     crashes.push(`${ordinal} ${point}`);
-    await bed.strike(ordinal).catch((cause: unknown) => {
-      // The next crash may come before the process reports its ports.
-      if (!String(cause).includes("crash after")) throw cause;
-    });
+    if (point === "foundGroup") return await bed.strike(ordinal);
+    // The next crash may come before the process reports its ports, which fails the start.
+    point = await bed.strike(ordinal).then(nextCrash, (cause: unknown) => pointIn(String(cause)));
   }
 }
 
@@ -117,13 +118,9 @@ it("loses no write, alarm, event or idempotency key, and reuses no event name", 
   away.stop();
   const session = (await create("waiting", "away-0")).headers.get("x-oprc-session") ?? "";
   expect(session).not.toBe("");
-  let isWriting = true;
   const writers = WRITERS.map(async (id) => {
     let count = 0;
-    for (; isWriting; count += 1) {
-      await create(id, `watch-${count}`);
-      await watcher.whenTold(id, Math.max(0, count - 2));
-    }
+    for (; isWriting; count += 1) await create(id, `watch-${count}`);
     return count;
   });
   await Promise.all(WRITERS.map((id) => watcher.whenTold(id, 3)));

@@ -145,13 +145,17 @@ export class DurableMethods {
     isLate = false,
   ): Uint8Array | GrpcFailure | undefined {
     try {
-      const { collection, shard, object = "" } = call;
-      const isServed = collection.ownShards.includes(shard);
-      const stored = isServed ? this.#find(call) : undefined;
+      const { collection, id, object = "" } = call;
+      // A conversion to Raft replaces the shard while callers wait.
+      const shard = collection.ownShards.find(
+        ({ partition }) => partition === call.shard.partition,
+      );
+      const invocations = shard?.invocations;
+      const stored = invocations && this.#find({ invocations, id });
       if (stored !== undefined && stored.fingerprint !== fingerprint) return keyReused(call.id);
       if (attempted instanceof Uint8Array) return attempted;
       if (stored?.result !== undefined) return replayResult(stored.result);
-      if (!isServed) return continuesElsewhere(call);
+      if (shard === undefined) return continuesElsewhere(call);
       if (stored?.durable === undefined && attempted !== undefined) return attempted;
       if (isLate) return stored?.durable === undefined ? notStored(call) : stillRunning(call.id);
       const isHere = shard.lead.kind === "here" && !collection.refusalAt(shard, object);
@@ -177,7 +181,7 @@ export class DurableMethods {
     return true;
   }
 
-  #find({ invocations, id }: DurableCall): Invocation | undefined {
+  #find({ invocations, id }: Pick<DurableCall, "invocations" | "id">): Invocation | undefined {
     return findInvocation(invocations.reader, id, this.#host.time.clock.nowMs());
   }
 }
