@@ -33,15 +33,15 @@ const crashes: string[] = [];
 let bed: Bed;
 let isWriting = true;
 
-const routes = (isAlarmEnabled: boolean) => [
+const routes = () => [
   { name: "watch", url: watcher.url },
   { name: "away", url: away.url },
-  { name: "alarm", url: watcher.url, disabled: !isAlarmEnabled },
+  { name: "alarm", url: away.url },
 ];
 
 beforeAll(async () => {
   await Promise.all([watcher.start(), away.start()]);
-  const shape = { replicas: 1, partitions: 2, options: {}, routes: routes(false) };
+  const shape = { replicas: 1, partitions: 2, options: {}, routes: routes() };
   const resolvedClassJson = JSON.stringify(CLASS);
   bed = await Bed.make(3, { ...shape, shardType: "Basic", resolvedClassJson }, PROGRAM);
   for (const id of WRITERS) {
@@ -87,7 +87,7 @@ async function writeOldKeys(): Promise<bigint | undefined> {
   return version;
 }
 
-/** Queues a call of the disabled function, with the credential that an event has brought. */
+/** Queues a call of a function that is away, with the credential that an event has brought. */
 async function setAlarm(): Promise<void> {
   await create("first", "watch-0");
   const [event] = await watcher.whenTold("first", 1);
@@ -114,8 +114,8 @@ async function restartUntilConverted(ordinal: number): Promise<void> {
 
 it("loses no write, alarm, event or idempotency key, and reuses no event name", async () => {
   expect(await writeOldKeys()).toBe(BigInt(OLD_KEYS));
-  await setAlarm();
   away.stop();
+  await setAlarm();
   const session = (await create("waiting", "away-0")).headers.get("x-oprc-session") ?? "";
   expect(session).not.toBe("");
   const writers = WRITERS.map(async (id) => {
@@ -148,9 +148,8 @@ it("loses no write, alarm, event or idempotency key, and reuses no event name", 
   expect((await fetch(bed.url("/waiting"), { headers })).status).toBe(200);
 
   await away.start();
-  bed.expander.want({ routes: routes(true) });
   await waitUntil(() => away.about("away", "waiting").length > 0, soon("the waiting event"));
-  await waitUntil(() => watcher.about("alarm").length > 0, soon("the alarm"));
+  await waitUntil(() => away.about("alarm").length > 0, soon("the alarm"));
   const total = 1 + counts.reduce((sum, count) => sum + count);
   const changes = () =>
     new Set(watcher.about("watch").map(({ info }) => `${info?.source_object_id} ${info?.key}`));

@@ -78,6 +78,9 @@ it.each<[string, Classes, RegExp]>([
           for (const name of ["A", "B"]) {
             expect(collectionOf(world, name)?.status?.copies).toBe("3/3");
           }
+          applyShop(world, { ...BASIC, B: { shardType: "Raft" } });
+          await clock.advance(60_000);
+          expect(told(world, "Ready")).toMatch(/^True/);
         },
       }),
     );
