@@ -130,11 +130,8 @@ describe("a grid", () => {
 
   it("refuses a class whose own claims were retained", async () => {
     await run(async (world, put) => {
-      applyShop(world, { A: {} });
-      world.sim.server.userPatch(PACKAGES, SHOP, {
-        spec: { deployments: [{ name: "a", class: "A" }] },
-      });
-      await world.sim.clock.advance(60_000);
+      await put({ A: { hasOwnPods: true } });
+      expect(claims(world)).toBe(1);
       await deleteShop(world);
       applyShop(world, { A: {} });
       await world.sim.clock.advance(60_000);
@@ -190,7 +187,7 @@ describe("a grid", () => {
 });
 
 describe.each(["Basic", "Raft"] as const)("a grid of %s under faults", (shardType) => {
-  const seeds = Array.from({ length: Number(process.env["GRID_SEEDS"] ?? 6) }, (_, at) => at + 1);
+  const seeds = Array.from({ length: 6 }, (_, at) => at + 1);
 
   it.each(seeds)("settles and keeps every retained class, seed %d", async (seed) => {
     const usual = oaasSimulation({ seed });

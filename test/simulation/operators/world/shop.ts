@@ -16,7 +16,10 @@ export const SHOP = { namespace: NAMESPACE, name: "shop" };
 
 /** The deployments, by the name of their class. */
 export type Classes = Readonly<
-  Record<string, Partial<OPackageDeployment> & { readonly state?: "Disabled" }>
+  Record<
+    string,
+    Partial<OPackageDeployment> & { readonly state?: "Disabled"; readonly hasOwnPods?: true }
+  >
 >;
 
 /** Creates or changes the package. */
@@ -24,10 +27,10 @@ export function applyShop({ sim }: World, classes: Classes): void {
   const entries = Object.entries(classes);
   const spec = {
     classes: entries.map(([name, { state }]) => ({ name, ...(state && { state }) })),
-    deployments: entries.map(([name, { state: _state, ...deployment }]) => ({
+    deployments: entries.map(([name, { state: _state, hasOwnPods, ...deployment }]) => ({
       name: name.toLowerCase(),
       class: name,
-      grid: "main",
+      ...(hasOwnPods ? {} : { grid: "main" }),
       ...deployment,
     })),
   };
