@@ -20,7 +20,7 @@ import { addService, startGrpcServer } from "#workloads/platform/grpc/index.ts";
 import type { Admit, ClassTrust } from "./admission.ts";
 import { Admission } from "./admission.ts";
 import type { Caller } from "./caller.ts";
-import { FunctionError, isUndecided } from "./errors.ts";
+import { FunctionError, isUndecided, needsRollout } from "./errors.ts";
 import { runFor } from "./call-context.ts";
 
 /** One call of a function. */
@@ -135,7 +135,10 @@ async function invoke(
   const handler = Object.hasOwn(handlers, call.function) ? handlers[call.function] : handlers["*"];
   try {
     if (handler === undefined) {
-      throw new FunctionError("INVALID_REQUEST", `there is no function "${call.function}" here`);
+      const text = `there is no function "${call.function}" here`;
+      // INVALID_REQUEST would end a durable call whose steps another version has begun.
+      if (call.durable !== undefined) throw needsRollout(text);
+      throw new FunctionError("INVALID_REQUEST", text);
     }
     const answer = await handler(call);
     const response: MessageInitShape<typeof InvocationResponseSchema> = {

@@ -9,6 +9,10 @@ const MACHINE = "workloads/odgm/shards/raft/raft-machine.ts";
 const inInvocations = testsOf("workloads/core/grid/invocations/state-machine.test.ts");
 const inMachine = testsOf("workloads/odgm/shards/raft/raft-machine.test.ts");
 const inDurable = testsOf("workloads/core/grid/invocations/durable-calls.test.ts");
+const FENCE = "workloads/odgm/shards/raft/start-fence.ts";
+const inMover = testsOf("workloads/odgm/moves/slot-mover.test.ts");
+const inQueued = testsOf("workloads/odgm/shards/queued-calls.test.ts");
+const QUEUED = "a queued call of a moving object";
 const AGAIN = "an invocation that comes again";
 const LEAVES = inMachine(
   "an invocation that is remembered leaves what it has written with its result, by the newest " +
@@ -73,7 +77,7 @@ export const INVOCATION_MUTANTS: readonly Mutant[] = [
     id: "steps-move-before-the-cut-over",
     breaks: "the steps of a call that ends during a move stay at the target",
     file: INVOCATIONS,
-    find: "return isDurableRecord(key, value) ? { last: slot } : slot;",
+    find: "return key[5] === WAITING || isDurableRecord(key, value) ? { last: slot } : slot;",
     replace: "return slot;",
     killers: [
       inDurable("when its slot moves, a durable call is copied with its steps after the cut-over"),
@@ -88,5 +92,49 @@ export const INVOCATION_MUTANTS: readonly Mutant[] = [
     killers: [
       inDurable("when its slot moves, a durable call stays at the source until it is forgotten"),
     ],
+  },
+  {
+    id: "start-follows-a-proposed-cut-over",
+    breaks: "a send that is queued just before the cut-over of its Raft slot is lost",
+    file: FENCE,
+    find: "this.#proposed.add(cutOver);",
+    replace: "",
+    killers: [inMover(`${QUEUED} arrives if it starts when the cut-over is proposed`)],
+  },
+  {
+    id: "start-follows-an-applied-cut-over",
+    breaks: "a send that starts before its Raft slot has arrived is lost",
+    file: FENCE,
+    find: "if (ledger.isOnItsWay(slot)) return true;",
+    replace: "",
+    killers: [inMover(`${QUEUED} arrives if it starts when the cut-over is applied`)],
+  },
+  {
+    id: "basic-deletes-a-moving-call",
+    breaks: "a send that starts before its Basic slot has arrived is lost",
+    file: "workloads/odgm/shards/basic/basic-invocations.ts",
+    find: " && !host.isOnItsWay(place);",
+    replace: ";",
+    killers: [inQueued("a Basic shard keeps a queued call until the target of its slot serves")],
+  },
+  {
+    id: "waiting-index-moves-before-the-cut-over",
+    breaks: "an alarm that is postponed during a move fires at its old time",
+    file: INVOCATIONS,
+    find: "return key[5] === WAITING || ",
+    replace: "return ",
+    killers: [
+      inMover(
+        `${QUEUED} is not started at the target if it was cancelled or postponed during the copy`,
+      ),
+    ],
+  },
+  {
+    id: "moved-calls-stay-at-the-source",
+    breaks: "an alarm fires at an old time when its slot has come back",
+    file: "workloads/odgm/moves/slot-mover.ts",
+    find: "await this.#deleteMovedCalls();",
+    replace: "",
+    killers: [inMover(`${QUEUED} does not stay at the source, to which its slot may return`)],
   },
 ];

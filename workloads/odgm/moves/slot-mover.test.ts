@@ -12,10 +12,12 @@ import { CollectionSpecSchema, SlotMoveProgress, SlotMoveState } from "#api/gen/
 import { GroupMessageSchema } from "#api/gen/oaas-stream_pb.ts";
 import type { StoredEvent } from "#workloads/core/grid/events/index.ts";
 import { rulesText } from "#workloads/core/grid/events/index.ts";
+import { findInvocation, queuedInvocationsAfter } from "#workloads/core/grid/invocations/index.ts";
 import { decodeMoveCommand, encodeMoveOutcome, slotSet } from "#workloads/core/grid/moves/index.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 import { FEATURE_LEVEL } from "#workloads/core/grid/raft/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
+import type { LaterCall } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { OnReply, StreamCall } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
@@ -376,5 +378,81 @@ describe("slots", () => {
     town.running.delete(last);
     town.start(last, FEATURE_LEVEL);
     await town.reach(SlotMoveProgress.COPIED);
+  });
+});
+
+describe("a queued call of a moving object", () => {
+  const id = IDS.find((one) => moves(slotOf(xxh3, one))) ?? "";
+  const request = utf8Encode("call");
+  const ignore = (): void => undefined;
+
+  /** A town whose source accepts queued calls. */
+  async function prepared() {
+    const town = new Town(3);
+    await led(town);
+    const source = town.shard(0);
+    assert(source !== undefined, "a leader");
+    await town.grid.time.until(() => source.slots.mayReplace(), "the level of queued calls");
+    const queue = (later: readonly LaterCall[]): void => {
+      const write = { kind: "mutate" as const, id, sets: [], deletes: [], create: true };
+      source.write({ ...write, terms: { later } }, OPTIONS, ignore);
+    };
+    return { town, source, queue };
+  }
+
+  /** The names of the calls that a partition will start at the time that their record has. */
+  function queuedAt(town: Town, partition: number): readonly string[] {
+    const reader = town.shard(partition)?.invocations.reader;
+    assert(reader !== undefined, "a leader");
+    return queuedInvocationsAfter(reader, undefined, 1_000).map((listed) => {
+      const isRight = findInvocation(reader, listed.id, 0)?.atMs === listed.atMs;
+      return `${listed.id.split(" ").at(-1)}${isRight ? "" : " (stale)"}`;
+    });
+  }
+
+  it.each(["proposed", "applied"])("arrives if it starts when the cut-over is %s", async (when) => {
+    const { town, source, queue } = await prepared();
+    const command = { kind: "start" as const, id: `later ${id} send`, atMs: 0 };
+    const start = (): void => source.invocations.run({ command, place: id }, ignore);
+    const run = source.slots.run.bind(source.slots);
+    source.slots.run = (move, done) => {
+      const isCutOver = move.kind === "cut-over";
+      if (isCutOver) queue([{ name: "send", afterMs: 0, request }]);
+      run(move, (outcome) => {
+        if (isCutOver && when === "applied") start();
+        done(outcome);
+      });
+      if (isCutOver && when === "proposed") start();
+    };
+    queue([{ name: "first", afterMs: 0, request }]);
+    await town.grid.time.pass(100);
+    town.say(SlotMoveState.CUT_OVER);
+    await town.reach(SlotMoveProgress.CLEANED);
+    expect(queuedAt(town, 1)).toEqual(["first", "send"]);
+  });
+
+  it("is not started at the target if it was cancelled or postponed during the copy", async () => {
+    const { town, queue } = await prepared();
+    queue(["cancelled", "postponed"].map((name) => ({ name, afterMs: 60_000, request })));
+    await town.grid.time.pass(100);
+    town.say(SlotMoveState.COPYING);
+    await town.reach(SlotMoveProgress.COPIED);
+    queue([
+      { name: "cancelled", afterMs: 0, request: undefined },
+      { name: "postponed", afterMs: 600_000, request },
+    ]);
+    await town.grid.time.pass(100);
+    town.say(SlotMoveState.CUT_OVER);
+    await town.reach(SlotMoveProgress.CLEANED);
+    expect(queuedAt(town, 1)).toEqual(["postponed"]);
+  });
+
+  it("does not stay at the source, to which its slot may return", async () => {
+    const { town, queue } = await prepared();
+    queue(Array.from({ length: 200 }, (_, at) => ({ name: `${at}`, afterMs: 60_000, request })));
+    await town.grid.time.pass(100);
+    town.say(SlotMoveState.CUT_OVER);
+    await town.reach(SlotMoveProgress.CLEANED);
+    expect([queuedAt(town, 0).length, queuedAt(town, 1).length]).toEqual([0, 200]);
   });
 });

@@ -4,6 +4,8 @@ import type { SlotMove } from "#api/gen/oaas-admin_pb.ts";
 import { SlotMoveProgress, SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
 import type { OutboxCommand, StoredEvent } from "#workloads/core/grid/events/index.ts";
 import { eventRanges, readEvents } from "#workloads/core/grid/events/index.ts";
+import type { ListedInvocation } from "#workloads/core/grid/invocations/index.ts";
+import { findInvocation, queuedInvocationsAfter } from "#workloads/core/grid/invocations/index.ts";
 import type {
   MoveCommand,
   MoveOutcome,
@@ -37,6 +39,8 @@ const ROUNDS_MAX = 100;
 const ROUND_PAUSE_MS = 50;
 /** The page size for deleting the source's pending events of the moved slots. */
 const EVENTS_MAX = 1_000;
+/** The page size for deleting the source's queued calls of the moved slots, one command each. */
+const CALLS_MAX = 128;
 /** The pause between two `clean` commands, which leaves room in the log for client writes. */
 const CLEAN_PAUSE_MS = 2;
 
@@ -237,6 +241,7 @@ class MoveAttempt {
       await this.#activateTarget();
     }
     slots.watch(undefined);
+    await this.#deleteMovedCalls();
     await this.#clean();
     log.info("slots have moved", { chain: this.#chain, parts: this.#partsSent });
   }
@@ -311,6 +316,39 @@ class MoveAttempt {
       this.#context.events.run(command, (failure) => {
         if (failure === undefined) resolve();
         else reject(failure);
+      });
+    });
+  }
+
+  /**
+   * Deletes the queued calls of the moved slots at the source. If an alarm stayed until its time and
+   * its slot came back before, it would fire although it was cancelled or postponed meanwhile.
+   */
+  async #deleteMovedCalls(): Promise<void> {
+    const { slots } = this.#context;
+    const isMoving = slotSet(this.#move.slots);
+    for (let after: ListedInvocation | undefined; ;) {
+      this.#assertActive();
+      const page = queuedInvocationsAfter(slots.reader, after, CALLS_MAX);
+      const moved = page.filter(({ slot }) => isMoving(slot));
+      await Promise.all(moved.map((call) => this.#deleteMovedCall(call)));
+      if (page.length < CALLS_MAX) return;
+      after = page.at(-1);
+      await this.#yieldTurn();
+    }
+  }
+
+  #deleteMovedCall({ id, atMs }: ListedInvocation): Promise<void> {
+    const { invocations } = this.#context.shard;
+    // The time is irrelevant: a queued call does not expire.
+    const call = invocations && findInvocation(invocations.reader, id, 0);
+    if (invocations === undefined || call === undefined) return Promise.resolve();
+    const place = call.object === "" ? id : call.object;
+    return new Promise((resolve, reject) => {
+      // See `deleteMovedInvocation`: the command deletes the call and is refused.
+      invocations.run({ command: { kind: "start", id, atMs }, place }, (outcome) => {
+        if (outcome instanceof GrpcFailure && outcome.code !== "WRONG_PARTITION") reject(outcome);
+        else resolve();
       });
     });
   }

@@ -1,6 +1,7 @@
 // Calls of durable functions in a partition's state machine, command by command.
 import { describe, expect, it } from "@jest/globals";
 
+import { assert } from "#api/base/index.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import {
   DURABLE_RETRY_MS,
@@ -111,6 +112,26 @@ describe("a durable call", () => {
     expect(partition.call).toMatchObject({ state: "ended", atMs: 10_000, result: paid });
   });
 
+  it("keeps the rest of its day of retries over an interruption of a week", () => {
+    const partition = running();
+    const dueMs = (partition.nowMs += DURABLE_RETRY_MS / 2);
+    partition.run({ kind: "retry", id: "a", attempt: 1, dueMs });
+    partition.nowMs += 7 * DURABLE_RETRY_MS;
+    partition.run({ ...start, atMs: dueMs });
+    partition.run({ ...start, atMs: partition.nowMs });
+    expect(partition.due).toEqual([{ id: "a", atMs: partition.nowMs, object: "cart" }]);
+    const { durable } = partition.call ?? {};
+    assert(durable?.acceptedAtMs === 10_000, "the keys of its steps stay");
+    const planAfter = (ms: number): string =>
+      planRetry({ ...durable, attempt: 3, mayGiveUp: true }, partition.nowMs + ms, {
+        next: () => 1,
+      }).kind;
+    expect([DURABLE_RETRY_MS / 2 - 1, DURABLE_RETRY_MS / 2].map(planAfter)).toEqual([
+      "retry",
+      "give-up",
+    ]);
+  });
+
   it("leaves only an ordinary result when it ends", () => {
     const partition = running();
     partition.step(1, "charge", "r-1");
@@ -202,11 +223,24 @@ describe("when its slot moves, a durable call", () => {
 
   it("is not listed any more if it has ended before its slot came back", () => {
     const partition = running();
-    const [listed] = partition.kept.filter(({ key }) => key[5] === 19);
+    partition.step(1, "charge", "r-1");
+    const left = partition.kept.filter(({ key }) => key[5] !== 16);
     partition.run({ kind: "end", id: "a", attempt: 1, result: paid });
-    partition.records.set(listed?.key ?? new Uint8Array(), listed?.value);
+    for (const { key, value } of left) partition.records.set(key, value);
     expect(partition.run({ ...start, atMs: 10_000 })).toEqual({ kind: "superseded" });
-    expect(partition.due).toEqual([]);
+    expect([partition.due, partition.steps()]).toEqual([[], []]);
+  });
+
+  it("keeps one due time and its steps if it was retried before its slot came back", () => {
+    const partition = running();
+    partition.step(1, "charge", "r-1");
+    const left = partition.kept.filter(({ key }) => key[5] === 19);
+    partition.run({ kind: "retry", id: "a", attempt: 1, dueMs: 20_000 });
+    for (const { key, value } of left) partition.records.set(key, value);
+    partition.run({ ...start, atMs: 10_000 });
+    partition.nowMs = 20_000;
+    expect(partition.due).toEqual([{ id: "a", atMs: 20_000, object: "cart" }]);
+    expect(partition.steps()).toEqual(["charge=r-1"]);
   });
 
   it("is recognized in each of its records, until it has ended", () => {
@@ -242,8 +276,7 @@ describe("after an attempt", () => {
     [500, DURABLE_RETRY_MS, true, { kind: "give-up" }],
     [1, DURABLE_RETRY_MS, false, { kind: "retry", dueMs: DURABLE_RETRY_MS + 200 }],
   ])("failure %d at %d ms is planned with backoff for a day", (attempt, nowMs, mayGiveUp, want) => {
-    expect(planRetry({ acceptedAtMs: 0, attempt, mayGiveUp }, nowMs, { next: () => 1 })).toEqual(
-      want,
-    );
+    const failed = { acceptedAtMs: 0, interruptedMs: 0, attempt, mayGiveUp };
+    expect(planRetry(failed, nowMs, { next: () => 1 })).toEqual(want);
   });
 });

@@ -10,6 +10,7 @@ export {
   isDurableRecord,
   isInvocationRecord,
   limitResultSize,
+  queuedInvocationsAfter,
   runInvocation,
   slotOfInvocationRecord,
   waitingInvocations,

@@ -2,9 +2,9 @@
 //
 //   state u8 | slot varint | fingerprint | function | object | ttlMs varint | atMs varint |
 //   attempt varint | expiresAtMs varint, 0 if none | work { form u8 | request? } |
-//   result { form u8 | ... } | acceptedAtMs varint? | depth varint?
+//   result { form u8 | ... } | acceptedAtMs varint? | depth varint? | interruptedMs varint?
 //
-// The last two fields belong to a pending call of a durable function. Its state has DURABLE_FLAG,
+// The last three fields belong to a pending call of a durable function. Its state has DURABLE_FLAG,
 // which older releases reject.
 import { assert } from "#api/base/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
@@ -62,6 +62,8 @@ export interface DurableOrigin {
   readonly acceptedAtMs: number;
   /** Length of the chain of events that caused the call; 0 for a client's. */
   readonly depth: number;
+  /** Time in which the call could not be attempted. It extends the day of retries. */
+  readonly interruptedMs: number;
 }
 
 /** The record that a partition stores for one invocation. */
@@ -106,6 +108,7 @@ export function encodeInvocation(invocation: Invocation): Uint8Array {
   if (durable !== undefined) {
     writer.varint(durable.acceptedAtMs);
     writer.varint(durable.depth);
+    writer.varint(durable.interruptedMs);
   }
   return writer.finish();
 }
@@ -124,7 +127,7 @@ export function decodeInvocation(bytes: Uint8Array): Invocation {
   const work = readWork(reader);
   const result = readResult(reader);
   const durable = isDurableInvocation(bytes)
-    ? { acceptedAtMs: reader.varint(), depth: reader.varint() }
+    ? { acceptedAtMs: reader.varint(), depth: reader.varint(), interruptedMs: reader.varint() }
     : undefined;
   assert(!reader.failed && reader.remaining === 0, "an invocation that is whole");
   return { ...head, state, slot, atMs, attempt, expiresAtMs, work, result, durable };

@@ -4,6 +4,8 @@ import { backoffMs } from "#api/base/index.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { DURABLE_RETRY_MS } from "#api/workload/durable.ts";
 
+import type { DurableOrigin } from "./invocation.ts";
+
 const BACKOFF = { baseMs: 200, maxMs: 300_000 };
 
 const FINAL_STATUSES: ReadonlySet<number | undefined> = new Set([
@@ -13,8 +15,7 @@ const FINAL_STATUSES: ReadonlySet<number | undefined> = new Set([
 ]);
 
 /** An attempt that has failed. */
-export interface FailedAttempt {
-  readonly acceptedAtMs: number;
+export interface FailedAttempt extends Pick<DurableOrigin, "acceptedAtMs" | "interruptedMs"> {
   /** Counts from 1. */
   readonly attempt: number;
   /** False if the failure says nothing about the call, which is then retried at any age. */
@@ -32,10 +33,11 @@ export function isFinalStatus(status: number | undefined): boolean {
 
 /** Plans the next attempt with exponential backoff and jitter, for DURABLE_RETRY_MS. */
 export function planRetry(
-  { acceptedAtMs, attempt, mayGiveUp }: FailedAttempt,
+  { acceptedAtMs, interruptedMs, attempt, mayGiveUp }: FailedAttempt,
   nowMs: number,
   rng: Pick<Rng, "next">,
 ): RetryPlan {
-  if (mayGiveUp && nowMs - acceptedAtMs >= DURABLE_RETRY_MS) return { kind: "give-up" };
+  const triedMs = nowMs - acceptedAtMs - interruptedMs;
+  if (mayGiveUp && triedMs >= DURABLE_RETRY_MS) return { kind: "give-up" };
   return { kind: "retry", dueMs: Math.ceil(nowMs + backoffMs(BACKOFF, attempt - 1, rng)) };
 }

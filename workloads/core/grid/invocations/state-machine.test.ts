@@ -174,5 +174,5 @@ it("every record of an invocation says with which slot it moves", () => {
     isInvocationRecord(key),
     slotOfInvocationRecord(key, value),
   ]);
-  expect(slots).toEqual(Array.from({ length: 4 }, () => [true, 9]));
+  expect(slots).toEqual([9, 9, 9, { last: 9 }].map((slot) => [true, slot]));
 });

@@ -42,6 +42,8 @@ export const INVOCATION_KINDS = {
 const TIME_DIGITS = 12;
 /** Most expired invocations that one command deletes. */
 const SWEPT_MAX = 32;
+/** A durable call that is overdue by this much was interrupted, for example by a restore. */
+const INTERRUPTED_MS = 3_600_000;
 
 /**
  * Applies an invocation command at time `nowMs`, after deleting some expired records. The caller
@@ -124,6 +126,22 @@ export function waitingInvocations(
   return found;
 }
 
+/** Lists up to `limit` queued invocations after `after` with their slots, whether due or not. */
+export function queuedInvocationsAfter(
+  reader: RecordReader,
+  after: ListedInvocation | undefined,
+  limit: number,
+): readonly (ListedInvocation & { readonly slot: number })[] {
+  const { start: first, end } = kindRange(reader.number, WAITING);
+  const start = after ? indexKey(reader.number, WAITING, after.atMs, `${after.id}\0`) : first;
+  const found = [];
+  for (const { key, value } of reader.scan({ start, end })) {
+    if (found.length === limit) break;
+    found.push({ ...parseIndexKey(key), slot: new ByteReader(value).varint() });
+  }
+  return found;
+}
+
 /** An entry of the index of durable calls. */
 export interface ListedDurableCall extends ListedInvocation {
   readonly object: string;
@@ -150,8 +168,9 @@ export function hasExpired(reader: RecordReader, nowMs: number): boolean {
 
 /**
  * Deletes the local records of a queued invocation whose slot has moved to another partition, so
- * that the local queue stops trying to start it. `start` does this for an ordinary invocation. A
- * durable call is copied after the cut-over, so it stays until a `forget` command.
+ * that the local queue stops trying to start it. `start` does this for an ordinary invocation, and
+ * `forget` for a durable call. Neither may be applied between the cut-over and the activation of
+ * the target, which may not have the records yet.
  */
 export function deleteMovedInvocation(command: InvocationCommand, writer: RecordWriter): void {
   if (command.kind === "forget") deleteQueued(command.id, writer);
@@ -188,14 +207,16 @@ export function bringsDurableCalls(command: MoveCommand): boolean {
 
 /**
  * Returns the slot with which a record moves; see `RecordSlots`. A move does not copy deletions, so
- * the records of a pending durable call move after the cut-over, when they cannot change any more.
+ * the waiting index and the records of pending durable calls move after the cut-over, when they
+ * cannot change any more. Otherwise the target would start an alarm that was cancelled or postponed
+ * during the copy.
  */
 export function slotOfInvocationRecord(
   key: Uint8Array,
   value: Uint8Array,
 ): number | { readonly last: number } {
   const slot = key[5] === INVOCATION ? slotOfInvocation(value) : new ByteReader(value).varint();
-  return isDurableRecord(key, value) ? { last: slot } : slot;
+  return key[5] === WAITING || isDurableRecord(key, value) ? { last: slot } : slot;
 }
 
 /** Stores a new invocation in the state `queued`, due at `atMs`. */
@@ -270,7 +291,7 @@ function accept(
     attempt: existing?.attempt ?? 0,
     expiresAtMs: undefined,
     result: undefined,
-    durable: { acceptedAtMs: nowMs, depth },
+    durable: { acceptedAtMs: nowMs, depth, interruptedMs: 0 },
   };
   putDurableIndexEntry(writer, id, call);
   if (begins) return beginAttempt(writer, id, call);
@@ -329,14 +350,36 @@ function start(
   nowMs: number,
 ): InvocationOutcome {
   const existing = findInvocation(writer, id, nowMs);
-  if (existing?.work !== undefined) return beginAttempt(writer, id, existing);
-  // The invocation has ended or was deleted. Its index entry can remain, because a slot move copies
-  // records but not later deletions, so the entry is removed here.
-  writer.set(indexKey(writer.number, WAITING, atMs, id), undefined);
-  // That of a durable call remains if its slot has left and come back before the `forget` command.
+  // A durable call leaves records behind if its slot goes and returns before the `forget` command.
   const durableKey = indexKey(writer.number, DURABLE_WAITING, atMs, id);
-  if (writer.get(durableKey) !== undefined) writer.set(durableKey, undefined);
+  const isPending = existing?.durable !== undefined;
+  if (!(isPending && existing.atMs === atMs) && writer.get(durableKey) !== undefined) {
+    writer.set(durableKey, undefined);
+    if (!isPending) deleteSteps(id, writer);
+  }
+  if (existing?.work !== undefined) {
+    return beginAttempt(writer, id, noteInterruption(writer, id, existing, nowMs));
+  }
+  // The invocation has ended or was deleted. Its index entry can remain after a slot move by an
+  // older release, which copies the entry but not its deletion.
+  writer.set(indexKey(writer.number, WAITING, atMs, id), undefined);
   return { kind: "superseded" };
+}
+
+/** Makes a long overdue durable call due now, and adds the delay to its time of retries. */
+function noteInterruption(
+  writer: RecordWriter,
+  id: string,
+  call: Invocation,
+  nowMs: number,
+): Invocation {
+  const { durable, atMs } = call;
+  if (durable === undefined || nowMs - atMs < INTERRUPTED_MS) return call;
+  const interruptedMs = durable.interruptedMs + nowMs - atMs;
+  const resumed = { ...call, atMs: nowMs, durable: { ...durable, interruptedMs } };
+  writer.set(indexKey(writer.number, DURABLE_WAITING, atMs, id), undefined);
+  putDurableIndexEntry(writer, id, resumed);
+  return resumed;
 }
 
 function beginAttempt(writer: RecordWriter, id: string, existing: Invocation): InvocationOutcome {

@@ -43,6 +43,8 @@ export interface BasicInvocationHost {
   whenDurable(done: () => void): void;
   /** Why what belongs to this object or id is not served here. */
   refusalAt(place: string): GrpcFailure | undefined;
+  /** See `SlotLedger.isOnItsWay`. */
+  isOnItsWay(place: string): boolean;
   isStale(object: string, token: ExclusiveToken): boolean;
   /** Carries the write out, with the next commit. */
   write(write: ObjectWrite, depth: number): WritePlan["kind"];
@@ -129,7 +131,8 @@ export class BasicInvocations implements ShardInvocations {
     const nowMs = systemClock.nowMs();
     const writer = this.#writer(written);
     const refusal = host.refusalAt(place);
-    if (refusal?.code === "WRONG_PARTITION") deleteMovedInvocation(command, writer);
+    const hasMoved = refusal?.code === "WRONG_PARTITION" && !host.isOnItsWay(place);
+    if (hasMoved) deleteMovedInvocation(command, writer);
     if (refusal !== undefined) return refusal;
     if (command.kind === "end" && !isCurrentAttempt(newest, command, nowMs)) {
       return { kind: "superseded" };

@@ -170,6 +170,7 @@ export class BasicShard implements Shard, CommitMember {
       add: (writes) => this.#add(writes),
       whenDurable: (done) => this.#committer.whenDurable(done),
       refusalAt: (place) => refusalOfMark(this.slots.markOf(place), this.partition),
+      isOnItsWay: (place) => this.slots.isOnItsWay(place),
       isStale: (object, token) => this.#tokens.isStale(object, token),
       write: (write, depth) => this.#plan(write, depth).kind,
       recordWritten: (key) => this.slots.watcher?.recordWritten(key),

@@ -53,6 +53,7 @@ import { RaftEvents } from "./raft-events.ts";
 import { RaftMachine } from "./raft-machine.ts";
 import { slotOfRecord } from "./raft-records.ts";
 import { refusalOf, refusalOfCommand } from "./raft-refusals.ts";
+import { StartFence } from "./start-fence.ts";
 
 /** What the class and the operator say about it. */
 export interface RaftShardSettings {
@@ -96,6 +97,7 @@ export class RaftShard implements Shard {
   private readonly machine = new RaftMachine();
   private readonly group: Group;
   private readonly source: ObjectSource;
+  private readonly starts: StartFence;
   private readonly behind = new Set<Behind>();
   private slotWatcher: SlotWatcher | undefined;
   private listener: ChangeListener | undefined;
@@ -117,6 +119,7 @@ export class RaftShard implements Shard {
       onChange: options.onChange,
     });
     this.source = timedSource(this.group, this.machine);
+    this.starts = new StartFence(this.group, this.machine.moves, this.partition);
     this.slots = this.makeSlots();
     this.events = new RaftEvents(this.group, this.machine.events, options.timers, (outcome) =>
       refusalOfCommand(outcome, this.at),
@@ -140,12 +143,15 @@ export class RaftShard implements Shard {
           );
           return;
         }
-        this.events.propose(encodeCommand({ kind: "invocation", ...ask }), 0, (outcome) => {
+        const data = encodeCommand({ kind: "invocation", ...ask });
+        const onOutcome = (outcome: CommandOutcome): void => {
           const decided = this.decided(outcome);
           if ("code" in decided) done(decided);
           else if (decided.kind === "invocation") done(decided.outcome);
           else done(this.refusalOfEffects(decided));
-        });
+        };
+        if (ask.command.kind !== "start") this.events.propose(data, 0, onOutcome);
+        else this.starts.pass(ask.place, () => group.propose(data, onOutcome), done);
       },
     };
   }
@@ -184,7 +190,9 @@ export class RaftShard implements Shard {
           done(this.releaseBefore("large objects are rejected"));
           return;
         }
+        const release = command.kind === "cut-over" ? this.starts.hold(command.id) : undefined;
         group.propose(encodeCommand({ kind: "move", command }), (outcome) => {
+          release?.();
           if (changesPlaces(command)) this.listener?.slotsChanged();
           const decided = this.decided(outcome);
           if ("code" in decided) done(decided);

@@ -1,0 +1,49 @@
+// Released images leave a pending durable call untouched, and this release then continues it.
+import { join } from "node:path";
+
+import { afterEach, describe, expect, it } from "@jest/globals";
+
+import { StoreState } from "#api/gen/oaas-admin_pb.ts";
+import { sourcesAt } from "#test/support/release-at.ts";
+import { RELEASES } from "#test/support/releases.ts";
+import { waitUntil } from "#test/support/wait.ts";
+
+import { ASYNC, DurableBed } from "./durable-bed.ts";
+import { eventually } from "./durable-function.ts";
+import { options } from "./members.ts";
+import { clearAll, ODGM_MAIN } from "./odgm-process.ts";
+
+afterEach(clearAll);
+
+describe.each(["Basic", "Raft"] as const)("a %s partition with a durable call", (shardType) => {
+  it.each(RELEASES)(
+    "is refused by %s",
+    async (commit) => {
+      const former = join(await sourcesAt(commit), "workloads", "odgm", "main.ts");
+      const program = { main: ODGM_MAIN };
+      const shop = await DurableBed.start({ shardType, members: 1, partitions: 1 }, program);
+      const restart = (main: string): Promise<void> => {
+        program.main = main;
+        return shop.strike(0);
+      };
+      const isRefused = async (): Promise<boolean> => {
+        const { storeState, shards } = await shop.bed.grid.pod(0).admin.getStatus({}, options);
+        if (shardType === "Basic") return storeState === StoreState.REFUSED;
+        return shards.some(({ message, leader }) => !leader && message.includes("newer release"));
+      };
+      try {
+        await shop.call("cart", { key: "r-1", headers: ASYNC });
+        await (await shop.fn.attempt("cart", 1)).record(shop.address(), "charge", "receipt");
+        await restart(former);
+        await waitUntil(isRefused, eventually("the refusal"));
+        await restart(ODGM_MAIN);
+        const second = await shop.fn.attempt("cart", 2);
+        expect(second.durable?.attempt).toBe(2);
+        expect(await second.steps(shop.address())).toEqual({ charge: "receipt" });
+      } finally {
+        shop.close();
+      }
+    },
+    120_000,
+  );
+});
