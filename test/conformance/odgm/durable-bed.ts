@@ -19,6 +19,7 @@ export interface CallOf {
   readonly payload?: string;
   readonly timeoutMs?: number;
   readonly headers?: Readonly<Record<string, string>>;
+  readonly options?: Readonly<Record<string, string>>;
   /** The ordinal of the member that is called. */
   readonly at?: number;
 }
@@ -52,7 +53,8 @@ export class DurableBed {
   call(objectId: string, of: CallOf = {}) {
     const { fn = "pay", key, payload = "", timeoutMs = 60_000, at } = of;
     const headers = { ...of.headers, ...(key === undefined ? {} : { "idempotency-key": key }) };
-    const request = { clsId: COLLECTION, fnId: fn, objectId, payload: Buffer.from(payload) };
+    const argument = { payload: Buffer.from(payload), options: { ...of.options } };
+    const request = { clsId: COLLECTION, fnId: fn, objectId, ...argument };
     const client = createGrpcClient(OprcFunction, { address: this.address(at) });
     return client.invokeObj(request, { timeoutMs, headers }).finally(() => client.close());
   }

@@ -118,6 +118,19 @@ describe.each([
   }, 90_000);
 });
 
+it("a protected class stores no durable call that brings its own macro flow", async () => {
+  const resolvedClassJson = JSON.stringify({ allow: {} });
+  const shop = await started({ shardType: "Basic", ...ONE, resolvedClassJson });
+  const credentials = new CallerCredentials(await shop.bed.grid.tls(MEMBER), systemClock);
+  const headers = {
+    [CALLER_HEADER]: credentials.issue(COLLECTION),
+    [PRINCIPAL_HEADER]: encodePrincipal(principalOf("login", "alice")),
+  };
+  shop.fn.onAttempt = (attempt) => attempt.answer();
+  const call = shop.call("cart", { headers, options: { "oaas-macro-run": "{}" } });
+  expect((await failureOf(call)).message).toContain("is reserved");
+}, 90_000);
+
 it("Mst refuses a durable call without running it", async () => {
   const shop = await started({ shardType: "Mst", ...ONE });
   expect(await failureOf(shop.call("cart"))).toMatchObject({

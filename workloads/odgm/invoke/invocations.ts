@@ -626,7 +626,9 @@ function checkProtectedRequest(fn: CollectionFunction, call: DataCall, object = 
   if (call.method === Method.INVOKE_FN && object !== "") {
     throw refuse("INVALID_REQUEST", "a call on the class must not name an object");
   }
-  if (call.respondAsync === true && fn.macro === "") refuseOwnFlow(call.request);
+  // A stored request may run when its function has become a macro.
+  const isStored = call.respondAsync === true || fn.durable;
+  if (isStored && fn.macro === "") refuseOwnFlow(call.request);
 }
 
 function hasWorkload(fn: CollectionFunction): boolean {

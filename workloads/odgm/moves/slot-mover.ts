@@ -321,8 +321,8 @@ class MoveAttempt {
   }
 
   /**
-   * Deletes the queued calls of the moved slots at the source. If an alarm stayed until its time and
-   * its slot came back before, it would fire although it was cancelled or postponed meanwhile.
+   * Deletes the queued calls of the moved slots at the source. Otherwise, if a slot came back, an
+   * alarm would fire that had been cancelled or postponed meanwhile.
    */
   async #deleteMovedCalls(): Promise<void> {
     const { slots } = this.#context;
