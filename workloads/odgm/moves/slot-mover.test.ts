@@ -412,8 +412,11 @@ describe("a queued call of a moving object", () => {
 
   it.each(["proposed", "applied"])("arrives if it starts when the cut-over is %s", async (when) => {
     const { town, source, queue } = await prepared();
-    const command = { kind: "start" as const, id: `later ${id} send`, atMs: 0 };
-    const start = (): void => source.invocations.run({ command, place: id }, ignore);
+    const start = (): void => {
+      const call = `later ${id} send`;
+      const atMs = findInvocation(source.invocations.reader, call, 0)?.atMs ?? 0;
+      source.invocations.run({ command: { kind: "start", id: call, atMs }, place: id }, ignore);
+    };
     const run = source.slots.run.bind(source.slots);
     source.slots.run = (move, done) => {
       const isCutOver = move.kind === "cut-over";
@@ -425,6 +428,8 @@ describe("a queued call of a moving object", () => {
       if (isCutOver && when === "proposed") start();
     };
     queue([{ name: "first", afterMs: 0, request }]);
+    // The first start of a term waits for a read, which would outlast the race.
+    start();
     await town.grid.time.pass(100);
     town.say(SlotMoveState.CUT_OVER);
     await town.reach(SlotMoveProgress.CLEANED);
