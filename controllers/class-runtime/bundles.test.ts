@@ -17,7 +17,8 @@ import {
 } from "#controllers/runtime/testing/index.ts";
 
 import { KubeBundlePort } from "./bundle-port.ts";
-import { RUNTIMES } from "./observe.ts";
+import { COLLECTIONS, RUNTIMES } from "./observe.ts";
+import { byRevision } from "./plan/replica-sets.ts";
 import { classRuntimeController } from "./reconcile.ts";
 import type { TestBundle } from "./testing/bundles.ts";
 import {
@@ -209,6 +210,85 @@ describe("copies", () => {
     server.intercept = () => undefined;
     await advance(60_000);
     expect(running()).toBe("version 2");
+  });
+});
+
+describe("code that cannot be rolled out", () => {
+  const env = [{ name: "NEW", value: "1" }];
+  const runtimeWith = (code: object, call: string, fn: object = {}) => {
+    const functions = [{ name: "Cart.code", provision: { code }, ...fn }];
+    const spec = { class: "shop.Cart", functions, resolvedClass: { allow: { call } } };
+    return { ...bundledRuntime(V1.bundle), spec } as KubeObject;
+  };
+  const source = {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { namespace: "default", name: "code", labels: { [LABELS.classSource]: "" } },
+    data: { empty: "" },
+  } as KubeObject;
+  const refuseCopies = () => {
+    const body = { kind: "Status", code: 403, reason: "Forbidden", message: "exceeded quota" };
+    server.intercept = ({ method, path }) =>
+      method === "POST" && path.endsWith("/configmaps")
+        ? { kind: "answer", status: 403, body }
+        : undefined;
+    return apply(...V2.parts);
+  };
+  const damage = () => apply(withContent(V2.parts[0], Buffer.alloc(5)), V2.parts[1]);
+  const inSource = (key: string) => ({ configMapKeyRef: { name: "code", key } });
+
+  it.each([
+    ["missing parts", { bundle: V2.bundle }, () => apply(), "NotFound"],
+    ["damaged parts", { bundle: V2.bundle }, damage, "Invalid"],
+    ["a quota on copies", { bundle: V2.bundle }, refuseCopies, "ApplyFailed"],
+    ["a missing source", inSource("absent"), () => apply(source), "NotFound"],
+    ["an empty source", inSource("empty"), () => apply(source), "Invalid"],
+  ])("because of %s keeps its pods, and delays no rule", async (_why, code, prepare, reason) => {
+    await apply(...V1.parts, runtimeWith({ bundle: V1.bundle }, "true"));
+    const before = server.readAll(KINDS.Deployment).map(({ spec }) => spec);
+    await prepare();
+    await apply(runtimeWith({ ...code, env }, "false"));
+    expect(server.readAll(COLLECTIONS)[0]?.spec.resolvedClass?.allow).toEqual({ call: "false" });
+    // The route of a class without data gets its rules only from an accepted generation.
+    expect(server.read(RUNTIMES, CART)?.status?.acceptedGeneration).toBe(2);
+    expect(server.readAll(KINDS.Deployment).map(({ spec }) => spec)).toEqual(before);
+    expect(running()).toBe("version 1");
+    expect(condition("Ready")).toMatchObject({ status: "False", reason });
+  });
+
+  it("gets no Deployment at first", async () => {
+    await apply(runtimeWith({ bundle: V1.bundle }, "false"));
+    expect([template(), server.readAll(COLLECTIONS).length]).toEqual([undefined, 1]);
+    await apply(...V1.parts);
+    expect(running()).toBe("version 1");
+  });
+
+  it("is not rolled back for the failure of the version before it", async () => {
+    await deploy(V1);
+    await deploy(V2);
+    const [good] = byRevision(server.readAll(KINDS.ReplicaSet)).slice(1);
+    const key = { namespace: "default", name: good?.metadata?.name ?? "" };
+    server.userPatch(KINDS.ReplicaSet, key, { status: { readyReplicas: 1 } }, "status", "kcm");
+    await apply(bundledRuntime(V3.bundle));
+    const stuck = { type: "Progressing", status: "False", reason: "ProgressDeadlineExceeded" };
+    const status = { readyReplicas: 0, availableReplicas: 0, conditions: [stuck] };
+    for (const one of server.readAll(KINDS.Deployment)) {
+      server.userPatch(KINDS.Deployment, keyOf(one), { status }, "status", "kcm");
+    }
+    await apply(undefined);
+    expect(server.read(RUNTIMES, CART)?.status?.functions?.[0]?.rollback).toBeUndefined();
+  });
+
+  it("is not recorded as deployed for a function that scales to zero", async () => {
+    const sleepy = (bundle: object) => runtimeWith({ bundle }, "true", { scale: { min: 0 } });
+    const applied = () =>
+      server.readAll(KINDS.Deployment)[0]?.metadata.annotations?.[ANNOTATIONS.appliedEdit];
+    await apply(...V1.parts, sleepy(V1.bundle));
+    const before = applied();
+    await apply(sleepy(V2.bundle));
+    expect(applied()).toBe(before);
+    await apply(...V2.parts);
+    expect(applied()).not.toBe(before);
   });
 });
 

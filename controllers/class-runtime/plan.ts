@@ -84,7 +84,12 @@ export interface RuntimePlan {
   /** In whose network the objects are served, too. */
   readonly zenohRouters: readonly string[];
   readonly goals: ClassGoals;
-  /** Copies of bundles to make or delete. A copy is made while `halt` holds the edit for it. */
+  /**
+   * Why the class's code cannot be rolled out. Unlike `halt`, it delays only the pods of that code,
+   * so that a revoked key or a stricter rule never waits for it.
+   */
+  readonly codeWait: Halt | undefined;
+  /** Copies of bundles to make or delete. */
   readonly bundleCalls: readonly BundleCall[];
 }
 
@@ -100,15 +105,16 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
   const choice = chooseTemplate(spec, environment);
   const template = choice.template === "Knative" ? "Dev" : choice.template;
   const wanted = (spec.functions ?? []).map((fn) => planFunction(observed.runtime, fn, template));
-  const first = haltOf(observed, choice.template);
-  const { halt, calls }: BundlePlan =
-    first === undefined ? planBundles(observed, wanted) : { halt: first, calls: [] };
+  const halt = haltOf(observed, choice.template);
+  const { wait, calls }: BundlePlan =
+    halt === undefined ? planCode(observed, wanted) : { wait: undefined, calls: [] };
   const methods = methodsOf(observed.runtime, observed.pods);
   const names = namesOfFunctions(observed.runtime, methods);
   const functions = wanted
+    .map((fn) => (wait && fn.spec.provision?.code ? { ...fn, awaitsCode: true } : fn))
     .map((fn) => withGoals(observed, fn))
     .map((fn) => planVersion(observed, fn, names.get(fn.spec.name) ?? [], now))
-    .map((fn) => withSleep(observed, fn, halt !== undefined, now));
+    .map((fn) => withSleep(observed, fn, halt !== undefined || fn.awaitsCode === true, now));
   return {
     halt,
     template,
@@ -119,8 +125,22 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
     nodeSelector: environment.nodeSelector,
     zenohRouters: environment.zenohRouters,
     goals: planGoals(observed, functions, names, now),
+    codeWait: wait,
     bundleCalls: calls,
   };
+}
+
+/** What the code in ConfigMaps lacks, and the next step for its bundles. */
+function planCode(observed: ObservedRuntime, wanted: readonly FunctionPlan[]): BundlePlan {
+  const { runtime, sources } = observed;
+  const { functions = [] } = runtime.spec;
+  const refusal = refusalOf(
+    functions.flatMap((fn, i) => sourceProblems(fn, sources, `spec.functions[${i}]`)),
+  );
+  if (refusal !== undefined) return { wait: { kind: "refused", ...refusal }, calls: [] };
+  const missing = missingSource(functions, sources);
+  if (missing !== undefined) return { wait: haltAt("held", missing), calls: [] };
+  return planBundles(observed, wanted);
 }
 
 /** Under which names each function is called. */
@@ -181,8 +201,6 @@ function haltOf(observed: ObservedRuntime, template: Template): RuntimePlan["hal
       message: `there is no Environment ${environment}`,
     });
   }
-  const missing = missingSource(spec.functions ?? [], observed.sources);
-  if (missing !== undefined) return haltAt("held", missing);
   if (spec.suspend === true) {
     return { kind: "held", reason: REASONS.Suspended, message: "spec.suspend is set" };
   }
@@ -197,7 +215,6 @@ function problemsOf(observed: ObservedRuntime, template: Template): readonly Pro
   functions.forEach((fn, i) => {
     const path = `spec.functions[${i}]`;
     found.push(...scaleProblems(fn, spec.constraints, path));
-    found.push(...sourceProblems(fn, observed.sources, path));
     if (fn.type === "Logical") {
       found.push(invalid(`${path}.type`, "a Logical function cannot run; bind a Task instead"));
     }

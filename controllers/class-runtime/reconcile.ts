@@ -143,7 +143,6 @@ export function classRuntimeController(
         ? refusalAtOrigins(refusal, COLLECTION_ORIGINS)
         : refusal,
     calls: (decided) => decided.bundleCalls,
-    actsWhileHeld: true,
     act: async (calls, _port, signal) => {
       for (const call of calls) await bundles.call(call, signal);
     },

@@ -51,7 +51,7 @@ import {
 import { withSleep } from "./render/sleep.ts";
 import { TEMPLATES } from "./render/templates.ts";
 import { withTrust } from "./render/trust.ts";
-import { partsOfVersion, withVersion } from "./render/version.ts";
+import { partsOfVersion, rolloutOf, withVersion } from "./render/version.ts";
 
 /** Renders the plan. */
 export function render(
@@ -85,8 +85,8 @@ export interface BasedChild {
 
 /**
  * The plan as it is applied. Counts that others set, too, are read back: those of a Deployment from
- * its autoscaler, those of a collection from the user. They hold for the state in which they
- * were seen and are never written over a newer one.
+ * its autoscaler, those of a collection from the user. So is the pod template while new code is
+ * awaited. They hold for the state in which they were seen and are never written over a newer one.
  */
 export function renderChildren(
   observed: ObservedRuntime,
@@ -96,20 +96,22 @@ export function renderChildren(
   const rendered = render(observed, plan, defaults);
   if ("refused" in rendered || "held" in rendered) return rendered;
   return rendered.map((object) => {
-    const basedOn = readBackFrom(observed, object)?.metadata?.resourceVersion;
+    const basedOn = readBackFrom(observed, plan, object)?.metadata?.resourceVersion;
     return basedOn === undefined ? object : { object, basedOn };
   });
 }
 
 function readBackFrom(
   { deployments, services, autoscaled, collection }: ObservedRuntime,
+  { codeWait }: RuntimePlan,
   { kind, metadata: { name, labels } }: Rendered,
 ): { readonly metadata?: { readonly resourceVersion?: string } } | undefined {
   if (kind === ODGM_COLLECTION.kind) return collection;
   if (labels?.[LABELS.idleSeconds] !== undefined) {
     return (kind === "Service" ? services : deployments)?.get(name);
   }
-  return kind === "Deployment" && autoscaled.has(name) ? deployments.get(name) : undefined;
+  const isReadBack = autoscaled.has(name) || codeWait !== undefined;
+  return kind === "Deployment" && isReadBack ? deployments.get(name) : undefined;
 }
 
 function renderFunction(
@@ -123,6 +125,10 @@ function renderFunction(
   if (fn.scale === undefined || parts === undefined) return [];
   const { runtime } = observed;
   const deploymentName = functionChildName(runtime, "Deployment", fn.spec.name);
+  const live = observed.deployments.get(deploymentName);
+  if (fn.awaitsCode === true && live === undefined) return [];
+  const rollout = rolloutOf(fn, live);
+  const account = functionChildName(runtime, "ServiceAccount", fn.spec.name);
   const source = sourceOf(code, observed.sources);
   const bundle = code?.bundle;
   const shardType = effectiveClassRuntime(runtime.spec).collection?.shardType;
@@ -132,7 +138,7 @@ function renderFunction(
     labels: functionLabels(runtime, fn.spec.name),
     annotations: inheritedAnnotations(runtime),
     selector: functionSelector(runtime, fn.spec.name),
-    parts: partsOfVersion(parts, fn, functionChildName(runtime, "ServiceAccount", fn.spec.name)),
+    parts: partsOfVersion(parts, rollout, account),
     source: bundle === undefined ? source : { bundle, copies: bundleCopyNames(runtime, bundle) },
     env: {
       ...(code === undefined
@@ -152,13 +158,13 @@ function renderFunction(
     },
     timeoutMs: drainTimeoutOf(callTimeoutOf(bundle?.methodTimeoutMs, fn.timeoutMs), source),
     scale: fn.scale,
-    liveReplicas: observed.deployments.get(deploymentName)?.spec?.replicas,
+    liveReplicas: live?.spec?.replicas,
     hasAutoscaler: observed.autoscaled.has(deploymentName),
     nodeSelector: plan.nodeSelector,
     systemNamespace: defaults.systemNamespace,
     onlyCollection: runtime.spec.resolvedClass?.allow && dataPodsName(runtime),
   });
-  return objects.map((object) => withVersion(object, fn));
+  return objects.map((object) => withVersion(object, rollout));
 }
 
 /** An OdgmCollection as it is applied: with spec, without status. */

@@ -12,7 +12,7 @@ import type {
   OdgmCollection,
 } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import type { FieldRefusal } from "#controllers/objects/index.ts";
+import type { FieldRefusal, Halt } from "#controllers/objects/index.ts";
 import {
   atOrigins,
   counted,
@@ -49,6 +49,8 @@ export interface PassOutcome {
   readonly refusal?: FieldRefusal;
   /** Of `failed`: the error. */
   readonly message?: string;
+  /** Of `failed`: `complete` if the children were applied, and only a bundle's call failed. */
+  readonly changeSet?: { readonly complete: boolean };
 }
 
 /** Computes the status. */
@@ -69,7 +71,7 @@ export function computeStatus(
   return {
     fields: present({
       acceptedGeneration:
-        outcome.kind === "applied"
+        outcome.kind === "applied" || hasCallFailed(outcome)
           ? (observed.runtime.metadata.generation ?? 0)
           : observed.runtime.status?.acceptedGeneration,
       problems: statusProblems(problemsOf(observed, plan, outcome)),
@@ -86,7 +88,7 @@ export function computeStatus(
     conditions: [
       ...summary(
         observed,
-        withFailedCopy(plan, outcome),
+        { ...plan, halt: plan.halt ?? codeWaitOf(plan, outcome) },
         functions,
         waits ? [rules.condition] : troubles,
       ),
@@ -99,10 +101,14 @@ export function computeStatus(
 }
 
 /** The owning package shows only Ready, so Ready must say why a bundle could not be copied. */
-function withFailedCopy(plan: RuntimePlan, { kind, message }: PassOutcome): RuntimePlan {
-  if (plan.halt === undefined || plan.bundleCalls.length === 0 || kind !== "failed") return plan;
-  const why = `${plan.halt.message} failed: ${message ?? ""}`;
-  return { ...plan, halt: { ...plan.halt, reason: REASONS.ApplyFailed, message: why } };
+function codeWaitOf({ codeWait }: RuntimePlan, outcome: PassOutcome): Halt | undefined {
+  if (codeWait === undefined || !hasCallFailed(outcome)) return codeWait;
+  const message = `${codeWait.message} failed: ${outcome.message ?? ""}`;
+  return { ...codeWait, reason: REASONS.ApplyFailed, message };
+}
+
+function hasCallFailed({ kind, changeSet }: PassOutcome): boolean {
+  return kind === "failed" && changeSet?.complete === true;
 }
 
 interface JudgedFunction {
@@ -302,7 +308,11 @@ function summary(
     const held = ready(status, halt.reason, halt.message + also);
     return isFailing(held) ? [held] : [held, { ...held, type: types.RECONCILING, status: "True" }];
   }
-  const stalled = stalledBelow(observed.collection);
+  const { codeWait } = plan;
+  const stalled =
+    codeWait?.kind === "refused"
+      ? ({ status: "True", reason: codeWait.reason, message: codeWait.message } as const)
+      : stalledBelow(observed.collection);
   if (stalled !== undefined) {
     return [ready("False", stalled.reason, stalled.message), { ...stalled, type: types.STALLED }];
   }
@@ -362,10 +372,10 @@ function stalledBelow(
 /** The fields that Ready is about: those of this runtime first, then those of its collection. */
 function problemsOf(
   { collection }: ObservedRuntime,
-  { halt }: RuntimePlan,
+  { halt, codeWait }: RuntimePlan,
   { refusal }: PassOutcome,
 ): readonly FieldProblem[] {
-  const own = refusal ?? halt;
+  const own = refusal ?? halt ?? codeWait;
   if (own !== undefined) return refusedFields(own);
   return collection === undefined ? [] : problemsBelow(collection);
 }

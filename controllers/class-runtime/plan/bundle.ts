@@ -1,13 +1,13 @@
 // The bundles of a runtime (api/workload/bundle.ts). The user's parts change with every deploy, so
-// pods mount immutable copies instead. An edit is applied only when the copies of its bundle are
-// complete; until then the previous version serves. A copy is deleted once neither the spec nor a
-// Deployment, ReplicaSet or pod names it, so a restarted pod and a rollback find their own code.
+// pods mount immutable copies instead. A bundle is rolled out only when its copies are complete;
+// until then the previous version serves. A copy is deleted once neither the spec nor a Deployment,
+// ReplicaSet or pod names it, so a restarted pod and a rollback find their own code.
 
 import type { Deployment, ReplicaSet } from "kubernetes-types/apps/v1.js";
 import type { PodSpec } from "kubernetes-types/core/v1.js";
 
 import { LABELS, REASONS } from "#api/meta/index.ts";
-import type { CodeBundle } from "#api/oaas/v1alpha1/index.ts";
+import type { ClassRuntime, CodeBundle } from "#api/oaas/v1alpha1/index.ts";
 import type { Halt } from "#controllers/objects/index.ts";
 import { counted, haltAt } from "#controllers/objects/index.ts";
 
@@ -45,8 +45,8 @@ export type BundleCall = CopyBundle | DeleteCopy;
 
 /** The next step for the bundles of a runtime. */
 export interface BundlePlan {
-  /** Why the spec cannot be applied yet. */
-  readonly halt: Halt | undefined;
+  /** Why the code cannot be rolled out yet. */
+  readonly wait: Halt | undefined;
   readonly calls: readonly BundleCall[];
 }
 
@@ -69,7 +69,17 @@ export function planBundles(
     if (bundle === undefined || !served || isCopied(observed, bundle)) continue;
     return planCopy(observed, bundle, `spec.functions[${at}].provision.code.bundle`);
   }
-  return { halt: undefined, calls: planDeletions(observed) };
+  return { wait: undefined, calls: planDeletions(observed) };
+}
+
+/** Whether pods of this spec run this bundle. */
+export function mountsBundle(
+  pod: PodSpec | undefined,
+  runtime: ClassRuntime,
+  bundle: CodeBundle,
+): boolean {
+  const mounted = projectedBy(pod);
+  return bundleCopyNames(runtime, bundle).every((name) => mounted.includes(name));
 }
 
 /** Copies of two different compressions of one module cannot be joined, so all must be of one. */
@@ -91,13 +101,13 @@ function planCopy(observed: ObservedRuntime, bundle: CodeBundle, path: string): 
       others.length === 0 ? "" : `; also waiting for ${counted(others.length, "other part")}`;
     const where = `${path}.parts[${absent.index}]`;
     const problem = { reason: REASONS.NotFound, path: where, message: absent.message + more };
-    return { halt: haltAt("held", problem), calls: [] };
+    return { wait: haltAt("held", problem), calls: [] };
   }
   const state = bundleStateOf(bundle, bundles.parts);
   const rejection = bundles.rejections.get(state);
   if (rejection !== undefined) {
     const message = `${rejection}; generate the manifests again with oaas deploy`;
-    return { halt: haltAt("refused", { reason: REASONS.Invalid, path, message }), calls: [] };
+    return { wait: haltAt("refused", { reason: REASONS.Invalid, path, message }), calls: [] };
   }
   const copies = bundleCopyNames(runtime, bundle);
   const uid = runtime.metadata.uid ?? "";
@@ -112,7 +122,7 @@ function planCopy(observed: ObservedRuntime, bundle: CodeBundle, path: string): 
     state,
   };
   const message = `copying bundle ${shortDigest(bundle.sha256)}`;
-  return { halt: { kind: "held", reason: REASONS.Progressing, message }, calls: [call] };
+  return { wait: { kind: "held", reason: REASONS.Progressing, message }, calls: [call] };
 }
 
 /** The parts that do not exist or that belong to another version. */

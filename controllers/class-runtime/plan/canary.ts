@@ -30,7 +30,7 @@ import type { Versions } from "./rollback.ts";
 export interface CanaryPlan {
   /** The value that this pass writes to `status.functions[].canary`. */
   readonly record: FunctionCanary;
-  /** True if the rollout must stay at its first new pod; `withVersion` renders the hold. */
+  /** True if the rollout must stay at its first new pod; `rolloutOf` renders the hold. */
   readonly isHeld: boolean;
   /** Describes how calls got worse with the new version. If set, the version is rolled back. */
   readonly regression?: string | undefined;

@@ -141,6 +141,8 @@ export interface FunctionPlan {
   readonly rollback?: RollbackPlan | undefined;
   /** How the present version failed, if its migrations forbid a rollback. */
   readonly blockedRollback?: string | undefined;
+  /** Its source or bundle cannot be used yet, so its Deployment keeps the pods that it has. */
+  readonly awaitsCode?: boolean;
   /** Undefined: it does not scale to zero. */
   readonly sleep?: SleepPlan | undefined;
   /** Time for one call, within the hard limits. */

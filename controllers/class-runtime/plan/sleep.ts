@@ -19,7 +19,7 @@ interface SleepFacts {
   readonly idleSeconds: number | undefined;
   /** Digest of the present spec and source. */
   readonly edit: string;
-  /** The present spec is not applied. */
+  /** The pod template of the present spec is not applied. */
   readonly isHalted: boolean;
   /** The state in status. */
   readonly recordedState: SleepState | undefined;
@@ -72,7 +72,7 @@ function planSleep(facts: SleepFacts, now: Date): SleepPlan | undefined {
     idleSeconds: facts.idleSeconds ?? Number(former),
     state: maySleep ? closedState(facts, now) : "Awake",
     closedAt,
-    edit: keepsOld ? applied : edit,
+    edit: keepsOld || isHalted ? applied : edit,
     isOutdated,
     template: keepsOld ? spec?.template : undefined,
   };

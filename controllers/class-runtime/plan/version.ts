@@ -7,6 +7,7 @@ import { ANNOTATIONS, conditions as types, LABELS, labelValue } from "#api/meta/
 import { effectiveEnforcement } from "#api/oaas/v1alpha1/index.ts";
 
 import { functionChildName } from "../render/names.ts";
+import { mountsBundle } from "./bundle.ts";
 import type { CanaryInput } from "./canary.ts";
 import { WINDOW_CLEAR_MS, planCanary } from "./canary.ts";
 import { goalsOf } from "./goals/class-goals.ts";
@@ -69,10 +70,15 @@ function collectVersions(
   const isOurs = ({ metadata }: { readonly metadata?: ObjectMeta }): boolean =>
     metadata?.labels?.[LABELS.function] === labelValue(name);
   const source = sourceOf(provision?.code, observed.sources);
-  const deployed = deployment?.spec?.template.metadata?.annotations?.[ANNOTATIONS.classSource];
+  const bundle = provision?.code?.bundle;
+  const template = deployment?.spec?.template;
+  const isCodeDeployed =
+    bundle === undefined
+      ? template?.metadata?.annotations?.[ANNOTATIONS.classSource] === source
+      : mountsBundle(template?.spec, runtime, bundle);
   return {
     wantedVersion: versionOf(generation, source),
-    isEdited: runtime.status?.acceptedGeneration !== generation || deployed !== source,
+    isEdited: runtime.status?.acceptedGeneration !== generation || !isCodeDeployed,
     deployment,
     pods: pods.filter(isOurs),
     replicaSets: replicaSets.filter(isOurs),

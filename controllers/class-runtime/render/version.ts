@@ -1,7 +1,8 @@
 // The objects of a function whose version is in doubt. A canary holds the rollout at its first pod;
-// after a rollback, pods, port, protocol and account are those of the last good version.
+// after a rollback, pods, port, protocol and account are those of the last good version. While new
+// code is awaited, they stay as the Deployment has them.
 
-import type { Deployment } from "kubernetes-types/apps/v1.js";
+import type { Deployment, DeploymentSpec } from "kubernetes-types/apps/v1.js";
 
 import type { ContainerParts } from "#api/oaas/v1alpha1/index.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
@@ -16,27 +17,41 @@ import { endpointOf } from "../plan/replica-sets.ts";
  */
 const HOLD_SECONDS = 240;
 
-/** The parts from which Service, policy and account are rendered; `account` is the name of ours. */
-export function partsOfVersion(
-  parts: ContainerParts,
-  { rollback }: FunctionPlan,
-  account: string,
-): ContainerParts {
-  if (rollback?.template === undefined) return parts;
-  const { port, protocol } = endpointOf(rollback.template);
-  const used = rollback.template.spec?.serviceAccountName;
-  const serviceAccountName = used === account ? undefined : used;
-  return present({ ...parts, port, protocol, serviceAccountName });
-}
+/** The fields of a Deployment that decide which pods run, and how fast they replace others. */
+export type Rollout = Partial<
+  Pick<DeploymentSpec, "template" | "minReadySeconds" | "progressDeadlineSeconds">
+>;
 
-/** The object, and if it is the Deployment, with the canary's pace or the last good pods. */
-export function withVersion(object: Rendered, { canary, rollback }: FunctionPlan): Rendered {
-  if (object.kind !== "Deployment") return object;
-  const { spec } = object as Rendered<Deployment>;
-  const changes = present({
+/** The fields that differ from what the spec asks for. `live` is the function's Deployment. */
+export function rolloutOf(fn: FunctionPlan, live: Deployment | undefined): Rollout {
+  const { canary, rollback } = fn;
+  if (fn.awaitsCode === true && rollback?.template === undefined) {
+    const { template, minReadySeconds, progressDeadlineSeconds } = live?.spec ?? {};
+    return present({ template, minReadySeconds, progressDeadlineSeconds });
+  }
+  return present({
     template: rollback?.template,
     minReadySeconds: canary?.isHeld === true ? HOLD_SECONDS : undefined,
     progressDeadlineSeconds: canary && HOLD_SECONDS + PROGRESS_DEADLINE_SECONDS,
   });
-  return { ...object, spec: { ...spec, ...changes } } as Rendered<Deployment>;
+}
+
+/** The parts from which Service, policy and account are rendered; `account` is the name of ours. */
+export function partsOfVersion(
+  parts: ContainerParts,
+  { template }: Rollout,
+  account: string,
+): ContainerParts {
+  if (template === undefined) return parts;
+  const { port, protocol } = endpointOf(template);
+  const used = template.spec?.serviceAccountName;
+  const serviceAccountName = used === account ? undefined : used;
+  return present({ ...parts, port, protocol, serviceAccountName });
+}
+
+/** The object, and if it is the Deployment, with these fields. */
+export function withVersion(object: Rendered, rollout: Rollout): Rendered {
+  if (object.kind !== "Deployment") return object;
+  const { spec } = object as Rendered<Deployment>;
+  return { ...object, spec: { ...spec, ...rollout } } as Rendered<Deployment>;
 }

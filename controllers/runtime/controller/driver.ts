@@ -15,7 +15,6 @@ import type { ChangeSet, Outcome, Rendered } from "./types.ts";
 
 /** A refusal by the API server may pass without an event (quota, a foreign object that goes). */
 const REFUSED_RETRY_MS = 10_000;
-const NO_CHANGES: ChangeSet = { changes: [], changed: false, complete: false };
 
 /**
  * One pass of one object: calls a controller's functions in order and does what they say. Holds no
@@ -102,9 +101,6 @@ export class Driver {
     }
     if ("held" in rendered) {
       outcome = { kind: "held", ...rendered.held };
-      if (this.#steps.spec.actsWhileHeld === true) {
-        ({ outcome, failure } = await this.#call(pass, outcome, NO_CHANGES, signal));
-      }
     } else {
       const result = await this.#options.applier.apply(this.#steps.parent(pass), rendered, signal);
       ({ outcome, failure } = await this.#act(pass, result, signal));
@@ -164,17 +160,6 @@ export class Driver {
       default:
         return assertNever(result);
     }
-    const { changeSet } = result;
-    return this.#call(pass, { kind: "applied", changeSet }, changeSet, signal);
-  }
-
-  /** Makes the plan's calls. The outcome is `success` unless one of them fails. */
-  async #call(
-    pass: Pass,
-    success: Outcome,
-    changeSet: ChangeSet,
-    signal: AbortSignal,
-  ): Promise<{ readonly outcome: Outcome; readonly failure?: unknown }> {
     const calls = this.#steps.spec.calls?.(pass.plan) ?? [];
     if (calls.length > 0 && !this.#options.limits.mayCallAgain(keyText(pass.key))) {
       this.#options.contested(pass.key);
@@ -188,12 +173,12 @@ export class Driver {
           kind: "failed",
           reason: REASONS.Unreachable,
           message: errorMessage(cause),
-          changeSet,
+          changeSet: result.changeSet,
         },
         failure: cause,
       };
     }
-    return { outcome: success };
+    return { outcome: { kind: "applied", changeSet: result.changeSet } };
   }
 
   /** What shall exist, once the object is marked as one that has to be undone, if it has to be. */

@@ -356,11 +356,6 @@ export interface Controller<
   explain?(observed: Observed, plan: Plan, refusal: Refusal): Refusal;
   /** The calls outside Kubernetes that the plan wants now. Pure; none if not given. */
   calls?(plan: Plan): readonly Call[];
-  /**
-   * True: the calls are also made while `render` answers `held`, for work that must be done before
-   * the children may be applied. `calls` must then be empty for a suspended object.
-   */
-  readonly actsWhileHeld?: boolean;
   /** Makes these calls in order. Each is idempotent; results come back through `observe` only. */
   act?(calls: readonly Call[], port: Port, signal: AbortSignal): Promise<void>;
   /** What was seen, never what was just asked for. Pure. */
