@@ -8,6 +8,7 @@ import { WATCH_OPTION } from "#api/workload/watch.ts";
 
 import { TICK_MS } from "./hub.ts";
 import { RUN_SPACING_MS, RUNS_MAX } from "./query.ts";
+import { CLASS_RUNS_MAX } from "./run-places.ts";
 import { KEY, READONLY, resultOf, RUN_MS, SIGNED_IN, WatchBed } from "./testing/bed.ts";
 import { HEARTBEAT_MS, RECHECK_MS, UNREAD_MS_MAX } from "./watcher.ts";
 
@@ -211,6 +212,24 @@ describe("sharing", () => {
     await bed.time.pass(SOON_MS);
     expect(clients.filter(({ status }) => status === 200)).toHaveLength(100);
     expect([bed.runs.length, bed.runningMost]).toEqual([100, RUNS_MAX]);
+  });
+
+  it("the runs of a class are bounded over all payloads, and none waits for ever", async () => {
+    const bed = new WatchBed();
+    const clients = Array.from({ length: 3 * CLASS_RUNS_MAX }, (_, at) =>
+      bed.watch({ body: String(at) }),
+    );
+    await bed.time.pass(RUN_MS / 2);
+    expect(bed.runs).toHaveLength(CLASS_RUNS_MAX);
+    // Watchers that leave during their runs, or while they wait, free their places.
+    for (const client of clients.splice(0, CLASS_RUNS_MAX + 1)) client.leave();
+    await bed.time.pass(SOON_MS);
+    const before = bed.runs.length;
+    bed.write();
+    await bed.time.pass(RUN_MS / 2);
+    expect(bed.runs.length - before).toBe(CLASS_RUNS_MAX);
+    await bed.time.pass(SOON_MS);
+    expect(new Set(clients.map(({ values }) => values.join()))).toEqual(new Set(["1,2"]));
   });
 
   it("a watcher gets no result of a run that began before its request", async () => {

@@ -10,6 +10,7 @@ import type { GatewayCall } from "../calls/call.ts";
 import { failureOf } from "./outcomes.ts";
 import type { WatchClient, WatchHost, WatchRequest } from "./parts.ts";
 import { Query } from "./query.ts";
+import { RunPlaces } from "./run-places.ts";
 import { findTarget } from "./target.ts";
 import { WatchedObject } from "./watched-object.ts";
 import type { WatcherOwner } from "./watcher.ts";
@@ -31,6 +32,7 @@ const SHUTTING_DOWN: CallFault = {
 
 /** Where a watcher is filed. */
 interface Seat {
+  readonly classKey: string;
   readonly objectKey: string;
   readonly object: WatchedObject;
   readonly queryKey: string;
@@ -40,11 +42,18 @@ interface Seat {
   readonly holder: string;
 }
 
+/** A class that has watchers. */
+interface WatchedClass {
+  readonly places: RunPlaces;
+  watchers: number;
+}
+
 /** The watches of one gateway. */
 export class WatchHub {
   readonly #host: WatchHost;
   readonly #streamsMax: number;
   readonly #seats = new Map<Watcher, Seat>();
+  readonly #classes = new Map<string, WatchedClass>();
   readonly #objects = new Map<string, WatchedObject>();
   /** The number of watches of each holder. */
   readonly #held = new Map<string, number>();
@@ -118,20 +127,31 @@ export class WatchHub {
 
   #seat(watcher: Watcher, holder: string): void {
     const { call } = watcher;
+    const classKey = JSON.stringify([call.namespace, call.cls]);
+    const cls = this.#classes.get(classKey) ?? {
+      places: new RunPlaces(this.#host.timers),
+      watchers: 0,
+    };
+    this.#classes.set(classKey, cls);
+    cls.watchers += 1;
     const objectKey = JSON.stringify([call.namespace, call.cls, call.partition, call.object]);
     const object = this.#objects.get(objectKey) ?? new WatchedObject(this.#host, call);
     this.#objects.set(objectKey, object);
     // An outside caller's request loses reserved options, so it is not the same request.
     const queryKey = `${call.pass?.outside === undefined} ${hash("sha256", call.request)}`;
-    const query = object.queries.get(queryKey) ?? new Query(this.#host, object);
+    const query = object.queries.get(queryKey) ?? new Query(this.#host, object, cls.places);
     object.queries.set(queryKey, query);
     const identity = identityOf(call);
-    this.#seats.set(watcher, { objectKey, object, queryKey, query, identity, holder });
+    this.#seats.set(watcher, { classKey, objectKey, object, queryKey, query, identity, holder });
     query.add(watcher, identity);
   }
 
-  #unseat(watcher: Watcher, { objectKey, object, queryKey, query, identity }: Seat): void {
+  #unseat(watcher: Watcher, seat: Seat): void {
+    const { classKey, objectKey, object, queryKey, query, identity } = seat;
     query.remove(watcher, identity);
+    const cls = this.#classes.get(classKey);
+    if (cls !== undefined && cls.watchers > 1) cls.watchers -= 1;
+    else this.#classes.delete(classKey);
     if (query.isEmpty) object.queries.delete(queryKey);
     if (object.queries.size > 0) return;
     object.close();

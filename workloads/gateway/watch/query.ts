@@ -9,6 +9,7 @@ import { backoffMs } from "#api/base/index.ts";
 import type { RunOutcome } from "./outcomes.ts";
 import { outcomeOfAnsweredRun, outcomeOfFailedRun } from "./outcomes.ts";
 import type { WatchHost } from "./parts.ts";
+import type { RunPlaces } from "./run-places.ts";
 import type { Watcher } from "./watcher.ts";
 
 /** The least time between the starts of two runs for one audience. */
@@ -42,6 +43,8 @@ interface Run {
 export class Query {
   readonly #host: WatchHost;
   readonly #object: { readonly version: number | undefined };
+  readonly #places: RunPlaces;
+  readonly #onTurn = (): void => this.#startRuns();
   readonly #audiences = new Map<string, Audience>();
   /** The audiences that need a run, the longest waiting first. */
   readonly #due = new Set<Audience>();
@@ -53,8 +56,13 @@ export class Query {
   #timer: { readonly atMs: number; readonly cancel: CancelTimer } | undefined;
 
   /** `object.version` is the leader's. No run starts before it is known. */
-  constructor(host: WatchHost, object: { readonly version: number | undefined }) {
+  constructor(
+    host: WatchHost,
+    object: { readonly version: number | undefined },
+    places: RunPlaces,
+  ) {
     this.#host = host;
+    this.#places = places;
     this.#object = object;
   }
 
@@ -83,7 +91,12 @@ export class Query {
     this.#due.delete(audience);
     if (!this.isEmpty) return;
     this.#timer?.cancel();
-    for (const run of this.#runs) run.cancel?.();
+    this.#places.forget(this.#onTurn);
+    for (const run of this.#runs) {
+      run.cancel?.();
+      this.#places.release();
+    }
+    this.#runs.clear();
   }
 
   /** Asks for a run for the watchers with this identity. */
@@ -135,16 +148,21 @@ export class Query {
       const { startedAtMs, retryAtMs } = audience;
       const lastAtMs = this.#expectsSharing ? this.#startedAtMs : startedAtMs;
       const atMs = Math.max(lastAtMs + RUN_SPACING_MS, retryAtMs);
-      if (atMs <= nowMs) this.#start(audience, leaderVersion, nowMs);
-      else nextAtMs = Math.min(nextAtMs, atMs);
+      if (atMs > nowMs) nextAtMs = Math.min(nextAtMs, atMs);
+      else if (this.#places.take(this.#onTurn)) this.#start(audience, leaderVersion, nowMs);
+      else return;
     }
     this.#wakeAt(nextAtMs);
   }
 
+  /** The place that was taken for the run is released with it. */
   #start(audience: Audience, leaderVersion: number, nowMs: number): void {
     this.#due.delete(audience);
     const caller = firstReady(audience);
-    if (caller === undefined) return;
+    if (caller === undefined) {
+      this.#places.release();
+      return;
+    }
     this.#runCount += 1;
     const run: Run = { number: this.#runCount, audience, leaderVersion };
     this.#runs.add(run);
@@ -158,6 +176,7 @@ export class Query {
 
   #finish(run: Run, outcome: RunOutcome): void {
     this.#runs.delete(run);
+    this.#places.release();
     run.audience.isRunning = false;
     if (!outcome.isPassing) this.#expectsSharing = outcome.isShareable;
     const audiences = outcome.isShareable ? this.#audiences.values() : [run.audience];
