@@ -12,6 +12,8 @@ import type { CallOptions } from "./remote.ts";
 const KEY_HEADER = "idempotency-key";
 /** The answer was lost or late, or a proxy has answered in place of the gateway. */
 const UNDECIDED = /^(NETWORK|OUTCOME_UNKNOWN|TIMEOUT|HTTP_50[234])$/;
+/** These refuse one request, and say nothing about an earlier one with the same key. */
+const REFUSALS: ReadonlySet<number> = new Set([401, 403, 404, 429, 507]);
 
 type Outcome =
   | { readonly kind: "answer"; readonly response: Response; readonly body: string }
@@ -37,7 +39,7 @@ export async function call(
     const path = outcome.response.headers.get("location") ?? "";
     await pause(polls, 0, signal);
     const poll: GatewayRequest = { method: "GET", path, headers: { accept: TYPED_JSON } };
-    outcome = await withRetries(gateway, poll, signal);
+    outcome = inDoubt(await withRetries(gateway, poll, signal));
   }
   if (outcome.kind === "fault") throw new CallError(outcome.fault, key);
   return resultOf(outcome.response, outcome.body);
@@ -50,6 +52,7 @@ async function withRetries(
 ): Promise<Outcome> {
   let endMs: number | undefined;
   let mayRenew = gateway.canRenew;
+  let mayHaveRun = false;
   for (let retries = 0; ; retries += 1) {
     const outcome = await attempt(gateway, request, signal);
     if (outcome.kind === "answer") return outcome;
@@ -60,9 +63,19 @@ async function withRetries(
     }
     endMs ??= performance.now() + gateway.retryMs;
     const isOver = performance.now() + (fault.retryAfterMs ?? 0) >= endMs;
-    if (isOver || !mayRetry(request, fault)) return outcome;
+    if (isOver || !mayRetry(request, fault)) return mayHaveRun ? inDoubt(outcome) : outcome;
+    mayHaveRun ||= !REFUSALS.has(fault.status);
     await pause(retries, fault.retryAfterMs, signal);
   }
+}
+
+/** For a call that may have run or may still run: a later refusal must not pass for its outcome. */
+function inDoubt(outcome: Outcome): Outcome {
+  if (outcome.kind === "answer" || !REFUSALS.has(outcome.fault.status)) return outcome;
+  const { code, message: why } = outcome.fault;
+  const message = `the call may have run, but asking for its result was refused: ${code}: ${why}`;
+  const cause = new CallError(outcome.fault);
+  return { kind: "fault", fault: { status: 502, code: "OUTCOME_UNKNOWN", message, cause } };
 }
 
 async function attempt(

@@ -80,6 +80,33 @@ it("sends and receives values with their types", async () => {
   void account.destroy;
 });
 
+it("sends an argument without types as plain JSON, which every gateway passes on", async () => {
+  const { client, sent } = setUp([() => typed('{"value":1}')]);
+  const cart = client.object("shop.Cart", "a");
+  await cart["add"]?.({ count: 1 });
+  await cart["list"]?.();
+  expect(sent.map(({ headers, body }) => [headers["content-type"], body])).toEqual([
+    ["application/json", '{"count":1}'],
+    ["application/json", ""],
+  ]);
+});
+
+const accepted = () => new Response("{}", { status: 202, headers: { location: "/api/r" } });
+const expired = () => refusal(401, "UNAUTHENTICATED");
+const limited = () => refusal(429, "RATE_LIMITED", { "retry-after": "1" });
+const unknownAfter = (code: string) => ({ status: 502, code: "OUTCOME_UNKNOWN", cause: { code } });
+
+it.each([
+  ["after a 202", [accepted, expired], unknownAfter("UNAUTHENTICATED")],
+  ["after a lost answer", [lost, limited], unknownAfter("RATE_LIMITED")],
+  ["after other refusals", [limited, expired], { status: 401 }],
+  ["by the method", [lost, () => refusal(422, "APP_ERROR")], { status: 422 }],
+])("a refusal %s says whether the call may have run", async (_, answers, want) => {
+  const { account, sent } = setUp(answers);
+  const error = await settled(account.recent());
+  expect(error).toMatchObject({ ...want, idempotencyKey: sent[0]?.headers["idempotency-key"] });
+});
+
 it("retries under one key, and follows a 202 to the result", async () => {
   const pending = () => new Response("{}", { status: 202, headers: { location: "/api/r" } });
   const busy = () => refusal(503, "NO_LEADER", { "retry-after": "1" });

@@ -19,7 +19,10 @@ export interface Fault {
   readonly cause?: unknown;
 }
 
-/** A call or watch has failed. After status 0, 502, 503 or 504 the method may have run. */
+/**
+ * A call or watch has failed. After status 0, 502, 503 or 504 the method may have run. If a retry
+ * of such a call is refused, the code is OUTCOME_UNKNOWN and `cause` is the refusal.
+ */
 export class CallError extends Error {
   override readonly name = "CallError";
   readonly status: number;

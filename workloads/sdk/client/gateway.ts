@@ -83,11 +83,14 @@ export function segment(text: string, what: string): string {
 
 /** A request that calls a method. Throws, with the path, for a value that cannot be sent. */
 export function requestOf(path: string, method: string, argument: unknown): GatewayRequest {
-  const headers = { "content-type": TYPED_JSON, accept: TYPED_JSON };
-  if (argument === undefined) return { method: "POST", path, headers, body: "{}" };
-  const { json, note } = encodeValue(argument, `argument of ${method}`);
-  const body = `{"value":${json}${note === "" ? "" : `,"types":${note}`}}`;
-  return { method: "POST", path, headers, body };
+  const { json, note } =
+    argument === undefined
+      ? { json: "", note: "" }
+      : encodeValue(argument, `argument of ${method}`);
+  // A gateway that does not know the typed body would pass it on as the argument.
+  const [type, body] =
+    note === "" ? ["application/json", json] : [TYPED_JSON, `{"value":${json},"types":${note}}`];
+  return { method: "POST", path, headers: { "content-type": type, accept: TYPED_JSON }, body };
 }
 
 /** The value in a typed body or in the data of a watch's event. */
