@@ -172,6 +172,22 @@ it("does not repeat a nested call that the method itself has retried", async () 
   expect(await other.get("count")).toBe(1);
 });
 
+it("does not repeat the calls and steps inside a step that the method has retried", async () => {
+  const fail = failing(1);
+  let marks = 0;
+  const { world, job, other } = open((step, self) => {
+    const order = () =>
+      step("order", async () => {
+        await addOther(self, 1);
+        await step("mark", () => (marks += 1));
+        fail();
+      });
+    return order().catch(order);
+  });
+  await job.invoke("run");
+  expect([await other.get("count"), marks, world.lines]).toEqual([1, 1, []]);
+});
+
 it("joins a nested durable call that has outlasted an attempt", async () => {
   const { job, other } = open((_step, self) => addOther(self, 1, "addDurably"), failing(8));
   expect([await job.invoke("run"), await other.get("count")]).toEqual([1, 1]);

@@ -30,7 +30,14 @@ import type { HostWorld } from "./world.ts";
 const NESTED_PREFIX = "$";
 
 /** The step whose function is running. */
-const enclosing = new AsyncLocalStorage<{ readonly steps: Steps; readonly name: string }>();
+const enclosing = new AsyncLocalStorage<RunningStep>();
+
+interface RunningStep {
+  readonly steps: Steps;
+  readonly name: string;
+  /** The steps and nested calls that have ended inside it with a result, at any depth. */
+  readonly inner: string[];
+}
 
 /** Runs `run` unless an earlier attempt has; `key` is an idempotency key for a provider. */
 export type Step = <T>(name: string, run: (key: string) => T) => Promise<Awaited<T>>;
@@ -75,8 +82,9 @@ export class Steps {
     if (this.#taken.has(name)) {
       throw new Error(`${label} is used twice in one call: in a loop, put an id into the name`);
     }
-    const run: Effect = (key) => enclosing.run({ steps: this, name }, effect, key);
-    return await this.#holding(name, () => this.#once(name, label, run));
+    const running: RunningStep = { steps: this, name, inner: [] };
+    const run: Effect = (key) => enclosing.run(running, effect, key);
+    return await this.#holding(name, () => this.#once(name, label, run), running.inner);
   }
 
   /**
@@ -111,13 +119,24 @@ export class Steps {
     this.#isClosed = true;
   }
 
-  async #holding(name: string, run: () => Promise<unknown>): Promise<unknown> {
+  /**
+   * A step that fails without a result gives back its name and the `inner` ones. If the method tries
+   * it again, these find their records, as they would in the next attempt.
+   */
+  async #holding(
+    name: string,
+    run: () => Promise<unknown>,
+    inner: readonly string[] = [],
+  ): Promise<unknown> {
+    const around = enclosing.getStore();
     this.#taken.add(name);
     try {
       return await run();
     } catch (cause: unknown) {
-      if (!isOaaSError(cause)) this.#taken.delete(name);
+      if (!isOaaSError(cause)) for (const one of [name, ...inner]) this.#taken.delete(one);
       throw cause;
+    } finally {
+      if (around?.steps === this && this.#taken.has(name)) around.inner.push(name, ...inner);
     }
   }
 
