@@ -73,6 +73,10 @@ export class CallState {
   constructor(object: object, source: StateSource) {
     const { stored, system, migrations, warn } = source;
     const tables = tablesOf(object);
+    const plain = Object.keys(object).find((name) => system.tables.has(name) && !tables.has(name));
+    if (plain !== undefined) {
+      throw new Error(`field ${plain} is stored as a Table: give the plain field another name`);
+    }
     this.#source = source;
     this.#migrated = migrate(stored, system, migrations, warn);
     this.#fields = new Fields(object, this.#migrated.state, tables);

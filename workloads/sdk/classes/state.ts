@@ -6,7 +6,7 @@ import { errorMessage } from "#api/base/index.ts";
 
 import type { Batch, ObjectState } from "../object-client.ts";
 import { decodeValue, impliesTypes, withTypesOf } from "./revive.ts";
-import { isTableMarker } from "./row-keys.ts";
+import { TABLE_MARKER } from "./row-keys.ts";
 import type { Encoded } from "./values.ts";
 import { builtInOf, classNameOf, encodeValue, isPlainObject, PLAIN_NOTE } from "./values.ts";
 
@@ -100,7 +100,12 @@ export class Fields {
       const isChanged = before?.json !== json || before.note !== note;
       if (isChanged) changed.push(name);
       else if (this.#stored?.entries.has(name) === true) continue;
-      entries.set(name, { json, note: note === "" && impliesTypes(initial) ? PLAIN_NOTE : note });
+      // With a space, readers do not take this value for a table.
+      const text = json === TABLE_MARKER ? `${json} ` : json;
+      entries.set(name, {
+        json: text,
+        note: note === "" && impliesTypes(initial) ? PLAIN_NOTE : note,
+      });
     }
     return { changed, entries };
   }
@@ -119,9 +124,6 @@ export function largeFields(entries: Entries, told: Set<string>): readonly strin
 }
 
 function storedValue(stored: ObjectState, name: string, initial: unknown): unknown {
-  if (isTableMarker(stored.entries.get(name))) {
-    throw new Error(`field ${name} is stored as a Table: give the plain field another name`);
-  }
   const parsed = parseEntry(stored, name);
   const value = stored.notes?.has(name) === true ? parsed : withTypesOf(initial, parsed);
   assertType(name, initial, value);

@@ -4,9 +4,11 @@ import fc from "fast-check";
 import { ROWS_MAX } from "#api/workload/tables.ts";
 import { compareText } from "#workloads/core/grid/store/index.ts";
 
+import { classHandlers } from "./host.ts";
 import type { ListOptions, ObjectRef } from "./index.ts";
 import { OaaSError, OaaSObject, Table, TestWorld } from "./index.ts";
 import { expose } from "./testing/expose.ts";
+import { callHandler } from "./testing/invocation.ts";
 
 type Body = (log: Log) => unknown;
 let body: Body;
@@ -229,6 +231,37 @@ it("getAll leaves out tables, but not the entries with a slash of an object with
   expect(await object.getAll()).toEqual({ "dir/file": 1 });
   await write(({ rows }) => rows.push(1));
   expect(await object.getAll()).toEqual({ title: "" });
+});
+
+it("a field may hold the value that marks a table", async () => {
+  class Box extends OaaSObject {
+    value: unknown = null;
+    swap(next: unknown): unknown {
+      const { value } = this;
+      this.value = next;
+      return value;
+    }
+  }
+  expose(Box, { swap: {} });
+  const box = new TestWorld({ "p.C": Box }).object("p.C", "a");
+  const value = { $table: true };
+  await box.set("value", value);
+  expect(await box.invoke("swap", 1)).toEqual(value);
+  await box.invoke("swap", value);
+  expect(await box.getAll()).toEqual({ value });
+});
+
+it("refuses a plain field that has the name of a stored table", async () => {
+  class Plain extends OaaSObject {
+    rows: unknown = null;
+    read(): void {}
+  }
+  expose(Plain, { read: {} });
+  const { world, write } = open();
+  await write(({ rows }) => rows.push(1));
+  await expect(callHandler(classHandlers(Plain, world), "read")).rejects.toThrow(
+    "field rows is stored as a Table",
+  );
 });
 
 it("a crash between the two writes of a destroy leaves no rows to the next life", async () => {
