@@ -1,8 +1,10 @@
 // Loads a compiled class and says what it offers.
+import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 
 import { extractPackageMetadata } from "#workloads/sdk/classes/index.ts";
+import { noteModule } from "#workloads/sdk/classes/own-migrations.ts";
 
 import type { CodeReport } from "#api/workload/code.ts";
 
@@ -22,7 +24,9 @@ export async function loadClass(path: string, limitMs = LOAD_MS): Promise<new ()
   if (typeof loaded.default !== "function") {
     throw new Error("the module has no class as default export: export default class ...");
   }
-  return loaded.default as new () => object;
+  const target = loaded.default as new () => object;
+  if ("migrations" in target) noteModule(target, await readFile(path, "utf8"));
+  return target;
 }
 
 /** The methods of a class. Throws what its constructor throws. */

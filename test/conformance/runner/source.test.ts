@@ -66,6 +66,45 @@ export default Counter;`;
 });
 
 it.each([
+  ["in a method", "for (const step of Doc.migrations) step?.(this);", ""],
+  ["by destructuring", "const { migrations } = Doc; migrations.forEach((one) => one?.(this));", ""],
+  ["in a function", "upgrade(this);", "function upgrade(doc) { Doc.migrations[0](doc); }"],
+])("a class that runs its own `static migrations` %s keeps them", async (_how, body, outside) => {
+  const source = `import { method, OaaSObject } from "oaas";
+export default class Doc extends OaaSObject {
+  static migrations = [(doc) => ({ version: (doc.version += 1) })];
+  version = 0;
+  text = "";
+  @method()
+  open() { ${body} return [this.version, this.text]; }
+}
+${outside}`;
+  const file = path();
+  expect((await checkSource(source, "doc.ts", file)).migrations).toBeUndefined();
+  const world = new TestWorld({ "p.Doc": await loadClass(file) });
+  const doc = world.object("p.Doc", "a");
+  await doc.setMany({ version: 0, text: "kept" });
+  expect(await doc.invoke("open")).toEqual([1, "kept"]);
+  expect(world.lines.map(({ message }) => message).join()).toContain("reads the list itself");
+});
+
+it("a list that continues that of its base class, or is named in a comment, is run", async () => {
+  const source = `import { method, OaaSObject } from "oaas";
+class Base extends OaaSObject {
+  static migrations = [(old) => old];
+}
+export default class Doc extends Base {
+  static migrations = [...Base.migrations, (old) => old];
+  @method()
+  open() {
+    /*! See Doc.migrations. */
+    return Doc.name;
+  }
+}`;
+  expect((await checkSource(source, "doc.ts", path())).migrations).toBe(2);
+});
+
+it.each([
   ["a syntax error", CART.replace("sku: string;", "sku: string;;;)"), /^cart\.ts:7:\d+: /],
   ["a package", CART.replace('"oaas"', '"lodash"'), /^cart\.ts:1:\d+: "lodash" cannot be imported/],
   ["a misspelt name", CART.replace("{ method,", "{ methods,"), /^cart\.ts:\d+:\d+: /],

@@ -5,7 +5,8 @@ import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 
 import { needsRollout } from "../errors.ts";
 import type { ObjectState } from "../object-client.ts";
-import { isRowKey, isTableMarker } from "./row-keys.ts";
+import { readsOwnMigrations } from "./own-migrations.ts";
+import { isRowKey } from "./row-keys.ts";
 import type { Entries } from "./state.ts";
 import { parseEntry } from "./state.ts";
 import type { SystemEntry } from "./system-entry.ts";
@@ -29,15 +30,15 @@ export interface Migrated {
 }
 
 /**
- * The migrations of a class. A static member of this name that is no list of functions is the
- * class's own. Throws if only some of its items are functions.
+ * The migrations of a class. A static member of this name is the class's own if it is no list of
+ * functions, or if the class reads it. Throws if only some of its items are functions.
  */
 export function migrationsOf(target: abstract new () => object): readonly Migration[] {
   const { migrations } = target as { readonly migrations?: unknown };
   const list: readonly unknown[] = Array.isArray(migrations) ? [...(migrations as unknown[])] : [];
   const isFunction = (item: unknown): item is Migration => typeof item === "function";
+  if (!list.some(isFunction) || readsOwnMigrations(target)) return [];
   if (list.every(isFunction)) return list;
-  if (!list.some(isFunction)) return [];
   const at = list.findIndex((item) => !isFunction(item));
   throw new Error(`migrations[${at}] is not a function; to retire a migration, use (old) => old`);
 }
@@ -84,7 +85,7 @@ export function migrate(
 function oldFields(stored: ObjectState, system: SystemEntry): ReadonlyMap<string, unknown> {
   const fields = new Map<string, unknown>();
   for (const [key, bytes] of stored.entries) {
-    const isOfTable = system.tables.has(key) || isTableMarker(bytes) || isRowKey(key);
+    const isOfTable = system.tables.has(key) || isRowKey(key);
     if (key !== SYSTEM_ENTRY && !isOfTable && isJson(bytes))
       fields.set(key, parseEntry(stored, key));
   }

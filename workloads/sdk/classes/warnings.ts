@@ -2,6 +2,7 @@
 import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
 
 import { callableMethods, timeoutOf } from "./decorators.ts";
+import { readsOwnMigrations } from "./own-migrations.ts";
 
 /** Paths contain keys of data, so there is no end to distinct messages. */
 const REMEMBERED_MAX = 1_000;
@@ -39,9 +40,18 @@ export function classWarnings(target: abstract new () => object): readonly strin
     (name) =>
       `field #${name} is not stored and is reset for each call: use "private ${name}" to store it`,
   );
-  const isSingle = typeof (target as { readonly migrations?: unknown }).migrations === "function";
-  const migrations = isSingle ? ["static migrations is ignored: give a list of functions"] : [];
-  return [...timeouts, ...fields, ...migrations];
+  return [...timeouts, ...fields, ...migrationWarnings(target)];
+}
+
+function migrationWarnings(target: abstract new () => object): readonly string[] {
+  const { migrations } = target as { readonly migrations?: unknown };
+  const subject = "static migrations is ignored";
+  if (typeof migrations === "function") return [`${subject}: give a list of functions`];
+  const hasFunction =
+    Array.isArray(migrations) && migrations.some((one) => typeof one === "function");
+  if (!hasFunction || !readsOwnMigrations(target)) return [];
+  const fix = 'to have it run, remove each use of ".migrations"; otherwise rename it';
+  return [`${subject}, because the class reads the list itself: ${fix}`];
 }
 
 /** Reflection does not show private fields, so they are looked for in the text of the class. */

@@ -1,0 +1,30 @@
+// A class may keep a list of functions in `static migrations` and run them itself. The host must
+// not run these too: it would replace the object's fields with what they return. Reflection cannot
+// tell the two kinds of list apart, so the class's text is searched for a read of the list.
+
+/** Comments, and a list that continues that of a base class, as written and as compiled. */
+const NO_READ =
+  /(?<!\S)\/\/.*|(?<!\S)\/\*[^]*?\*\/|(?:static\s+migrations\s*=|"migrations",)\s*(?:\[\s*\.\.\.)?[\w$]+\.migrations\b/g;
+const MEMBER = String.raw`(?:\.migrations\b|\[["']migrations["']\])(?!\s*=[^=])`;
+const READ_IN_CLASS = new RegExp(
+  String.raw`(?<!\.\.)${MEMBER}|\bmigrations\b[\w$\s,:]{0,200}\}\s*=(?![=>])`,
+);
+/** A module may hold packages, so only a read from a class counts. The group is its name. */
+const READ_IN_MODULE = new RegExp(String.raw`(?<![\w$])([\w$]+)${MEMBER}`, "g");
+
+const readInModule = new WeakSet<object>();
+
+/** Whether the class, a base class, or its module (see {@link noteModule}) reads the list. */
+export function readsOwnMigrations(target: unknown): boolean {
+  if (typeof target !== "function") return false;
+  const text = Function.prototype.toString.call(target).replaceAll(NO_READ, "");
+  if (readInModule.has(target) || READ_IN_CLASS.test(text)) return true;
+  return readsOwnMigrations(Object.getPrototypeOf(target));
+}
+
+/** Searches the text of the class's module too, for a function outside of the class. */
+export function noteModule(target: abstract new () => object, text: string): void {
+  const reads = [...text.replaceAll(NO_READ, "").matchAll(READ_IN_MODULE)];
+  const names = ["constructor", target.name, `_${target.name}`];
+  if (reads.some(([, name = ""]) => names.includes(name))) readInModule.add(target);
+}
