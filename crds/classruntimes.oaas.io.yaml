@@ -2677,6 +2677,10 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                    hasTables:
+                      description: Its code can have tables, so the `access` of a key also covers the rows with that name.
+                        The operator sets it in the OdgmCollection. Default false.
+                      type: boolean
                     keys:
                       description: Declared entries of the state; undeclared ones are allowed.
                       type: array

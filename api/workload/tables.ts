@@ -4,7 +4,7 @@
 export const ROW_SEPARATOR = "/";
 /** Rows of all tables of one object. Deletion and slot moves handle an object as a whole. */
 export const ROWS_MAX = 100_000;
-/** A read of a whole object is refused if it would return more rows than this. */
+/** A read of a whole object is refused if it would return more rows of tables than this. */
 export const WHOLE_READ_ROWS_MAX = 10_000;
 /** The same limit for the bytes of those rows, which must fit into one gRPC message. */
 export const WHOLE_READ_BYTES_MAX = 12 * 1024 * 1024;

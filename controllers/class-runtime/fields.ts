@@ -64,6 +64,7 @@ export const CLASS_RUNTIME_UNSERVED: readonly string[] = [
   "functions[].scale.concurrency",
   "requirements.locality",
   "resolvedClass.functions[].outputClass",
+  "resolvedClass.hasTables",
   "resolvedClass.references",
   "telemetry",
 ];

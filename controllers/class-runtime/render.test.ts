@@ -90,6 +90,12 @@ function collectionOf(objects: readonly Rendered[]): OdgmCollection {
   return objects.find((object) => object.kind === "OdgmCollection") as unknown as OdgmCollection;
 }
 
+it("tells the data pods of tables in a source from a ConfigMap", () => {
+  const sources = new Map([["shelf/shelf.ts", 'import { Table } from "oaas";']]);
+  const objects = renderAll(observe(read<ClassRuntime>("full.yaml"), { ...edgeOne(), sources }));
+  expect(collectionOf(objects).spec.resolvedClass?.hasTables).toBe(true);
+});
+
 describe("templates differ", () => {
   const perFunction = (template: "Dev" | "Edge" | "Cloud"): Record<string, number> => {
     const kinds = kindsOf(renderAll(observe(withSpec({ templateHint: template }))));

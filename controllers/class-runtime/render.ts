@@ -49,6 +49,7 @@ import {
   runtimeLabels,
 } from "./render/names.ts";
 import { withSleep } from "./render/sleep.ts";
+import { withTables } from "./render/tables.ts";
 import { TEMPLATES } from "./render/templates.ts";
 import { withTrust } from "./render/trust.ts";
 import { partsOfVersion, rolloutOf, withVersion } from "./render/version.ts";
@@ -71,9 +72,7 @@ export function render(
     withSleep(renderFunction(observed, plan, fn, defaults), fn.sleep),
   );
   const data =
-    plan.collection === undefined
-      ? []
-      : [renderCollection(observed.runtime, plan, plan.collection)];
+    plan.collection === undefined ? [] : [renderCollection(observed, plan, plan.collection)];
   return sortObjects([...withTrust(functions, observed, defaults.systemNamespace), ...data]);
 }
 
@@ -173,7 +172,7 @@ interface RenderedCollection extends Rendered {
 }
 
 function renderCollection(
-  runtime: ClassRuntime,
+  { runtime, sources }: ObservedRuntime,
   plan: RuntimePlan,
   data: CollectionPlan,
 ): RenderedCollection {
@@ -193,7 +192,7 @@ function renderCollection(
       collection: spec.class,
       defaultObjectIds: hasCode ? ("Exact" as const) : undefined,
       deletionPolicy: effectiveClassRuntime(spec).deletionPolicy,
-      resolvedClass: classWithFunctions(runtime, plan),
+      resolvedClass: classWithFunctions(runtime, plan, withTables(runtime.spec, sources)),
       routes: nonEmpty(routesOf(runtime, plan)),
       zenohRouters: nonEmpty(plan.zenohRouters),
     }),
@@ -201,8 +200,12 @@ function renderCollection(
 }
 
 /** The class with what its bindings leave to their functions: the grid knows bindings only. */
-function classWithFunctions(runtime: ClassRuntime, plan: RuntimePlan): ResolvedClass | undefined {
-  const { resolvedClass, functions } = runtime.spec;
+function classWithFunctions(
+  runtime: ClassRuntime,
+  plan: RuntimePlan,
+  resolvedClass: ResolvedClass | undefined,
+): ResolvedClass | undefined {
+  const { functions } = runtime.spec;
   const byName = new Map((functions ?? []).map((fn) => [fn.name, fn]));
   const bindings = bindingsOf(runtime, plan.methods).map((binding) => {
     const target = byName.get(binding.function ?? binding.name);

@@ -17,6 +17,7 @@ export const served: readonly string[] = [
   "replicas",
   "resolvedClass.ancestors",
   "resolvedClass.callers",
+  "resolvedClass.hasTables",
   ...servedClassFields("resolvedClass"),
   "resources",
   "routes[].activeGroup",

@@ -454,4 +454,9 @@ export interface ResolvedClass extends ClassBody {
   readonly ancestors?: readonly ClassRef[];
   /** Origins, API keys, rate limit and audit level of its package. */
   readonly callers?: CallerSettings;
+  /**
+   * Its code can have tables, so the `access` of a key also covers the rows with that name. The
+   * operator sets it in the OdgmCollection. Default false.
+   */
+  readonly hasTables?: boolean;
 }

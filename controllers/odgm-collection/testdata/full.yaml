@@ -43,6 +43,7 @@ spec:
         perSecond: 50
         burst: 100
       audit: All
+    hasTables: true
     ancestors:
       - shop.Base
     consistency: BoundedStaleness

@@ -4,7 +4,9 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
+import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 import { ROWS_MAX } from "#api/workload/tables.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 
 import { BackupBed } from "./backup-bed.ts";
 import { DataClient } from "./data-client.ts";
@@ -70,11 +72,19 @@ function clientOf(bed: Bed): DataClient {
   return new DataClient(bed.grid.pod(0).odgm.at("grpc"), COLLECTION);
 }
 
+/** Makes "log" a table, as a runner does. In an open class any credential may write `$oaas`. */
+async function recordTable(bed: Bed, id: string): Promise<void> {
+  const headers = { [CALLER_HEADER]: "runner" };
+  const client = new DataClient(bed.grid.pod(0).odgm.at("grpc"), COLLECTION, 0, headers);
+  await client.setValue(id, SYSTEM_ENTRY, '{"tables":{"log":{}}}').finally(() => client.close());
+}
+
 describe.each(["Basic", "Raft", "Mst"] as const)("rows over REST: %s", (shardType) => {
   let bed: Bed;
 
   beforeAll(async () => {
-    bed = await Bed.make(1, shapeOf(shardType, { keys: [{ name: "secret", access: "Private" }] }));
+    const keys = [{ name: "secret", access: "Private" }];
+    bed = await Bed.make(1, shapeOf(shardType, { keys, hasTables: true }));
     const client = clientOf(bed);
     await fill(client, "a", 30).finally(() => client.close());
   }, 180_000);
@@ -101,6 +111,13 @@ describe.each(["Basic", "Raft", "Mst"] as const)("rows over REST: %s", (shardTyp
     for (const query of [`reverse=true&cursor=${page.next_cursor}`, `end=${"k".repeat(1025)}`]) {
       expect((await get(bed, `/a/entries?${query}`)).status).toBe(400);
     }
+  });
+
+  it("entries with a slash stay ordinary ones beside a table", async () => {
+    const url = bed.url("/b/entries/%24oaas%2F1");
+    await recordTable(bed, "b");
+    expect((await fetch(url, { method: "PUT", body: "1" })).status).toBe(200);
+    expect(await keysOf(bed, "/b")).toEqual(["$oaas/1"]);
   });
 
   it("the rows of a Private key are closed", async () => {
@@ -165,6 +182,7 @@ describe("a busy object of 100,000 rows on Raft", () => {
     bed = await Bed.make(3, shapeOf("Raft", { consistency: "Strong" }));
     const client = clientOf(bed);
     await fill(client, id, ROWS_MAX).finally(() => client.close());
+    await recordTable(bed, id);
   }, LONG_MS);
 
   afterAll(() => bed.close(), 30_000);

@@ -3,8 +3,10 @@ import { assertNever } from "#api/base/index.ts";
 import type { HiddenEntries } from "#workloads/core/grid/entries/index.ts";
 import {
   hiddenAccess,
+  hidesRows,
   pageWithDefaults,
   withDefaults,
+  withHiddenRows,
   withoutHidden,
 } from "#workloads/core/grid/entries/index.ts";
 import type { Addressed, Entry, ObjectWrite } from "#workloads/core/grid/store/index.ts";
@@ -23,7 +25,7 @@ import type { Responder } from "#workloads/platform/index.ts";
 
 import { refuse, toFailure } from "../base/errors.ts";
 import type { ServedCollection } from "../member/collection.ts";
-import { tooManyRows } from "../shards/objects.ts";
+import { readTables, tooManyRows } from "../shards/objects.ts";
 import type {
   ObjectView,
   Shard,
@@ -43,11 +45,13 @@ export interface ObjectAccess<View = ObjectView> {
 }
 
 /** The responses of a read. Throws NO_OBJECT, ACCESS_DENIED, TOO_MANY_ROWS. */
-export function answerRead(access: ObjectAccess, read: ObjectRead): readonly Uint8Array[] {
+export function answerRead(given: ObjectAccess, read: ObjectRead): readonly Uint8Array[] {
+  const { collection, shard } = given;
+  const hidden = withHiddenRows(given.hidden, () => readTables(shard, read.id));
+  const access = { collection, shard, hidden };
   switch (read.kind) {
     case "object": {
-      const { shard, hidden } = access;
-      const omitsHidden = hidden.size === 0 ? undefined : (table: string) => hidden.has(table);
+      const omitsHidden = hidden.size === 0 ? undefined : (name: string) => hidesRows(name, hidden);
       const object = shard.get(read.id, read.withoutRows ? ALL_TABLES : omitsHidden);
       if (object === undefined) throw refuse("NO_OBJECT", "object not found");
       if (object.hasTooManyRows === true) throw tooManyRows(read.id);

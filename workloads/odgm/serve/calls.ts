@@ -3,6 +3,7 @@
 // or refused, never handed on again.
 import type { Logger } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { withHiddenRows } from "#workloads/core/grid/entries/index.ts";
 import { eventDepth } from "#workloads/core/grid/events/index.ts";
 import type { Addressed } from "#workloads/core/grid/store/index.ts";
 import { EMPTY_RESPONSE, encodeCapabilities } from "#workloads/core/grid/store/index.ts";
@@ -26,6 +27,7 @@ import { forward, toLeader } from "../member/forward.ts";
 import { answerGroup } from "../member/group-answer.ts";
 import type { Member } from "../member/member.ts";
 import { answerMove } from "../moves/move-target.ts";
+import { readTables } from "../shards/objects.ts";
 import type { ReadWish, Shard } from "../shards/shard.ts";
 import { VersionPolls } from "../watch/version-polls.ts";
 import type { ObjectAccess } from "./answers.ts";
@@ -194,7 +196,8 @@ export class Calls {
       const { partition, lead } = shard;
       return toLeader(this.#member, { call, collection, partition, lead }, respond);
     }
-    const hidden = hiddenFromCaller(collection.spec, this.#callers, call);
+    const closed = hiddenFromCaller(collection.spec, this.#callers, call);
+    const hidden = withHiddenRows(closed, () => readTables(shard, decoded.write.id));
     const checked = withClassRules(collection.spec, decoded.write, hidden);
     const write = withQueuingPrincipal(checked, collection.spec, call.headers);
     const queues = write.kind === "mutate" && write.terms?.later !== undefined;

@@ -1,7 +1,9 @@
 // Reading the objects of a shard out of records, whatever holds these: records, entries and
 // triggers under the keys of workloads/core/grid/store.
 import { assert, assertNever, utf8Decode } from "#api/base/index.ts";
+import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 import { WHOLE_READ_BYTES_MAX, WHOLE_READ_ROWS_MAX } from "#api/workload/tables.ts";
+import { parseTables } from "#workloads/core/grid/entries/index.ts";
 import type { RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import type {
   Entry,
@@ -85,10 +87,22 @@ export function readObject(
   const { version, inline } = record;
   const event = record.hasEvent ? source.get(eventKey(source.number, id))?.value : undefined;
   if (inline !== undefined) return { version, entries: withoutTables(inline, omits), event };
-  const entries = withinLimits(entriesWithout(source, id, { omits, isThere }));
+  const all = entriesWithout(source, id, { omits, isThere });
+  if (omits === ALL_TABLES) return { version, entries: [...all], event };
+  const tables = storedTables(source, id);
+  const entries = withinLimits(all, tables);
   if (entries !== undefined) return { version, entries, event };
-  const fields = [...entriesWithout(source, id, { omits: ALL_TABLES, isThere })];
-  return { version, entries: fields, event, hasTooManyRows: true };
+  const fields = entriesWithout(source, id, { omits: (name) => tables.has(name), isThere });
+  return { version, entries: [...fields], event, hasTooManyRows: true };
+}
+
+/** The names of the object's tables. */
+export function readTables(view: Pick<ObjectView, "getValue">, id: string): ReadonlySet<string> {
+  return parseTables(view.getValue(id, SYSTEM_ENTRY).value);
+}
+
+function storedTables(source: ObjectSource, id: string): ReadonlySet<string> {
+  return parseTables(readValue(source, id, SYSTEM_ENTRY).value);
 }
 
 /** The refusal of a read of a whole object whose rows exceed the limits. */
@@ -102,7 +116,9 @@ export function tooManyRows(id: string): GrpcFailure {
 /** The object for the answer to a Merge, which has no rows if there are too many. */
 export function readMerged(source: ObjectSource, id: string): StoredObject | undefined {
   const count = storedRecord(source, id)?.entryCount ?? 0;
-  return readObject(source, id, count > WHOLE_READ_ROWS_MAX ? ALL_TABLES : undefined);
+  if (count <= WHOLE_READ_ROWS_MAX) return readObject(source, id);
+  const tables = storedTables(source, id);
+  return readObject(source, id, (name) => tables.has(name));
 }
 
 /** The version of the object; 0 if it does not exist. */
@@ -111,13 +127,17 @@ export function readVersion(source: ObjectSource, id: string): number {
   return record === undefined || record.tombstone ? 0 : record.version;
 }
 
-/** The entries; undefined as soon as their rows exceed the limits of a whole read. */
-function withinLimits(all: Iterable<Entry>): readonly Entry[] | undefined {
+/** The entries; undefined as soon as the rows of these tables exceed the limits of a whole read. */
+function withinLimits(
+  all: Iterable<Entry>,
+  tables: ReadonlySet<string>,
+): readonly Entry[] | undefined {
   const entries: Entry[] = [];
   let [rows, bytes] = [0, 0];
   for (const entry of all) {
     entries.push(entry);
-    if (tableOf(entry.key) === undefined) continue;
+    const table = tableOf(entry.key);
+    if (table === undefined || !tables.has(table)) continue;
     rows += 1;
     bytes += entry.key.length + entry.value.byteLength;
     if (rows > WHOLE_READ_ROWS_MAX || bytes > WHOLE_READ_BYTES_MAX) return undefined;

@@ -1,16 +1,18 @@
 // Objects with tables: what reads return, and that no cost depends on the number of rows.
-import { create } from "@bufbuild/protobuf";
+import { create, fromBinary } from "@bufbuild/protobuf";
 import { beforeAll, describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import { utf8Encode } from "#api/base/index.ts";
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { ObjectResponseSchema } from "#api/gen/oprc-data_pb.ts";
 import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 import { ROWS_MAX, WHOLE_READ_BYTES_MAX, WHOLE_READ_ROWS_MAX } from "#api/workload/tables.ts";
 import type { HiddenEntries } from "#workloads/core/grid/entries/index.ts";
 import { NOTHING_HIDDEN } from "#workloads/core/grid/entries/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { ALL_TABLES } from "#workloads/core/grid/store/index.ts";
+import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 
 import { objectForFlow } from "../invoke/inner/macro.ts";
 import type { ServedCollection } from "../member/collection.ts";
@@ -20,11 +22,19 @@ import type { RowBed, Traffic } from "./testing/row-beds.ts";
 import { basicBed, raftBed, stagedOn } from "./testing/row-beds.ts";
 
 const VALUE = new Uint8Array(200);
+const WITH_LOG = systemEntry({ tables: { log: {} } });
 const PAGE = { prefix: "", after: undefined, limit: 5 };
 const HIDDEN: HiddenEntries = new Map([["log", "Private"]]);
 
+function systemEntry(content: object): Uint8Array {
+  return new WireWriter()
+    .bytes(1, utf8Encode(JSON.stringify(content)))
+    .finish()
+    .slice();
+}
+
 function mutation(id: string, sets: readonly string[], deletes: readonly string[] = []) {
-  const entries = sets.map((key) => ({ key, value: VALUE }));
+  const entries = sets.map((key) => ({ key, value: key === SYSTEM_ENTRY ? WITH_LOG : VALUE }));
   return { kind: "mutate", id, sets: entries, deletes, create: true } satisfies ObjectWrite;
 }
 
@@ -109,10 +119,33 @@ describe.each([
   it("refuses a whole read of rows that would not fit into a message", async () => {
     const bed = await makeBed();
     const value = new Uint8Array(512 * 1024);
+    await bed.write(mutation("wide", [SYSTEM_ENTRY]));
     for (let at = 0; at * value.byteLength <= WHOLE_READ_BYTES_MAX; at += 1) {
       await bed.write({ ...mutation("wide", []), sets: [{ key: row(at), value }] });
     }
     expect(() => answer(bed, "wide", NOTHING_HIDDEN)).toThrow("12 MiB of rows");
+  }, 60_000);
+
+  it("treats entries with a slash as ordinary ones unless the object has that table", async () => {
+    const bed = await makeBed();
+    const keys = Array.from({ length: WHOLE_READ_ROWS_MAX + 1 }, (_, at) => row(at));
+    const sets = keys.map((key) => ({ key, value: new Uint8Array(0) }));
+    const alarms = { key: SYSTEM_ENTRY, value: systemEntry({ alarms: { wake: "1" } }) };
+    await bed.write({ ...mutation("a", []), sets: [alarms, ...sets] });
+    const sizes = () => {
+      const merged = stagedOn(bed, "a").write(mutation("a", []), undefined, true);
+      const [whole = VALUE] = answer(bed, "a", HIDDEN);
+      return {
+        whole: Object.keys(fromBinary(ObjectResponseSchema, whole).obj?.entries ?? {}).length,
+        merged: merged.kind === "done" && merged.object?.entries.length,
+        flow: objectForFlow(bed.view, "a")?.entries.length,
+        listed: answer(bed, "a", HIDDEN, { ...PAGE, prefix: "log/" }).length,
+      };
+    };
+    const all = keys.length + 1;
+    expect(sizes()).toEqual({ whole: all, merged: all, flow: all, listed: PAGE.limit });
+    await bed.write(mutation("a", [SYSTEM_ENTRY]));
+    expect(sizes()).toEqual({ whole: 1, merged: 1, flow: 1, listed: 0 });
   }, 60_000);
 
   describe("at 10 and at 100,000 rows", () => {

@@ -1,14 +1,16 @@
 // Entries with restricted access. A function's credential identifies the caller; entries that it
 // may not use are left out of whole objects, and refused where they are named. The access of an
-// entry also covers the rows of the table with that name.
+// entry also covers the rows of a table with that name, if the class or the object has tables.
 import type { Access } from "#api/oaas/v1alpha1/index.ts";
+import { SYSTEM_ENTRY } from "#api/workload/code.ts";
+import { ROW_SEPARATOR } from "#api/workload/tables.ts";
 import { mayCall } from "#workloads/core/grid/demand/index.ts";
 import type { Entry, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { tableOf } from "#workloads/core/grid/store/index.ts";
 
 import type { ClassState } from "./class-state.ts";
 
-/** Entries that a caller may neither see nor write, with their access. */
+/** Entries that a caller may neither see nor write, with their access. `NAME/` stands for rows. */
 export type HiddenEntries = ReadonlyMap<string, Access>;
 
 /** For callers that may use every entry. */
@@ -17,12 +19,43 @@ export const NOTHING_HIDDEN: HiddenEntries = new Map();
 /** Entries closed to functions of the class `caller`, undefined for an external caller. */
 export function hiddenFrom(state: ClassState, caller: string | undefined): HiddenEntries {
   const hidden = [...state.access].filter(([, access]) => !mayCall(access, state.cls, caller));
-  return hidden.length === 0 ? NOTHING_HIDDEN : new Map(hidden);
+  if (hidden.length === 0) return NOTHING_HIDDEN;
+  // Rows are closed before the first one is stored, or a caller could plant some.
+  const rows = state.hasTables ? hidden : [];
+  return new Map([...hidden, ...rows.map(([key, access]) => [rowsName(key), access] as const)]);
+}
+
+/**
+ * Also hides the rows of one object's tables, which stay when its class drops them. `readTables` is
+ * called only if the result depends on it.
+ */
+export function withHiddenRows(
+  hidden: HiddenEntries,
+  readTables: () => ReadonlySet<string>,
+): HiddenEntries {
+  const open = [...hidden].filter(
+    ([key]) => key !== SYSTEM_ENTRY && tableOf(key) === undefined && !hidesRows(key, hidden),
+  );
+  if (open.length === 0) return hidden;
+  const tables = readTables();
+  const rows = open.filter(([key]) => tables.has(key));
+  return new Map([...hidden, ...rows.map(([key, access]) => [rowsName(key), access] as const)]);
+}
+
+/** Whether the rows of this table are hidden. */
+export function hidesRows(table: string, hidden: HiddenEntries): boolean {
+  return hidden.has(rowsName(table));
+}
+
+/** No declared key contains the separator. */
+function rowsName(table: string): string {
+  return table + ROW_SEPARATOR;
 }
 
 /** The access that closes this entry or row to the caller; undefined if the caller may use it. */
 export function hiddenAccess(key: string, hidden: HiddenEntries): Access | undefined {
-  return hidden.get(tableOf(key) ?? key);
+  const table = tableOf(key);
+  return hidden.get(table === undefined ? key : rowsName(table));
 }
 
 /** What is left to see, in the same order. */

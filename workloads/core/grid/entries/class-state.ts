@@ -28,12 +28,15 @@ export interface ClassState {
   readonly entryTtls: ReadonlyMap<string, number>;
   /** Entries that are not Public. */
   readonly access: ReadonlyMap<string, Access>;
+  /** Its code can have tables. */
+  readonly hasTables: boolean;
 }
 
 /** What of the resolved class matters here; the operator writes it, a newer one may write more. */
 interface ClassPart {
   readonly stateType?: StateType;
   readonly ttlSeconds?: number;
+  readonly hasTables?: boolean;
   readonly keys?: readonly {
     readonly name: string;
     readonly type?: KeyType;
@@ -52,7 +55,7 @@ export function classStateOf(cls: string, json: string): ClassState | undefined 
   if (json === "") return undefined;
   const parsed: unknown = JSON.parse(json);
   assert(typeof parsed === "object" && parsed !== null, "the operator sends a class");
-  const { keys = [], ttlSeconds, stateType } = parsed as ClassPart;
+  const { keys = [], ttlSeconds, stateType, hasTables = false } = parsed as ClassPart;
   const isSingleton = stateType === "Singleton";
   const types = new Map<string, KeyType>();
   const required = new Set<string>();
@@ -72,7 +75,17 @@ export function classStateOf(cls: string, json: string): ClassState | undefined 
   const said = types.size + required.size + defaults.length + entryTtls.size + closed.size;
   if (said === 0 && ttlMs === undefined && !isSingleton) return undefined;
   defaults.sort((a, b) => compareText(a.key, b.key));
-  return { cls, isSingleton, types, required, defaults, ttlMs, entryTtls, access: closed };
+  return {
+    cls,
+    isSingleton,
+    types,
+    required,
+    defaults,
+    ttlMs,
+    entryTtls,
+    access: closed,
+    hasTables,
+  };
 }
 
 /** An encoded oprc.ValData of bytes. */

@@ -13,6 +13,7 @@ import {
   hiddenIn,
   pageWithDefaults,
   withDefaults,
+  withHiddenRows,
   withoutHidden,
 } from "./index.ts";
 
@@ -136,13 +137,25 @@ describe("access", () => {
     expect(seen).toEqual(["free", "inner", "open", "own"].filter((key) => !closed.includes(key)));
   });
 
-  it("covers the rows of the table with the entry's name", () => {
-    const hidden = hiddenFrom(state, undefined);
+  it.each([
+    ["a class with tables", hiddenFrom({ ...state, hasTables: true }, undefined)],
+    [
+      "an object with tables",
+      withHiddenRows(hiddenFrom(state, undefined), () => new Set(["open", "own", "inner"])),
+    ],
+  ])("covers the rows with the entry's name in %s", (_where, hidden) => {
     const value = val(utf8Encode("1"));
     const entries = ["open/own", "own/1", "own/a/b", "owner/1"].map((key) => ({ key, value }));
     expect(withoutHidden(entries, hidden).map(({ key }) => key)).toEqual(["open/own", "owner/1"]);
     expect(hiddenIn(write({ "own/1": value }), hidden)).toBe("own/1");
     expect(hiddenIn(write({}, ["inner/1"]), hidden)).toBe("inner/1");
+  });
+
+  it("does not cover an entry with a slash that is in no table", () => {
+    const hidden = withHiddenRows(hiddenFrom(state, undefined), () => new Set(["inner"]));
+    const value = val(utf8Encode("1"));
+    expect(withoutHidden([{ key: "own/1", value }], hidden)).toHaveLength(1);
+    expect(hiddenIn(write({ "own/1": value, "own/": value }), hidden)).toBeUndefined();
   });
 
   it("is asked of everything that a write names, and of no deletion of a whole object", () => {

@@ -1,5 +1,13 @@
 // Public face of what a class says about the entries of its objects.
-export { hiddenAccess, hiddenFrom, hiddenIn, NOTHING_HIDDEN, withoutHidden } from "./access.ts";
+export {
+  hiddenAccess,
+  hiddenFrom,
+  hiddenIn,
+  hidesRows,
+  NOTHING_HIDDEN,
+  withHiddenRows,
+  withoutHidden,
+} from "./access.ts";
 export type { HiddenEntries } from "./access.ts";
 export { checkWrite } from "./check.ts";
 export type { CheckedWrite } from "./check.ts";
@@ -8,3 +16,4 @@ export type { ClassState } from "./class-state.ts";
 export { pageWithDefaults, withDefaults } from "./defaults.ts";
 export type { EntryPage } from "./defaults.ts";
 export { entryOfJson, jsonOfEntry } from "./json.ts";
+export { parseTables } from "./tables.ts";

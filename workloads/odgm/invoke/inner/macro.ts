@@ -7,14 +7,12 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { backoffMs, utf8Encode } from "#api/base/index.ts";
 import { InvocationRequestSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { Macro } from "#api/oaas/v1alpha1/index.ts";
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 import { readFlow } from "#api/workload/flow/index.ts";
 import { IDEMPOTENCY_KEY_BYTES_MAX } from "#workloads/core/grid/demand/index.ts";
 import { jsonOfEntry } from "#workloads/core/grid/entries/index.ts";
 import { eventDepth, eventTrace } from "#workloads/core/grid/events/index.ts";
 import type { FlowCall, StepEnd } from "#workloads/core/grid/flows/index.ts";
 import { FlowProgress } from "#workloads/core/grid/flows/index.ts";
-import { ALL_TABLES } from "#workloads/core/grid/store/index.ts";
 import {
   encodeDefaultArgs,
   INVOCATION_HEADER,
@@ -29,7 +27,7 @@ import { statusName } from "../../events/deliver.ts";
 import type { OwnOutcome } from "../../events/invoker.ts";
 import type { ServedCollection } from "../../member/collection.ts";
 import { isProtected } from "../../meta/protection.ts";
-import { tooManyRows } from "../../shards/objects.ts";
+import { readTables } from "../../shards/objects.ts";
 import type { ObjectView, StoredObject } from "../../shards/shard.ts";
 import type { CallEnded } from "../function-call.ts";
 import { jsonResponse, parsePayload, refusalResponse, resultOf } from "./answer.ts";
@@ -84,15 +82,10 @@ export function refuseOwnFlow(request: Uint8Array): void {
   throw refuse("INVALID_REQUEST", `the option "${RUN_OPTION}" is reserved`);
 }
 
-/**
- * The object as a flow sees it. One with the entry of a class's runner comes without its tables.
- * Throws TOO_MANY_ROWS for another one that is too large.
- */
+/** The object as a flow sees it: without the rows of its tables. */
 export function objectForFlow(shard: ObjectView, id: string): StoredObject | undefined {
-  const hasCode = shard.getValue(id, SYSTEM_ENTRY).value !== undefined;
-  const object = shard.get(id, hasCode ? ALL_TABLES : undefined);
-  if (object?.hasTooManyRows === true) throw tooManyRows(id);
-  return object;
+  const tables = readTables(shard, id);
+  return shard.get(id, (name) => tables.has(name));
 }
 
 function stateOf({ spec }: ServedCollection, object: StoredObject | undefined): unknown {
