@@ -2,9 +2,10 @@
 // not run these too: it would replace the object's fields with what they return. Reflection cannot
 // tell the two kinds of list apart, so the class's text is searched for a read of the list.
 
-/** Comments, and a list that continues that of a base class, as written and as compiled. */
-const NO_READ =
-  /(?<!\S)\/\/.*|(?<!\S)\/\*[^]*?\*\/|(?:static\s+migrations\s*=|"migrations",)\s*(?:\[\s*\.\.\.)?[\w$]+\.migrations\b/g;
+const COMMENT = /(?<!\S)\/\/.*|(?<!\S)\/\*[^]*?\*\//;
+/** A list that continues that of a base class, as it is written and as it is compiled. */
+const CONTINUED = /(?:static\s+migrations\s*=|"migrations",)\s*(?:\[\s*\.\.\.)?[\w$]+\.migrations/;
+const NO_READ = new RegExp(`${COMMENT.source}|${CONTINUED.source}`, "g");
 const MEMBER = String.raw`(?:\.migrations\b|\[["']migrations["']\])(?!\s*=[^=])`;
 const READ_IN_CLASS = new RegExp(
   String.raw`(?<!\.\.)${MEMBER}|\bmigrations\b[\w$\s,:]{0,200}\}\s*=(?![=>])`,

@@ -120,8 +120,8 @@ export class Steps {
   }
 
   /**
-   * A step that fails without a result gives back its name and the `inner` ones. If the method tries
-   * it again, these find their records, as they would in the next attempt.
+   * A step that fails without a result gives back its name and the `inner` ones. If the method
+   * tries it again, these find their records, as they would in the next attempt.
    */
   async #holding(
     name: string,
