@@ -11,6 +11,7 @@ import {
   dueDurableCalls,
   findInvocation,
   hasExpired,
+  queuedInvocationsAfter,
   SEND_FUNCTION,
   waitingInvocations,
 } from "#workloads/core/grid/invocations/index.ts";
@@ -37,7 +38,7 @@ import { lockNameOf } from "../object-locks.ts";
 const POLL_MS = 1_000;
 /** Most queued invocations that one member runs concurrently; its classes share them. */
 const RUNNING_MAX = 64;
-/** Most due invocations that one scan reads from a partition. */
+/** Size of a page of due invocations. A scan reads at most two pages from a partition. */
 const LISTED_MAX = 256;
 /** Places of RUNNING_MAX that durable calls may take. They can run for minutes. */
 const DURABLE_RUNNING_MAX = RUNNING_MAX / 2;
@@ -94,6 +95,8 @@ export class InvocationQueue {
    * new leader retries at once.
    */
   readonly #retryAtMs = new Map<string, number>();
+  /** The last invocation that `#pollFurther` has looked at. Removed at the end of the due ones. */
+  readonly #cursors = new WeakMap<Shard, ListedInvocation>();
   /** The attempts that have begun and not ended yet. */
   readonly #running = new Places(RUNNING_MAX);
   /** Those of them that are durable calls. */
@@ -219,10 +222,30 @@ export class InvocationQueue {
       // The outcome is ignored: the next scan sweeps any expired records that remain.
       invocations.run({ command: { kind: "sweep" }, place: "" }, () => undefined);
     }
-    for (const listed of waitingInvocations(invocations.reader, LISTED_MAX, time.clock.nowMs())) {
+    const oldest = waitingInvocations(invocations.reader, LISTED_MAX, time.clock.nowMs());
+    for (const listed of oldest) {
       if (this.#running.free(collection.name, this.#classCount) === 0) return;
       this.#start({ collection, shard, id: listed.id }, invocations, listed);
     }
+    const last = oldest[LISTED_MAX - 1];
+    if (last !== undefined) this.#pollFurther({ collection, shard, invocations }, last);
+  }
+
+  /**
+   * Looks at one more page, a later one in each scan. The oldest invocations may all wait for a
+   * function that is disabled or away, and must not keep the others from starting.
+   */
+  #pollFurther({ collection, shard, invocations }: LedPartition, first: ListedInvocation): void {
+    const nowMs = this.#host.time.clock.nowMs();
+    const after = this.#cursors.get(shard) ?? first;
+    const page = queuedInvocationsAfter(invocations.reader, after, LISTED_MAX);
+    const due = page.filter(({ atMs }) => atMs <= nowMs);
+    for (const listed of due) {
+      if (this.#running.free(collection.name, this.#classCount) === 0) return;
+      this.#cursors.set(shard, listed);
+      this.#start({ collection, shard, id: listed.id }, invocations, listed);
+    }
+    if (due.length < LISTED_MAX) this.#cursors.delete(shard);
   }
 
   #start(at: QueuedAt, invocations: ShardInvocations, { atMs }: ListedInvocation): void {

@@ -3,6 +3,7 @@
 import { toBinary } from "@bufbuild/protobuf";
 
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { reasonRow } from "#api/workload/reasons.ts";
 
 import { statusName } from "../../events/deliver.ts";
 import type { CallEnded } from "../function-call.ts";
@@ -30,7 +31,8 @@ export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => voi
   const what = { cls, partition, object, fn, payload, options: others, id, timeoutMs, headers };
   invoker.invoke({ ...what, isWanted: job.call.isWanted, isAsyncIfDurable: true }, (outcome) => {
     if (outcome.kind === "failed") {
-      const { failure, isTransient } = outcome;
+      const { failure } = outcome;
+      const isTransient = outcome.isTransient || mayBeTakenLater(failure.code);
       if (!isTransient) {
         log.error("a sent call was refused", { ...target, reason: failure.message });
       }
@@ -46,4 +48,12 @@ export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => voi
     done(toBinary(InvocationResponseSchema, response), "decided");
   });
   return () => undefined;
+}
+
+/**
+ * Whether the refusal ends when a person or the operator acts, as with a disabled function or a
+ * full disk. An event that fails this way becomes a dead letter, but a sent call would be lost.
+ */
+function mayBeTakenLater(reason: string): boolean {
+  return reasonRow(reason)?.later === true || reason === "STORAGE_FULL";
 }

@@ -1,0 +1,56 @@
+import { create } from "@bufbuild/protobuf";
+import { expect, it } from "@jest/globals";
+
+import { CollectionFunctionSchema, CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
+import { silentLogger } from "#workloads/platform/log/index.ts";
+
+import { refuse } from "../../base/errors.ts";
+import { nodeTime } from "../../base/timers.ts";
+import { Invoker } from "../../events/invoker.ts";
+import type { InnerHost, InnerJob } from "./inner-job.ts";
+import { send } from "./send.ts";
+
+const job: InnerJob = {
+  request: create(ObjectInvocationRequestSchema, { clsId: "shop.Mail", objectId: "a", fnId: "f" }),
+  call: { method: Method.INVOKE_OBJ, request: new Uint8Array(0), headers: {}, timeoutMs: 100 },
+  fn: create(CollectionFunctionSchema),
+  spec: create(CollectionSpecSchema, { collection: "shop.Cart" }),
+  timeLimitMs: 100,
+};
+
+it.each([
+  ["FUNCTION_UNAVAILABLE", "undone"],
+  ["FUNCTION_DISABLED", "undone"],
+  ["CLASS_DISABLED", "undone"],
+  ["NO_ROUTES", "undone"],
+  ["MEMBER_UNREACHABLE", "undone"],
+  ["STORE_SUSPECT", "undone"],
+  ["STORAGE_FULL", "undone"],
+  ["NO_FUNCTION", "decided"],
+  ["ACCESS_DENIED", "decided"],
+  ["CONDITION_FALSE", "decided"],
+] as const)("a sent call that is refused with %s is %s", (reason, want) => {
+  const call: InnerHost["call"] = (_call, respond) => void respond.fail(refuse(reason, "no"));
+  const local = new Invoker(call);
+  const host: InnerHost = {
+    collection: (cls) => {
+      throw refuse("NO_CLASS", cls);
+    },
+    specOf: () => undefined,
+    call,
+    routes: {
+      serves: () => true,
+      local,
+      gateway: undefined,
+      credentialOf: undefined,
+      namespace: undefined,
+    },
+    time: nodeTime,
+    log: silentLogger,
+  };
+  const fates: string[] = [];
+  send(host, job, (_result, fate) => fates.push(fate));
+  expect(fates).toEqual([want]);
+});
