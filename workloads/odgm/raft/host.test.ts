@@ -418,6 +418,26 @@ describe("damage", () => {
     await town.grid.time.until(() => group.view().standing === "ready", "whole again");
   });
 
+  it.each([
+    ["learns anew from the voters that have joined", [B, C], "ready"],
+    ["keeps its data while the others are only learners", [], "failed"],
+  ])("of a sole founder: it %s", async (_name, running, standing) => {
+    const town = new Town(23);
+    const grown = { founders: [A], wanted: { generation: 2n, members: ABC } };
+    town.open(A, { founders: [A], wanted: { generation: 1n, members: [A] } });
+    await town.led(A);
+    await town.set("k=v");
+    for (const id of running) town.open(id, grown);
+    town.group(A).setWanted(grown.wanted);
+    await town.grid.time.pass(5_000);
+    town.kill(A);
+    town.grid.members.get(A)?.disk.damage(shardKey(GROUP));
+    const group = town.open(A, grown);
+    await town.grid.time.pass(10_000);
+    expect(group.view().standing).toBe(standing);
+    if (standing === "ready") expect(wordOf(group.state, "k")).toBe("v");
+  });
+
   it("of a log that nobody else has is not touched, and the group fails", async () => {
     const town = new Town(21);
     const alone = { founders: [A], wanted: { generation: 1n, members: [A] } };

@@ -8,6 +8,8 @@ import type {
 } from "#workloads/core/grid/raft/index.ts";
 import type { LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";
 import {
+  changeConfiguration,
+  decodeConfigChange,
   foundingBase,
   joiningBase,
   makeConfiguration,
@@ -117,6 +119,23 @@ export class ReplicaStorage {
   hasOtherMember(config: Configuration): boolean {
     const members = membersOf(config);
     return members.length === 0 || members.some((member) => member !== this.host.self);
+  }
+
+  /**
+   * The configuration after the last intact entry, without its learners, which may have no data
+   * yet. The base alone will not do: a group that has grown keeps its founders there until its log
+   * is compacted.
+   */
+  loggedVoters(): Configuration {
+    const { log } = this;
+    let { config } = log.base();
+    for (let index = log.base().index + 1; index <= log.lastIndex(); index += 1) {
+      const [entry] = log.entries(index, index, 0) ?? [];
+      const change = entry?.kind === "config" ? decodeConfigChange(entry.data) : undefined;
+      const result = change && changeConfiguration(config, change);
+      if (result !== undefined && result.kind !== "rejected") ({ config } = result);
+    }
+    return { ...config, learners: [], learnersNext: [] };
   }
 
   /** Converts a persist request into store writes; `place` is given if it installs a snapshot. */

@@ -199,7 +199,7 @@ export class Replica implements Group {
     const { log, hard, damagedAt } = storage;
     const at = damagedAt ?? log.lastIndex() + 1;
     const why = dataLoss ?? `the log is damaged at entry ${at}`;
-    if (!storage.hasOtherMember(log.base().config)) {
+    if (!storage.hasOtherMember(storage.loggedVoters())) {
       this.fail(`${why}; there is no other replica to recover from`);
       return;
     }

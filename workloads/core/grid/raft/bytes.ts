@@ -100,6 +100,9 @@ export class ByteWriter {
   }
 }
 
+/** V8 keeps a longer concatenation as a tree, which takes 32 bytes for each character. */
+const CONCATENATED_MAX = 12;
+
 /** Reads what {@link ByteWriter} wrote. */
 export class ByteReader {
   private readonly buffer: Uint8Array;
@@ -163,6 +166,7 @@ export class ByteReader {
   /** At most `lengthMax` bytes of UTF-8. */
   text(lengthMax: number): string {
     const bytes = this.bytes(lengthMax);
+    if (bytes.byteLength > CONCATENATED_MAX) return this.decodeText(bytes);
     let plain = "";
     for (const byte of bytes) {
       if (byte > 0x7f) return this.decodeText(bytes);

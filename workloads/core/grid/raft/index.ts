@@ -26,6 +26,7 @@ export type {
   SnapshotRequest,
   Trace,
 } from "./effects.ts";
+export { decodeConfigChange } from "./entry-data.ts";
 export { RaftGroup, snapshotMessage } from "./group.ts";
 export type { GroupStart } from "./group.ts";
 export type { LogView } from "./log.ts";
@@ -44,10 +45,10 @@ export type {
 } from "./messages.ts";
 export { LAG_MS_MAX, RaftNode } from "./node.ts";
 export type { GroupEffects, NodeEffects, NodePersist, NodeStart, Outbox } from "./node.ts";
+export type { KeyRecord } from "./packed-key.ts";
 export { isQuorum } from "./quorum.ts";
 export { DEFAULT_SESSION_SETTINGS, isIdentity, SessionTable } from "./sessions.ts";
 export type {
-  KeyRecord,
   RequestIdentity,
   RequestOutcome,
   SessionHeader,

@@ -138,6 +138,18 @@ describe("an idempotency key", () => {
     expect(runs()).toBe(1);
   });
 
+  it("keeps any fingerprint and any result", () => {
+    fc.assert(
+      fc.property(fc.string({ unit: "grapheme" }), fc.uint8Array(), (fingerprint, result) => {
+        const table = new SessionTable(settings);
+        const apply = (text: string) => table.apply(1, keyed("k", text), () => result);
+        apply(` ${fingerprint}`);
+        expect(apply(` ${fingerprint}`)).toEqual({ kind: "repeated", result });
+        expect(apply(fingerprint)).toEqual({ kind: "mismatch" });
+      }),
+    );
+  });
+
   it("is remembered for its time and never pushed out", () => {
     const { apply } = counted();
     for (const key of ["a", "b", "c"]) apply(0, keyed(key));

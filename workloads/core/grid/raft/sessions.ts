@@ -6,6 +6,8 @@
 import { utf8Encode } from "#api/base/index.ts";
 
 import { ByteReader, ByteWriter } from "./bytes.ts";
+import type { KeyRecord, PackedKey } from "./packed-key.ts";
+import { packKey, timeOfPacked, unpackKey } from "./packed-key.ts";
 
 /** Bounds; the same on all replicas of a group, so they change only with the feature level. */
 export interface SessionSettings {
@@ -74,14 +76,6 @@ export interface SessionHeader {
   readonly lastMs: number;
 }
 
-/** A request that is recognised by its key. */
-export interface KeyRecord {
-  readonly fingerprint: string;
-  readonly slot: number;
-  readonly atMs: number;
-  readonly result: Uint8Array;
-}
-
 /**
  * Hears of every change of a table, one by one, so that it can be kept as records of its own
  * instead of being written as a whole. Undefined is the end of what was there.
@@ -120,7 +114,7 @@ export class SessionTable {
   /** Idle longest first. */
   private readonly sessions = new Map<string, Session>();
   /** Oldest first. */
-  private readonly keys = new Map<string, KeyRecord>();
+  private readonly keys = new Map<string, PackedKey>();
   private nowMs = 0;
   /** Something was taken in: both maps are to be sorted before they are looked through. */
   private isUnsorted = false;
@@ -142,10 +136,10 @@ export class SessionTable {
     for (const [id, sequence, result] of records.results) {
       this.sessions.get(id)?.results.set(sequence, result);
     }
-    for (const [key, record] of records.keys) this.keys.set(key, record);
+    for (const [key, record] of records.keys) this.keys.set(key, packKey(record));
     // Most recently used last; within one millisecond the name decides, on every replica alike.
     reorder(this.sessions, (session) => session.lastMs);
-    reorder(this.keys, (record) => record.atMs);
+    reorder(this.keys, timeOfPacked);
   }
 
   /**
@@ -164,7 +158,7 @@ export class SessionTable {
     }
     for (const [key, record] of records.keys) {
       if (this.keys.has(key)) continue;
-      this.keys.set(key, record);
+      this.keys.set(key, packKey(record));
       this.journal.key(key, record);
     }
     this.isUnsorted = true;
@@ -201,8 +195,8 @@ export class SessionTable {
       if (this.nowMs - session.lastMs < this.settings.sessionTtlMs) break;
       this.forget(id, session);
     }
-    for (const [key, record] of this.keys) {
-      if (this.nowMs - record.atMs < this.settings.keyTtlMs) break;
+    for (const [key, packed] of this.keys) {
+      if (this.nowMs - timeOfPacked(packed) < this.settings.keyTtlMs) break;
       this.keys.delete(key);
       this.journal.key(key, undefined);
     }
@@ -213,7 +207,7 @@ export class SessionTable {
     if (!this.isUnsorted) return;
     this.isUnsorted = false;
     reorder(this.sessions, (session) => session.lastMs);
-    reorder(this.keys, (record) => record.atMs);
+    reorder(this.keys, timeOfPacked);
   }
 
   /** Of those that were idle longest the one with the smallest name: the same on every replica. */
@@ -291,8 +285,9 @@ export class SessionTable {
     identity: RequestIdentity & { kind: "key" },
     execute: () => Uint8Array,
   ): RequestOutcome {
-    const known = this.keys.get(identity.key);
-    if (known !== undefined) {
+    const packed = this.keys.get(identity.key);
+    if (packed !== undefined) {
+      const known = unpackKey(packed);
       const isSame = known.fingerprint === identity.fingerprint;
       return isSame ? { kind: "repeated", result: known.result } : { kind: "mismatch" };
     }
@@ -300,7 +295,7 @@ export class SessionTable {
     const result = execute();
     const { fingerprint, slot } = identity;
     const record = { fingerprint, slot, atMs: this.nowMs, result };
-    this.keys.set(identity.key, record);
+    this.keys.set(identity.key, packKey(record));
     this.journal.key(identity.key, record);
     return { kind: "executed", result };
   }
@@ -337,7 +332,8 @@ export class SessionTable {
         writer.bytes(result);
       }
     }
-    const keys = [...this.keys].filter(([, record]) => slots?.has(record.slot) ?? true);
+    const all = Array.from(this.keys, ([key, packed]) => [key, unpackKey(packed)] as const);
+    const keys = all.filter(([, record]) => slots?.has(record.slot) ?? true);
     writer.varint(keys.length);
     for (const [key, { fingerprint, slot, atMs, result }] of keys) {
       writer.text(key);
@@ -371,10 +367,12 @@ export class SessionTable {
         }
       }
     }
-    for (const [key, record] of other.keys) if (!this.keys.has(key)) this.keys.set(key, record);
+    for (const [key, record] of other.keys) {
+      if (!this.keys.has(key)) this.keys.set(key, packKey(record));
+    }
     this.nowMs = Math.max(this.nowMs, other.nowMs);
     reorder(this.sessions, (session) => session.lastMs);
-    reorder(this.keys, (record) => record.atMs);
+    reorder(this.keys, timeOfPacked);
     return true;
   }
 }
@@ -393,11 +391,17 @@ function settle(session: Session, settledBelow: number): readonly number[] {
 
 /** Oldest first again; of equal times the smaller name first. */
 function reorder<T>(map: Map<string, T>, timeMs: (value: T) => number): void {
-  const items = [...map].sort(
-    ([a, one], [b, two]) => timeMs(one) - timeMs(two) || (a < b ? -1 : 1),
-  );
+  // Sorting positions allocates no object per item, of which there may be a million.
+  const names = [...map.keys()];
+  const values = [...map.values()];
+  const times = values.map(timeMs);
+  const compare = (a: number, b: number): number =>
+    (times[a] ?? 0) - (times[b] ?? 0) || ((names[a] ?? "") < (names[b] ?? "") ? -1 : 1);
   map.clear();
-  for (const [key, value] of items) map.set(key, value);
+  for (const at of [...names.keys()].sort(compare)) {
+    const value = values[at];
+    if (value !== undefined) map.set(names[at] ?? "", value);
+  }
 }
 
 interface Table {

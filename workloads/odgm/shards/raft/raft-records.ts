@@ -143,15 +143,16 @@ export function isSessionRecord(key: Uint8Array): boolean {
   return kind >= SESSION && kind <= KEY;
 }
 
-/** All sessions and keys of a partition. */
-export function readSessions(
-  source: { readonly number: number; scan(range: StoreRange): Iterable<StoreItem> },
-  timeMs: number,
-): SessionRecords {
+interface SessionSource {
+  readonly number: number;
+  scan(range: StoreRange): Iterable<StoreItem>;
+}
+
+/** All sessions and keys of a partition. The keys are read while they are iterated, once. */
+export function readSessions(source: SessionSource, timeMs: number): SessionRecords {
   const sessions: (readonly [string, SessionHeader])[] = [];
   const results: (readonly [string, number, Uint8Array])[] = [];
-  const keys: (readonly [string, KeyRecord])[] = [];
-  for (const { key, value } of source.scan(rangeOf(source.number))) {
+  for (const { key, value } of source.scan(rangeOf(source.number, SESSION, KEY))) {
     const rest = key.subarray(HEAD);
     switch (key[HEAD - 1]) {
       case SESSION:
@@ -165,15 +166,21 @@ export function readSessions(
         break;
       }
       default:
-        keys.push([textOf(rest), decodeKeyRecord(value)]);
     }
   }
-  return { timeMs, sessions, results, keys };
+  return { timeMs, sessions, results, keys: readKeys(source) };
 }
 
-function rangeOf(shard: number): StoreRange {
+function* readKeys(source: SessionSource): Iterable<readonly [string, KeyRecord]> {
+  for (const { key, value } of source.scan(rangeOf(source.number, KEY, TOKEN))) {
+    if (key[HEAD - 1] === KEY) yield [textOf(key.subarray(HEAD)), decodeKeyRecord(value)];
+  }
+}
+
+/** The records of the kinds from `first` up to, but without, `end`. */
+function rangeOf(shard: number, first: number, end: number): StoreRange {
   const nothing = new Uint8Array(0);
-  return { start: recordKey(shard, SESSION, nothing), end: recordKey(shard, TOKEN, nothing) };
+  return { start: recordKey(shard, first, nothing), end: recordKey(shard, end, nothing) };
 }
 
 function decodeHeader(bytes: Uint8Array): SessionHeader {
@@ -182,7 +189,8 @@ function decodeHeader(bytes: Uint8Array): SessionHeader {
   return { settledBelow, lastMs: reader.varint() };
 }
 
-function decodeKeyRecord(bytes: Uint8Array): KeyRecord {
+/** The inverse of {@link encodeKeyRecord}. */
+export function decodeKeyRecord(bytes: Uint8Array): KeyRecord {
   const reader = new ByteReader(bytes);
   const fingerprint = reader.text(reader.remaining);
   const slot = reader.varint();
