@@ -1,5 +1,5 @@
 // A Basic collection becomes Raft under load through a gateway, driven by the operator's planner.
-// Each owner dies after every commit of its conversion.
+// Each owner dies after every kind of commit of its conversion.
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";

@@ -1,5 +1,7 @@
 // A conversion on the real engine in memory: what the records are afterwards, also after a power
 // failure, and what blocks it. Calls are tested in test/conformance/odgm/conversion*.test.ts.
+import { setImmediate as nextTurn } from "node:timers/promises";
+
 import { expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
@@ -30,6 +32,8 @@ import type { WriteOutcome } from "../shards/shard.ts";
 import { Committer } from "../storage/committer.ts";
 import type { ConversionHost } from "./conversion.ts";
 import { Conversion } from "./conversion.ts";
+import { LiveDigest } from "./live-digest.ts";
+import { rewriteKeys } from "./records.ts";
 
 const NUMBER = 3;
 /** More keys than one commit rewrites. */
@@ -62,11 +66,11 @@ async function openPartition(backend: MemoryBackend) {
 
 type Partition = Awaited<ReturnType<typeof openPartition>>;
 
-function write({ shard }: Partition, key: string): Promise<WriteOutcome> {
-  const sets = [{ key: "k", value: Uint8Array.of(1) }];
+function write({ shard }: Partition, key: string, id = key): Promise<WriteOutcome> {
+  const sets = [{ key: "k", value: Buffer.from(key) }];
   const identity = { kind: "key" as const, key, fingerprint: "f", slot: 1 };
-  const asked = { kind: "mutate" as const, id: key, sets, deletes: [], create: true };
-  return new Promise((done) => shard.write(asked, { mayGrow: true, view: false, identity }, done));
+  const asked = { kind: "mutate" as const, id, sets, deletes: [], create: true };
+  return new Promise((done) => shard.write(asked, { mayGrow: true, view: true, identity }, done));
 }
 
 async function filled(backend: MemoryBackend, keys: number): Promise<Partition> {
@@ -119,11 +123,17 @@ it.each([0, 1, 2])("continues after a power failure that follows %d commits", as
     await before.store.commit(writes, left === commits - 1 ? {} : options);
   };
   const store = storeWith(before.store, { commit });
-  expect(await obstacleOf(before, { store })).toMatch(/^writes stay paused: .*no power/);
+  const effect = commits === 2 ? /^writes stay paused: no power/ : /^no power/;
+  expect(await obstacleOf(before, { store })).toMatch(effect);
 
   const after = await openPartition(crashed(backend, seededRng(commits)));
   const conversion = new Conversion(after.host, after.shard);
-  expect(after.shard.gate.isClosed).toBe(commits > 0);
+  expect(await write(after, "key-0")).toMatchObject({
+    kind: "done",
+    version: 1,
+    repeated: true,
+    object: { entries: [{ key: "k" }] },
+  });
   await conversion.run(() => after.shard);
   const record = decodeStateRecord(after.store.get(shardKey(NUMBER))?.value ?? new Uint8Array());
   expect(record).toMatchObject({ applied: appliedIndex + 1, ...receivedSum(after) });
@@ -134,6 +144,61 @@ it.each([0, 1, 2])("continues after a power failure that follows %d commits", as
   expect(keys.size).toBe(KEYS);
   expect(keys.get("key-0")?.atMs).toBe(expiresAtMs - IDEMPOTENCY_TTL_MS);
   expect([...keys.keys()].filter((key) => after.store.get(rememberedKey(NUMBER, key)))).toEqual([]);
+});
+
+it("serves writes until the digest is computed, and reads only those in the pause", async () => {
+  const partition = await filled(memoryBackend(), KEYS);
+  const { shard, host } = partition;
+  let readInPause = 0;
+  const store = storeWith(partition.store, {
+    *scan(range, options) {
+      for (const item of partition.store.scan(range, options)) {
+        if (shard.gate.isClosed) readInPause += 1;
+        yield item;
+      }
+    },
+  });
+  const converted = new Conversion({ ...host, store }, shard).run(() => shard);
+  const writes: Promise<WriteOutcome>[] = [];
+  const repeats: Promise<WriteOutcome>[] = [];
+  for (let turn = 0; !shard.gate.isClosed; turn += 1) {
+    const old = `key-${(turn * 577) % KEYS}`;
+    // Objects before and behind the scan are changed, again and again, created and deleted.
+    for (const id of [old, "key-0", "key-999", `a-${turn}`, `z-${turn}`]) {
+      writes.push(write(partition, `new-${writes.length}`, id));
+    }
+    shard.write({ kind: "delete", id: `key-1${turn}` }, { mayGrow: true, view: false }, () => {});
+    repeats.push(write(partition, old));
+    await nextTurn();
+  }
+  await converted;
+  for (const outcome of await Promise.all(writes)) expect(outcome).not.toHaveProperty("repeated");
+  for (const outcome of await Promise.all(repeats)) expect(outcome).toHaveProperty("repeated");
+  const record = decodeStateRecord(store.get(shardKey(NUMBER))?.value ?? new Uint8Array());
+  expect(record).toMatchObject(receivedSum(partition));
+  expect(readInPause).toBeLessThanOrEqual(2 * writes.length);
+  const keys = new Map(readSessions({ number: NUMBER, scan: store.scan.bind(store) }, 0).keys);
+  expect(keys.size).toBe(KEYS + writes.length);
+});
+
+it("completes a digest whose scan has stopped because too much was written", async () => {
+  const partition = await filled(memoryBackend(), KEYS);
+  const { store, shard } = partition;
+  await rewriteKeys({ store, number: NUMBER, nextTurn });
+  let turns = 0;
+  const writeInTurn = async (): Promise<void> => {
+    turns += 1;
+    const gone = { kind: "delete" as const, id: `key-${turns}` };
+    await new Promise((done) => shard.write(gone, { mayGrow: true, view: false }, done));
+  };
+  const records = { store, number: NUMBER, nextTurn: writeInTurn };
+  const digest = new LiveDigest(records, xxh3);
+  shard.converter = { noteWrites: (writes) => digest.noteWrites(writes), findKey: () => undefined };
+  await digest.scan(1);
+  expect(turns).toBe(1);
+  records.nextTurn = nextTurn;
+  const { bytes, digest: sum } = await digest.finish();
+  expect({ bytes, digest: sum }).toEqual(receivedSum(partition));
 });
 
 it("leaves a partition with more keys than Raft holds in service", async () => {

@@ -10,8 +10,9 @@ import type { Store } from "#workloads/core/grid/store/index.ts";
 import type { BasicShard } from "../shards/basic/basic-shard.ts";
 import type { Shard } from "../shards/shard.ts";
 import type { Committer } from "../storage/committer.ts";
+import { LiveDigest } from "./live-digest.ts";
 import type { PartitionRecords } from "./records.ts";
-import { countKeys, foundGroup, hasRewrittenKeys, rewriteKeys, verifyRecords } from "./records.ts";
+import { countKeys, findRewrittenKey, foundGroup, rewriteKeys, verifyRecords } from "./records.ts";
 
 /** Delay before a conversion that waits for a restore looks again. */
 const RESTORE_RETRY_MS = 1_000;
@@ -50,9 +51,10 @@ const RESTORING: Obstacle = {
  * Converts one Basic partition to a Raft group whose only voter is this member. It has these
  * states, which it reports in {@link BasicShard.conversion}:
  *
- * - Checking: the Basic shard serves while its records are verified. Nothing has changed yet.
- * - Paused: the shard serves only reads while its records are rewritten; writers wait. A crash
- *   leads back here if a key was rewritten, and otherwise to Checking.
+ * - Checking: the Basic shard serves while its records are verified, its idempotency records are
+ *   rewritten, and the digest is computed. A crash before the founding commit leads back here.
+ * - Paused: the shard serves only reads while the same is done for what it has written meanwhile;
+ *   writers wait.
  * - Blocked: an obstacle has ended the attempt, and another attempt follows.
  */
 export class Conversion {
@@ -60,6 +62,8 @@ export class Conversion {
   readonly #host: ConversionHost;
   readonly #records: PartitionRecords;
   readonly #abort = new AbortController();
+  /** Set by `#convert` before it scans, and reset when the attempt ends. */
+  #digest: LiveDigest | undefined;
 
   /** The store must not hold a Raft replica of the partition. */
   constructor(host: ConversionHost, shard: BasicShard) {
@@ -71,7 +75,10 @@ export class Conversion {
       number: shard.number,
       nextTurn: () => nextTurn(undefined, { signal }),
     };
-    if (hasRewrittenKeys(this.#records)) shard.gate.close();
+    shard.converter = {
+      noteWrites: (writes) => this.#digest?.noteWrites(writes),
+      findKey: (key) => findRewrittenKey(this.#records, key, shard.nowMs),
+    };
   }
 
   /**
@@ -105,25 +112,20 @@ export class Conversion {
 
   async #attempt(): Promise<Obstacle | undefined> {
     const { shard } = this;
-    const { committer, hasher, incarnation } = this.#host;
     try {
-      const obstacle = shard.gate.isClosed ? undefined : await this.#checkAndClose();
-      if (obstacle !== undefined) return obstacle;
-      this.#report(ConversionState.PAUSED);
-      await committer.drain();
-      await rewriteKeys(this.#records);
-      const { nowMs, newestTokens: tokens } = shard;
-      await foundGroup(this.#records, { founder: incarnation as MemberId, hasher, nowMs, tokens });
-      return undefined;
+      const obstacle = shard.gate.isClosed ? undefined : await this.#check();
+      return obstacle ?? (await this.#convert());
     } catch (cause: unknown) {
       if (this.#abort.signal.aborted) throw cause;
       const effect = shard.gate.isClosed ? "writes stay paused: " : "";
       return { message: effect + errorReasons(cause), retryMs: RETRY_MS };
+    } finally {
+      this.#digest = undefined;
     }
   }
 
-  /** Closes the shard, unless the partition could not serve as a Raft group. */
-  async #checkAndClose(): Promise<Obstacle | undefined> {
+  /** Returns why the partition could not serve as a Raft group. Changes nothing. */
+  async #check(): Promise<Obstacle | undefined> {
     if (this.#isRestoring) return RESTORING;
     this.#report(ConversionState.CHECKING);
     const keys = await countKeys(this.#records);
@@ -133,9 +135,27 @@ export class Conversion {
       return { message: `${has}, and a Raft partition holds ${keysMax}`, retryMs: RETRY_MS };
     }
     await verifyRecords(this.#records);
-    await this.#host.allowExtendedFormat();
+    return undefined;
+  }
+
+  async #convert(): Promise<Obstacle | undefined> {
+    const { shard } = this;
+    const { committer, hasher, incarnation, allowExtendedFormat } = this.#host;
+    await allowExtendedFormat();
+    await rewriteKeys(this.#records);
+    const digest = new LiveDigest(this.#records, hasher);
+    this.#digest = digest;
+    await committer.drain();
+    await digest.scan();
     if (this.#isRestoring) return RESTORING;
-    this.shard.gate.close();
+
+    shard.gate.close();
+    this.#report(ConversionState.PAUSED);
+    await committer.drain();
+    await rewriteKeys(this.#records, (writes) => digest.noteWrites(writes));
+    const state = await digest.finish();
+    const { nowMs, newestTokens: tokens } = shard;
+    await foundGroup(this.#records, { founder: incarnation as MemberId, state, nowMs, tokens });
     return undefined;
   }
 

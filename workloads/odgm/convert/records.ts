@@ -4,7 +4,6 @@
 //
 // Every function can be repeated after a crash. The partition is a Raft group from the one commit
 // of `foundGroup` on; until then its own record holds the counters of the Basic shard.
-import type { Hasher } from "#api/base/index.ts";
 import { assert, utf8Decode } from "#api/base/index.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
@@ -14,15 +13,17 @@ import { rememberedKey, shardKey } from "#workloads/core/grid/store/index.ts";
 
 import { baseKey, keyAfter, stateRanges } from "../raft/keys.ts";
 import { GroupLog } from "../raft/log.ts";
-import { StateDigest } from "../raft/state-digest.ts";
+import type { StateDigest } from "../raft/state-digest.ts";
 import { encodeStateRecord } from "../raft/state.ts";
 import { readCounters } from "../shards/basic/basic-records.ts";
+import type { IdempotencyRecord } from "../shards/basic/idempotency-records.ts";
 import {
   decodeIdempotencyRecord,
   IDEMPOTENCY_TTL_MS,
 } from "../shards/basic/idempotency-records.ts";
-import { encodeOutcome } from "../shards/raft/raft-commands.ts";
+import { decodeOutcome, encodeOutcome } from "../shards/raft/raft-commands.ts";
 import {
+  decodeKeyRecord,
   encodeKeyRecord,
   encodeSealed,
   encodeTokenRecord,
@@ -33,7 +34,7 @@ import {
 /** The feature level of a converted group: replicas below it do not know its token floor. */
 const CONVERTED_LEVEL = 8;
 /** Records that are read in one turn of the event loop, and rewritten by one commit. */
-const SLICE_RECORDS = 1_000;
+export const SLICE_RECORDS = 1_000;
 /** A slice ends early at this size. */
 const SLICE_BYTES = 1 << 20;
 /** Bytes of a partition's own keys before their name: shard number, empty id, kind. */
@@ -51,7 +52,8 @@ export interface PartitionRecords {
 /** What the founding commit needs beside the records. */
 export interface Founding {
   readonly founder: MemberId;
-  readonly hasher: Hasher;
+  /** The digest of all records but the partition's own. `foundGroup` adds the tokens to it. */
+  readonly state: StateDigest;
   /** The partition's time: objects that have expired by then stay expired. */
   readonly nowMs: number;
   /** The newest tokens that the Basic shard knows, by object. All other tokens become stale. */
@@ -70,9 +72,21 @@ export function hasRecords({ store, number }: Stored): boolean {
   return store.get(shardKey(number)) !== undefined;
 }
 
-/** Whether keys were rewritten. A Basic shard would not find them, so it must not write. */
-export function hasRewrittenKeys({ store, number }: Stored): boolean {
-  return [...store.scan(kindRange(requestKey(number, "")), { limit: 1 })].length > 0;
+/** The record of a key that {@link rewriteKeys} has replaced, unless it has expired by `nowMs`. */
+export function findRewrittenKey(
+  { store, number }: Stored,
+  key: string,
+  nowMs: number,
+): IdempotencyRecord | undefined {
+  const stored = store.get(requestKey(number, key));
+  if (stored === undefined) return undefined;
+  const { fingerprint, slot, atMs, result } = decodeKeyRecord(stored.value);
+  if (nowMs - atMs >= IDEMPOTENCY_TTL_MS) return undefined;
+  const outcome = decodeOutcome(result);
+  if (outcome.kind === "version-mismatch") return { fingerprint, slot, outcome };
+  assert(outcome.kind === "done", "Basic stores only successes and version mismatches");
+  const { version } = outcome;
+  return { fingerprint, slot, outcome: { kind: "done", version, object: undefined } };
 }
 
 /** Counts the idempotency keys of the Basic shard, which may go on writing. */
@@ -90,16 +104,23 @@ export async function verifyRecords(records: PartitionRecords): Promise<void> {
   }
 }
 
-/** Replaces each idempotency record with Raft's, which expires at the same time. */
-export async function rewriteKeys(records: PartitionRecords): Promise<void> {
+/**
+ * Replaces each idempotency record with Raft's, which expires at the same time. If the Basic shard
+ * goes on writing, it must use {@link findRewrittenKey}, and its newest records remain.
+ */
+export async function rewriteKeys(
+  records: PartitionRecords,
+  noteWrites: (writes: readonly StoreWrite[]) => void = () => undefined,
+): Promise<void> {
   for await (const items of slices(records, basicKeys(records))) {
     const writes = items.flatMap((item) => rewrittenKey(records.number, item));
+    noteWrites(writes);
     // Unsynced commits survive a crash as a prefix, and the founding commit syncs them all.
     await records.store.commit(writes, { sync: false });
   }
 }
 
-/** Computes the digest of the state, and durably commits the state record and the log's base. */
+/** Durably commits the state record and the log's base. */
 export async function foundGroup(records: PartitionRecords, founding: Founding): Promise<void> {
   const { store, number } = records;
   const counters = readCounters(store, number);
@@ -108,14 +129,8 @@ export async function foundGroup(records: PartitionRecords, founding: Founding):
   const tokens = [...founding.tokens].map(([id, token]) => {
     return { key: tokenKey(number, id), value: encodeTokenRecord(token), index };
   });
-  const state = new StateDigest(founding.hasher, { bytes: 0, digest: 0n });
+  const { state } = founding;
   for (const { key, value } of tokens) state.add(key, value);
-  const [own, objects] = stateRanges(number);
-  for (const range of [{ start: keyAfter(shardKey(number)), end: own.end }, objects]) {
-    for await (const items of slices(records, range)) {
-      for (const { key, value } of items) state.add(key, value);
-    }
-  }
   const sealed = encodeSealed({
     objects: counters.objects,
     sessionTimeMs: founding.nowMs,
@@ -156,8 +171,8 @@ function kindRange(start: Uint8Array): StoreRange {
   return { start, end };
 }
 
-/** The records of a range in slices, one per turn. */
-async function* slices(
+/** The records of a range in slices, one per turn. It ends even if records keep being appended. */
+export async function* slices(
   { store, nextTurn }: PartitionRecords,
   range: StoreRange,
 ): AsyncGenerator<readonly StoreItem[]> {
@@ -174,5 +189,6 @@ async function* slices(
     if (last === undefined) return;
     start = keyAfter(last.key);
     yield items;
+    if (items.length < SLICE_RECORDS && bytes < SLICE_BYTES) return;
   }
 }

@@ -80,6 +80,14 @@ type PlannedWrite = Extract<WritePlan, { kind: "planned" }>;
 
 const NOTHING = new Uint8Array(0);
 
+/** What a Basic shard needs of the conversion to Raft that runs while it serves. */
+export interface ShardConverter {
+  /** Called with all writes before they are committed. Must not throw. */
+  noteWrites(writes: readonly StoreWrite[]): void;
+  /** The record of an idempotency key that is stored in Raft's form already, without its object. */
+  findKey(key: string): IdempotencyRecord | undefined;
+}
+
 /** One partition in one store. */
 export class BasicShard implements Shard, CommitMember {
   readonly partition: number;
@@ -102,6 +110,8 @@ export class BasicShard implements Shard, CommitMember {
   readonly gate: WriteGate;
   /** The state of the conversion to Raft, which sets it; undefined if none has begun. */
   conversion: { readonly state: ConversionState; readonly message: string } | undefined;
+  /** Set by that conversion before the shard's first write after a restart, and never reset. */
+  converter: ShardConverter | undefined;
   readonly slots: BasicSlots;
   readonly events: LocalEvents;
   readonly invocations: BasicInvocations;
@@ -254,7 +264,7 @@ export class BasicShard implements Shard, CommitMember {
     for (const { key, id } of due) {
       const ending = planEnding(this.#reader, id, nowMs);
       if (ending !== undefined) this.#keep(id, ending);
-      this.#committer.add(this, [{ key, value: undefined, index: this.#index }]);
+      this.#commit([{ key, value: undefined, index: this.#index }], true);
     }
     return isFull;
   }
@@ -285,7 +295,7 @@ export class BasicShard implements Shard, CommitMember {
       done({ kind: "refused", failure });
       return;
     }
-    const known = identity === undefined ? undefined : this.#idempotency.find(identity.key);
+    const known = identity && this.#findKey(identity.key, write.id, options.view);
     if (identity === undefined || known === undefined) this.#write(write, options, done);
     else this.#answerAgain(identity, known, done);
   }
@@ -364,6 +374,16 @@ export class BasicShard implements Shard, CommitMember {
     this.#committer.whenDurable(() => done(outcome));
   }
 
+  /** A key in Raft's form has no copy of the object, so its answer has the present state. */
+  #findKey(key: string, id: string, view: boolean): IdempotencyRecord | undefined {
+    const own = this.#idempotency.find(key);
+    if (own !== undefined) return own;
+    const converted = this.converter?.findKey(key);
+    if (!view || converted?.outcome.kind !== "done") return converted;
+    const object = readMerged(this.#source, id);
+    return { ...converted, outcome: { ...converted.outcome, object } };
+  }
+
   /** A request that came before is answered as it was answered then. */
   #answerAgain(
     identity: KeyedIdentity,
@@ -383,7 +403,7 @@ export class BasicShard implements Shard, CommitMember {
     const batch = this.#committer.openBatch;
     const at = { batch, index: this.#index, nowMs: systemClock.nowMs() };
     const record = this.#idempotency.add(identity, outcome, at);
-    this.#committer.add(this, [record], { sync: this.isPersistent });
+    this.#commit([record], this.isPersistent);
     this.slots.watcher?.recordWritten(record.key);
   }
 
@@ -392,10 +412,13 @@ export class BasicShard implements Shard, CommitMember {
     assert(!this.gate.isClosed, "a shard that is being converted does not write");
     this.#index += 1;
     const index = this.#index;
-    this.#committer.add(
-      this,
-      writes.map((write) => ({ ...write, index })),
-    );
+    const indexed = writes.map((write) => ({ ...write, index }));
+    this.#commit(indexed, true);
+  }
+
+  #commit(writes: readonly StoreWrite[], sync: boolean): void {
+    this.converter?.noteWrites(writes);
+    this.#committer.add(this, writes, { sync });
   }
 
   /** With its next commit. Tokens that are given out from now on are later than the source's. */
@@ -443,7 +466,7 @@ export class BasicShard implements Shard, CommitMember {
     for (const change of changes) remember(pending, change);
     const writes = changes.map((change) => this.#encode(change));
     for (const event of events) writes.push({ ...event, index: this.#index });
-    this.#committer.add(this, writes, { sync: this.isPersistent });
+    this.#commit(writes, this.isPersistent);
     this.slots.watcher?.objectWritten(id, plan.changes);
     this.#listener?.objectWritten(id);
   }
