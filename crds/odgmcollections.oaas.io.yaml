@@ -1303,6 +1303,11 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                adoptedAsBasic:
+                  description: True if this object has taken over retained volumes as shardType Basic, so that a
+                    change to Raft converts them. An object that is created as Raft does not convert
+                    retained Basic data.
+                  type: boolean
                 assignmentGeneration:
                   description: Generation of the assignment that the pods serve by.
                   type: integer

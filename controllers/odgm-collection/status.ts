@@ -22,7 +22,7 @@ import type { CollectionPlan } from "./plan/plan.ts";
 import { slotsLeft, slotsToMove } from "./plan/slots.ts";
 import { podSelector } from "./render.ts";
 import type { ConversionEvent } from "./status/conversion.ts";
-import { conversionConditions, conversionEvents } from "./status/conversion.ts";
+import { conversionConditions, conversionEvents, conversionFields } from "./status/conversion.ts";
 import type { Summary } from "./status/partitions.ts";
 import { summarize } from "./status/partitions.ts";
 import { protectionConditions } from "./status/protection.ts";
@@ -302,6 +302,7 @@ export function computeStatus(
       ...present({ problems: statusProblems(refusedFields(outcome?.refusal)) }),
       nodeCount: observed.pods.length,
       ...recorded(plan),
+      ...conversionFields(observed, plan),
       ...(rests ? {} : { copies: `${summary.copies}/${replicas}` }),
       selector: selector.join(","),
       partitions: {

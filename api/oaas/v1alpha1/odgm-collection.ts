@@ -308,6 +308,11 @@ export interface OdgmCollectionStatus extends StatusBase {
    * @maxLength 16
    */
   readonly copies?: string;
+  /**
+   * True if this object has taken over retained volumes as shardType Basic, so that a change to
+   * Raft converts them. An object that is created as Raft does not convert retained Basic data.
+   */
+  readonly adoptedAsBasic?: boolean;
   /** The rule for object ids that the data has. */
   readonly objectIds?: ObjectIds;
   /**

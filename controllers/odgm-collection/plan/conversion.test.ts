@@ -32,6 +32,10 @@ interface Story {
   readonly stores?: readonly string[];
   /** The reason of the condition Converting in the stored status. */
   readonly reported?: string;
+  /** The volumes are those of an earlier collection. */
+  readonly isRetained?: boolean;
+  readonly adoptedAsBasic?: boolean | undefined;
+  readonly annotations?: Readonly<Record<string, string>>;
 }
 
 function memberOf(story: Story, incarnation: string, ordinal: number): MemberSeen {
@@ -58,8 +62,9 @@ function memberOf(story: Story, incarnation: string, ordinal: number): MemberSee
 }
 
 function observe(story: Story): Observed {
-  const { stores = ["a", "b", "c"], revision = "new", reported } = story;
-  const annotations = { "oaas.io/accept-data-loss": "b" };
+  const { stores = ["a", "b", "c"], revision = "new", reported, adoptedAsBasic } = story;
+  const annotations = { "oaas.io/accept-data-loss": "b", ...story.annotations };
+  const uid = story.isRetained === true ? "successor" : "uid";
   const at = { type: "Converting", status: "True" as const, message: "", lastTransitionTime: "" };
   const byOrdinal = <T>(make: (store: string, ordinal: number) => T): Map<number, T> =>
     new Map(stores.map((store, ordinal) => [ordinal, make(store, ordinal)]));
@@ -67,9 +72,12 @@ function observe(story: Story): Observed {
     collection: {
       apiVersion: "oaas.io/v1alpha1",
       kind: "OdgmCollection",
-      metadata: { name: "notes", namespace: "shop", uid: "uid", annotations },
+      metadata: { name: "notes", namespace: "shop", uid, annotations },
       spec: { collection: "shop.Note", partitions: 2, nodes: 3, ...story.spec },
-      status: { conditions: reported === undefined ? [] : [{ ...at, reason: reported }] },
+      status: {
+        conditions: reported === undefined ? [] : [{ ...at, reason: reported }],
+        ...(adoptedAsBasic === undefined ? {} : { adoptedAsBasic }),
+      },
     },
     set: { replicas: stores.length, updateRevision: "new" },
     pods: stores.map((uid, ordinal) => {
@@ -171,6 +179,31 @@ describe("the plan", () => {
       refusal: { message: expect.stringContaining(text) },
       calls: [],
     });
+  });
+});
+
+describe("retained Basic volumes", () => {
+  const retained = { ...edited, isRetained: true };
+
+  it("are not converted by a collection that was created as Raft", () => {
+    const message = expect.stringContaining("oaas.io/convert-to-raft=true");
+    expect(planOf(retained)).toMatchObject({ refusal: { message }, calls: [] });
+    expect(conditionOf(retained, "Converting")).toBeUndefined();
+    expect(statusOf(retained).fields.adoptedAsBasic).toBeUndefined();
+  });
+
+  it("are converted by an edit of the collection that has adopted them", () => {
+    const { adoptedAsBasic } = statusOf({ ...retained, spec: {} }).fields;
+    const story = { ...retained, adoptedAsBasic };
+    expect(shapeOf(proposed(story))).toBe("Basic a:1 :1");
+    expect(statusOf(story).fields.adoptedAsBasic).toBe(true);
+  });
+
+  it("are converted if a person confirms it, or if the conversion has begun", () => {
+    const annotations = { "oaas.io/convert-to-raft": "true" };
+    expect(shapeOf(proposed({ ...retained, annotations }))).toBe("Basic a:1 :1");
+    const begun = { ...first, isRetained: true, converted: [0] };
+    expect(shapeOf(proposed(begun))).toBe("Basic a:1 b:1");
   });
 });
 

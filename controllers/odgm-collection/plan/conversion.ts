@@ -10,7 +10,7 @@ import type {
 import { ConversionState } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 
-import type { Observed } from "./observed.ts";
+import type { IdentityRecord, Observed } from "./observed.ts";
 import type { PlacedPartition } from "./placement.ts";
 import { slotsLeft } from "./slots.ts";
 
@@ -38,6 +38,29 @@ type Seen = Pick<Observed, "members" | "pods" | "set">;
 /** Whether a partition of this generation is marked, so that the conversion cannot be undone. */
 export function hasBegunConversion({ shardType, partitions }: CollectionSpec): boolean {
   return shardType === "Basic" && partitions.some(({ founders }) => founders.length > 0);
+}
+
+/** Annotation with which a user has retained Basic data converted by a new Raft collection. */
+export const CONVERT_TO_RAFT = "oaas.io/convert-to-raft";
+
+/**
+ * Refuses a conversion that nobody has asked for. A collection that was created as Raft over
+ * retained Basic volumes may say Raft only because its class is Strong, and a conversion cannot be
+ * undone. A collection that has created the Basic data, or adopted it as Basic, has been edited.
+ */
+export function unaskedConversionRefusal(
+  { collection: { metadata, spec, status } }: Pick<Observed, "collection">,
+  record: IdentityRecord | undefined,
+  committed: CollectionSpec | undefined,
+): { readonly reason: string; readonly path: string; readonly message: string } | undefined {
+  if (committed?.shardType !== "Basic" || spec.shardType !== "Raft") return undefined;
+  const isEdited = record?.identity === metadata.uid || status?.adoptedAsBasic === true;
+  const isConfirmed = metadata.annotations?.[CONVERT_TO_RAFT] === "true";
+  if (isEdited || isConfirmed || hasBegunConversion(committed)) return undefined;
+  const message =
+    "the retained data is of type Basic; to convert it to Raft, which cannot be undone, set the " +
+    `annotation ${CONVERT_TO_RAFT}=true on the OdgmCollection`;
+  return { reason: REASONS.Unsupported, path: "spec.shardType", message };
 }
 
 /** Undefined unless the committed generation is Basic and the spec asks for Raft. */

@@ -21,7 +21,7 @@ import {
 import type { CollectionCall } from "./calls.ts";
 import { durableProblems } from "./functions.ts";
 import type { ConversionPlan } from "./conversion.ts";
-import { planConversion } from "./conversion.ts";
+import { planConversion, unaskedConversionRefusal } from "./conversion.ts";
 import { planGeneration } from "./generation.ts";
 import { maySpareUnready } from "./eviction.ts";
 import type { GroupSeen } from "./groups.ts";
@@ -92,8 +92,9 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
   const record = stored && withObjectIds(stored, (committed ?? stored).objectIds);
   const groups = groupsSeen(observed, committed, effective.partitions);
   const nodes = record === undefined ? undefined : planNodes(observed, record, meta, groups);
-  const refusal = lost ?? nodes?.refusal;
-  const conversion = planConversion(observed, committed, effective);
+  const unasked = unaskedConversionRefusal(observed, record, committed);
+  const refusal = lost ?? nodes?.refusal ?? unasked;
+  const conversion = unasked ? undefined : planConversion(observed, committed, effective);
   const stay = {
     conversion,
     suspended: effective.suspend,
@@ -115,8 +116,7 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
   }
   const members = planMembers(observed, nodes.record, effective.nodes, { meta, groups });
   const inTrouble = new Set(members.troubles.map((trouble) => trouble.ordinal));
-  const { leaving } = nodes;
-  const seen = { inTrouble, leaving, meta, groups, conversion };
+  const seen = { inTrouble, leaving: nodes.leaving, meta, groups, conversion };
   const generation = planGeneration(observed, { ...members, ...seen });
   if (generation.refusal !== undefined) {
     return { ...stay, refusal: generation.refusal, calls: [], troubles: members.troubles };

@@ -12,6 +12,17 @@ export interface ConversionEvent {
   readonly message: string;
 }
 
+/** Records that retained volumes were adopted as Basic, until their data is Raft. */
+export function conversionFields(
+  { collection: { metadata, spec, status } }: Observed,
+  { identity, committed }: CollectionPlan,
+): { readonly adoptedAsBasic?: true } {
+  const isBasic = (spec.shardType ?? "Basic") === "Basic";
+  const isAdopted = identity !== undefined && identity.identity !== metadata.uid;
+  const isKept = status?.adoptedAsBasic === true && committed?.shardType !== "Raft";
+  return (isBasic && isAdopted) || isKept ? { adoptedAsBasic: true } : {};
+}
+
 /** The condition Converting, which exists only until the shard type has changed. */
 export function conversionConditions(
   observed: Observed,

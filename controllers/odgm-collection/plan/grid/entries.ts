@@ -89,7 +89,9 @@ function plannedEntry(grid: GridSeen, self: ObservedClass, now: Date): GridClass
 function maintained(grid: GridSeen, entry: GridClass, resting: boolean, now: Date): GridClass {
   const { spec: current } = entry;
   if (current === undefined) return entry;
-  const view = classView(grid, { spec: rememberedSpec(entry, current) }, entry);
+  // The class's own plan has accepted the wanted shard type, including a conversion to it.
+  const status = { adoptedAsBasic: true };
+  const view = classView(grid, { spec: rememberedSpec(entry, current), status }, entry);
   const { next = current } = planView(grid, view, entry, now);
   const { generation, functions, options, resolvedClassJson, objectIds, disabled } = current;
   const kept = { functions, options, resolvedClassJson, objectIds, disabled };
