@@ -13,6 +13,9 @@ import { eventually } from "./durable-function.ts";
 import { options } from "./members.ts";
 import { clearAll, ODGM_MAIN } from "./odgm-process.ts";
 
+/** What the releases report for a Raft group whose feature level they do not support. */
+const UNKNOWN_LEVEL = /a newer release has written|what this release does not know/;
+
 afterEach(clearAll);
 
 describe.each(["Basic", "Raft"] as const)("a %s partition with a durable call", (shardType) => {
@@ -29,7 +32,7 @@ describe.each(["Basic", "Raft"] as const)("a %s partition with a durable call", 
       const isRefused = async (): Promise<boolean> => {
         const { storeState, shards } = await shop.bed.grid.pod(0).admin.getStatus({}, options);
         if (shardType === "Basic") return storeState === StoreState.REFUSED;
-        return shards.some(({ message, leader }) => !leader && message.includes("newer release"));
+        return shards.some(({ message, leader }) => !leader && UNKNOWN_LEVEL.test(message));
       };
       try {
         await shop.call("cart", { key: "r-1", headers: ASYNC });
