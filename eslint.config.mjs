@@ -36,4 +36,18 @@ export default tseslint.config(
     },
   },
   { files: ["hack/**", "test/**", "**/*.test.ts"], rules: { "no-console": "off" } },
+  {
+    files: ["examples/**/*.ts"],
+    // The tsconfig.json of a single example expects an installed package "oaas".
+    languageOptions: {
+      parserOptions: { projectService: false, project: "examples/tsconfig.json" },
+    },
+    rules: {
+      "no-console": "off",
+      "@typescript-eslint/no-floating-promises": [
+        "error",
+        { allowForKnownSafeCalls: [{ from: "package", package: "node:test", name: "test" }] },
+      ],
+    },
+  },
 );

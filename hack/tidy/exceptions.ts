@@ -25,6 +25,16 @@ export const EXCEPTIONS: readonly TidyException[] = [
       "a credential plugin gets our environment and more; on a command line all could read it",
   },
   {
+    rule: "exports",
+    path: "examples/shop/account.ts",
+    reason: "the file is the first example of the README, word for word",
+  },
+  {
+    rule: "opening",
+    path: "examples/shop/account.ts",
+    reason: "the file is the first example of the README, word for word",
+  },
+  {
     rule: "twice",
     path: "workloads/platform/clock/index.ts",
     reason: "the planes share no code but the contract, and the port of it is in api/base",

@@ -42,6 +42,7 @@ describe("layers", () => {
     ["workloads/odgm/raft/a.test.ts", "workloads/odgm/shards/b.ts"],
     ["test/e2e/a.test.ts", "hack/cluster/index.ts"],
     ["hack/images/a.ts", "api/base/index.ts"],
+    ["examples/chat/page/main.ts", "examples/chat/room.ts"],
   ])("%s may import %s", (from, to) => {
     expect(refusalOf(from, to)).toBeUndefined();
   });
@@ -71,6 +72,9 @@ describe("layers", () => {
     ["workloads/gateway/a.ts", "workloads/sdk/samples/echo/main.ts"],
     ["workloads/odgm/a.ts", "test/support/wait.ts"],
     ["operators/oaas/main.ts", "hack/images/index.ts"],
+    ["examples/shop/cart.ts", "workloads/sdk/classes/index.ts"],
+    ["examples/shop/cart.ts", "examples/chat/room.ts"],
+    ["cli/init.ts", "examples/shop/cart.ts"],
   ])("%s may not import %s", (from, to) => {
     expect(refusalOf(from, to)).toBeDefined();
   });

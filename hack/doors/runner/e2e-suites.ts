@@ -60,6 +60,11 @@ const GUARDING_DATA: readonly E2eSuite[] = [
 
 const OTHERS: readonly E2eSuite[] = [
   { name: "identity", minutes: 4, about: [GATEWAY, "workloads/odgm/serve", ...CLASSES] },
+  {
+    name: "applications",
+    minutes: 8,
+    about: ["examples/shop", "examples/chat", "workloads/sdk/client", ...CLASSES, ...GRID],
+  },
   { name: "class-suite", minutes: 1, about: CLASSES },
   { name: "oaas", minutes: 1, about: ["cli/cluster", "cli/calls", "bin"] },
   { name: "calls", minutes: 3, about: [GATEWAY, "workloads/odgm/invoke"] },

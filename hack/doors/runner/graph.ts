@@ -7,8 +7,8 @@ import { parseSource, type Import, type Source } from "./source.ts";
 import type { Tree } from "./tree.ts";
 
 const CODE = /\.(ts|mjs)$/;
-/** Files that a folder does not stand for: its documentation and its unit tests. */
-const NOT_SHIPPED = /\.md$|\.test\.ts$|\/(testing|testdata)\//;
+/** Files that a folder does not stand for: documentation and unit tests. Examples ship theirs. */
+const NOT_SHIPPED = /\.md$|^(?!examples\/).*\.test\.ts$|\/(testing|testdata)\//;
 
 const PROGRAMS = [
   ...["csi-driver", "gateway", "mds", "odgm", "ost", "runner"].map((name) => `workloads/${name}`),
@@ -19,6 +19,7 @@ const PROGRAMS = [
 export const COMPUTED_USES: Readonly<Record<string, readonly string[]>> = {
   "bin/start.mjs": ["cli/main.ts"],
   "test/integration/doors/workload.test.ts": ["hack/bootstrap.mjs", "hack/doors/workload.ts"],
+  "test/guides/examples/project.ts": ["examples", "workloads/sdk/client"],
   "test/integration/images/push.test.ts": PROGRAMS,
   "hack/package/main.ts": [
     ...["bin", "cli", "workloads/sdk/classes", "hack/gen/crd-main.ts", "hack/operator"],

@@ -33,7 +33,7 @@ export const NEED_MARKERS: Readonly<Record<string, Need>> = {
   "test/support/go-program.ts": "go",
   "test/support/services/python.ts": "python",
   "test/support/conda.ts": "micromamba",
-  "test/conformance/gateway/web-pages.test.ts": "chromium",
+  "test/support/chromium.ts": "chromium",
   "test/support/release-at.ts": "history",
   "test/kernel/debian-kernel.ts": "debian",
 };

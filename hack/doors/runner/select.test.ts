@@ -66,6 +66,18 @@ describe("a change of one file", () => {
       selects: ["e2e/oaas", "conformance/runner/dev"],
       spares: ["e2e/grid"],
     },
+    {
+      what: "the page of an example",
+      file: "examples/chat/page/main.ts",
+      selects: ["e2e/applications", "guides/examples/chat", "guides/examples/projects"],
+      spares: ["e2e/grid", "guides/first-class"],
+    },
+    {
+      what: "the tests of an example",
+      file: "examples/agent/agent.test.ts",
+      selects: ["guides/examples/projects"],
+      spares: ["e2e/applications"],
+    },
   ])("in $what selects $selects", ({ file, selects, spares }) => {
     expect(tree.files).toContain(file);
     const { selected, skips } = select("changed", [file]);

@@ -16,11 +16,7 @@ export function checkCalls(files: readonly FileFacts[]): readonly Finding[] {
       ...impureCalls(file.path, file.syntax),
       ...environmentReads(file.path, file.syntax),
       ...testModifiers(file.path, file.syntax),
-      ...file.syntax.defaultExports.map((line) => ({
-        rule: "exports" as const,
-        line,
-        message: "default export; name it",
-      })),
+      ...defaultExports(file.path, file.syntax),
     ];
     return found.map((finding) => ({ ...finding, path: file.path }));
   });
@@ -47,10 +43,18 @@ function impureCalls(path: string, syntax: SyntaxFacts): readonly Found[] {
   ];
 }
 
+/** In an example, the default export of a file is the class that is served. */
+function defaultExports(path: string, syntax: SyntaxFacts): readonly Found[] {
+  if (placeOf(path)?.layer === "5 example") return [];
+  const message = "default export; name it";
+  return syntax.defaultExports.map((line) => ({ rule: "exports", line, message }));
+}
+
 function environmentReads(path: string, syntax: SyntaxFacts): readonly Found[] {
   const layer = placeOf(path)?.layer;
-  // The environment of a command is its user's.
-  if (ENVIRONMENT_FILES.test(path) || layer === "6 tools" || layer === "5 command") return [];
+  // The environment of a command or an example is its user's.
+  const isUsers = layer === "5 command" || layer === "5 example";
+  if (ENVIRONMENT_FILES.test(path) || layer === "6 tools" || isUsers) return [];
   return syntax.accesses
     .filter(({ text }) => text === "process.env")
     .map(({ line }) => ({

@@ -27,6 +27,7 @@ export type Layer =
   | "4d image"
   | "5 operator"
   | "5 command"
+  | "5 example"
   | "6 tools";
 
 const BELOW_CONTROL: readonly Layer[] = ["0 base", "1 api", "2c objects"];
@@ -50,6 +51,8 @@ const ALLOWED: Readonly<Record<Layer, readonly Layer[]>> = {
   // What is served in `oaas dev` is what the images run, and methods are bound as in a cluster.
   // Login plugins are run by the operators' client.
   "5 command": [...BELOW_DATA, "2c pure kind", "3c runtime", "3d platform", "3d sdk", "4d image"],
+  // An example is copied out of the repository, so it reaches the product only as "oaas".
+  "5 example": [],
   "6 tools": [],
 };
 
@@ -115,6 +118,8 @@ export function placeOf(path: string): Place | undefined {
       return { layer: "5 operator", unit: `operators/${second}` };
     case "cli":
       return { layer: "5 command", unit: "cli" };
+    case "examples":
+      return { layer: "5 example", unit: `examples/${second}` };
     case "workloads":
       return placeOfWorkload(second, rest);
     default:

@@ -45,6 +45,8 @@ function refusalOf(path: string, fact: ImportFact, manifest: PackageManifest): s
   const name = packageName(specifier);
   if (pure && !PURE_PACKAGES.includes(name)) return `package ${name} in a pure layer`;
   if (name in manifest.dependencies) return undefined;
+  const isExample = path.startsWith("examples/");
+  if (isExample && (name === "oaas" || name in manifest.devDependencies)) return undefined;
   if (!(name in manifest.devDependencies)) return `package ${name} is not in package.json`;
   if (fact.isTypeOnly || placeOf(path)?.layer === "6 tools") return undefined;
   return `package ${name} is a devDependency, but this file runs in production`;

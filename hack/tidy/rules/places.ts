@@ -2,13 +2,24 @@
 // packages were fetched from.
 import type { FileFacts, Finding } from "../model.ts";
 
-const SOURCE_FOLDERS = ["api", "controllers", "operators", "workloads", "cli", "hack", "test"];
+const SOURCE_FOLDERS = [
+  "api",
+  "controllers",
+  "operators",
+  "workloads",
+  "cli",
+  "examples",
+  "hack",
+  "test",
+];
 const EMPTY_NAMES = /^(utils?|helpers?|common|misc|manager|impl|shared|lib)(\.|$)/;
 const KEBAB_CASE = /^[a-z0-9]+(-[a-z0-9]+)*(\.[a-z0-9]+)*$/;
 /** The folders of `test/` that a project of jest.config.mjs runs. */
 const SUITES = ["bench", "conformance", "e2e", "guides", "integration", "simulation", "support"];
 const TESTED_FOLDERS = [
   ...["api", "cli", "config", "controllers", "hack", "operators", "workloads"],
+  // Run by test/guides/examples/projects.test.ts.
+  "examples",
   ...SUITES.map((name) => `test/${name}`),
 ];
 

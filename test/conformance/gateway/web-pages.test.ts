@@ -1,15 +1,13 @@
 // Web pages of another origin. What browsers ask and are told is tried everywhere; a page in a real
 // one where Chromium is installed.
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
-import { existsSync } from "node:fs";
 import type { Server } from "node:http";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { delimiter, join } from "node:path";
+import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
+import { Chromium, CHROMIUM_SKIP_REASON } from "#test/support/chromium.ts";
 import { describeOrSkip } from "#test/support/skip.ts";
 
 import { clearAll, startStandalone } from "../odgm/odgm-process.ts";
@@ -99,39 +97,21 @@ describe("a browser that asks for a page", () => {
   });
 });
 
-const chromium = (process.env["PATH"] ?? "")
-  .split(delimiter)
-  .map((place) => join(place, "chromium"))
-  .find((program) => existsSync(program));
-
-const skipReason = chromium === undefined ? "needs Chromium" : undefined;
-describeOrSkip("a page in Chromium", skipReason, inBrowser);
+describeOrSkip("a page in Chromium", CHROMIUM_SKIP_REASON, inBrowser);
 
 function inBrowser(): void {
-  const browsers: ChildProcess[] = [];
+  let browser: Chromium;
 
-  afterAll(() => {
-    for (const browser of browsers) browser.kill("SIGKILL");
+  beforeAll(() => {
+    browser = new Chromium(join(folder.path, "browser"));
   });
 
-  function open(path: string): Promise<string> {
-    const quiet = ["gpu", "quic", "background-networking", "component-update", "sync"];
-    const args = [
-      "--headless",
-      "--no-first-run",
-      // The browser reaches nothing but loopback.
-      "--no-proxy-server",
-      "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-      ...quiet.map((what) => `--disable-${what}`),
-      `--user-data-dir=${join(folder.path, `browser${browsers.length}`)}`,
-      // It does not start as root without.
-      ...(process.getuid?.() === 0 ? ["--no-sandbox"] : []),
-      origin + path,
-    ];
-    return new Promise((resolve) => {
-      told = resolve;
-      browsers.push(spawn(chromium ?? "", args, { stdio: "ignore" }));
-    });
+  afterAll(() => browser.close());
+
+  async function open(path: string): Promise<string> {
+    const found = new Promise<string>((resolve) => (told = resolve));
+    await browser.open(origin + path);
+    return await found;
   }
 
   it("writes and reads an object if its origin is listed", async () => {

@@ -1,0 +1,13 @@
+# Each user has the account and the cart whose id is their own, such as "login:alice".
+# Without `read` and `write` rules, the state can be reached only through methods.
+classes:
+  - name: Account
+    allow:
+      call: caller.id == object.id
+  - name: Cart
+    allow:
+      call: caller.id == object.id
+    functions:
+      # Only `checkout` sends this call. Calls within the package skip the rules.
+      - name: settle
+        allow: "false"

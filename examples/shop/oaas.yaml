@@ -1,0 +1,11 @@
+apiVersion: oaas.io/v1alpha1
+kind: OPackage
+spec:
+  classes:
+    - name: Account
+      code:
+        envFrom: [{ secretRef: { name: payments } }]
+  # Both classes share three data pods, so payments survive the loss of a volume.
+  deployments:
+    - { name: account, class: Account, grid: data, shardType: Raft, replicas: 3 }
+    - { name: cart, class: Cart, grid: data, shardType: Raft, replicas: 3 }

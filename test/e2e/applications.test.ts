@@ -1,0 +1,253 @@
+// The shop and the chat of examples/, deployed with `oaas deploy` and used through oaas/client
+// while their pods are killed.
+import { join } from "node:path";
+
+import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+
+import {
+  messagesOn,
+  problemOn,
+  signInAtProvider,
+  startSite,
+  submit,
+} from "#test/guides/examples/chat-page.ts";
+import { Example } from "#test/guides/examples/project.ts";
+import { runProgram } from "#test/integration/cli/project-folder.ts";
+import type { Page } from "#test/support/chromium.ts";
+import { Chromium, CHROMIUM_SKIP_REASON } from "#test/support/chromium.ts";
+import { startLoginProvider } from "#test/support/login-provider.ts";
+import { start as startOidcProvider } from "#test/support/oidc-provider.ts";
+import { describeOrSkip } from "#test/support/skip.ts";
+import { waitUntil } from "#test/support/wait.ts";
+import { connect } from "#workloads/sdk/client/index.ts";
+import type { Remote } from "#workloads/sdk/client/index.ts";
+
+import type Account from "../../examples/shop/account.ts";
+import { MockProvider } from "../../examples/shop/mock/provider.ts";
+
+import { killProcess } from "./support/faults.ts";
+import type { AnyObject } from "./support/kube.ts";
+import { condition, waitCondition } from "./support/kube.ts";
+import type { World } from "./support/world.ts";
+import { hostAddress, openWorld } from "./support/world.ts";
+
+const NAMESPACE = "e2e-applications";
+const ISSUER = { kind: "issuers.oaas.io", name: "login" };
+const READY = { type: "Ready", status: "True" };
+const DATA_PODS = "app.kubernetes.io/component=odgm";
+const CLASS_PODS = "app.kubernetes.io/component=function";
+const RECOVERY_MS = 240_000;
+
+let world: World;
+/** Undoes the setup of one application, in reverse order. */
+const cleanups: (() => unknown)[] = [];
+
+beforeAll(async () => {
+  world = await openWorld(NAMESPACE);
+}, 300_000);
+
+afterAll(() => world.dispose(), 300_000);
+
+async function cleanUp(): Promise<void> {
+  for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
+}
+
+async function copyExample(name: string): Promise<Example> {
+  const example = await Example.copy(name);
+  cleanups.push(() => example.remove());
+  // The nodes have few disks, which the next application needs.
+  await example.edit("oaas.yaml", "replicas: 3", "replicas: 3, deletionPolicy: Delete");
+  return example;
+}
+
+async function declareIssuer(url: string, audience: string): Promise<void> {
+  const spec = { url, allowHttp: true, audiences: [audience], namespaces: [NAMESPACE] };
+  const metadata = { name: ISSUER.name };
+  await world.kube.apply(
+    JSON.stringify({ apiVersion: "oaas.io/v1alpha1", kind: "Issuer", metadata, spec }),
+  );
+  cleanups.push(() => world.kube.run("delete", ISSUER.kind, ISSUER.name));
+  await waitCondition(world.kube, ISSUER, READY, 60_000);
+}
+
+async function deploy({ folder }: Example, name: string): Promise<void> {
+  cleanups.push(async () => {
+    await world.kube.run("delete", "opackage", name, "--ignore-not-found", "--timeout=180s");
+    const isGone = async (): Promise<boolean> => (await world.kube.list("pods")).length === 0;
+    await waitUntil(isGone, { what: `the pods of ${name} to end`, deadlineMs: RECOVERY_MS });
+  });
+  const env = { KUBECONFIG: world.cluster.kubeconfigPath };
+  const ran = await runProgram("bin/oaas.mjs", ["deploy", "-n", NAMESPACE], { cwd: folder, env });
+  if (ran.code !== 0) throw new Error(`oaas deploy has failed:\n${ran.stdout}${ran.stderr}`);
+  await untilReplicated();
+}
+
+async function untilReplicated(): Promise<void> {
+  const isReplicated = async (): Promise<boolean> => {
+    const collections = await world.kube.list("odgmcollections");
+    const told = collections.flatMap((one) => condition(one, "FullyReplicated") ?? []);
+    return told.length > 0 && told.every(({ status }) => status === "True");
+  };
+  await waitUntil(isReplicated, { what: "all replicas", deadlineMs: RECOVERY_MS, intervalMs: 500 });
+}
+
+function containerOf(pod: AnyObject | undefined): { restartCount: number; ready: boolean } {
+  const statuses = pod?.status?.["containerStatuses"] as
+    readonly { restartCount: number; ready: boolean }[] | undefined;
+  return statuses?.[0] ?? { restartCount: 0, ready: false };
+}
+
+/** Sends SIGKILL to the pods' programs. Returns a function that waits until they are back. */
+async function kill(pods: readonly AnyObject[]): Promise<() => Promise<void>> {
+  expect(pods).not.toHaveLength(0);
+  for (const { metadata, spec } of pods) {
+    const node = String(spec?.["nodeName"]);
+    await killProcess(world, { pod: metadata.name, node, folder: "", claim: "" });
+  }
+  return async () => {
+    for (const pod of pods) {
+      const { name } = pod.metadata;
+      const isBack = async (): Promise<boolean> => {
+        const now = containerOf(await world.kube.get("pod", name));
+        return now.ready && now.restartCount > containerOf(pod).restartCount;
+      };
+      await waitUntil(isBack, { what: `${name} again`, deadlineMs: RECOVERY_MS, intervalMs: 500 });
+    }
+    await untilReplicated();
+  };
+}
+
+/** One of the three data pods. Killing each in turn replaces the leader at least once. */
+async function dataPod(ordinal: number): Promise<readonly AnyObject[]> {
+  const pods = await world.kube.list("pods", DATA_PODS);
+  expect(pods).toHaveLength(3);
+  return pods.filter(({ metadata }) => metadata.name.endsWith(`-${ordinal}`));
+}
+
+describe("the shop", () => {
+  const provider = new MockProvider();
+  const accounts: Remote<Account>[] = [];
+
+  beforeAll(async () => {
+    const host = hostAddress(world);
+    const stringData = await provider.listen(0, host);
+    cleanups.push(() => provider.close());
+    const metadata = { name: "payments" };
+    await world.kube.apply(
+      JSON.stringify({ apiVersion: "v1", kind: "Secret", metadata, stringData }),
+    );
+    const login = await startOidcProvider({ host, audience: "shop" });
+    cleanups.push(() => login.stop());
+    await declareIssuer(login.url, "shop");
+    await deploy(await copyExample("shop"), "shop");
+    for (let user = 0; user < 20; user += 1) {
+      const token = await login.tokenFor(`user-${user}`, { ttlSeconds: 3600 });
+      const { url } = world.gateway;
+      const client = connect({ url, namespace: NAMESPACE, token, retryMs: RECOVERY_MS });
+      accounts.push(client.object<Account>("shop.Account", `login:user-${user}`));
+    }
+    await waitUntil(() => accounts[0]?.recent(), { what: "the first call", deadlineMs: 60_000 });
+  }, 900_000);
+
+  afterAll(cleanUp, 600_000);
+
+  it("200 payments have 200 keys and 200 rows although class and data pods are killed", async () => {
+    const classPods = () => world.kube.list("pods", CLASS_PODS);
+    const victims = [classPods, ...[0, 1, 2].map((ordinal) => () => dataPod(ordinal)), classPods];
+    /** The user of each amount; no amount is paid twice. */
+    const payers: number[] = [];
+    for (const victim of victims) {
+      // The provider holds its answers, so the kill falls between charges and their records.
+      const held = Promise.withResolvers<void>();
+      const charged = Promise.withResolvers<void>();
+      provider.afterCharge = () => {
+        charged.resolve();
+        return held.promise;
+      };
+      const paid = Promise.all(
+        accounts.flatMap((account, user) =>
+          [1, 2].map(() => account.pay({ cents: payers.push(user) })),
+        ),
+      );
+      const killed = Promise.race([charged.promise, paid])
+        .then(async () => await kill(await victim()))
+        .finally(held.resolve);
+      const [, untilBack] = await Promise.all([paid, killed]);
+      await untilBack();
+    }
+
+    expect(new Set(provider.requests).size).toBe(200);
+    expect(provider.requests.length).toBeGreaterThan(200);
+    const charges = [...provider.charges.values()];
+    for (const [user, account] of accounts.entries()) {
+      const stored = (await account.recent()).map(({ value }) => value.receipt);
+      const charged = charges.filter(({ cents }) => payers[cents - 1] === user);
+      expect(stored).toHaveLength(10);
+      expect(stored.toSorted()).toEqual(charged.map(({ receipt }) => receipt).toSorted());
+    }
+  }, 1_200_000);
+});
+
+describeOrSkip("the chat in two pages", CHROMIUM_SKIP_REASON, () => {
+  const pages: Page[] = [];
+  const sent: string[] = [];
+
+  beforeAll(async () => {
+    const example = await copyExample("chat");
+    const site = await startSite(example);
+    cleanups.push(() => site.stop());
+    const [host, gateway] = [hostAddress(world), world.gateway.url];
+    const redirectUri = `${site.origin}/`;
+    const login = await startLoginProvider({ clientId: "chat", redirectUri, host });
+    cleanups.push(() => login.stop());
+    await declareIssuer(login.url, "chat");
+    await deploy(example, "chat");
+    const oidc = { issuer: login.url, clientId: "chat" };
+    await site.configure({ gateway, namespace: NAMESPACE, oidc });
+    const browser = new Chromium(join(example.folder, ".browser"), [
+      host,
+      new URL(gateway).hostname,
+    ]);
+    cleanups.push(() => browser.close());
+    for (const name of ["alice", "bob"]) {
+      const page = await browser.open(site.origin);
+      await signInAtProvider(page, name);
+      pages.push(page);
+    }
+  }, 900_000);
+
+  afterAll(cleanUp, 600_000);
+
+  /** Each user says something, and both pages then show every message once and in order. */
+  async function talk(topic: string): Promise<void> {
+    for (const [user, speaker] of pages.entries()) {
+      const text = `${user}: ${topic}`;
+      sent.push(text);
+      await submit(speaker, "text", text);
+      for (const page of pages) {
+        expect(await messagesOn(page, sent.length)).toEqual(sent);
+        expect(await problemOn(page)).toBe("");
+      }
+    }
+  }
+
+  it("goes on through a change of the leader", async () => {
+    await talk("hello");
+    for (const ordinal of [0, 1, 2]) {
+      const untilBack = await kill(await dataPod(ordinal));
+      await talk(`data pod ${ordinal} was killed`);
+      await untilBack();
+    }
+  }, 900_000);
+
+  it("goes on through a restart of all gateways", async () => {
+    const { system } = world;
+    const gateways = "app.kubernetes.io/name=gateway";
+    await Promise.all([
+      system.run("delete", "pods", "-l", gateways, "--timeout=120s"),
+      talk("the gateways are restarting"),
+    ]);
+    await system.run("rollout", "status", "deployment/gateway", "--timeout=180s");
+    await talk("the gateways are back");
+  }, 600_000);
+});
