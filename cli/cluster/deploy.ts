@@ -21,6 +21,7 @@ import { codeFunctionName } from "#controllers/opackage/plan/code.ts";
 
 import type { PackedBundle } from "../bundle/parts.ts";
 import { command } from "../command.ts";
+import { refuseRenaming } from "../generated-names.ts";
 import { Problem } from "../problem.ts";
 import { entryProblems, entryWarnings } from "../rules/entries.ts";
 import { RULES_FILE, RULES_GUIDE, rulesOf } from "../rules/file.ts";
@@ -207,6 +208,7 @@ async function applyPackage(
   });
   const preview = await apply("All");
   refuseRuleChanges(document, { before, preview }, options);
+  if (!force) refuseRenaming(before?.spec?.classes ?? [], preview.spec?.classes ?? []);
   for (const warning of removalWarnings(before, preview)) warn?.(warning);
   const parts = partsOf(options.classes);
   await applyParts(api, parts, before ?? document);

@@ -11,6 +11,7 @@ import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 import { findClasses } from "../class-files.ts";
 import { command } from "../command.ts";
 import { EnvFile } from "../env-file.ts";
+import { renamingWarning } from "../generated-names.ts";
 import type { Project } from "../project.ts";
 import { settingsNotes } from "../settings/file.ts";
 import type { ClassHostOptions } from "./class-process.ts";
@@ -62,12 +63,16 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
     gateway: `127.0.0.1:${platform.port}`,
   });
   const rules = new RulesWatch(folder, (read) => platform.enforce(read), tell);
+  const named = new Set<string>();
   const files = new Files(options.inspectPort, hosts, rules, {
     folder,
     packageName,
     takeHost: () => hosts.take(),
     prepareHost: () => hosts.prepare(),
     serve: async (served) => {
+      const warning = renamingWarning(served.name, (name) => platform.isStored(name));
+      if (warning !== undefined && !named.has(served.name)) tell(`warning: ${warning}`);
+      named.add(served.name);
       await rules.noteClass(served);
       await platform.serve(served);
     },

@@ -35,6 +35,8 @@ export interface Platform {
   readonly dataService: string;
   /** Serves a class from now on instead of what it was under its name. */
   serve(served: ServedClass): Promise<void>;
+  /** Whether the state has a class of this name ("package.Class"), served or not. */
+  isStored(name: string): boolean;
   /** Applies these rules to all classes from now on. */
   enforce(rules: DevRules): Promise<void>;
   /** To be run in this order. */
@@ -81,6 +83,7 @@ export async function startPlatform(options: {
     port: gateway.port,
     dataService: `${LOOPBACK}:${odgm.ports.grpc}`,
     serve: (served) => routes.serve(served),
+    isStored: (name) => odgm.objectIdsOf(name) !== undefined,
     enforce: (rules) => routes.enforce(rules),
     shutdown: [{ name: "gateway", run: () => gateway.close(GRACE_MS) }, ...odgm.shutdown],
   };

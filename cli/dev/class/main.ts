@@ -13,6 +13,7 @@ import { frozenCaller } from "#workloads/sdk/caller.ts";
 import { extractPackageMetadata } from "#workloads/sdk/classes/index.ts";
 import type { Admit } from "#workloads/sdk/index.ts";
 
+import { servedName } from "../../generated-names.ts";
 import type { ClassOrder, ClassReport } from "./messages.ts";
 
 function tell(report: ClassReport): Promise<void> {
@@ -42,7 +43,7 @@ async function serve(order: Extract<ClassOrder, { kind: "serve" }>): Promise<voi
     const target = await loadClass(module);
     const { methods } = reportOf(target);
     const [described] = extractPackageMetadata(target).classes;
-    name = `${packageName}.${described?.name ?? target.name}`;
+    name = `${packageName}.${servedName(described?.name ?? target.name, file)}`;
     await tell({ kind: "loaded", name, methods });
   } catch (cause: unknown) {
     await tell({ kind: "refused", problem: faultOf(cause, file, folder) });

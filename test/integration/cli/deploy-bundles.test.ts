@@ -130,6 +130,12 @@ it("warns before it removes a class, and removes only the parts of that class", 
   expect([...stored.keys()]).toEqual([...foreign.bundle.reference.parts, "stall", "shop"]);
 });
 
+it("does not replace a class whose objects are stored under a generated name", async () => {
+  await run([{ ...PLAIN, name: "_Cart" }]);
+  await expect(run([PLAIN])).rejects.toThrow("class _Cart would be removed");
+  expect(events).toEqual([]);
+});
+
 it("a refused package changes no part", async () => {
   await run([bundled("Cart", 10)], { classes: [] });
   await expect(run([bundled("Cart", 20)])).rejects.toThrow("would remove them");
