@@ -1,0 +1,105 @@
+// The four loads, each run on all servers in interleaved rounds.
+import { join } from "node:path";
+
+import { hostRunner } from "#hack/cluster/run-host.ts";
+import type { Say } from "#hack/cluster/run.ts";
+import { check } from "#hack/cluster/run.ts";
+import type { Reporter } from "#test/bench/odgm/report.ts";
+import { atLeastTimes, exactly, median } from "#test/bench/odgm/report.ts";
+
+import type { CounterMethod, Server } from "./server.ts";
+
+/** How long to measure. */
+export interface RoundOptions {
+  readonly rounds: number;
+  readonly seconds: number;
+  readonly warmUpSeconds: number;
+  readonly say: Say;
+}
+
+interface Load {
+  readonly method: CounterMethod;
+  readonly callers: number;
+  readonly objects: number;
+}
+
+interface Run {
+  readonly perSecond: number;
+  /** CPU time of each process per call. */
+  readonly cpuMicros: readonly number[];
+  /** Acknowledged writes that the counters do not show. */
+  readonly lost: number;
+}
+
+const LOADS: readonly Load[] = [
+  { method: "add", callers: 1, objects: 200 },
+  { method: "add", callers: 64, objects: 200 },
+  { method: "add", callers: 64, objects: 1 },
+  { method: "read", callers: 64, objects: 200 },
+];
+const WARM_UP: Load = { method: "add", callers: 32, objects: 200 };
+
+/** One run of wrk. Throws if a call failed. */
+async function run(server: Server, load: Load, runSeconds: number): Promise<Run> {
+  const { method, callers, objects } = load;
+  const flags = ["-t1", `-c${callers}`, `-d${runSeconds}s`, "--timeout=30s"];
+  const script = ["-s", join(import.meta.dirname, "load.lua"), server.url];
+  const argv = ["wrk", ...flags, ...script, "--", server.pathOf("o%d", method), `${objects}`];
+  const sumBefore = await server.sum(objects);
+  const cpuBefore = server.cpuSeconds();
+  const { stdout } = await check(hostRunner, argv);
+  const cpu = server.cpuSeconds().map((seconds, at) => seconds - (cpuBefore[at] ?? 0));
+  const { operations, seconds, failed } = JSON.parse(
+    stdout.trimEnd().split("\n").at(-1) ?? "",
+  ) as Record<"operations" | "seconds" | "failed", number>;
+  if (failed > 0) throw new Error(`${server.name}: ${failed} of ${operations} calls failed`);
+  // Calls that were in flight at the end may be counted too.
+  const counted = (await server.sum(objects)) - sumBefore;
+  return {
+    perSecond: operations / seconds,
+    cpuMicros: cpu.map((used) => (used * 1e6) / operations),
+    lost: Math.max(0, (method === "add" ? operations : 0) - counted),
+  };
+}
+
+/** Measures every load. The first server is ours; each round begins with another server. */
+export async function measureRounds(
+  servers: readonly Server[],
+  { rounds, seconds, warmUpSeconds, say }: RoundOptions,
+  reporter: Reporter,
+): Promise<void> {
+  say("warm-up");
+  for (const server of servers) await run(server, WARM_UP, warmUpSeconds);
+  for (const load of LOADS) {
+    const runs = new Map(servers.map((server): [Server, Run[]] => [server, []]));
+    for (let round = 0; round < rounds; round += 1) {
+      say(`${JSON.stringify(load)}: round ${round + 1} of ${rounds}`);
+      const first = round % servers.length;
+      for (const server of [...servers.slice(first), ...servers.slice(0, first)]) {
+        runs.get(server)?.push(await run(server, load, seconds));
+      }
+    }
+    report(load, runs, reporter);
+  }
+}
+
+/** The line of a peer has the ratio of ours to it, round by round. */
+function report(load: Load, all: ReadonlyMap<Server, readonly Run[]>, reporter: Reporter): void {
+  const [ours = []] = all.values();
+  for (const [{ name }, runs] of all) {
+    const of = { server: name, ...load };
+    const rates = runs.map(({ perSecond }) => perSecond);
+    const ratios = rates.map((rate, round) => (ours[round]?.perSecond ?? Number.NaN) / rate);
+    const target = name === "workerd" ? atLeastTimes(1) : undefined;
+    const figure = { bench: "calls.perSecond", of, value: median(rates), unit: "calls/s" };
+    reporter.tell(runs === ours ? figure : { ...figure, ratios, target });
+    for (const process of runs[0]?.cpuMicros.keys() ?? []) {
+      const value = median(runs.map(({ cpuMicros }) => cpuMicros[process] ?? 0));
+      if (value === 0) continue;
+      reporter.tell({ bench: "calls.cpu", of: { ...of, process }, value, unit: "us per call" });
+    }
+    if (load.method !== "add") continue;
+    const value = runs.reduce((sum, { lost }) => sum + lost, 0);
+    reporter.tell({ bench: "writes.lost", of, value, unit: "writes", target: exactly(0) });
+  }
+}

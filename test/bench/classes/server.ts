@@ -1,0 +1,96 @@
+// A server of the counter class: its processes, and calls of single counters.
+import type { ChildProcess } from "node:child_process";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+
+import { tail } from "#hack/cluster/run.ts";
+import { cpuSeconds } from "#test/bench/operator/proc.ts";
+import { waitUntil } from "#test/support/wait.ts";
+
+/** `add` increments a counter durably, and both answer its value. */
+export type CounterMethod = "add" | "read";
+
+const START_MS = 180_000;
+const STOP_MS = 10_000;
+
+/** One of the servers that are compared. */
+export class Server {
+  readonly name: string;
+  readonly url: string;
+  /** The path of a call. */
+  readonly pathOf: (object: string, method: CounterMethod) => string;
+  readonly #children: ChildProcess[] = [];
+  /** The end of what the processes have printed. */
+  #output = "";
+
+  constructor(name: string, port: number, pathOf: Server["pathOf"]) {
+    this.name = name;
+    this.url = `http://127.0.0.1:${port}`;
+    this.pathOf = pathOf;
+  }
+
+  /** Starts one of its processes. */
+  spawn(argv: readonly string[], cwd: string, env: NodeJS.ProcessEnv = process.env): void {
+    const [program = "", ...args] = argv;
+    const child = spawn(program, args, { cwd, env, stdio: ["ignore", "pipe", "pipe"] });
+    const note = (text: unknown): void => {
+      this.#output = tail(`${this.#output}\n${String(text)}`);
+    };
+    child.on("error", note);
+    for (const stream of [child.stdout, child.stderr]) stream.on("data", note);
+    this.#children.push(child);
+  }
+
+  /** Repeats a request until it succeeds. Throws with the server's output if it never does. */
+  async waitFor(url: string, init: RequestInit = { method: "POST" }): Promise<void> {
+    const isUp = async (): Promise<boolean> => {
+      const response = await fetch(url, init).catch(() => undefined);
+      await response?.arrayBuffer();
+      return response?.ok === true;
+    };
+    const isOver = async (): Promise<boolean> => !this.#children.every(isRunning) || (await isUp());
+    const options = { what: `${this.name} to start`, deadlineMs: START_MS, intervalMs: 200 };
+    const failure = await waitUntil(isOver, options).then(
+      () => (this.#children.every(isRunning) ? undefined : "a process has ended"),
+      String,
+    );
+    if (failure !== undefined) throw new Error(`${this.name}: ${failure}\n${this.#output}`);
+  }
+
+  /** The sum of the counters o1 to oN. */
+  async sum(objects: number): Promise<number> {
+    let sum = 0;
+    for (let number = 1; number <= objects; number += 1) {
+      const url = this.url + this.pathOf(`o${number}`, "read");
+      const response = await fetch(url, { method: "POST" });
+      const text = await response.text();
+      if (!response.ok || !/^\d+$/.test(text)) throw new Error(`${url}: ${response.status} ${text}`);
+      sum += Number(text);
+    }
+    return sum;
+  }
+
+  /** CPU seconds of each process so far, each followed by those of its children. */
+  cpuSeconds(): readonly number[] {
+    return this.#children.flatMap(({ pid = 0 }) => [pid, ...childrenOf(pid)]).map(cpuSeconds);
+  }
+
+  async stop(): Promise<void> {
+    for (const child of this.#children.filter(isRunning)) {
+      const ended = once(child, "exit");
+      const timer = setTimeout(() => child.kill("SIGKILL"), STOP_MS);
+      if (child.kill("SIGTERM")) await ended;
+      clearTimeout(timer);
+    }
+  }
+}
+
+function isRunning({ pid, exitCode, signalCode }: ChildProcess): boolean {
+  return pid !== undefined && exitCode === null && signalCode === null;
+}
+
+function childrenOf(pid: number): readonly number[] {
+  const text = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8");
+  return (text.match(/\d+/g) ?? []).map(Number);
+}
