@@ -141,3 +141,6 @@ function readTrust(
  * runs, a call that needs another version of its code or data pods.
  */
 export const OTHER_VERSION_MESSAGE = "the call must wait for a rollout";
+
+/** Begins the message of a method that has failed because its data pods cannot be reached. */
+export const STATE_AWAY_MESSAGE = "the state of its object cannot be reached";

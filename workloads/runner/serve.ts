@@ -1,4 +1,6 @@
 // Serves a compiled class as functions, with the objects of the cluster as its world.
+import { readFile } from "node:fs/promises";
+
 import { errorMessage } from "#api/base/index.ts";
 import { callTimeoutOf } from "#api/workload/code.ts";
 import { RUNNER_ENV } from "#api/workload/runner.ts";
@@ -10,6 +12,7 @@ import { classWarnings } from "#workloads/sdk/classes/warnings.ts";
 import type { Admit } from "#workloads/sdk/index.ts";
 import { runFunctions } from "#workloads/sdk/index.ts";
 
+import { isIsolated } from "./isolation.ts";
 import { loadClass } from "./load.ts";
 import { classLogger, withOrigin } from "./unhandled.ts";
 
@@ -34,7 +37,8 @@ export async function serveClass(
   );
   const longestCallMs = Math.max(0, ...timeouts);
   const namespace = env[RUNNER_ENV.namespace];
-  await runFunctions("class", { env, args: [], longestCallMs, admit }, ({ config }) => {
+  const runner = { isIsolated: isIsolated(await readFile(path, "utf8")) };
+  await runFunctions("class", { env, args: [], longestCallMs, admit, runner }, ({ config }) => {
     const { odgmService, class: cls, trust } = config;
     if (odgmService === undefined || cls === undefined) {
       throw new Error("ODGM_SERVICE and OAAS_CLASS must be set: a class needs its objects");

@@ -5,6 +5,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { createHash, randomUUID } from "node:crypto";
 
+import { assert } from "#api/base/index.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import { CALLER_HEADER, chainOf, EXCLUSIVE_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
@@ -17,7 +18,7 @@ const HANDED_ON_WITH_RULES = [...HANDED_ON, PRINCIPAL_HEADER] as const;
 /** What a running handler was given, and what it has made of it. */
 interface Given {
   readonly headers: Readonly<Record<string, string>>;
-  /** Names the call that runs, also when it runs again. */
+  /** The id of a call that the data service remembers. */
   readonly id: string | undefined;
   /** As of Date.now(); infinite without one. */
   readonly deadlineAtMs: number;
@@ -25,6 +26,8 @@ interface Given {
   /** Set by `currentCaller`, and never reset. */
   wasCallerRead: boolean;
   calls: number;
+  /** Set by `holdRequests`, and never reset. */
+  hold: (() => Promise<void>) | undefined;
 }
 
 /** What is known of a call beside its request. */
@@ -45,15 +48,18 @@ export function runFor<T>(
   run: () => T,
   admitted?: { readonly caller: Caller | undefined },
 ): T {
-  const given = (admitted === undefined ? HANDED_ON : HANDED_ON_WITH_RULES).flatMap((name) => {
+  const headers: Record<string, string> = {};
+  for (const name of admitted === undefined ? HANDED_ON : HANDED_ON_WITH_RULES) {
     const value = call.header(name);
-    return value === undefined ? [] : [[name, value] as const];
-  });
-  const headers = Object.fromEntries(given);
-  const id = call.header(INVOCATION_HEADER) ?? heldId(headers);
+    if (value !== undefined) headers[name] = value;
+  }
+  const id = call.header(INVOCATION_HEADER);
   const { deadlineAtMs } = call;
   const caller = admitted?.caller;
-  return current.run({ headers, id, deadlineAtMs, caller, wasCallerRead: false, calls: 0 }, run);
+  return current.run(
+    { headers, id, deadlineAtMs, caller, wasCallerRead: false, calls: 0, hold: undefined },
+    run,
+  );
 }
 
 /**
@@ -69,6 +75,18 @@ export function currentCaller(): Caller | undefined {
 /** Whether the running call has used {@link currentCaller}, so that its result may depend on it. */
 export function wasCallerRead(): boolean {
   return current.getStore()?.wasCallerRead === true;
+}
+
+/** Makes every further request of the running call wait for `hold` before it leaves. */
+export function holdRequests(hold: () => Promise<void>): void {
+  const given = current.getStore();
+  assert(given !== undefined, "only a running call holds its requests");
+  given.hold = hold;
+}
+
+/** What a request of the running call must wait for; see {@link holdRequests}. */
+export function requestHold(): Promise<void> | undefined {
+  return current.getStore()?.hold?.();
 }
 
 /** Milliseconds until the caller of the running function has its answer; undefined: no end. */
@@ -98,9 +116,10 @@ export function handedOn(): Readonly<Record<string, string>> {
  */
 export function nextKey(call: string): string {
   const given = current.getStore();
-  if (given?.id === undefined) return randomUUID();
+  const own = given && (given.id ?? heldId(given.headers));
+  if (given === undefined || own === undefined) return randomUUID();
   given.calls += 1;
-  const id = given.id.length > ID_LENGTH_MAX ? digest(given.id) : given.id;
+  const id = own.length > ID_LENGTH_MAX ? digest(own) : own;
   return `${id}.${given.calls}.${digest(call)}`;
 }
 

@@ -1,6 +1,6 @@
 // What can go wrong in a function, and how it reaches the caller.
 import { PlatformError } from "#api/base/index.ts";
-import { OTHER_VERSION_MESSAGE } from "#api/workload/function.ts";
+import { OTHER_VERSION_MESSAGE, STATE_AWAY_MESSAGE } from "#api/workload/function.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
@@ -69,7 +69,7 @@ export function isUndecided(cause: unknown): cause is GrpcFailure {
 
 /** The failure of a method whose object cannot be reached now. */
 export function stateAway(cause: ObjectError): GrpcFailure {
-  return notNow(`the state of its object cannot be reached: ${cause.message}`, cause);
+  return notNow(`${STATE_AWAY_MESSAGE}: ${cause.message}`, cause);
 }
 
 /** Refuses a call that another version of the class or of its data pods will take. */

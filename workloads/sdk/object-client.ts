@@ -13,7 +13,13 @@ import {
   SingleKeyRequestSchema,
   SingleObjectRequestSchema,
 } from "#api/gen/oprc-data_pb.ts";
-import type { LaterCallSchema, ValData, ValueEnvelope } from "#api/gen/oprc-data_pb.ts";
+import type {
+  BatchSetValuesRequest,
+  LaterCallSchema,
+  ObjectResponse,
+  ValData,
+  ValueEnvelope,
+} from "#api/gen/oprc-data_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
@@ -199,15 +205,7 @@ export class ObjectClient {
     const withoutRows = options?.withoutRows ?? false;
     const request = create(SingleObjectRequestSchema, { ...scope(ref), withoutRows });
     try {
-      const response = await this.#client.get(request, this.#call(options));
-      const entries = Object.entries(response.obj?.entries ?? {});
-      const noted = entries.filter(([, value]) => value.typeNote !== "");
-      const notes = new Map(noted.map(([key, value]) => [key, value.typeNote]));
-      return {
-        version: response.objectVersion ?? 0n,
-        entries: new Map(entries.map(([key, value]) => [key, value.data])),
-        ...(notes.size === 0 ? {} : { notes }),
-      };
+      return stateOf(await this.#client.get(request, this.#call(options)));
     } catch (cause: unknown) {
       if (cause instanceof GrpcFailure && (cause.status as number) === GrpcCode.notFound) {
         if (cause.code !== "NO_CLASS" && cause.code !== "NO_PARTITION") return undefined;
@@ -260,15 +258,7 @@ export class ObjectClient {
 
   /** One atomic change of several entries, with compare-and-set if the batch names a version. */
   async batchSet(ref: ObjectRef, batch: Batch, options?: CallOptions): Promise<void> {
-    const request = create(BatchSetValuesRequestSchema, {
-      ...scope(ref),
-      values: mapValues(batch.set ?? {}, batch.notes),
-      deleteKeys: [...(batch.delete ?? [])],
-      later: (batch.later ?? []).map(queued),
-      ...(batch.expectedVersion === undefined
-        ? {}
-        : { expectedObjectVersion: batch.expectedVersion }),
-    });
+    const request = batchRequestOf(ref, batch);
     await this.#client.batchSetValues(request, this.#call(options)).catch(throwAsObjectError);
   }
 
@@ -375,6 +365,31 @@ export class ObjectClient {
   }
 }
 
+/** The object in the answer to a Get. */
+export function stateOf(response: ObjectResponse): ObjectState {
+  const entries = Object.entries(response.obj?.entries ?? {});
+  const noted = entries.filter(([, value]) => value.typeNote !== "");
+  const notes = new Map(noted.map(([key, value]) => [key, value.typeNote]));
+  return {
+    version: response.objectVersion ?? 0n,
+    entries: new Map(entries.map(([key, value]) => [key, value.data])),
+    ...(notes.size === 0 ? {} : { notes }),
+  };
+}
+
+/** The request that writes a batch. */
+export function batchRequestOf(ref: ObjectRef, batch: Batch): BatchSetValuesRequest {
+  return create(BatchSetValuesRequestSchema, {
+    ...scope(ref),
+    values: mapValues(batch.set ?? {}, batch.notes),
+    deleteKeys: [...(batch.delete ?? [])],
+    later: (batch.later ?? []).map(queued),
+    ...(batch.expectedVersion === undefined
+      ? {}
+      : { expectedObjectVersion: batch.expectedVersion }),
+  });
+}
+
 function scope(ref: ObjectRef): { clsId: string; partitionId: number; objectId: string } {
   return { clsId: ref.class, partitionId: ref.partition, objectId: ref.object };
 }
@@ -395,7 +410,8 @@ function mapValues(
   );
 }
 
-function queued({ name, afterMs, call }: LaterCall): MessageInitShape<typeof LaterCallSchema> {
+/** A call as a write queues it. */
+export function queued({ name, afterMs, call }: LaterCall): MessageInitShape<typeof LaterCallSchema> {
   const at = { name, afterMs: BigInt(Math.ceil(afterMs)) };
   if (call === undefined) return at;
   const { ref, fn: fnId, payload, key } = call;

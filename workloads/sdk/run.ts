@@ -7,7 +7,7 @@ import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
 import type { Admit } from "./admission.ts";
 import { ObjectClient } from "./object-client.ts";
-import type { FunctionHandlers } from "./serve.ts";
+import type { FunctionHandlers, ServeOptions } from "./serve.ts";
 import { serveFunctions } from "./serve.ts";
 
 /**
@@ -34,6 +34,7 @@ export async function runFunctions(
     readonly longestCallMs?: number;
     /** Admits calls if the environment names no authorities. */
     readonly admit?: Admit | undefined;
+    readonly runner?: ServeOptions["runner"];
   },
   handlersOf: (context: ProgramContext) => FunctionHandlers,
 ): Promise<void> {
@@ -65,7 +66,7 @@ export async function runFunctions(
     const listen = { port, ...(host === undefined ? {} : { host }) };
     // parseFunctionEnv gives no trust without a class.
     const trust = config.trust && { ...config.trust, class: config.class ?? "" };
-    const options = { ...listen, log, trust, admit: about.admit };
+    const options = { ...listen, log, trust, admit: about.admit, runner: about.runner };
     const starting = serveFunctions(handlersOf({ config, objects }), options);
     exitOnSignal({
       steps: starting.then((server) => [

@@ -1,6 +1,5 @@
 // Serves functions: gRPC `oprc.OprcFunction` on one port, a handler per function name.
-import type { MessageInitShape } from "@bufbuild/protobuf";
-import { create } from "@bufbuild/protobuf";
+import { create, fromBinary } from "@bufbuild/protobuf";
 
 import type { Logger } from "#api/base/index.ts";
 import { ANY_HOST, errorMessage } from "#api/base/index.ts";
@@ -12,16 +11,37 @@ import type {
   InvocationResponse,
   ObjectInvocationRequest,
 } from "#api/gen/oprc-invoke_pb.ts";
-import { InvocationResponseSchema, OprcFunction, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import {
+  InvocationResponseSchema,
+  ObjectInvocationRequestSchema,
+  OprcFunction,
+  ResponseStatus,
+} from "#api/gen/oprc-invoke_pb.ts";
+import { Runner } from "#api/gen/oaas-runner_pb.ts";
+import {
+  decodeRunnerCall,
+  encodeRunnerAnswer,
+  RUNNER_TRAILER,
+} from "#workloads/core/grid/store/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 import type { ServerContext } from "#workloads/platform/grpc/index.ts";
-import { addService, startGrpcServer } from "#workloads/platform/grpc/index.ts";
+import {
+  addService,
+  bytesMethod,
+  GrpcFailure,
+  methodPath,
+  startGrpcServer,
+  status,
+} from "#workloads/platform/grpc/index.ts";
 
 import type { Admit, ClassTrust } from "./admission.ts";
 import { Admission } from "./admission.ts";
 import type { Caller } from "./caller.ts";
 import { FunctionError, isUndecided, needsRollout } from "./errors.ts";
+import { Carried } from "./carried.ts";
 import { runFor } from "./call-context.ts";
+import type { FunctionResponse } from "./wire.ts";
+import { encodeResponse } from "./wire.ts";
 
 /** One call of a function. */
 export interface Invocation {
@@ -44,6 +64,8 @@ export interface Invocation {
   readonly signal: AbortSignal;
   /** Milliseconds until then; at least 1. */
   readonly remainingMs: number;
+  /** Only in the runner of a class: the object, if it came with the call. */
+  readonly carried?: Carried | undefined;
 }
 
 /** What a function answers; no answer is an empty payload. */
@@ -74,6 +96,8 @@ export interface ServeOptions {
   readonly trust?: ClassTrust | undefined;
   /** Admits calls where there is no `trust`, as on a developer's machine. */
   readonly admit?: Admit | undefined;
+  /** Given if the handlers are those of a class: oaas.Runner is then served too. */
+  readonly runner?: { readonly isIsolated: boolean } | undefined;
 }
 
 /** Functions that are served. */
@@ -113,25 +137,25 @@ const STATUS_OF = {
   SYSTEM_ERROR: ResponseStatus.SYSTEM_ERROR,
 } as const;
 
-function failed(call: Invocation, cause: unknown, log: Logger): InvocationResponse {
+function failed(call: Invocation, cause: unknown, log: Logger): FunctionResponse {
   const message = errorMessage(cause);
   const known = cause instanceof FunctionError;
   if (!known || cause.code === "SYSTEM_ERROR") {
     log.error("function failed", { function: call.function, object: call.object, error: cause });
   }
   const { payload = message, headers } = known ? cause.answer : {};
-  return create(InvocationResponseSchema, {
+  return {
     status: known ? STATUS_OF[cause.code] : ResponseStatus.SYSTEM_ERROR,
     payload: bytesOf(payload),
     headers: { "content-type": "text/plain; charset=utf-8", ...headers },
-  });
+  };
 }
 
 async function invoke(
   handlers: FunctionHandlers,
   call: Invocation,
   log: Logger,
-): Promise<InvocationResponse> {
+): Promise<FunctionResponse> {
   const handler = Object.hasOwn(handlers, call.function) ? handlers[call.function] : handlers["*"];
   try {
     if (handler === undefined) {
@@ -141,12 +165,11 @@ async function invoke(
       throw new FunctionError("INVALID_REQUEST", text);
     }
     const answer = await handler(call);
-    const response: MessageInitShape<typeof InvocationResponseSchema> = {
+    return {
       status: ResponseStatus.OKAY,
       payload: bytesOf(answer.payload),
       headers: { ...answer.headers },
     };
-    return create(InvocationResponseSchema, response);
   } catch (cause: unknown) {
     if (isUndecided(cause)) throw cause;
     return failed(call, cause, log);
@@ -157,7 +180,7 @@ function invocationOf(
   request: InvocationRequest | ObjectInvocationRequest,
   object: string | undefined,
   context: ServerContext,
-  caller: Caller | undefined,
+  { caller, carried }: Pick<Invocation, "caller" | "carried">,
 ): Invocation {
   const left = context.deadlineAtMs - Date.now();
   return {
@@ -172,7 +195,40 @@ function invocationOf(
     payload: request.payload,
     signal: context.signal,
     remainingMs: Number.isFinite(left) ? Math.max(1, left) : UNBOUNDED_MS,
+    carried,
   };
+}
+
+/** Admits a call and runs its handler, or `instead` of that. */
+type Serve = (
+  request: InvocationRequest | ObjectInvocationRequest,
+  context: ServerContext,
+  more?: { readonly carried?: Carried; readonly instead?: FunctionHandler },
+) => Promise<FunctionResponse>;
+
+/** Answers an oaas.RunnerCall. */
+async function serveRunnerCall(
+  bytes: Uint8Array,
+  context: ServerContext,
+  { serve, isIsolated }: { readonly serve: Serve; readonly isIsolated: boolean },
+): Promise<Uint8Array> {
+  const call = decodeRunnerCall(bytes);
+  if (call === undefined) {
+    const text = "the request is not a valid oaas.RunnerCall";
+    throw new GrpcFailure(status.INVALID_ARGUMENT, "MALFORMED_REQUEST", text);
+  }
+  const request = fromBinary(ObjectInvocationRequestSchema, call.request);
+  const { clsId, partitionId: partition, objectId: object = "" } = request;
+  const carried = new Carried({ class: clsId, partition, object }, call, isIsolated);
+  // A refused write is logged like any other failure of the method.
+  const instead = (): Promise<Answer> => Promise.reject(new Error(call.refusal));
+  const response = await serve(request, context, call.refusal === "" ? { carried } : { instead });
+  return encodeRunnerAnswer({
+    response: encodeResponse(response),
+    write: response.status === ResponseStatus.OKAY ? carried.write : new Uint8Array(0),
+    isRepeatable: carried.isRepeatable,
+    isIsolated,
+  });
 }
 
 /** Serves these functions until closed. Throws if the port cannot be bound. */
@@ -180,20 +236,18 @@ export function serveFunctions(
   handlers: FunctionHandlers,
   options: ServeOptions,
 ): Promise<FunctionServer> {
-  const { log } = options;
+  const { log, runner } = options;
   const listen = {
     host: options.host ?? ANY_HOST,
     port: options.port ?? FUNCTION_PORTS.container,
   };
   const admission = options.trust && new Admission(options.trust, log);
-  const serve = async (
-    request: InvocationRequest | ObjectInvocationRequest,
-    object: string | undefined,
-    context: ServerContext,
-  ): Promise<InvocationResponse> => {
+  const serve: Serve = async (request, context, { carried, instead } = {}) => {
     const admitted = admission ? { caller: admission.admit(context) } : options.admit?.(context);
-    const call = invocationOf(request, object, context, admitted?.caller);
-    return await runFor(context, () => invoke(handlers, call, log), admitted);
+    const object = request.$typeName === "oprc.InvocationRequest" ? undefined : request.objectId;
+    const call = invocationOf(request, object, context, { caller: admitted?.caller, carried });
+    const served = instead === undefined ? handlers : { "*": instead };
+    return await runFor(context, () => invoke(served, call, log), admitted);
   };
   return startGrpcServer(
     {
@@ -202,10 +256,16 @@ export function serveFunctions(
         ? {}
         : { maxMessageBytes: options.maxMessageBytes }),
     },
-    (server) =>
-      addService(server, OprcFunction, {
-        invokeFn: (request, context) => serve(request, undefined, context),
-        invokeObj: (request, context) => serve(request, request.objectId, context),
-      }),
+    (server) => {
+      const trailers = runner && [RUNNER_TRAILER, "1"];
+      const plain = async (...call: Parameters<Serve>): Promise<InvocationResponse> =>
+        create(InvocationResponseSchema, await serve(...call));
+      addService(server, OprcFunction, { invokeFn: plain, invokeObj: plain }, trailers);
+      if (runner === undefined) return;
+      server.add(
+        methodPath(Runner.method.call),
+        bytesMethod((bytes, context) => serveRunnerCall(bytes, context, { ...runner, serve })),
+      );
+    },
   );
 }

@@ -12,6 +12,7 @@ import { MERGE_MUTANTS } from "./merge.ts";
 import { MOVES_MUTANTS } from "./moves.ts";
 import { MST_MUTANTS } from "./mst.ts";
 import { RAFT_MUTANTS } from "./raft.ts";
+import { RUNNER_CALL_MUTANTS } from "./runner-calls.ts";
 
 /** All of them. */
 export const ODGM_MUTANTS: readonly Mutant[] = [
@@ -25,4 +26,5 @@ export const ODGM_MUTANTS: readonly Mutant[] = [
   ...MOVES_MUTANTS,
   ...MST_MUTANTS,
   ...RAFT_MUTANTS,
+  ...RUNNER_CALL_MUTANTS,
 ];

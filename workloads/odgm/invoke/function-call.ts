@@ -14,6 +14,7 @@ import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { encodeDefaultArgs, refusedBy, withDefaultArgs } from "#workloads/core/net/rest/index.ts";
 import type {
   FunctionCall,
+  FunctionDone,
   FunctionPool,
   FunctionPoolLimits,
 } from "#workloads/platform/functions/index.ts";
@@ -24,11 +25,14 @@ import { refuse } from "../base/errors.ts";
 import type { Events } from "../events/events.ts";
 import type { Member } from "../member/member.ts";
 import { principalIn, withPrincipal } from "../meta/principals.ts";
+import type { Pipeline, RunnerHost } from "./runner-call.ts";
+import { RunnerCallAttempt } from "./runner-call.ts";
 
 /** What calls of functions run on. */
 export interface CallingHost {
   readonly member: Member;
   readonly functions: FunctionPool;
+  readonly data: RunnerHost["data"];
   /** Runs those that no workload serves. */
   readonly inner: { readonly call: (job: Job, done: CallEnded) => () => void };
   /** Hears of every call that has ended, before its caller does. */
@@ -60,9 +64,17 @@ export interface Job {
   /** Longest time of the call. */
   readonly timeLimitMs: number;
   /** Its class: the options say how the function is reached. */
-  readonly spec: Pick<CollectionSpec, "collection" | "options" | "resolvedClassJson">;
+  readonly spec: Pick<CollectionSpec, "collection" | "options" | "resolvedClassJson" | "shardType">;
   /** Present if the call is stored and will be retried. */
   readonly durable?: DurableAttempt | undefined;
+  /** Present if the call has begun without waiting for the sync of earlier writes. */
+  readonly pipeline?: Pipeline | undefined;
+}
+
+/** Whether the object travels with the call. An external function never gets it. */
+export function carriesState({ functions }: CallingHost, { call, fn, spec }: Job): boolean {
+  const isStateful = call.method === Method.INVOKE_OBJ && !fn.stateless && !isInner(fn);
+  return isStateful && !fn.external && spec.shardType !== "Mst" && functions.isRunner(fn);
 }
 
 /** Whether members carry the function out by themselves. */
@@ -90,7 +102,7 @@ const BACKOFF_MS = 50;
 
 /** Calls the function; returns what cancels it. */
 export function callFunction(host: CallingHost, job: Job, done: CallEnded): () => void {
-  const { member, functions } = host;
+  const { member } = host;
   const { call, fn, timeLimitMs, spec } = job;
   const startedAt = performance.now();
   const endsAt = startedAt + Math.min(call.timeoutMs, timeLimitMs);
@@ -120,7 +132,7 @@ export function callFunction(host: CallingHost, job: Job, done: CallEnded): () =
       concurrencyMax: fn.maxConcurrency,
       route: fn,
     };
-    cancel = functions.call(sent, (result, mayHaveArrived) => {
+    cancel = send(host, job, sent, (result, mayHaveArrived) => {
       const failure = result instanceof GrpcFailure ? result : undefined;
       const maybeSent = mayHaveArrived && !isRefusedUnrun(failure);
       const isSafe = failure?.status === status.UNAVAILABLE && (!maybeSent || fn.immutable);
@@ -143,6 +155,13 @@ export function callFunction(host: CallingHost, job: Job, done: CallEnded): () =
   };
   attempt(0);
   return () => cancel();
+}
+
+/** A pipelined call stays one, since only that kind waits for the writes before it. */
+function send(host: CallingHost, job: Job, sent: FunctionCall, done: FunctionDone): () => void {
+  const { pipeline } = job;
+  if (pipeline === undefined && !carriesState(host, job)) return host.functions.call(sent, done);
+  return new RunnerCallAttempt(host, sent, pipeline, done).start();
 }
 
 /**

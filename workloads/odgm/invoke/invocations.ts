@@ -17,6 +17,7 @@ import type { Logger } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
 import {
   CALLER_HEADER,
   EXCLUSIVE_HEADER,
@@ -57,7 +58,14 @@ import { methodResponder } from "./durable/method-answers.ts";
 import type { QueuedAt } from "./durable/queue.ts";
 import { InvocationQueue } from "./durable/queue.ts";
 import type { CallingHost, Job } from "./function-call.ts";
-import { callerIn, callFunction, isInner, needsObjectLock, refuseUnmet } from "./function-call.ts";
+import {
+  callerIn,
+  callFunction,
+  carriesState,
+  isInner,
+  needsObjectLock,
+  refuseUnmet,
+} from "./function-call.ts";
 import { objectForFlow, refuseOwnFlow, withRun } from "./inner/macro.ts";
 import { chained, isLockConflict, lockConflict, runUnconflicted } from "./lock-conflicts.ts";
 import type { ObjectLock, ReleaseLock } from "./object-locks.ts";
@@ -418,7 +426,8 @@ export class Invocations {
   /**
    * Waits for the object's lock, then calls the function with a new fencing token. The token is
    * greater than all earlier ones, so the writes of an abandoned call that is still running
-   * somewhere fail with TOKEN_STALE.
+   * somewhere fail with TOKEN_STALE. A call of a runner does not wait for the sync of earlier
+   * writes, and may release the lock before its own is synced; see runner-call.ts.
    */
   #runExclusive(
     job: PlacedJob,
@@ -436,7 +445,7 @@ export class Invocations {
     const begin = (releaseLock: ReleaseLock, lock: ObjectLock): void => {
       release = releaseLock;
       const releasingResponder = releaseBeforeResponse(respond, releaseLock);
-      shard.issueToken(object, (token) => {
+      const run = (token: ExclusiveToken | GrpcFailure, pipeline?: Job["pipeline"]): void => {
         const timeoutMs = call.timeoutMs - (performance.now() - arrivedAtMs);
         if (token instanceof GrpcFailure) {
           releasingResponder.fail(token);
@@ -451,8 +460,13 @@ export class Invocations {
         }
         const tokenHeader = renderExclusiveToken({ ...token, cls, object });
         const headers = lock.begin({ headers: call.headers, token: tokenHeader, fn: job.fn });
-        cancel = this.#run({ ...job, call: { ...call, timeoutMs, headers } }, releasingResponder);
-      });
+        const lockedJob = { ...job, call: { ...call, timeoutMs, headers }, pipeline };
+        cancel = this.#run(lockedJob, releasingResponder);
+      };
+      const unsynced = carriesState(this.#host, job) ? shard.unsynced : undefined;
+      const token = unsynced?.issueToken(object);
+      if (unsynced === undefined || token === undefined) shard.issueToken(object, run);
+      else run(token, { unsynced, object, releaseLock });
     };
     const taker = { headers: call.headers, refuse: refuseLock };
     const leaveQueue = this.#locks.take(lockNameOf(at), begin, taker);

@@ -28,7 +28,7 @@ import { answerGroup } from "../member/group-answer.ts";
 import type { Member } from "../member/member.ts";
 import { answerMove } from "../moves/move-target.ts";
 import { readTables } from "../shards/objects.ts";
-import type { ReadWish, Shard } from "../shards/shard.ts";
+import type { ReadWish, Shard, UnsyncedState } from "../shards/shard.ts";
 import { VersionPolls } from "../watch/version-polls.ts";
 import type { ObjectAccess } from "./answers.ts";
 import { answerRead, answerWrite, forCaller } from "./answers.ts";
@@ -66,16 +66,17 @@ export class Calls {
   constructor(
     member: Member,
     settings: InvokeSettings,
-    { log, ...parts }: Omit<CallingHost, "member"> & { readonly log: Logger },
+    { log, ...parts }: Omit<CallingHost, "member" | "data"> & { readonly log: Logger },
   ) {
     this.#member = member;
     this.#settings = settings;
     this.#decoding = { ...settings, objectIdsOf: (cls) => member.collection(cls).objectIds };
     this.#callers = parts.callers;
-    this.#invocations = new Invocations({ ...parts, member }, settings, log);
+    const data: CallingHost["data"] = (call, respond) => this.handle(call, respond);
+    this.#invocations = new Invocations({ ...parts, member, data }, settings, log);
     this.#polls = new VersionPolls(member, settings, nodeTime);
     this.invoker = new Invoker(
-      (call, respond) => this.handle(call, respond),
+      data,
       (cls) => member.collections.find(({ name }) => name === cls)?.spec.shardType !== "Mst",
     );
   }
@@ -181,7 +182,9 @@ export class Calls {
     const wished = wishOf({ call, collection, partition: shard.partition });
     // A replica that is behind may not know yet that the slot was given up and written elsewhere.
     const wish = collection.isMoving(read.id) ? { ...wished, strong: true } : wished;
-    return this.#orAtLeader(call, { collection, shard, hidden, read, wish }, respond, readHere);
+    const unsynced = call.unsynced === shard.unsynced ? shard.unsynced : undefined;
+    const work = { collection, shard, hidden, read, wish, unsynced };
+    return this.#orAtLeader(call, work, respond, readHere);
   };
 
   readonly #write = (call: DataCall, given: Responder): Cancel => {
@@ -225,6 +228,7 @@ export class Calls {
       identity,
       token,
       depth: eventDepth(call.headers),
+      onAccepted: call.onAccepted,
     };
     const work = { collection, shard, hidden, write, options };
     const written: Responder = {
@@ -327,13 +331,14 @@ export class Calls {
 interface ShardRead extends ObjectAccess<Shard> {
   readonly read: ObjectRead;
   readonly wish: ReadWish;
+  readonly unsynced: UnsyncedState | undefined;
 }
 
 function readHere(work: ShardRead, answer: Responder): void {
-  const { collection, shard, read, wish } = work;
+  const { collection, shard, read, wish, unsynced } = work;
   whenReadable(shard, wish, answer, () => {
     const elsewhere = collection.refusalAt(shard, read.id);
     if (elsewhere !== undefined) throw elsewhere;
-    return answerRead(work, read);
+    return answerRead(unsynced ? { ...work, shard: unsynced.view(read.id) } : work, read);
   });
 }

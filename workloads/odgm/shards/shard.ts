@@ -55,6 +55,23 @@ export interface WriteOptions {
   readonly depth?: number;
   /** Mst only: a restore writes, which fires no triggers. */
   readonly isRestore?: boolean;
+  /** Basic only: called before `write` returns if the write is certain unless the process ends. */
+  readonly onAccepted?: (() => void) | undefined;
+}
+
+/** The writes that a shard has accepted, and that are not durable yet. */
+export interface UnsyncedState {
+  /**
+   * As {@link Shard.issueToken}, without waiting for earlier writes of objects. Undefined if the
+   * token must wait for something else, or is refused.
+   */
+  issueToken(id: string): ExclusiveToken | undefined;
+  /** Whether the object has such writes. */
+  has(id: string): boolean;
+  /** The object after them. Nothing read here may leave the class before `whenDurable`. */
+  view(id: string): ObjectView;
+  /** Calls back when all of them are durable; never, if the sync fails. */
+  whenDurable(done: () => void): void;
 }
 
 /** What a read has to see, and how long it may wait for it. */
@@ -116,6 +133,8 @@ export interface Shard {
   readonly events?: ShardEvents;
   /** Its recorded invocations; absent with several writers, which cannot detect duplicates. */
   readonly invocations?: ShardInvocations;
+  /** Present if the shard decides writes before they are durable. */
+  readonly unsynced?: UnsyncedState;
   /** The replica that takes writes; the others refuse them with NOT_LEADER or NO_LEADER. */
   readonly lead: Lead;
   /**

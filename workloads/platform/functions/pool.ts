@@ -4,9 +4,12 @@
 // ever cut for it. No retries: only the caller knows what is safe to repeat, and is told
 // whether the call may have left. Only a call that waits for a first pod is sent again here.
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
+import { Runner } from "#api/gen/oaas-runner_pb.ts";
 import { HTTP_CONNECTION_SECONDS } from "#api/workload/function.ts";
-import { invocationWithNumber } from "#workloads/core/grid/store/index.ts";
+import { invocationWithNumber, RUNNER_TRAILER } from "#workloads/core/grid/store/index.ts";
+import { fieldOf } from "#workloads/core/net/http2/index.ts";
 
+import type { CallEnd } from "../grpc/index.ts";
 import { ClientConnection, GrpcFailure, methodPath, status, UnaryAnswer } from "../grpc/index.ts";
 import type { BreakerSettings } from "./breaker.ts";
 import { Breaker, BREAKER_SETTINGS } from "./breaker.ts";
@@ -23,7 +26,8 @@ export interface FunctionCall {
   readonly url: string;
   /** What it speaks: "Http" is one POST for each call; all else is gRPC. */
   readonly protocol?: string;
-  readonly method: "invokeFn" | "invokeObj";
+  /** "runner" is oaas.Runner/Call; see {@link FunctionPool.isRunner}. */
+  readonly method: "invokeFn" | "invokeObj" | "runner";
   /** Encoded request of that method. */
   readonly request: Uint8Array;
   readonly timeoutMs: number;
@@ -79,11 +83,14 @@ interface Upstream {
   connectMs: number;
   /** Moving average of the duration of calls. */
   callMs: number;
+  /** Whether the latest answer came from a runner. Set by `noteRunner`. */
+  isRunner: boolean;
 }
 
 const PATHS = {
   invokeFn: methodPath(OprcFunction.method.invokeFn),
   invokeObj: methodPath(OprcFunction.method.invokeObj),
+  runner: methodPath(Runner.method.call),
 };
 
 const NOTHING = Buffer.alloc(0);
@@ -121,6 +128,14 @@ export class FunctionPool {
     this.#http = new HttpCalls(Math.min(limits.ageMaxMs, HTTP_CONNECTION_SECONDS * 1_000));
     this.#sweeper = setInterval(() => this.#sweep(performance.now()), SWEEP_MS);
     this.#sweeper.unref();
+  }
+
+  /**
+   * Whether the function has announced oaas.Runner. During a rollout the next call may still reach
+   * a pod without it, which answers UNIMPLEMENTED.
+   */
+  isRunner({ url, protocol }: Pick<FunctionCall, "url" | "protocol">): boolean {
+    return this.#upstreams.get(upstreamName(url, protocol))?.isRunner === true;
   }
 
   /** Starts a call; answers how to cancel it. */
@@ -256,6 +271,7 @@ export class FunctionPool {
       const connection = this.#pick(upstream);
       const answer = new UnaryAnswer((end, response = NOTHING) => {
         upstream.callMs += (performance.now() - startedAtMs - upstream.callMs) * LATEST_WEIGHT;
+        noteRunner(upstream, call.method, end);
         const isMissed = connection.isLate && !end.maybeSent && end.code === status.UNAVAILABLE;
         if (isMissed && performance.now() < endsAtMs && !this.#isClosed) send();
         else done(end.code === status.OK ? response : functionFailure(end), end.maybeSent);
@@ -269,8 +285,8 @@ export class FunctionPool {
   }
 
   #upstream(call: FunctionCall): Upstream | undefined {
-    const { url, limits, protocol = "" } = call;
-    const name = `${protocol} ${url}`;
+    const { url, limits, protocol } = call;
+    const name = upstreamName(url, protocol);
     const known = this.#upstreams.get(name);
     if (known !== undefined) {
       if (limits !== undefined) known.limits = { ...this.#limits, ...limits };
@@ -289,6 +305,7 @@ export class FunctionPool {
       connectMs: CONNECT_MS,
       // Calls count as slow until some have ended quickly.
       callMs: FAST_CALL_MS,
+      isRunner: false,
     };
     this.#upstreams.set(name, made);
     return made;
@@ -330,6 +347,16 @@ export class FunctionPool {
     this.#upstreams.delete(name);
     for (const { connection } of upstream?.places ?? []) connection.destroy();
   }
+}
+
+function upstreamName(url: string, protocol = ""): string {
+  return `${protocol} ${url}`;
+}
+
+function noteRunner(upstream: Upstream, method: FunctionCall["method"], end: CallEnd): void {
+  if (method === "runner" && end.code === status.UNIMPLEMENTED) upstream.isRunner = false;
+  if (method !== "invokeObj" || end.code !== status.OK) return;
+  upstream.isRunner = fieldOf(end.trailers ?? [], RUNNER_TRAILER) !== undefined;
 }
 
 /** Lets go of connections that are old or were lost; calls in flight end first. */

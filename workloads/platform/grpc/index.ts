@@ -27,5 +27,5 @@ export type { CallOptions, OnCallEnd } from "./call.ts";
 export type { CallListener, GrpcMethod } from "./call.ts";
 export { status, statusName } from "./status.ts";
 export { unaryMethod } from "./unary.ts";
-export { addService, shuttingDown } from "./typed.ts";
+export { addService, bytesMethod, shuttingDown } from "./typed.ts";
 export type { ServerContext, ServiceHandlers } from "./typed.ts";

@@ -42,18 +42,22 @@ export type ServiceHandlers<S extends DescService> = {
       : never;
 };
 
-/** Adds a typed service. */
+/** Adds a typed service. Successful unary calls end with `trailers`: names and values in turn. */
 export function addService<S extends DescService>(
   services: GrpcServices,
   service: S,
   handlers: ServiceHandlers<S>,
+  trailers?: readonly string[],
 ): void {
   for (const method of service.methods) {
     // The mapped type says what each one is; the loop over descriptors cannot.
     const handler = handlers[method.localName as keyof ServiceHandlers<S>] as unknown;
     switch (method.methodKind) {
       case "unary":
-        services.add(methodPath(method), unary(method, handler as UnaryHandler<DescMethod>));
+        services.add(
+          methodPath(method),
+          unary(method, handler as UnaryHandler<DescMethod>, trailers),
+        );
         break;
       case "server_streaming":
         services.add(
@@ -97,7 +101,26 @@ class Context implements ServerContext {
   }
 }
 
-function unary(method: DescMethod, handler: UnaryHandler<DescMethod>): GrpcMethod {
+/** A unary method whose handler decodes and encodes its messages by itself. */
+export function bytesMethod(
+  handler: (request: Buffer, context: ServerContext) => Promise<Uint8Array>,
+): GrpcMethod {
+  return unaryMethod((bytes, call) => {
+    const context = new Context(call);
+    const serve = async (): Promise<void> => {
+      call.write(await handler(bytes, context));
+      call.finish();
+    };
+    serve().catch((cause: unknown) => call.fail(cause));
+    return () => context.abort();
+  });
+}
+
+function unary(
+  method: DescMethod,
+  handler: UnaryHandler<DescMethod>,
+  trailers: readonly string[] | undefined,
+): GrpcMethod {
   return unaryMethod((bytes, call) => {
     const request = requestOf(method, bytes, call);
     if (request === undefined) return undefined;
@@ -105,7 +128,7 @@ function unary(method: DescMethod, handler: UnaryHandler<DescMethod>): GrpcMetho
     answerOf(handler, request, context)
       .then((response) => {
         call.write(toBinary(method.output, response));
-        call.finish();
+        call.finish(trailers);
       })
       .catch((cause: unknown) => call.fail(cause));
     return () => context.abort();

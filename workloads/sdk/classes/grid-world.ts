@@ -22,7 +22,7 @@ import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/ind
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { ObjectError } from "../errors.ts";
-import { handedOn, nextKey, timeLeftMs } from "../call-context.ts";
+import { handedOn, nextKey, requestHold, timeLeftMs } from "../call-context.ts";
 import { ObjectClient, throwAsObjectError } from "../object-client.ts";
 import type {
   Batch,
@@ -52,6 +52,7 @@ const TIMEOUTS_MAX = 2;
 const ANSWER_MS = 100;
 /** Read to find out whether a class accepts an id; it need not exist. */
 const PROBED_ENTRY = "$probe";
+const NO_SUCH_VERSION = BigInt(Number.MAX_SAFE_INTEGER);
 const NEWEST = { [CONSISTENCY_HEADER]: "Strong" };
 
 /** Where the objects are. */
@@ -133,12 +134,27 @@ export class GridWorld implements HostWorld {
     );
   }
 
+  /**
+   * Makes a write that cannot succeed. The shard reports its version mismatch only when all earlier
+   * writes are durable, and after a restart it refuses the call's token instead.
+   */
+  async awaitSync(ref: ObjectRef): Promise<void> {
+    try {
+      await this.#own.batchSet(scope(ref), { expectedVersion: NO_SUCH_VERSION }, inTime());
+    } catch (thrown: unknown) {
+      const failure = thrown instanceof ObjectError ? thrown.cause : undefined;
+      if (!(failure instanceof GrpcFailure) || failure.code !== "VERSION_MISMATCH") throw thrown;
+    }
+  }
+
   async write(ref: ObjectRef, batch: Batch): Promise<void> {
+    await requestHold();
     await this.#of(ref).batchSet(scope(ref), batch, inTime());
   }
 
   async delete(ref: ObjectRef, expectedVersion?: bigint): Promise<void> {
     const expected = expectedVersion === undefined ? {} : { expectedVersion };
+    await requestHold();
     await this.#of(ref).delete(scope(ref), { ...inTime(), ...expected });
   }
 
@@ -150,8 +166,9 @@ export class GridWorld implements HostWorld {
     await this.#call(ref, method, payload, { [PREFER_HEADER]: "respond-async" });
   }
 
-  refusalOf(ref: ObjectRef, method: string | undefined): Promise<string | undefined> {
-    return this.#probe.refusalOf(ref, method);
+  async refusalOf(ref: ObjectRef, method: string | undefined): Promise<string | undefined> {
+    await requestHold();
+    return await this.#probe.refusalOf(ref, method);
   }
 
   async #call(
@@ -174,6 +191,7 @@ export class GridWorld implements HostWorld {
       ...plain,
       [IDEMPOTENCY_HEADER]: key ?? nextKey(`${ref} ${method} ${argument.payload.toString()}`),
     };
+    await requestHold();
     const { callMs = Math.max(CALL_MS, timeLeftMs() ?? 0) } = this.#options;
     const endMs = performance.now() + callMs;
     for (let timeouts = 0; ;) {
@@ -229,6 +247,7 @@ function isStillRunning({ message }: GrpcFailure): boolean {
 
 /** Waits, as long as the method has time, for a data pod that is being replaced. */
 async function withRetries<T>(call: () => Promise<T>): Promise<T> {
+  await requestHold();
   const endMs = performance.now() + (timeLeftMs() ?? CALL_MS) - ANSWER_MS;
   for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
     try {

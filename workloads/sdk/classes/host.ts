@@ -2,6 +2,7 @@
 // what has changed at the version that was read.
 import { WATCH_OPTION } from "#api/workload/watch.ts";
 
+import type { Carried } from "../carried.ts";
 import { FunctionError, needsRollout, ObjectError, stateAway } from "../errors.ts";
 import type { Answer, FunctionHandler, FunctionHandlers } from "../serve.ts";
 import type { Alarms } from "./alarms.ts";
@@ -25,6 +26,7 @@ import type { Step } from "./steps.ts";
 import { refusingStep, Steps } from "./steps.ts";
 import type { Commit } from "./storage.ts";
 import { commitOutcome, entrySourceOf, loadObject, planDeletion } from "./storage.ts";
+import { runUnsynced } from "./unsynced.ts";
 import { withWatchHeaders } from "./watch-headers.ts";
 import type { HostWorld } from "./world.ts";
 
@@ -69,7 +71,10 @@ function handlerOf(hosted: HostedClass, name: string, options: MethodOptions): F
     }
     const ref = ObjectRef.from(call.class, call.partition, call.object ?? "none");
     const what: MethodCall = { ...hosted, name, options, ref, call, endMs };
-    return await (options.stateless === true ? callStateless(what) : callWithRetries(what));
+    const run = options.stateless === true ? callStateless : callWithRetries;
+    return await (call.carried?.isUnsynced === true
+      ? runUnsynced(what, () => run(what))
+      : run(what));
   };
 }
 
@@ -93,20 +98,27 @@ async function callWithRetries(what: MethodCall): Promise<Answer> {
   for (let tries = 1; ; tries += 1) {
     const trace = newTrace();
     try {
-      const run = callOnObject(what, trace);
+      const run = callOnObject(what, trace, tries === 1 ? what.call.carried : undefined);
       return await (WATCH_OPTION in what.call.options ? withWatchHeaders(run, trace) : run);
     } catch (thrown: unknown) {
       const cause = trace.failure ?? thrown;
       if (cause instanceof ObjectError && cause.retry.kind !== "never") throw stateAway(cause);
       const isRace = cause instanceof ObjectError && cause.code === "VERSION_MISMATCH";
-      // The data service retries a durable call, and only its next attempt loads the steps.
-      const canRepeat = !trace.hasEffects && what.options.durable !== true && tries < TRIES;
-      if (!isRace || !canRepeat) throw cause;
+      if (!isRace || !isRepeatable(what, trace) || tries === TRIES) throw cause;
     }
   }
 }
 
-async function callOnObject(what: MethodCall, trace: Trace): Promise<Answer> {
+/** The data service retries a durable call, and only its next attempt loads the steps. */
+function isRepeatable({ options }: MethodCall, trace: Trace): boolean {
+  return !trace.hasEffects && options.durable !== true;
+}
+
+async function callOnObject(
+  what: MethodCall,
+  trace: Trace,
+  carried: Carried | undefined,
+): Promise<Answer> {
   const { name, options, ref, call, world, migrations } = what;
   const argument = decodeArgument(call);
   const steps = options.durable === true ? await openSteps(what, trace) : undefined;
@@ -117,6 +129,7 @@ async function callOnObject(what: MethodCall, trace: Trace): Promise<Answer> {
     newest: isAlarm,
     withoutRows: !Object.keys(object).some(isRowKey),
     isWriter: options.readonly !== true,
+    carried,
   });
   trace.version = version;
   if (performance.now() >= what.endMs) {
@@ -143,7 +156,7 @@ async function callOnObject(what: MethodCall, trace: Trace): Promise<Answer> {
   // A result that cannot be sent fails the call before anything is written.
   const answer = answerOf(what, result);
   if (options.readonly === true) assertUnchanged(name, changes?.changed ?? [], own.later);
-  else await store(what, own, state, changes);
+  else await store(what, own, { state, changes, trace });
   return answer;
 }
 
@@ -151,8 +164,7 @@ async function callOnObject(what: MethodCall, trace: Trace): Promise<Answer> {
 async function store(
   what: MethodCall,
   { stored, later }: Own,
-  state: CallState,
-  changes: Changes | undefined,
+  { state, changes, trace }: { state: CallState; changes: Changes | undefined; trace: Trace },
 ): Promise<void> {
   const { world, ref, commit } = what;
   await assertTargets(what, later);
@@ -161,7 +173,12 @@ async function store(
     return;
   }
   const batch = await state.planWrite(changes, later);
-  if (batch !== undefined) await commit(world, ref, { kind: "write", batch });
+  if (
+    batch !== undefined &&
+    what.call.carried?.takeWrite(batch, isRepeatable(what, trace)) !== true
+  ) {
+    await commit(world, ref, { kind: "write", batch });
+  }
   for (const line of largeFields(changes.fields, what.told)) world.log("warn", line, ref);
 }
 

@@ -1,7 +1,9 @@
 // The two places where a call touches its stored object: `loadObject` before the method, and
-// `commitOutcome` after it. Rows are read in between, through `entrySourceOf`.
+// `commitOutcome` after it. Rows are read in between, through `entrySourceOf`. The object and a
+// plain write usually travel with the call instead; see carried.ts.
 import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 
+import type { Carried } from "../carried.ts";
 import { ObjectError } from "../errors.ts";
 import type { Batch, LaterCall, ObjectState } from "../object-client.ts";
 import type { Loaded } from "./call-state.ts";
@@ -20,13 +22,22 @@ export type Outcome =
 /** Stores an outcome. */
 export type Commit = (world: World, ref: ObjectRef, outcome: Outcome) => Promise<void>;
 
+/** How to load an object. */
+export interface LoadOptions extends ReadOptions {
+  readonly isWriter: boolean;
+  /** What came with the call. It has no rows, and may come from a replica that lags. */
+  readonly carried?: Carried | undefined;
+}
+
 /** Reads an object. `version` is 0 if nothing is stored. */
 export async function loadObject(
   world: World,
   ref: ObjectRef,
-  { isWriter, ...options }: ReadOptions & { readonly isWriter: boolean },
+  { isWriter, carried, ...options }: LoadOptions,
 ): Promise<Loaded & { readonly version: bigint }> {
-  const stored = await world.read(ref, options);
+  const isCarried =
+    carried !== undefined && options.withoutRows === true && options.newest !== true;
+  const stored = isCarried ? carried.read() : await world.read(ref, options);
   const system = parseSystemEntry(stored);
   const version = stored?.version ?? 0n;
   if (!system.isDestroyed) return { stored, system, version };

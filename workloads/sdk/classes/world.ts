@@ -48,6 +48,11 @@ export interface HostWorld extends World {
   readonly namespace: string;
   /** One page of entries, never from a replica that lags. */
   listEntries(ref: ObjectRef, range: EntryRange): Promise<EntryPage>;
+  /**
+   * Resolves when the writes that the running call has seen are durable, and rejects if they may be
+   * lost. Absent where a call never sees other writes.
+   */
+  awaitSync?(ref: ObjectRef): Promise<void>;
   /** The steps that earlier attempts of a durable call have recorded, by name. */
   listSteps(ref: ObjectRef, callId: string): Promise<ReadonlyMap<string, Uint8Array>>;
   /** Resolves when the step is durable. */

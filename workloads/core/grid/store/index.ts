@@ -87,5 +87,6 @@ export { decodeRecord, encodeRecord, INLINE_BYTES_MAX, mergeEntries } from "./re
 export type { Entry, Expiry, ObjectRecord } from "./record.ts";
 export * from "./replies.ts";
 export * from "./requests.ts";
+export * from "./runner-call.ts";
 export { openSealed, readSealed, SEAL_BYTES, sealedBytes, sealValue, writeSealed } from "./seal.ts";
 export type { Crc32, Sealable, Unsealed } from "./seal.ts";

@@ -48,11 +48,13 @@ import {
 } from "../objects.ts";
 import type {
   Lead,
+  ObjectView,
   PageOf,
   ReadWish,
   Shard,
   Standing,
   StoredObject,
+  UnsyncedState,
   ValuesPage,
   WriteOptions,
   WriteOutcome,
@@ -123,6 +125,12 @@ export class BasicShard implements Shard, CommitMember {
   #objects: number;
   #durableIndex: number;
   #durableObjects: number;
+  /**
+   * The last batch with a new term, or with records that `#pending` does not show, such as those of
+   * a move. `issueToken` and `#add` set it. No call begins before `#durableBatch` has reached it.
+   */
+  #barrierBatch = 0;
+  #durableBatch = 0;
 
   constructor(options: {
     readonly partition: number;
@@ -197,6 +205,18 @@ export class BasicShard implements Shard, CommitMember {
   readonly lagMs = 0;
   readonly lead: Lead = { kind: "here" };
 
+  readonly unsynced: UnsyncedState = {
+    issueToken: (id) => {
+      const isSettled =
+        this.#term === this.#tokens.term && this.#barrierBatch <= this.#durableBatch;
+      const refusal = this.gate.refusal ?? refusalOfMark(this.slots.markOf(id), this.partition);
+      return isSettled && refusal === undefined ? this.#tokens.issue(id) : undefined;
+    },
+    has: (id) => this.#pending.has(id),
+    view: (id) => (this.#pending.has(id) ? viewOf(this.partition, this.#newestState(id)) : this),
+    whenDurable: (done) => this.#committer.whenDurable(done),
+  };
+
   get mark(): SessionMark {
     return { incarnation: this.#incarnation, index: this.#durableIndex };
   }
@@ -242,6 +262,7 @@ export class BasicShard implements Shard, CommitMember {
     if (this.#term < token.term) {
       // Once durable, no later life of the shard begins with this term.
       this.#term = token.term;
+      this.#barrierBatch = this.#committer.openBatch;
       this.#committer.add(this, []);
     }
     this.#committer.whenDurable(() => done(token));
@@ -337,13 +358,14 @@ export class BasicShard implements Shard, CommitMember {
     const sealed = this.#sealed.get(batch);
     assert(sealed !== undefined, "a batch is sealed before it is durable");
     this.#sealed.delete(batch);
+    this.#durableBatch = batch;
     this.#durableIndex = sealed.index;
     this.#durableObjects = sealed.objects;
   }
 
   #write(
     write: ObjectWrite,
-    { mayGrow, view, identity, token, depth = 0 }: WriteOptions,
+    { mayGrow, view, identity, token, depth = 0, onAccepted }: WriteOptions,
     done: (outcome: WriteOutcome) => void,
   ): void {
     if (token !== undefined && this.#tokens.isStale(write.id, token)) {
@@ -371,6 +393,7 @@ export class BasicShard implements Shard, CommitMember {
             object: view ? readMerged(this.#newestState(write.id), write.id) : undefined,
           };
     if (identity?.kind === "key") this.#remember(identity, outcome);
+    if (outcome.kind === "done") onAccepted?.();
     this.#committer.whenDurable(() => done(outcome));
   }
 
@@ -410,6 +433,7 @@ export class BasicShard implements Shard, CommitMember {
   /** Records of a move. */
   #add(writes: readonly Omit<StoreWrite, "index">[]): void {
     assert(!this.gate.isClosed, "a shard that is being converted does not write");
+    this.#barrierBatch = this.#committer.openBatch;
     this.#index += 1;
     const index = this.#index;
     const indexed = writes.map((write) => ({ ...write, index }));
@@ -521,6 +545,15 @@ export class BasicShard implements Shard, CommitMember {
     for (const change of changesOf(id, this.#pending.get(id))) keepChange(change, state);
     return timedSource({ state }, this.#source);
   }
+}
+
+function viewOf(partition: number, source: ObjectSource): ObjectView {
+  return {
+    partition,
+    get: (id, omits) => readObject(source, id, omits),
+    getValue: (id, key) => readValue(source, id, key),
+    listValues: (id, page) => listValues(source, id, page),
+  };
 }
 
 /** The shard's durable records, read at the time of the wall clock. */

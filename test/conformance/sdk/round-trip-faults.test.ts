@@ -1,0 +1,136 @@
+// A counter with many callers through a power loss, a leader change and a rollback. No two callers
+// may get the same count, and the counter must show the highest one that was answered.
+import { join } from "node:path";
+
+import { afterAll, afterEach, expect, it, jest } from "@jest/globals";
+import { stop } from "esbuild";
+
+import { startRecording } from "#test/support/power/index.ts";
+import { sourcesAt } from "#test/support/release-at.ts";
+import { RELEASES } from "#test/support/releases.ts";
+import { waitUntil } from "#test/support/wait.ts";
+
+import { DataClient } from "../odgm/data-client.ts";
+import { COLLECTION, options } from "../odgm/members.ts";
+import { clearAll, ODGM_MAIN, startOdgm } from "../odgm/odgm-process.ts";
+import { CounterBed, counterSource, HOLDING } from "./counter-bed.ts";
+
+jest.setTimeout(240_000);
+
+const SEED = 20261226;
+const IMAGES = 6;
+const PATIENT = { deadlineMs: 60_000, intervalMs: 10 };
+
+let bed: CounterBed;
+
+afterEach(async () => {
+  await bed.close();
+  await clearAll();
+});
+afterAll(() => stop());
+
+/** Sixteen callers increment one counter until `end`. */
+function startLoad() {
+  const answers: { readonly count: number; readonly atMs: number }[] = [];
+  let isOver = false;
+  const caller = async (): Promise<void> => {
+    while (!isOver) {
+      const count = Number(await bed.call("hot", "add"));
+      if (Number.isInteger(count)) answers.push({ count, atMs: Date.now() + 1 });
+    }
+  };
+  const callers = Promise.all(Array.from({ length: 16 }, caller));
+  return {
+    more: async (calls: number): Promise<void> => {
+      const wanted = answers.length + calls;
+      await waitUntil(() => answers.length >= wanted, { what: `${calls} answers`, ...PATIENT });
+    },
+    end: async (): Promise<void> => {
+      isOver = true;
+      await callers;
+      expect(new Set(answers.map(({ count }) => count)).size).toBe(answers.length);
+    },
+    highest: (untilMs = Infinity): number =>
+      Math.max(0, ...answers.filter(({ atMs }) => atMs <= untilMs).map(({ count }) => count)),
+  };
+}
+
+it("a power loss keeps every count that was answered", async () => {
+  bed = await CounterBed.start({});
+  await bed.serve(counterSource());
+  const { grid } = bed.members;
+  const { dataDir, odgm } = grid.pod(0);
+  await grid.kill(0);
+  const running = await startRecording({
+    command: [process.execPath, ODGM_MAIN, ...grid.args(0, dataDir), "--listen", odgm.at("grpc")],
+    dataDir,
+    ignore: (path) => path === "store.mdb-lock",
+  });
+  for (const stream of [running.child.stdout, running.child.stderr]) stream?.resume();
+  await bed.ready();
+  const load = startLoad();
+  await load.more(400);
+  const ended = load.end();
+  process.kill(await running.pid(), "SIGKILL");
+  await ended;
+  const recording = await running.finish();
+  const losses: string[] = [];
+  for await (const { folder, cutAtMs, name } of recording.crashImages(SEED, IMAGES)) {
+    const member = await startOdgm({ args: grid.args(0, folder) });
+    const data = new DataClient(member.at("grpc"), COLLECTION);
+    const count = Number((await data.get("hot"))?.["count"] ?? 0);
+    data.close();
+    member.kill("SIGKILL");
+    await member.ended;
+    if (count < load.highest(cutAtMs)) losses.push(`${name}: ${count}`);
+  }
+  await recording.discard();
+  expect(losses).toEqual([]);
+});
+
+it("a leader change keeps every count that was answered", async () => {
+  bed = await CounterBed.start({}, { shardType: "Raft", members: 3, replicas: 3 });
+  const { grid } = bed.members;
+  const leading = async () => {
+    const all = await Promise.all(grid.pods.map(({ admin }) => admin.getStatus({}, options)));
+    return grid.pods[all.findIndex(({ shards }) => shards.some(({ leader }) => leader))];
+  };
+  const { ordinal } = await waitUntil(leading, { what: "a leader", ...PATIENT });
+  bed.use((ordinal + 1) % 3);
+  await bed.serve(counterSource());
+  await bed.ready();
+  const load = startLoad();
+  await load.more(40);
+  await grid.kill(ordinal);
+  await load.more(40);
+  await load.end();
+  expect(Number(await bed.call("hot", "read"))).toBeGreaterThanOrEqual(load.highest());
+});
+
+it("a runner of the former release gets a plain call, after the sync", async () => {
+  bed = await CounterBed.start(HOLDING);
+  await bed.serve(counterSource());
+  await bed.ready();
+  await bed.holdCommits(true);
+  const first = bed.call("o", "add");
+  await bed.logs("ran add o 1");
+  await bed.serve(counterSource(), join(await sourcesAt(RELEASES[1]), "workloads/runner/main.ts"));
+  const second = bed.call("o", "add");
+  // The same connection carries both calls to the member, so the second one has begun by then.
+  await bed.call("o", "read");
+  await bed.call("o", "read");
+  await bed.holdCommits(false);
+  await first;
+  expect(await second).toBe("2");
+  await bed.logs("ran add o 2");
+  expect(bed.logged("ran add")).toEqual(["ran add o 2"]);
+});
+
+it("a member of the former release calls a new runner", async () => {
+  bed = await CounterBed.start({
+    main: join(await sourcesAt(RELEASES[1]), "workloads/odgm/main.ts"),
+  });
+  await bed.serve(counterSource());
+  await bed.ready();
+  expect([await bed.call("o", "add"), await bed.call("o", "add")]).toEqual(["1", "2"]);
+});

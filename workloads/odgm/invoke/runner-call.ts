@@ -1,0 +1,241 @@
+// A call of a class's method in one round trip (api/proto/oaas-runner.proto). The member reads the
+// object and commits the write as requests to its own data service, with the headers that the
+// runner would send. So they pass every check that the runner's own requests pass.
+import { create, toBinary } from "@bufbuild/protobuf";
+
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { STATE_AWAY_MESSAGE } from "#api/workload/function.ts";
+import { EXCLUSIVE_HEADER, parseExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { RunnerAnswer } from "#workloads/core/grid/store/index.ts";
+import {
+  CARRIED_BYTES_MAX,
+  decodeInvokeRequest,
+  decodeRunnerAnswer,
+  encodeRunnerCall,
+  invocationWithNumber,
+} from "#workloads/core/grid/store/index.ts";
+import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
+import type {
+  FunctionCall,
+  FunctionDone,
+  FunctionPool,
+} from "#workloads/platform/functions/index.ts";
+import type { Responder } from "#workloads/platform/index.ts";
+import { GrpcFailure, status } from "#workloads/platform/index.ts";
+
+import type { Cancel, DataCall } from "../base/call.ts";
+import { refuse } from "../base/errors.ts";
+import type { UnsyncedState } from "../shards/shard.ts";
+
+/** What a call of a runner needs of its member. */
+export interface RunnerHost {
+  readonly functions: Pick<FunctionPool, "call">;
+  /** Submits a request to this member's data service. Never throws. */
+  readonly data: (call: DataCall, respond: Responder) => Cancel;
+}
+
+/** The object of a call that got its token while earlier writes may still be unsynced. */
+export interface Pipeline {
+  readonly unsynced: UnsyncedState;
+  readonly object: string;
+  /** Lets the next call of the object begin. */
+  readonly releaseLock: () => void;
+}
+
+/** After this time the runner reads the object itself, if its method needs it. */
+const READ_MS_MAX = 1_000;
+const REPORT_MS = 5_000;
+const NOTHING = new Uint8Array(0);
+
+/**
+ * One attempt of a call: read, call, commit. Where that is not possible, it becomes a plain call,
+ * in which the runner reads and writes by itself.
+ *
+ * If the object has unsynced writes, the result and any plain call wait until they are durable. A
+ * failed sync ends the process, so nothing that was built on such writes is ever answered.
+ */
+export class RunnerCallAttempt {
+  readonly #host: RunnerHost;
+  readonly #sent: FunctionCall;
+  readonly #pipeline: Pipeline | undefined;
+  readonly #done: FunctionDone;
+  readonly #endsAtMs: number;
+  readonly #token: DataCall["token"];
+  /** The request of the read and of the call, with the object's id as text. */
+  readonly #request: Uint8Array;
+  /** Cancels the step that runs. Each step that does not end at once sets it. */
+  #cancelStep: Cancel;
+  #isCancelled = false;
+  /** Set by `#noteUnsynced`, and reset when the writes that it has found are durable. */
+  #isUnsynced = false;
+  /** What waits for those writes. */
+  #held: (() => void) | undefined;
+
+  constructor(
+    host: RunnerHost,
+    sent: FunctionCall,
+    pipeline: Pipeline | undefined,
+    done: FunctionDone,
+  ) {
+    const token = sent.headers?.[EXCLUSIVE_HEADER];
+    this.#host = host;
+    this.#sent = sent;
+    this.#pipeline = pipeline;
+    this.#done = done;
+    this.#endsAtMs = performance.now() + sent.timeoutMs;
+    this.#token = token === undefined ? undefined : parseExclusiveToken(token);
+    this.#request = invocationWithNumber(sent.request);
+  }
+
+  /** Begins the attempt, and returns what cancels it. */
+  start(): () => void {
+    const { cls = "", partition = 0, id = "" } = decodeInvokeRequest(this.#request) ?? {};
+    const request = new WireWriter().text(1, cls).varint(2, partition).text(4, id);
+    const read = {
+      method: Method.GET,
+      request: request.varint(1002, 1).finish(),
+      timeoutMs: Math.min(this.#leftMs, READ_MS_MAX),
+      unsynced: this.#pipeline?.unsynced,
+    };
+    this.#ask(read, (state) => {
+      this.#noteUnsynced();
+      if (!(state instanceof GrpcFailure) && state.byteLength <= CARRIED_BYTES_MAX)
+        this.#call(state);
+      else if (state instanceof GrpcFailure && state.code === "NO_OBJECT") this.#call(NOTHING);
+      else this.#callPlainly();
+    });
+    return () => {
+      this.#isCancelled = true;
+      this.#cancelStep?.();
+    };
+  }
+
+  get #leftMs(): number {
+    return Math.max(1, this.#endsAtMs - performance.now());
+  }
+
+  #noteUnsynced(): void {
+    const pipeline = this.#pipeline;
+    if (pipeline?.unsynced.has(pipeline.object) !== true) return;
+    this.#isUnsynced = true;
+    pipeline.unsynced.whenDurable(() => {
+      this.#isUnsynced = false;
+      if (!this.#isCancelled) this.#held?.();
+    });
+  }
+
+  #whenSynced(run: () => void): void {
+    if (this.#isUnsynced) this.#held = run;
+    else if (!this.#isCancelled) run();
+  }
+
+  #end(result: Uint8Array | GrpcFailure, maybeSent: boolean): void {
+    this.#whenSynced(() => this.#done(result, maybeSent));
+  }
+
+  #callPlainly(): void {
+    this.#whenSynced(() => {
+      const call = { ...this.#sent, timeoutMs: this.#leftMs };
+      this.#cancelStep = this.#host.functions.call(call, this.#done);
+    });
+  }
+
+  #call(state: Uint8Array): void {
+    const isUnsynced = this.#isUnsynced;
+    const request = encodeRunnerCall({ request: this.#request, state, isUnsynced, refusal: "" });
+    const call: FunctionCall = {
+      ...this.#sent,
+      method: "runner",
+      request,
+      timeoutMs: this.#leftMs,
+    };
+    this.#cancelStep = this.#host.functions.call(call, (result, maybeSent) => {
+      if (!(result instanceof GrpcFailure)) this.#commit(decodeRunnerAnswer(result));
+      // An older runner has run nothing.
+      else if (result.status === status.UNIMPLEMENTED) this.#callPlainly();
+      else this.#end(result, maybeSent);
+    });
+  }
+
+  #commit(answer: RunnerAnswer | undefined): void {
+    if (answer === undefined) {
+      this.#end(systemError("the answer of the runner is malformed"), true);
+      return;
+    }
+    let isDecided = answer.write.byteLength === 0;
+    if (isDecided) this.#end(answer.response, true);
+    else {
+      const write = {
+        method: Method.BATCH_SET_VALUES,
+        request: answer.write,
+        timeoutMs: this.#leftMs,
+        onAccepted: () => void (isDecided = true),
+      };
+      this.#ask(write, (result) => {
+        if (result instanceof GrpcFailure) this.#refused(answer, result);
+        else this.#end(answer.response, true);
+      });
+    }
+    if (isDecided && answer.isIsolated) this.#pipeline?.releaseLock();
+  }
+
+  /** Ends the call as the runner ends one whose own write has failed. */
+  #refused({ isRepeatable }: RunnerAnswer, failure: GrpcFailure): void {
+    if (failure.status === status.ABORTED && isRepeatable) this.#callPlainly();
+    else if (failure.status === status.DEADLINE_EXCEEDED) this.#end(failure, true);
+    else if (failure.status === status.UNAVAILABLE) {
+      const text = `${STATE_AWAY_MESSAGE}: ${failure.message}`;
+      this.#end(refuse("FUNCTION_UNAVAILABLE", text, { cause: failure }), true);
+    } else {
+      this.#report(`${failure.code}: ${failure.message}`);
+      this.#end(systemError(failure.message), true);
+    }
+  }
+
+  /** Authors look for the cause in the log of their class. The call does not depend on this. */
+  #report(refusal: string): void {
+    const call = { request: this.#request, state: NOTHING, isUnsynced: false, refusal };
+    const request = encodeRunnerCall(call);
+    const report: FunctionCall = { ...this.#sent, method: "runner", request, timeoutMs: REPORT_MS };
+    this.#host.functions.call(report, () => undefined);
+  }
+
+  /** Makes a request of the data service as the function. `done` hears of it at most once. */
+  #ask(
+    asked: Pick<DataCall, "method" | "request" | "timeoutMs" | "unsynced" | "onAccepted">,
+    done: (result: Uint8Array | GrpcFailure) => void,
+  ): void {
+    const { headers = {} } = this.#sent;
+    const call = { ...asked, headers, token: this.#token, forwarded: false, isFromMember: false };
+    // Set when the request has ended or was given up.
+    const step: { isOver: boolean; timer?: NodeJS.Timeout } = { isOver: false };
+    const end = (result: Uint8Array | GrpcFailure): void => {
+      if (step.isOver) return;
+      step.isOver = true;
+      clearTimeout(step.timer);
+      done(result);
+    };
+    const cancel = this.#host.data(call, { ok: ([first = NOTHING]) => end(first), fail: end });
+    if (step.isOver) return;
+    step.timer = setTimeout(() => {
+      cancel?.();
+      const text = "the object has not answered in time";
+      end(new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text));
+    }, asked.timeoutMs);
+    this.#cancelStep = () => {
+      step.isOver = true;
+      clearTimeout(step.timer);
+      cancel?.();
+    };
+  }
+}
+
+function systemError(message: string): Uint8Array {
+  const response = create(InvocationResponseSchema, {
+    status: ResponseStatus.SYSTEM_ERROR,
+    payload: Buffer.from(message),
+    headers: { "content-type": "text/plain; charset=utf-8" },
+  });
+  return toBinary(InvocationResponseSchema, response);
+}
