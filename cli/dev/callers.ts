@@ -25,6 +25,7 @@ const DEFAULT_ACCOUNT = principalOf(
   `system:serviceaccount:${DEV_NAMESPACE}:default`,
   { namespace: DEV_NAMESPACE },
 );
+const DEFAULT_HEADER = encodePrincipal(DEFAULT_ACCOUNT);
 const DEV_BEARER = `Bearer ${DEV_TOKEN_PREFIX}`;
 const UNVERIFIED: RefusedToken = {
   kind: "refused",
@@ -40,14 +41,20 @@ const INVALID_RULES: Authenticated = {
 /** Credentials of classes, "package.Class/MAC". They are valid until the process ends. */
 export function classCredentials(): Callers {
   const secret = randomBytes(32);
-  const issue = (cls: string): string =>
+  // Every call presents a credential several times, so each is signed only once.
+  const issued = new Map<string, string>();
+  const sign = (cls: string): string =>
     `${cls}/${createHmac("sha256", secret).update(cls).digest("base64url")}`;
   return {
     namespace: DEV_NAMESPACE,
-    issue,
+    issue: (cls) => {
+      const credential = issued.get(cls) ?? sign(cls);
+      issued.set(cls, credential);
+      return credential;
+    },
     callerOf: (text) => {
       const [cls = ""] = text.split("/");
-      return text === issue(cls) ? cls : undefined;
+      return text === issued.get(cls) ? cls : undefined;
     },
   };
 }
@@ -75,11 +82,7 @@ export function gatewayCallers(
 /** The caller of a request without a token or with one of `--as`; undefined for all others. */
 function devCallerOf(authorization: string | undefined): Authenticated | undefined {
   if (authorization === undefined) {
-    return {
-      kind: "verified",
-      principal: DEFAULT_ACCOUNT,
-      header: encodePrincipal(DEFAULT_ACCOUNT),
-    };
+    return { kind: "verified", principal: DEFAULT_ACCOUNT, header: DEFAULT_HEADER };
   }
   if (!authorization.startsWith(DEV_BEARER)) return undefined;
   const text = Buffer.from(authorization.slice(DEV_BEARER.length), "base64url").toString("utf8");

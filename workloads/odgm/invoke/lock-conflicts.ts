@@ -1,8 +1,6 @@
 // Calls that would wait for each other's objects without end. A call that holds the lock of an
 // object waits for another one only if that is held by a younger chain; else it is refused, and
 // with it all calls up to the first of its chain, which begins anew here, as old as before.
-import { randomBytes } from "node:crypto";
-
 import { backoffMs } from "#api/base/index.ts";
 import {
   chainOf,
@@ -16,6 +14,7 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";
+import { randomText } from "../base/random-text.ts";
 
 const RANDOM_BYTES = 6;
 const BACKOFF = { baseMs: 5, maxMs: 100 };
@@ -35,10 +34,7 @@ export function lockConflict(object: string): GrpcFailure {
 export function chained(headers: DataCall["headers"], atMs = Date.now()): DataCall["headers"] {
   if (chainOf(headers) !== undefined) return headers;
   // Names without a chain are made up: the call holds no lock.
-  return withChain(
-    withoutLockNames(headers),
-    newChain(atMs, randomBytes(RANDOM_BYTES).toString("base64url")),
-  );
+  return withChain(withoutLockNames(headers), newChain(atMs, randomText(RANDOM_BYTES)));
 }
 
 /** Runs the call, and again after a conflict, if no call waits for it that holds a lock. */

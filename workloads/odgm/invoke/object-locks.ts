@@ -1,14 +1,14 @@
 // Locks of objects, for calls that have their object to themselves: each object has one queue, in
 // the order in which the calls came. A call that comes back to the object from the call that holds
 // its lock, by whatever way, shares the lock.
-import { randomBytes } from "node:crypto";
-
 import {
   chainOf,
   EXCLUSIVE_HEADER,
   lockNames,
   withLockName,
 } from "#workloads/core/grid/demand/index.ts";
+
+import { randomText } from "../base/random-text.ts";
 
 /** Calls that wait for one object; beyond, further ones are refused. */
 export const WAITING_MAX = 256;
@@ -33,7 +33,7 @@ interface Beginning {
 /** The lock of an object while one call holds it, with those that come back to it. */
 export class ObjectLock {
   /** Unguessable; known only to the functions that the call passes it to. */
-  readonly #name = randomBytes(NAME_BYTES).toString("base64url");
+  readonly #name = randomText(NAME_BYTES);
   readonly #over: () => void;
   /** Of the call that holds it; the smaller, the older. */
   readonly chain: string;

@@ -92,14 +92,25 @@ export function admit(
   if (call.isOwn !== true && caller !== name) {
     throw refuse("UNAUTHENTICATED", `class ${name} has rules: ${whyRefused(callers, call)}`);
   }
-  const given = call.headers[PRINCIPAL_HEADER];
-  const parsed = given === undefined ? undefined : parsePrincipal(given);
   const principal =
-    parsed?.kind === "ok"
-      ? parsed.principal
-      : classPrincipal(callers?.namespace ?? "", caller ?? name);
+    normalizedPrincipal(call.headers[PRINCIPAL_HEADER]) ??
+    encodePrincipal(classPrincipal(callers?.namespace ?? "", caller ?? name));
   const { headers } = withoutPrincipal(call);
-  return { ...call, headers: { ...headers, [PRINCIPAL_HEADER]: encodePrincipal(principal) } };
+  return { ...call, headers: { ...headers, [PRINCIPAL_HEADER]: principal } };
+}
+
+/** The latest header and its normal form. The requests of one call all have the same. */
+let latest: { readonly given?: string; readonly normalized?: string | undefined } = {};
+
+/** The header as this program writes it; undefined if it is absent or invalid. */
+function normalizedPrincipal(given: string | undefined): string | undefined {
+  if (given === undefined) return undefined;
+  if (given !== latest.given) {
+    const parsed = parsePrincipal(given);
+    const normalized = parsed.kind === "ok" ? encodePrincipal(parsed.principal) : undefined;
+    latest = { given, normalized };
+  }
+  return latest.normalized;
 }
 
 /**
