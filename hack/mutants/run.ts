@@ -71,7 +71,7 @@ export async function runTests(options: {
     ...["--silent", "--json", `--outputFile=${path}`],
     ...["--testNamePattern", `^(${names.join("|")})$`],
     ...["--runTestsByPath", ...files],
-  ]).filter((argument) => !argument.startsWith("--testTimeout="));
+  ]).filter((argument) => argument !== "--runInBand" && !argument.startsWith("--testTimeout="));
   // Without a mutant it is all tests of the list.
   const limitMs = mutant === undefined ? 4 * PROCESS_MS_MAX : PROCESS_MS_MAX;
   const { output } = await runNode([...usual, `--testTimeout=${TEST_MS_MAX}`], mutant, limitMs);
