@@ -411,7 +411,8 @@ function mapValues(
 }
 
 /** A call as a write queues it. */
-export function queued({ name, afterMs, call }: LaterCall): MessageInitShape<typeof LaterCallSchema> {
+export function queued(later: LaterCall): MessageInitShape<typeof LaterCallSchema> {
+  const { name, afterMs, call } = later;
   const at = { name, afterMs: BigInt(Math.ceil(afterMs)) };
   if (call === undefined) return at;
   const { ref, fn: fnId, payload, key } = call;
