@@ -18,8 +18,6 @@ export interface CollectionNames {
   readonly tlsSecret: string;
   /** ConfigMap with identity and incarnations; outlives the collection under Retain. */
   readonly identity: string;
-  /** For a class of a grid: ConfigMap that tells this object from an earlier one of its name. */
-  readonly gridOwner: string;
 }
 
 /** Names of the children of OdgmCollection `name`. */
@@ -35,7 +33,6 @@ export function collectionNames(namespace: string, name: string): CollectionName
     networkPolicy: child("NetworkPolicy", ""),
     tlsSecret: `${name}-tls`,
     identity: `${name}-identity`,
-    gridOwner: `${name}-grid`,
   };
 }
 

@@ -13,7 +13,7 @@ import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.t
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
 import type { ObservedClass, ObservedShared } from "./plan/grid/observed.ts";
-import { parseIdentity } from "./plan/identity.ts";
+import { parseClassOwner, parseIdentity } from "./plan/identity.ts";
 import type {
   MemberSeen,
   Observed,
@@ -28,7 +28,7 @@ import { collectionIdentity } from "./plan/san.ts";
 import type { CollectionPort } from "./port.ts";
 import { CERTIFICATE_ANNOTATIONS, ORIGINAL_RECLAIM_POLICY } from "./port.ts";
 import type { CollectionDefaults } from "./render.ts";
-import { OWNER_KEY, podSelector } from "./render.ts";
+import { podSelector } from "./render.ts";
 
 /** The controller's own kind. */
 export const COLLECTION: Kind<OdgmCollection> = defineKind<OdgmCollection>(ODGM_COLLECTION);
@@ -56,7 +56,9 @@ export async function observe(
   if (name !== undefined) {
     const host = reader.get(COLLECTION, { ...key, name });
     const grid = host && (await observeOwn(host, reader, port, key));
-    return { ...observed, inGrid: { self: classOf(found), grid } };
+    // The record of a class names its owner and no stores.
+    const { identity: _record, ...own } = observed;
+    return { ...own, inGrid: { self: classOf(found), grid } };
   }
   return gridOf === undefined
     ? observed
@@ -83,17 +85,31 @@ function observeClass(
   systemNamespace: string,
 ): ObservedClass {
   const { namespace, name } = keyOf(found);
-  const record = { namespace, name: collectionNames(namespace, name).gridOwner };
+  const record = { namespace, name: collectionNames(namespace, name).identity };
   const map = reader.get(KINDS.ConfigMap, record);
   const first = classesIn({ namespace, name: podOwnerName(found) }, reader).find(
     ({ spec }) => spec.collection === found.spec.collection,
   )?.metadata.name;
+  const own = map === undefined || goesWithAnother(map, found) ? undefined : map;
+  const spec = isOrphaning(found, own)
+    ? { ...found.spec, deletionPolicy: "Retain" as const }
+    : found.spec;
   return {
-    collection: { ...found, metadata: { ...found.metadata, namespace } },
-    owner: map === undefined || goesWithAnother(map, found) ? undefined : map.data?.[OWNER_KEY],
+    collection: { ...found, metadata: { ...found.metadata, namespace }, spec },
+    owner: parseClassOwner(own?.data),
     isAddressElsewhere: isAddressElsewhere(found, reader, systemNamespace),
     ...(first === undefined || first === name ? {} : { rival: first }),
   };
+}
+
+/**
+ * Whether it is being deleted with `--cascade=orphan`, which keeps its data under any policy. The
+ * garbage collector releases the record before it removes the finalizer `orphan`.
+ */
+function isOrphaning({ metadata }: Live<OdgmCollection>, record: Live | undefined): boolean {
+  if (metadata.deletionTimestamp === undefined) return false;
+  const isReleased = record !== undefined && (record.metadata.ownerReferences ?? []).length === 0;
+  return isReleased || metadata.finalizers?.includes("orphan") === true;
 }
 
 /** For a grid its classes; for a class its grid, and other collections of the class in it. */

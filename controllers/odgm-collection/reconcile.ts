@@ -120,8 +120,8 @@ const ERASURE: Finalizer<ObservedShared, CollectionCallFor, CollectionDefaults> 
     inGrid !== undefined && collection.spec.deletionPolicy === "Delete",
   finalize: ({ inGrid, collection }) => {
     const isAwaited =
-      collection.spec.deletionPolicy === "Delete" &&
       inGrid?.grid !== undefined &&
+      inGrid.self.collection.spec.deletionPolicy === "Delete" &&
       awaitsErasure(gridSeen(inGrid.grid), inGrid.self);
     if (!isAwaited) return { kind: "done" };
     const message = `waiting for OdgmCollection ${collection.spec.grid ?? ""} to delete its data`;

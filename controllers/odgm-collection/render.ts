@@ -38,7 +38,7 @@ import {
 import type { ObservedShared } from "./plan/grid/observed.ts";
 import { ownerOf } from "./plan/grid/observed.ts";
 import type { SharedPlan } from "./plan/grid/choose-plan.ts";
-import { encodeIdentity } from "./plan/identity.ts";
+import { encodeClassIdentity, encodeIdentity } from "./plan/identity.ts";
 import type { Observed } from "./plan/observed.ts";
 import type { CollectionPlan } from "./plan/plan.ts";
 import { collectionIdentity, gatewayIdentity, operatorIdentity } from "./plan/san.ts";
@@ -96,10 +96,7 @@ export function podSelector(collectionName: string): Readonly<Record<string, str
   };
 }
 
-/** Key of the owner in the ConfigMap of a class of a grid. */
-export const OWNER_KEY = "owner";
-
-/** Renders any OdgmCollection. A class of a grid has only the ConfigMap that records its owner. */
+/** Renders any OdgmCollection. A class of a grid has only its identity record. */
 export function renderShared(
   { inGrid, collection }: ObservedShared,
   plan: SharedPlan,
@@ -110,10 +107,10 @@ export function renderShared(
   }
   const { namespace, name, labels = {} } = collection.metadata;
   const object = configMap({
-    name: collectionNames(namespace, name).gridOwner,
+    name: collectionNames(namespace, name).identity,
     namespace,
     labels: { ...inherited(labels), [LABELS.managedBy]: "oaas-operator" },
-    data: { [OWNER_KEY]: ownerOf(inGrid.self) },
+    data: encodeClassIdentity(ownerOf(inGrid.self), collection.spec),
   });
   return [{ object, adopt: true }];
 }

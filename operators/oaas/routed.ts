@@ -9,6 +9,7 @@ import { gridClassOf } from "#api/workload/grid.ts";
 import { bindingsOf } from "#controllers/class-runtime/plan.ts";
 import { functionUrl } from "#controllers/class-runtime/render/names.ts";
 import { hasRules } from "#controllers/odgm-collection/plan/generation.ts";
+import { mayBeLeftOver } from "#controllers/odgm-collection/plan/grid/class.ts";
 
 /** A class with data whose committed generation is known. */
 export interface RoutedCollection {
@@ -129,14 +130,18 @@ export function routedClasses(
   return { routed, unknown };
 }
 
-/** The generation of a class, given that of the members which hold it; none while it rests. */
+/**
+ * The generation of a class, given that of the members which hold it. There is none while the class
+ * rests, or while a write could be erased with the data of a deleted predecessor.
+ */
 export function classGeneration(
-  { spec }: OdgmCollection,
+  collection: OdgmCollection,
   committed: CollectionSpec | undefined,
 ): CollectionSpec | undefined {
-  if (spec.grid === undefined) return committed;
-  const found = gridClassOf(committed, spec.collection)?.spec;
-  return found?.resting === true ? undefined : found;
+  if (collection.spec.grid === undefined) return committed;
+  const entry = gridClassOf(committed, collection.spec.collection);
+  if (entry === undefined || mayBeLeftOver(entry, collection)) return undefined;
+  return entry.spec?.resting === true ? undefined : entry.spec;
 }
 
 /** Whether its status already says where its functions are. */

@@ -112,6 +112,15 @@ describe("the classes of a grid", () => {
       },
     ]);
   });
+
+  it("have no route to data that the grid may be about to erase", () => {
+    const entry = { deletedWithOwner: true, spec: { ...committed(7n), collection: "shop.Cart" } };
+    const held = create(CollectionSpecSchema, { grid: { classes: [entry] } });
+    const later = collection("Cart", { grid: "main", deletionPolicy: "Delete" });
+    const served = { ...later, status: { assignmentGeneration: 7 } };
+    const found = [later, served].map((one) => classGeneration(one, held)?.generation);
+    expect(found).toEqual([undefined, 7n]);
+  });
 });
 
 describe("a class with data", () => {

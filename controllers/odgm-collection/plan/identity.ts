@@ -21,6 +21,24 @@ export function encodeIdentity(record: IdentityRecord): Readonly<Record<string, 
   };
 }
 
+/**
+ * The record of a class of a grid, which has no stores. Older operators refuse the key `grid`, so
+ * they start no empty data pods for the class after their CRDs have dropped `spec.grid`.
+ */
+export function encodeClassIdentity(
+  owner: string,
+  { collection, grid = "" }: { readonly collection: string; readonly grid?: string },
+): Readonly<Record<string, string>> {
+  return { identity: owner, collection, grid };
+}
+
+/** The owner in the record of a class of a grid; undefined for any other record. */
+export function parseClassOwner(
+  data: Readonly<Record<string, string>> | undefined,
+): string | undefined {
+  return data?.["grid"] === undefined ? undefined : data["identity"];
+}
+
 /** Reads the data of a ConfigMap; says what is wrong with it otherwise. */
 export function parseIdentity(
   data: Readonly<Record<string, string>> | undefined,
@@ -29,6 +47,10 @@ export function parseIdentity(
   const collection = data?.["collection"];
   if (identity === undefined || identity === "") return { malformed: "key identity is missing" };
   if (collection === undefined) return { malformed: "key collection is missing" };
+  const grid = data?.["grid"];
+  if (grid !== undefined) {
+    return { malformed: `key grid says that the objects are in OdgmCollection ${grid}` };
+  }
   const objectIds = data?.["objectIds"];
   if (objectIds !== undefined && objectIds !== "Exact") {
     return { malformed: `key objectIds is "${objectIds}"; it must be Exact or absent` };

@@ -7,6 +7,7 @@ import type { FieldRefusal } from "#controllers/objects/index.ts";
 import { nonEmpty, present } from "#controllers/objects/index.ts";
 
 import type { ObservedShared } from "../plan/grid/observed.ts";
+import { retainedClasses } from "../plan/grid/observed.ts";
 import type { SharedPlan } from "../plan/grid/choose-plan.ts";
 import type { CollectionFields } from "../status.ts";
 import { computeStatus } from "../status.ts";
@@ -32,7 +33,11 @@ export function computeSharedStatus(
   const { metadata, status } = observed.collection;
   if (observed.classes !== undefined) {
     const { copies: _copies, objectIds: _ids, troubledPartitions: _all, ...rest } = computed.fields;
-    const classes = plan.committed === undefined ? status?.classes : nonEmpty(classesOf(plan));
+    const retained = retainedClasses(observed.collection, observed.classes);
+    const known = plan.committed === undefined ? status?.classes : nonEmpty(classesOf(plan));
+    const classes = known?.map((one): GridClassSummary =>
+      retained.has(one.collection) ? { ...one, deletionPolicy: "Retain" } : one,
+    );
     return {
       fields: present({ ...rest, classes }),
       conditions: computed.conditions.filter(({ type }) => !OF_CLASSES.includes(type)),

@@ -1,10 +1,12 @@
 - object:
     apiVersion: v1
     data:
-      owner: A-uid
+      collection: shop.A
+      grid: main
+      identity: A-uid
     kind: ConfigMap
     metadata:
-      name: A-grid
+      name: A-identity
       namespace: shop
       labels:
         app.kubernetes.io/managed-by: oaas-operator

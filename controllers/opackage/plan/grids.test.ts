@@ -89,6 +89,18 @@ describe("a grid", () => {
     expect(rendered(second).grids).toEqual(rendered(first).grids);
   });
 
+  it("is not deleted after the CRDs of an older release have dropped the grid fields", () => {
+    const grids = rendered(packageOf({})).grids.map(
+      ({ spec: { gridOf: _of, ...spec }, ...rest }) => ({
+        ...rest,
+        spec,
+      }),
+    );
+    expect(problems({ ...packageOf("own"), grids })).toEqual([
+      expect.stringMatching(/^spec.deployments: OdgmCollection .* has lost spec.gridOf/),
+    ]);
+  });
+
   it("keeps its pods and its size when its largest class is removed", () => {
     const first = packageOf({}, { partitions: 3, body: { storage: { size: "9Gi" } } });
     const [grid] = rendered(after(first, packageOf({}))).grids;

@@ -105,6 +105,7 @@ export function gridProblems(
 ): readonly Problem[] {
   const groups = [...byGrid(plans).values()];
   return [
+    ...(observed.grids ?? []).flatMap(rollbackProblems),
     ...plans.flatMap((plan) => changeProblems(observed, plan)),
     ...groups.flat().flatMap((plan) => classProblems(observed, plan)),
     ...groups.flatMap((group) => {
@@ -113,6 +114,15 @@ export function gridProblems(
       return first === undefined ? [] : group.flatMap((plan) => disagreements(plan, first));
     }),
   ];
+}
+
+/** The CRDs of an older release drop all grid fields, and the grid would then count as removed. */
+function rollbackProblems({ metadata, spec }: OdgmCollection): readonly Problem[] {
+  if (spec.gridOf !== undefined) return [];
+  const message =
+    `OdgmCollection ${metadata.name ?? ""} has lost spec.gridOf in a rollback: set its ` +
+    "deletionPolicy to Retain, delete this package, and apply it with its grids and Retain";
+  return [invalid("spec.deployments", message)];
 }
 
 function changeProblems(observed: ObservedPackage, plan: DeploymentPlan): readonly Problem[] {

@@ -70,6 +70,27 @@ export const heldFields: readonly HeldField[] = [
     oneWay: { ...runtime, collection: { shardType: "Raft", replicas: 3 } },
   },
   {
+    kind: "ClassRuntime",
+    field: "collection.grid",
+    base: runtime,
+    set: { ...runtime, collection: { grid: "a" } },
+    other: { ...runtime, collection: { grid: "b" } },
+  },
+  {
+    kind: "OdgmCollection",
+    field: "grid",
+    base: collection,
+    set: { ...collection, grid: "a" },
+    other: { ...collection, grid: "b" },
+  },
+  {
+    kind: "OdgmCollection",
+    field: "gridOf",
+    base: collection,
+    set: { ...collection, gridOf: "shop" },
+    other: { ...collection, gridOf: "bank" },
+  },
+  {
     kind: "OdgmCollection",
     field: "collection",
     base: collection,

@@ -1,5 +1,5 @@
 // The classes of a grid on real members: they share processes and stores, and nothing else.
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
@@ -209,6 +209,18 @@ describe.each([
 });
 
 describe("the classes of a grid", () => {
+  it("keep their backups when they are deleted and created again", async () => {
+    const bed = await Bed.start("Basic", 1);
+    const path = join(scratch(), "backups");
+    const counts: number[] = [];
+    for (const position of [0, 1, 1]) {
+      await bed.rollOut([position, A]);
+      expect(await bed.run(A, path, { keep: 1 })).toBe("done");
+      counts.push(readdirSync(path).length);
+    }
+    expect(counts).toEqual([1, 2, 2]);
+  }, 60_000);
+
   it("keep their positions, their ids and their package", async () => {
     const bed = await Bed.start("Basic", 1);
     await bed.rollOut([0, A, { objectIds: "Exact" }], [1, B]);

@@ -44,15 +44,22 @@ export class Members {
    * this rule for object ids.
    */
   async settled(wanted?: ObjectIds): Promise<CollectionSpec> {
+    return (await this.settledInGrid(wanted)).spec;
+  }
+
+  /** As {@link Members.settled}, with the position of the class in its grid. */
+  async settledInGrid(
+    wanted?: ObjectIds,
+  ): Promise<{ readonly spec: CollectionSpec; readonly gridPosition: number }> {
     const { collection } = this;
     return await this.#ask(
       () => this.#job.members,
       async (client) => {
         const request = { collection, wantedObjectIds: wanted ?? "" };
-        const { spec } = await client.getCollection(request, CALL);
+        const { spec, gridPosition } = await client.getCollection(request, CALL);
         if (spec === undefined) throw again("NO_GENERATION", "it serves no generation yet");
         if (spec.moves.length > 0) throw again("SLOT_MOVING", "its slots are moving");
-        return spec;
+        return { spec, gridPosition };
       },
     );
   }

@@ -2,6 +2,7 @@
 // the manifest that makes a backup of them. Then the oldest backups of its history are removed.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { JobReport } from "#api/workload/backup.ts";
+import { historyAt } from "#api/workload/grid.ts";
 import type {
   BackupCollection,
   BackupFile,
@@ -86,7 +87,7 @@ async function copyCollection(
   members: Members,
 ): Promise<BackupCollection> {
   for (let attempt = 1; ; attempt += 1) {
-    const spec = await members.settled();
+    const { spec, gridPosition } = await members.settledInGrid();
     const files = await copyPartitions(run, { id, members, spec });
     // An object whose slot moved meanwhile may be in two files or in none.
     if (placesOf(await members.settled()) !== placesOf(spec)) {
@@ -98,7 +99,7 @@ async function copyCollection(
     const { name, environment } = members;
     const place = environment === undefined ? { name } : { name, environment };
     const ids = spec.objectIds === "Exact" ? { objectIds: "Exact" as const } : {};
-    return { ...place, ...shape, ...ids, stores: storesOf(spec), files };
+    return { ...place, ...shape, ...ids, stores: storesOf(spec, gridPosition), files };
   }
 }
 
@@ -134,12 +135,15 @@ function placesOf({ partitions, slots }: CollectionSpec): string {
 }
 
 /** For Raft the founders, which outlast replaced members; otherwise the current replicas. */
-function storesOf({ shardType, partitions, members }: CollectionSpec): readonly string[][] {
+function storesOf(
+  { shardType, partitions, members }: CollectionSpec,
+  gridPosition: number,
+): readonly string[][] {
   return partitions
     .toSorted((a, b) => a.partition - b.partition)
     .map(({ founders, members: ids }) => {
       if (shardType === "Raft" && founders.length > 0) return founders;
       return members.filter(({ id }) => ids.includes(id)).map(({ incarnation }) => incarnation);
     })
-    .map((incarnations) => incarnations.map(storeKey));
+    .map((incarnations) => incarnations.map((one) => storeKey(historyAt(gridPosition, one))));
 }

@@ -24,8 +24,8 @@ export function addBackup(services: GrpcServices, member: Member): void {
       answer(() => {
         const served = member.collection(collection);
         if (wantedObjectIds !== "") served.wantObjectIds(objectIdsOf(wantedObjectIds));
-        const { spec } = served;
-        return Promise.resolve(create(GetCollectionResponseSchema, { spec }));
+        const { spec, gridPosition } = served;
+        return Promise.resolve(create(GetCollectionResponseSchema, { spec, gridPosition }));
       }),
     export: (request) => exportPartition(member, request),
     checkImport: (request) =>

@@ -8,6 +8,7 @@ import type {
   CollectionSpec,
 } from "#api/gen/oaas-admin_pb.ts";
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
+import { historyAt } from "#api/workload/grid.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
 import { objectIdsOf } from "#api/workload/object-ids.ts";
 import { isRaftPartition, PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
@@ -118,6 +119,11 @@ export class ServedCollection {
 
   get name(): string {
     return this.#spec.collection;
+  }
+
+  /** Its position in its grid; 0 outside a grid. See {@link historyAt}. */
+  get gridPosition(): number {
+    return this.#host.ordinal === undefined ? 0 : this.#position;
   }
 
   get objectIds(): ObjectIds {
@@ -389,6 +395,7 @@ export class ServedCollection {
       name: `${this.name}/${partition}`,
       partition,
       number,
+      gridPosition: this.gridPosition,
       settings,
       hasher,
       onChange: () => this.#raftChanged(partition),
@@ -435,7 +442,8 @@ export class ServedCollection {
       this.#shards.set(partition, replica);
       return replica;
     }
-    const { store, committer, incarnation, allowExtendedFormat } = this.#host;
+    const { store, committer, allowExtendedFormat } = this.#host;
+    const incarnation = historyAt(this.gridPosition, this.#host.incarnation);
     const number = this.#position * PARTITIONS_MAX + partition;
     const parts = { partition, number, incarnation, store, committer, allowExtendedFormat };
     const shard = this.#shards.get(partition) ?? new BasicShard(parts);

@@ -35,6 +35,12 @@ export function planShared(observed: ObservedShared, now: Date): SharedPlan {
   return {
     ...planned,
     ...(refusal === undefined ? {} : { refusal: pointingTo(grid, refusal) }),
+    // The replicas of a resting class are ready, but they answer no calls.
+    groups: planned.groups.map((group) =>
+      planned.committed?.resting === true
+        ? { ...group, serving: false, message: "the class is resting" }
+        : group,
+    ),
     troubles: planned.troubles.map((trouble) => pointingTo(grid, trouble)),
     // The pods keep running for the other classes.
     view: planned.nodes === 0 ? { ...view, pods: [] } : view,

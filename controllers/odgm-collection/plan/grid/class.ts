@@ -2,15 +2,18 @@
 // it out, so only one controller pass ever proposes to a meta group.
 import type { CollectionSpec, GridClass } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
+import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { gridClassOf } from "#api/workload/grid.ts";
 import { GRID_POSITIONS_MAX } from "#api/workload/odgm.ts";
 
+import { ADOPT_IDENTITY } from "../lost-identity.ts";
 import type { Observed } from "../observed.ts";
 import type { CollectionPlan } from "../plan.ts";
 import { OWN_STEPS, plan } from "../plan.ts";
 import type { ObservedClass } from "./observed.ts";
 import { ownerOf } from "./observed.ts";
+import { growthBytes, roomBytes } from "./size.ts";
 import type { GridSeen } from "./view.ts";
 import { classMeta, classView } from "./view.ts";
 
@@ -28,26 +31,35 @@ export interface ClassPlan {
 
 /**
  * The entry that holds the data of this object. Under Delete, the data of an earlier object is not
- * inherited: it is only left if the grid was stopped or gone when that object was deleted.
+ * inherited: it is only left if the grid was stopped or gone when that object was deleted. Stores
+ * that a user has adopted keep all data, because their objects may have been lost with a cluster.
  */
-export function entryOf({ meta }: GridSeen, self: ObservedClass): GridClass | undefined {
-  const { spec, status } = self.collection;
-  const entry = gridClassOf(meta.committed, spec.collection);
-  const isLeftOver =
-    entry?.deletedWithOwner === true &&
-    entry.owner !== ownerOf(self) &&
-    spec.deletionPolicy === "Delete" &&
-    status?.assignmentGeneration === undefined;
-  return isLeftOver ? undefined : entry;
+export function entryOf({ observed, meta }: GridSeen, self: ObservedClass): GridClass | undefined {
+  const entry = gridClassOf(meta.committed, self.collection.spec.collection);
+  if (entry === undefined || entry.owner === ownerOf(self)) return entry;
+  const isAdopted = observed.collection.metadata.annotations?.[ADOPT_IDENTITY] === "true";
+  return !isAdopted && mayBeLeftOver(entry, self.collection) ? undefined : entry;
+}
+
+/** Whether the entry may hold the data of a deleted object, which the grid will erase. */
+export function mayBeLeftOver(
+  { deletedWithOwner }: GridClass,
+  { spec, status }: Pick<OdgmCollection, "spec" | "status">,
+): boolean {
+  const isNew = status?.assignmentGeneration === undefined;
+  return deletedWithOwner && spec.deletionPolicy === "Delete" && isNew;
 }
 
 /** Plans a class from its own spec. */
 export function planClass(grid: GridSeen, self: ObservedClass, now: Date): ClassPlan {
   const entry = entryOf(grid, self);
   const view = classView(grid, self.collection, entry);
-  const refusal = classRefusal(grid, self, entry);
+  const invalid = classRefusal(grid, self, entry);
   const progress = awaited(grid, self);
-  if (refusal === undefined && progress === undefined) return planView(grid, view, entry, now);
+  const isFollowed = invalid === undefined && progress === undefined;
+  const planned = isFollowed ? planView(grid, view, entry, now) : undefined;
+  const refusal = invalid ?? roomRefusal(grid, growthBytes(entry?.spec, planned?.next));
+  if (refusal === undefined && planned !== undefined) return planned;
   const meta = classMeta(grid, entry?.spec);
   const steps = { ...OWN_STEPS, metaSeen: () => meta, planGeneration: () => ({ calls: [] }) };
   const why = refusal === undefined ? progress && { progress } : { refusal };
@@ -110,6 +122,14 @@ function classRefusal(
     return refuse("spec.grid", `${grid} has held ${GRID_POSITIONS_MAX} classes; use another grid`);
   }
   return undefined;
+}
+
+function roomRefusal({ observed, meta }: GridSeen, growth: number): Refusal | undefined {
+  if (growth === 0 || growth <= roomBytes(meta.committed)) return undefined;
+  const message =
+    `OdgmCollection ${observed.collection.metadata.name} has no room for the definition of this ` +
+    "class: delete classes that it keeps in status.classes, or use another grid";
+  return { reason: REASONS.Invalid, path: "spec.grid", message };
 }
 
 function awaited(

@@ -1,16 +1,23 @@
 import { join } from "node:path";
 
-import { create } from "@bufbuild/protobuf";
+import { create, toBinary } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import { stringify } from "yaml";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { MemberStatusSchema, StoreState } from "#api/gen/oaas-admin_pb.ts";
+import {
+  CollectionSpecSchema,
+  MemberStatusSchema,
+  ShardState,
+  StoreState,
+} from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
 import { GRID_POSITIONS_MAX } from "#api/workload/odgm.ts";
 import { expectGolden } from "#test/support/golden.ts";
 
 import { renderShared } from "../../render.ts";
+import { computeSharedStatus } from "../../status/grid.ts";
+import { ADOPT_IDENTITY } from "../lost-identity.ts";
 import type { ObservedCollection } from "../observed.ts";
 import { planShared } from "./choose-plan.ts";
 import type { ObservedClass, ObservedShared } from "./observed.ts";
@@ -36,6 +43,11 @@ function deleting(one: ObservedClass): ObservedClass {
   return { ...one, collection: { ...one.collection, metadata } };
 }
 
+/** Its own pass has refused this spec, or has not seen it yet. */
+function unaccepted(one: ObservedClass): ObservedClass {
+  return { ...one, collection: { ...one.collection, status: {} } };
+}
+
 /** A grid of one member, which has committed and serves `committed`. */
 function gridOf(
   classes: readonly ObservedClass[],
@@ -43,6 +55,7 @@ function gridOf(
   isGrid = true,
 ): ObservedShared {
   const generation = committed?.generation ?? 0n;
+  const held = committed?.grid?.classes ?? [];
   const status = create(MemberStatusSchema, {
     storeState: StoreState.READY,
     identity: "u",
@@ -52,6 +65,11 @@ function gridOf(
     generation,
     metaGeneration: generation,
     ...(committed && { committed }),
+    classes: held.map(({ position, spec }) => ({ position, collection: spec?.collection ?? "" })),
+    shards: held.map(({ spec }) => ({
+      collection: spec?.collection ?? "",
+      state: ShardState.READY,
+    })),
   });
   return {
     collection: collectionOf("main", { collection: GRID, gridOf: "shop" }),
@@ -76,12 +94,15 @@ function inGrid(self: ObservedClass, committed?: CollectionSpec): ObservedShared
   return { ...own, collection: self.collection, inGrid: { self, grid } };
 }
 
+function proposed(observed: ObservedShared): CollectionSpec | undefined {
+  return planShared(observed, now).calls.find((call) => call.kind === "propose")?.spec;
+}
+
 /** The generation after one pass for each list of classes. */
 function after(...passes: readonly (readonly ObservedClass[])[]): CollectionSpec | undefined {
   let committed: CollectionSpec | undefined;
   for (const classes of passes) {
-    const { calls } = planShared(gridOf(classes, committed), now);
-    committed = calls.find((call) => call.kind === "propose")?.spec ?? committed;
+    committed = proposed(gridOf(classes, committed)) ?? committed;
   }
   return committed;
 }
@@ -138,10 +159,36 @@ describe("the generation of a grid", () => {
       [[gone], [{ ...successor, collection: { ...gone.collection, status: served } }]],
       "0 shop.A",
     ],
+    [
+      "does not serve deleted data meanwhile",
+      [[gone], [unaccepted(successor)]],
+      "0 shop.A resting",
+    ],
     ["waits for the class's own checks", [[{ ...a, owner: undefined }, b]], "0 shop.B"],
     ["takes no class of another package", [[classOf("A", { collection: "bank.A" })]], ""],
   ])("%s", (_what, passes, want) => {
     expect(places(after(...passes))).toBe(want);
+  });
+
+  it("keeps the data of every class on stores that a user has adopted", () => {
+    const observed = gridOf([successor], after([gone]));
+    const metadata = { ...observed.collection.metadata, annotations: { [ADOPT_IDENTITY]: "true" } };
+    const adopted = { ...observed, collection: { ...observed.collection, metadata } };
+    expect(places(proposed(adopted))).toBe("0 shop.A");
+  });
+
+  it("stays within the size of a log entry, and refuses the class that does not fit", () => {
+    const options = [{ name: "large", value: "x".repeat(300_000) }];
+    const large = (name: string): ObservedClass => classOf(name, { options });
+    const all = [large("A"), large("B"), large("C"), large("D"), classOf("E")];
+    const small = ["A", "B", "C", "D", "E"].map((name) => classOf(name));
+    for (const generation of [after(all), after(small, all)]) {
+      if (generation === undefined) throw new Error("no generation was proposed");
+      expect(toBinary(CollectionSpecSchema, generation).byteLength).toBeLessThan(2 ** 20);
+      const refusals = all.map((one) => planShared(inGrid(one, generation), now).refusal?.path);
+      expect(refusals).toEqual([undefined, undefined, "spec.grid", "spec.grid", undefined]);
+    }
+    expect(places(after(all))).toBe("0 shop.A, 1 shop.B, 2 shop.E");
   });
 
   it("leaves the generations of other classes as they are", () => {
@@ -166,7 +213,54 @@ describe("the generation of a grid", () => {
   });
 });
 
+describe("the claims of a grid with the policy Delete", () => {
+  const [a, kept, b] = [classOf("A", DELETE), classOf("A"), classOf("B", DELETE)];
+
+  function policyOf(observed: ObservedShared): string | undefined {
+    const { collection } = observed;
+    const spec = { ...collection.spec, ...DELETE };
+    const planned = planShared({ ...observed, collection: { ...collection, spec } }, now);
+    return planned.view.collection.spec.deletionPolicy;
+  }
+
+  it("go with it if every class had the policy Delete", () => {
+    expect(policyOf(gridOf([b], after([a, b], [b])))).toBe("Delete");
+  });
+
+  it("stay for a class that was given Retain while its spec was refused", () => {
+    expect(policyOf(gridOf([b], after([a, b], [unaccepted(kept), b], [b])))).toBe("Retain");
+  });
+
+  it("stay for a class that was given Retain and removed while no member answered", () => {
+    const committed = after([a, b]);
+    const silent = (classes: readonly ObservedClass[]): ObservedShared => ({
+      ...gridOf(classes),
+      members: new Map(),
+    });
+    let status = {};
+    const policies = [gridOf([a, b], committed), silent([kept, b]), silent([b])].map((seen) => {
+      const observed = { ...seen, collection: { ...seen.collection, status } };
+      status = computeSharedStatus(observed, planShared(observed, now)).fields;
+      return policyOf(observed);
+    });
+    expect(policies).toEqual(["Delete", "Retain", "Retain"]);
+    const running = gridOf([b], committed);
+    const next = proposed({ ...running, collection: { ...running.collection, status } });
+    expect(next?.grid?.classes.map((one) => one.deletedWithOwner)).toEqual([false, true]);
+  });
+});
+
 describe("a class of a grid", () => {
+  it("does not report its data as ready while it rests", () => {
+    const a = classOf("A");
+    const ready = [after([a]), after([a], [])].map((committed) => {
+      const observed = inGrid(a, committed);
+      const { conditions } = computeSharedStatus(observed, planShared(observed, now));
+      return conditions.find(({ type }) => type === "DataReady")?.status;
+    });
+    expect(ready).toEqual(["True", "False"]);
+  });
+
   it("makes no calls of its own", () => {
     const planned = planShared(inGrid(classOf("A")), now);
     expect(planned).toMatchObject({ calls: [], progress: { reason: "Progressing" } });

@@ -19,6 +19,7 @@ import type { CollectionPlan } from "../plan.ts";
 import { plan } from "../plan.ts";
 import { planEntries } from "./entries.ts";
 import type { ObservedClass } from "./observed.ts";
+import { retainedClasses } from "./observed.ts";
 import type { GridSeen } from "./view.ts";
 import { classView, withStatuses } from "./view.ts";
 
@@ -44,7 +45,7 @@ export function planGrid(
   const { committed } = meta;
   const view = withSpec(observed, {
     shardType: weakestShardType(committed),
-    deletionPolicy: deletionPolicyOf(grid),
+    deletionPolicy: deletionPolicyOf(grid, classes),
   });
   const planned = plan(view, now, {
     metaSeen: () => ({ ...meta, committed: committed && withAllPartitions(committed) }),
@@ -114,9 +115,13 @@ function weakestShardType(committed: CollectionSpec | undefined): ShardType {
 }
 
 /** The claims are deleted with the grid only if they are known to hold no retained class. */
-function deletionPolicyOf({ observed, meta }: GridSeen): DeletionPolicy {
+function deletionPolicyOf(
+  { observed, meta }: GridSeen,
+  classes: readonly ObservedClass[],
+): DeletionPolicy {
   const { spec, status } = observed.collection;
   if (spec.deletionPolicy !== "Delete") return "Retain";
+  if (retainedClasses(observed.collection, classes).size > 0) return "Retain";
   if (meta.committed !== undefined) {
     return entriesOf(meta.committed).every((one) => one.deletedWithOwner) ? "Delete" : "Retain";
   }

@@ -5,8 +5,8 @@ import type { Observed, ObservedCollection } from "../observed.ts";
 export interface ObservedClass {
   readonly collection: ObservedCollection;
   /**
-   * What its ConfigMap `<name>-grid` records: the uid of the first object that the ConfigMap
-   * belonged to. A restored object has a new uid but the same owner. Undefined until it is written.
+   * What its identity record holds: the uid of the first object that the record belonged to.
+   * A restored object has a new uid but the same owner. Undefined until the record is written.
    */
   readonly owner: string | undefined;
   /** Another namespace owns the short address of the class, and with it the Zenoh keys. */
@@ -26,4 +26,19 @@ export interface ObservedShared extends Observed {
 /** The owner that is recorded, or is about to be. */
 export function ownerOf({ owner, collection }: ObservedClass): string {
   return owner ?? collection.metadata.uid;
+}
+
+/**
+ * The classes that have the policy Retain, or had it when they were removed. The generation cannot
+ * record a new policy while the grid has no leader, so the status of the grid remembers it.
+ */
+export function retainedClasses(
+  { status }: ObservedCollection,
+  classes: readonly ObservedClass[],
+): ReadonlySet<string> {
+  const specs = classes.map(({ collection }) => collection.spec);
+  const present = new Set(specs.map(({ collection }) => collection));
+  const removed = (status?.classes ?? []).filter(({ collection }) => !present.has(collection));
+  const retained = [...specs, ...removed].filter((one) => one.deletionPolicy !== "Delete");
+  return new Set(retained.map(({ collection }) => collection));
 }

@@ -1,6 +1,7 @@
 // Classes that share the data pods of a grid, driven by their package.
 import { describe, expect, it } from "@jest/globals";
 
+import { parseIdentity } from "#controllers/odgm-collection/plan/identity.ts";
 import { KINDS, keyOf } from "#controllers/runtime/index.ts";
 import type { Action } from "#controllers/runtime/testing/index.ts";
 import { simulate } from "#controllers/runtime/testing/index.ts";
@@ -33,12 +34,15 @@ const RAFT = { shardType: "Raft" } as const;
 
 type Put = (classes: Classes) => Promise<void>;
 
-/** `put` applies the package and expects it to become ready. */
-async function run(script: (world: World, put: Put) => Promise<void>): Promise<void> {
+/** `put` applies the package and expects it to become ready. `without` names an invariant. */
+async function run(
+  script: (world: World, put: Put) => Promise<void>,
+  without?: string,
+): Promise<void> {
   const { violations } = await simulate(
     oaasSimulation({
       seed: 1,
-      invariants,
+      invariants: invariants.filter(({ name }) => name !== without),
       script: (world) =>
         script(world, async (classes) => {
           applyShop(world, classes);
@@ -128,6 +132,29 @@ describe("a grid", () => {
     });
   });
 
+  it("keeps the data of a class under Delete whose object is deleted with orphans", async () => {
+    await run(async (world, put) => {
+      await put({ A: DELETE });
+      const before = collectionOf(world, "A");
+      if (before === undefined) throw new Error("the class has no OdgmCollection");
+      world.sim.server.userDelete(COLLECTIONS, keyOf(before), "Orphan");
+      await put({ A: DELETE });
+      expect(collectionOf(world, "A")?.metadata.uid).not.toBe(before.metadata.uid);
+      expect(placeOf(world, "A")).toBe("0");
+    }, "finalizer-last");
+  });
+
+  it("starts no empty pods for a class that has lost its grid field", async () => {
+    await run(async (world, put) => {
+      await put({ A: {} });
+      const name = `${collectionOf(world, "A")?.metadata.name}-identity`;
+      const record = one(world.sim.server, KINDS.ConfigMap, { ...SHOP, name });
+      // Every release refuses a collection whose record has an unknown key.
+      expect(record?.data).toMatchObject({ grid: collectionOf(world, "grid")?.metadata.name });
+      expect(parseIdentity(record?.data)).toHaveProperty("malformed");
+    });
+  });
+
   it("refuses a class whose own claims were retained", async () => {
     await run(async (world, put) => {
       await put({ A: { hasOwnPods: true } });
@@ -139,7 +166,11 @@ describe("a grid", () => {
         /spec.deployments\[0\].grid: claim .* outside the grid/,
       );
       expect(placeOf(world, "A")).toBeUndefined();
-      await put({ B: {} });
+      for (const claim of all(world.sim.server, KINDS.PersistentVolumeClaim)) {
+        if (!claim.metadata.name.includes("shop-a-")) continue;
+        world.sim.server.userDelete(KINDS.PersistentVolumeClaim, keyOf(claim));
+      }
+      await put({ A: {} });
     });
   });
 

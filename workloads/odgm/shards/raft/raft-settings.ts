@@ -2,6 +2,7 @@
 import type { Hasher } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { historyAt } from "#api/workload/grid.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import { replicasOf } from "../../meta/replicas.ts";
@@ -52,6 +53,7 @@ export function openRaftShard(
     readonly name: string;
     readonly partition: number;
     readonly number: number;
+    readonly gridPosition: number;
     readonly settings: RaftPartition;
     readonly hasher: Hasher;
     readonly onChange: () => void;
@@ -60,14 +62,15 @@ export function openRaftShard(
   const { name, partition, number, settings, hasher, onChange } = parts;
   const { founders, leaseReads, logEntriesMax } = settings;
   const raft = { ...DEFAULT_GROUP_SETTINGS.raft, leaseReads };
+  const origins = founders.map((founder) => historyAt(parts.gridPosition, founder));
   return new RaftShard({
     partition,
     number,
     settings,
     onChange,
     self: host.self,
-    history: historyOf(founders, hasher),
-    ...(founders.length === 1 ? { basicHistory: founders[0] } : {}),
+    history: historyOf(origins, hasher),
+    ...(origins.length === 1 ? { basicHistory: origins[0] } : {}),
     timers: host.world.timers,
     // The number of a shard is the prefix of its keys, and that of its group.
     open: (more) =>

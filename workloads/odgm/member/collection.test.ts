@@ -1,0 +1,63 @@
+import { create } from "@bufbuild/protobuf";
+import { expect, it } from "@jest/globals";
+
+import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
+import { systemClock, systemRng } from "#workloads/platform/clock/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
+import { silentLogger } from "#workloads/platform/index.ts";
+
+import { nodeTimers } from "../base/timers.ts";
+import { OdgmMetrics } from "../process/metrics.ts";
+import { GroupHost } from "../raft/host.ts";
+import { countedStore } from "../shards/testing/row-beds.ts";
+import type { CollectionHost } from "./collection.ts";
+import { ServedCollection } from "./collection.ts";
+import { groupLinks } from "./group-links.ts";
+import { Peers } from "./peers.ts";
+
+const SELF = "store" as MemberId;
+
+async function hostOf(): Promise<CollectionHost> {
+  const { store, committer } = await countedStore();
+  const common = { store, committer, hasher: xxh3, log: silentLogger };
+  const peers = new Peers({ tls: undefined, log: silentLogger });
+  const groups = new GroupHost(SELF, {
+    ...common,
+    links: groupLinks(peers, SELF),
+    clock: systemClock,
+    timers: nodeTimers,
+    rng: systemRng,
+    observer: new OdgmMetrics(true),
+  });
+  return {
+    ...common,
+    ordinal: 0,
+    incarnation: SELF,
+    peers,
+    groups,
+    events: { enabled: true, maxDepth: 1, timeoutMs: 1000 },
+    allowExtendedFormat: () => Promise.resolve(),
+    onChange: () => undefined,
+  };
+}
+
+it.each(["Basic", "Raft"])(
+  "a %s class that is created again in a grid knows no session of the deleted one",
+  async (shardType) => {
+    const host = await hostOf();
+    const spec = create(CollectionSpecSchema, {
+      collection: "shop.A",
+      generation: 1n,
+      shardType,
+      members: [{ id: 1n, ordinal: 0, incarnation: SELF }],
+      partitions: [{ members: [1n], founders: shardType === "Raft" ? [SELF] : [] }],
+    });
+    const classes = [0, 1, 2].map((position) => new ServedCollection(host, position, spec));
+    const histories = classes.flatMap(({ shards }) => shards.map(({ mark }) => mark.incarnation));
+    for (const one of classes) one.close();
+    host.groups.close();
+    await host.committer.drain();
+    expect(new Set(histories).size).toBe(3);
+  },
+);
