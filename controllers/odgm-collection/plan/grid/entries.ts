@@ -11,9 +11,13 @@ import { GRID_POSITIONS_MAX } from "#api/workload/odgm.ts";
 
 import { entryOf, planClass, planView } from "./class.ts";
 import type { ObservedClass } from "./observed.ts";
-import { ownerOf } from "./observed.ts";
+import { ownerOf, retainedClasses } from "./observed.ts";
+import { growthBytes, roomBytes } from "./size.ts";
 import type { GridSeen } from "./view.ts";
 import { classView } from "./view.ts";
+
+/** See {@link plannedEntry}. */
+type PlanEntry = (self: ObservedClass) => GridClass | undefined;
 
 /** Existing classes keep their positions; new ones follow in the order of `classes`. */
 export function planEntries(grid: GridSeen, classes: readonly ObservedClass[], now: Date): Grid {
@@ -23,12 +27,25 @@ export function planEntries(grid: GridSeen, classes: readonly ObservedClass[], n
       .filter(({ rival }) => rival === undefined)
       .map((one) => [one.collection.spec.collection, one]),
   );
-  const kept = before.flatMap(
-    (entry) => nextEntry(grid, entry, named.get(entry.spec?.collection ?? ""), now) ?? [],
-  );
+  // The classes that grow in this generation share its room; the others are refused in the next.
+  let room = roomBytes(grid.meta.committed);
+  const planWithinRoom: PlanEntry = (self) => {
+    const planned = plannedEntry(grid, self, now);
+    const growth = growthBytes(entryOf(grid, self)?.spec, planned?.spec);
+    if (growth > room) return undefined;
+    room -= growth;
+    return planned;
+  };
+  const retained = retainedClasses(grid.observed.collection, classes);
+  const kept = before.flatMap((entry) => {
+    const name = entry.spec?.collection ?? "";
+    const next = nextEntry(grid, entry, named.get(name), planWithinRoom, now);
+    if (next === undefined) return [];
+    return retained.has(name) ? { ...next, deletedWithOwner: false } : next;
+  });
   const added = [...named.values()]
     .filter((one) => isAccepted(one) && entryOf(grid, one) === undefined)
-    .flatMap((one) => plannedEntry(grid, one, now) ?? [])
+    .flatMap((one) => planWithinRoom(one) ?? [])
     .slice(0, Math.max(0, GRID_POSITIONS_MAX - nextPosition))
     .map((entry, at) => ({ ...entry, position: nextPosition + at }));
   const all = [...kept, ...added];
@@ -47,6 +64,7 @@ function nextEntry(
   grid: GridSeen,
   entry: GridClass,
   self: ObservedClass | undefined,
+  planEntry: PlanEntry,
   now: Date,
 ): GridClass | undefined {
   if (self === undefined) return maintained(grid, entry, true, now);
@@ -56,9 +74,10 @@ function nextEntry(
     return isDeleted ? undefined : maintained(grid, entry, true, now);
   }
   const isResting = entry.spec?.resting === true;
-  if (!isAccepted(self)) return maintained(grid, entry, isResting, now);
-  if (entryOf(grid, self) === undefined) return undefined;
-  const planned = plannedEntry(grid, self, now);
+  const isLeftOver = entryOf(grid, self) === undefined;
+  if (!isAccepted(self)) return maintained(grid, entry, isResting || isLeftOver, now);
+  if (isLeftOver) return undefined;
+  const planned = planEntry(self);
   if (planned !== undefined) return { ...planned, position: entry.position };
   return { ...maintained(grid, entry, isResting || spec.nodes === 0, now), ...ownership(self) };
 }
