@@ -1,5 +1,5 @@
-// The generation of a grid is one entry of a Raft log, which holds at most 1 MiB. A larger one could
-// not be committed, and would block every change and every repair of all classes.
+// The generation of a grid is one entry of a Raft log, which holds at most 1 MiB. A larger one
+// could not be committed, and would block every change and every repair of all classes.
 import { toBinary } from "@bufbuild/protobuf";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
