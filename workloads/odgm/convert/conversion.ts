@@ -19,7 +19,7 @@ const RESTORE_RETRY_MS = 1_000;
 /** Delay before any other blocked conversion is retried, which may read the whole partition. */
 const RETRY_MS = 60_000;
 const ELECTION_POLL_MS = 5;
-/** A group with one voter elects it at once. After this time it is taken to have failed. */
+/** A group elects its one voter after an election timeout. After this time it has failed. */
 const ELECTION_MS_MAX = 10_000;
 
 /** The parts of the member that a {@link Conversion} uses. */
@@ -82,10 +82,11 @@ export class Conversion {
   }
 
   /**
-   * Converts the partition, then calls `openGroup`, which must return its Raft shard. Resolves when
-   * that shard has taken over, or after {@link close}.
+   * Converts the partition, then calls `openGroup`, which must return its Raft shard. Calls `route`
+   * once that shard leads: until then, reads and running calls need the Basic shard. Resolves when
+   * the Raft shard has taken over, or after {@link close}.
    */
-  async run(openGroup: () => Shard): Promise<void> {
+  async run(openGroup: () => Shard, route: () => void = () => undefined): Promise<void> {
     const { signal } = this.#abort;
     try {
       for (let obstacle = await this.#attempt(); obstacle; obstacle = await this.#attempt()) {
@@ -98,6 +99,7 @@ export class Conversion {
       while (successor.lead.kind !== "here" && performance.now() < endMs) {
         await delay(ELECTION_POLL_MS, undefined, { signal });
       }
+      route();
       this.shard.gate.handOver(successor);
       this.#host.log.info("partition converted to Raft", { objects: successor.objects });
     } catch (cause: unknown) {

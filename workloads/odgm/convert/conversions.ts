@@ -14,14 +14,16 @@ export interface FoundedPartition {
   readonly served: Shard | undefined;
   /** Returns the partition's Basic shard, and opens it if necessary. */
   readonly openBasic: () => Shard;
-  /** Opens the converted partition as a Raft shard, and routes its calls there. */
+  /** Opens the converted partition as a Raft shard. */
   readonly openGroup: () => Shard;
+  /** Routes the partition's calls to that shard. */
+  readonly route: () => void;
 }
 
 /** The running conversions of one collection on this member. */
 export class Conversions {
   readonly #host: ConversionHost;
-  /** By shard number. `basicShardOf` adds an entry and removes it when the group is founded. */
+  /** By shard number. `basicShardOf` adds an entry and removes it when the group leads. */
   readonly #running = new Map<number, Conversion>();
 
   constructor(host: ConversionHost) {
@@ -45,9 +47,9 @@ export class Conversions {
     const log = this.#host.log.child({ group: name });
     const conversion = new Conversion({ ...this.#host, log }, shard);
     this.#running.set(number, conversion);
-    void conversion.run(() => {
+    void conversion.run(partition.openGroup, () => {
       this.#running.delete(number);
-      return partition.openGroup();
+      partition.route();
     });
     return shard;
   }

@@ -362,12 +362,14 @@ export class ServedCollection {
       served: this.#shards.get(partition),
       openBasic: () => this.#shardFor(partition),
       openGroup: () => {
-        const owner = this.#ownerFor(partition);
-        assert(owner.kind === "local", "the founder holds the group that it has just founded");
-        owner.shard.events?.setRules(classEvents(this.#spec, events).rules);
-        this.#owners = this.#owners.with(partition, owner);
+        const shard = this.#raftShardFor(partition, true);
+        assert(shard !== undefined, "the founder holds the group that it has just founded");
+        shard.events.setRules(classEvents(this.#spec, events).rules);
+        return shard;
+      },
+      route: () => {
+        this.#owners = this.#owners.with(partition, this.#ownerFor(partition));
         this.#host.onChange();
-        return owner.shard;
       },
     });
   }
