@@ -34,15 +34,12 @@ const RAFT = { shardType: "Raft" } as const;
 
 type Put = (classes: Classes) => Promise<void>;
 
-/** `put` applies the package and expects it to become ready. `without` names an invariant. */
-async function run(
-  script: (world: World, put: Put) => Promise<void>,
-  without?: string,
-): Promise<void> {
+/** `put` applies the package and expects it to become ready. */
+async function run(script: (world: World, put: Put) => Promise<void>): Promise<void> {
   const { violations } = await simulate(
     oaasSimulation({
       seed: 1,
-      invariants: invariants.filter(({ name }) => name !== without),
+      invariants,
       script: (world) =>
         script(world, async (classes) => {
           applyShop(world, classes);
@@ -141,7 +138,7 @@ describe("a grid", () => {
       await put({ A: DELETE });
       expect(collectionOf(world, "A")?.metadata.uid).not.toBe(before.metadata.uid);
       expect(placeOf(world, "A")).toBe("0");
-    }, "finalizer-last");
+    });
   });
 
   it("starts no empty pods for a class that has lost its grid field", async () => {

@@ -35,12 +35,16 @@ export const finalizerLast: Invariant<SimWorld> = {
   name: "finalizer-last",
   source: "operators.md section 6: finalizer removed last",
   begin(world, violated) {
+    // An orphaning deletion keeps the children, also once its own finalizer is removed.
+    const orphaning = new Set<string>();
     world.server.storage.subscribe(({ kind, stored, previous, actor }) => {
+      const { uid, finalizers = [], name, annotations } = stored.object.metadata;
+      if (finalizers.includes("orphan")) orphaning.add(uid);
+      if (orphaning.has(uid)) return;
       const before = previous?.object.metadata;
       if (actor !== "client" || before?.deletionTimestamp === undefined) return;
       // Children that came back with a backup are not in every cache yet.
       if (world.isJustRestored) return;
-      const { finalizers = [], name, annotations } = stored.object.metadata;
       for (const controller of world.controllers) {
         const { finalizer } = controller.spec;
         if (kindId(controller.kind) !== kindId(kind) || finalizer === undefined) continue;
