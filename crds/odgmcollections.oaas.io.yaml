@@ -505,8 +505,9 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     hasTables:
-                      description: Its code can have tables, so the `access` of a key also covers the rows with that name.
-                        The operator sets it in the OdgmCollection. Default false.
+                      description: "Its code can have tables, so the `access` of a key also covers the rows with that
+                        name. The operator sets it in the OdgmCollection. Not served in
+                        ClassRuntime: setting it stalls the object. Default false."
                       type: boolean
                     keys:
                       description: Declared entries of the state; undeclared ones are allowed.

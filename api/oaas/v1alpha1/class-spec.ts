@@ -456,7 +456,8 @@ export interface ResolvedClass extends ClassBody {
   readonly callers?: CallerSettings;
   /**
    * Its code can have tables, so the `access` of a key also covers the rows with that name. The
-   * operator sets it in the OdgmCollection. Default false.
+   * operator sets it in the OdgmCollection. Not served in ClassRuntime: setting it stalls the
+   * object. Default false.
    */
   readonly hasTables?: boolean;
 }

@@ -50,7 +50,7 @@ export const EVENTS_MUTANTS: readonly Mutant[] = [
     id: "dead-letter-lost",
     breaks: "an event that was given up cannot be read any more",
     file: `${EVENTS}/outbox.ts`,
-    find: "      writer.set(eventRecord(number, EVENT_RECORD.dead, id), letter.finish());\n",
+    find: "      writer.set(eventRecord(number, EVENT_RECORD.dead, id), letter);\n",
     replace: "",
     killers: [
       inEvents(
@@ -94,7 +94,7 @@ export const EVENTS_MUTANTS: readonly Mutant[] = [
     id: "rotten-event-keeps-back-the-others",
     breaks: "events of a partition are never handed out again after one of them has rotted",
     file: "workloads/odgm/shards/local-events.ts",
-    find: "    if (!isOutboxItem(key)) return false;",
+    find: "    if (!isOutboxItem(key) || !this.isDeliverer) return false;",
     replace: "    if (key.length > 0) return false;",
     killers: [
       testsOf("workloads/odgm/events/dispatcher.test.ts")(
