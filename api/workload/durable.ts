@@ -19,6 +19,22 @@ export function stillRunningMessage(id: string): string {
 
 /** A call that still fails this long after it was accepted becomes a dead letter. */
 export const DURABLE_RETRY_MS = 24 * 3_600_000;
+
+/**
+ * Header of a call that may be repeated under its key long after it has ended, so that its result
+ * must be kept longer. Its value is a {@link Retrier}. Members set it, functions pass it on with
+ * their calls, and gateways accept it only from classes.
+ */
+export const RETRIED_BY_HEADER = "x-oprc-retried-by";
+
+/** What repeats a call: a durable call further up its chain, or the queue of a sender. */
+export type Retrier = "durable" | "send";
+
+/** Reads the value of {@link RETRIED_BY_HEADER}; undefined if it is absent or unknown. */
+export function parseRetrier(text: string | undefined): Retrier | undefined {
+  return text === "durable" || text === "send" ? text : undefined;
+}
+
 /** Steps that one call may record, including the results of its nested calls. */
 export const STEPS_MAX = 1_000;
 /** Bytes of one step's result. */

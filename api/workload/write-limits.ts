@@ -12,3 +12,5 @@ export const EFFECT_BYTES_MAX = 448 * 1024;
 
 /** A queued call whose name starts with this is an alarm: it runs as its class. */
 export const ALARM_NAME_PREFIX = "alarm ";
+/** Option of an alarm's call that has its id. */
+export const ALARM_OPTION = "oaas-alarm";

@@ -1,18 +1,26 @@
 // The context of a running call, which the SDK passes on with every nested call: the trace, the
-// token of an exclusive call, the credential of the calling function, and the principal.
+// token of an exclusive call, the credential of the calling function, the principal, and what
+// retries the call.
 // AsyncLocalStorage carries it through all work that the handler starts, so that authors need not
 // pass it themselves.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { createHash, randomUUID } from "node:crypto";
 
 import { assert } from "#api/base/index.ts";
+import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import { CALLER_HEADER, chainOf, EXCLUSIVE_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 
 import type { Caller } from "./caller.ts";
 
-const HANDED_ON = ["traceparent", "tracestate", EXCLUSIVE_HEADER, CALLER_HEADER] as const;
+const HANDED_ON = [
+  "traceparent",
+  "tracestate",
+  EXCLUSIVE_HEADER,
+  CALLER_HEADER,
+  RETRIED_BY_HEADER,
+] as const;
 const HANDED_ON_WITH_RULES = [...HANDED_ON, PRINCIPAL_HEADER] as const;
 
 /** What a running handler was given, and what it has made of it. */

@@ -3,10 +3,12 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { status } from "@grpc/grpc-js";
 
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
+import { Invocations } from "#api/gen/oaas-invocation_pb.ts";
 import { Steps } from "#api/gen/oaas-steps_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
+import { DURABLE_RETRY_MS, RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { ASYNC_IF_DURABLE } from "#workloads/core/grid/demand/index.ts";
+import { ASYNC_IF_DURABLE, CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 
 import { failureOf } from "./data-client.ts";
@@ -77,6 +79,30 @@ describe.each([
     expect((await failureOf(listing)).status).toBe(status.UNIMPLEMENTED);
     steps.close();
     attempt.answer();
+  });
+
+  it("has the results of its nested calls kept beyond its retries, unlike a client", async () => {
+    const paid = pay("outer");
+    const outer = await fn.attempt("outer", 1);
+    const client = createGrpcClient(OprcFunction, gateway());
+    const results = createGrpcClient(Invocations, { address: member() });
+    const outlivesRetries = async (objectId: string, names: readonly string[]) => {
+      const passedOn = Object.fromEntries(names.map((name) => [name, outer.header(name)]));
+      const headers = { ...passedOn, "idempotency-key": objectId };
+      const place = { clsId: COLLECTION, objectId };
+      const called = client.invokeObj({ ...place, fnId: "pay" }, { ...options, headers });
+      (await fn.attempt(objectId, 1)).answer();
+      await called;
+      const kept = await results.getInvocation({ ...place, invocationId: objectId }, options);
+      return kept.expiresAtMs - kept.acceptedAtMs > 2 * DURABLE_RETRY_MS;
+    };
+    const ofClass = await outlivesRetries("nested", [RETRIED_BY_HEADER, CALLER_HEADER]);
+    const ofClient = await outlivesRetries("outside", [RETRIED_BY_HEADER]);
+    outer.answer();
+    await paid;
+    client.close();
+    results.close();
+    expect([ofClass, ofClient]).toEqual([true, false]);
   });
 
   it("charges under one key and writes once while slots move and members are killed", async () => {

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import { GrpcCode, REASON_ROWS } from "#api/workload/reasons.ts";
 import type { CallHeaders, CallIdentity } from "#workloads/core/grid/demand/index.ts";
 import { MARKS_MAX, NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
@@ -44,10 +45,13 @@ function play(options: {
   readonly isMute?: boolean;
   /** Room for calls that wait. */
   readonly waitingBytesMax?: number;
+  /** Who calls. Without it the gateway has no certificates. */
+  readonly from?: "a class" | "a stranger" | "a client";
 }) {
   const { says, method = Method.SET, headers, hasLeader = true, away = [] } = options;
   const sent: Sent[] = [];
   const canFailOver: (boolean | undefined)[] = [];
+  const retriedBy: (string | undefined)[] = [];
   const ends: (CallFault | "ok")[] = [];
   const counted: (CallFault | "ok")[] = [];
   let about: ReplyAbout | undefined;
@@ -76,6 +80,7 @@ function play(options: {
       retryAttempts: 2,
       retryBackoffMs: 10,
       random: () => 0,
+      callerOf: options.from && (() => undefined),
       waiting: new ByteBudget(options.waitingBytesMax ?? 1_000_000),
     } as unknown as DispatcherOptions,
     leaders: new Leaders(),
@@ -91,6 +96,7 @@ function play(options: {
     send: (member, call: StreamCall, onReply) => {
       sent.push({ address: member.address, identity: call.identity });
       canFailOver.push(call.canFailOver);
+      retriedBy.push(call.headers?.[RETRIED_BY_HEADER]);
       const said = says[Math.min(sent.length, says.length) - 1] ?? "ok";
       onReply(replyOf(said));
       return () => undefined;
@@ -108,6 +114,9 @@ function play(options: {
       fn: "",
       request: new Uint8Array(0),
       timeoutMs: undefined,
+      ...(options.from === undefined || options.from === "a client"
+        ? {}
+        : { caller: { cls: "q.D", namespace: "other", isTrusted: options.from === "a class" } }),
       ...(headers === undefined
         ? {}
         : { headers: { ...said, token: undefined, respondAsync: false, ...headers } }),
@@ -123,7 +132,7 @@ function play(options: {
   );
   run.start();
   jest.advanceTimersByTime(60_000);
-  return { sent, canFailOver, ends, counted, about: () => about, host };
+  return { sent, canFailOver, retriedBy, ends, counted, about: () => about, host };
 }
 
 function replyOf(said: Said): WireReply {
@@ -379,4 +388,15 @@ describe("a session", () => {
     const { sent, ends } = play({ says: ["ok"], headers: { session: marks } });
     expect([sent.length, ends.map(reasonOf)]).toEqual([0, ["INVALID_SESSION_TOKEN"]]);
   });
+});
+
+it.each([
+  ["a class", "durable"],
+  ["a stranger", undefined],
+  ["a client", undefined],
+  [undefined, "durable"],
+] as const)("of %s, a member is told that the call is retried by %s", (from, want) => {
+  const headers = { retriedBy: "durable" as const };
+  const call = { says: ["ok" as const], method: Method.INVOKE_OBJ, headers };
+  expect(play(from === undefined ? call : { ...call, from }).retriedBy).toEqual([want]);
 });

@@ -1,6 +1,7 @@
 import type { Rope } from "#api/base/index.ts";
 import { assert, joined } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import { isNotDone, isPassing } from "#api/workload/reasons.ts";
 import type { CallIdentity, ReadDemand } from "#workloads/core/grid/demand/index.ts";
@@ -209,14 +210,25 @@ export class CallRun {
    * gateway signs that itself, because members do not know the members of other classes.
    */
   #headersFor(cls: string | undefined, namespace: string): Readonly<Record<string, string>> {
-    const { pass, headers: given } = this.#call;
-    const trace = given?.trace;
+    const { pass } = this.#call;
+    const trace = this.#chainHeaders();
     const headers = pass === undefined ? trace : { ...trace, [PRINCIPAL_HEADER]: pass.header };
     if (cls === undefined) return headers ?? NO_HEADERS;
     const { credentialOf } = this.#host.options;
     const credential = credentialOf?.(cls, pass?.policy.namespace ?? namespace, pass !== undefined);
     if (credential === undefined) return headers ?? NO_HEADERS;
     return { ...headers, [CALLER_HEADER]: credential };
+  }
+
+  /**
+   * The trace, and what retries the call. Only a class may say that, because it makes members keep
+   * the result for days. Without certificates, callers cannot be told apart.
+   */
+  #chainHeaders(): Readonly<Record<string, string>> | undefined {
+    const { caller, headers } = this.#call;
+    const isClass = caller?.isTrusted ?? this.#host.options.callerOf === undefined;
+    if (headers?.retriedBy === undefined || !isClass) return headers?.trace;
+    return { ...headers.trace, [RETRIED_BY_HEADER]: headers.retriedBy };
   }
 
   /** The calling class as members are told it. Those of a protected class learn only their own. */

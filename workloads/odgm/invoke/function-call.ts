@@ -6,7 +6,7 @@ import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { Condition } from "#api/workload/condition.ts";
 import { readCondition } from "#api/workload/condition.ts";
 import type { DurableAttempt } from "#api/workload/durable.ts";
-import { DURABLE_HEADER, renderDurableAttempt } from "#api/workload/durable.ts";
+import { DURABLE_HEADER, renderDurableAttempt, RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import { NO_PRINCIPAL_MESSAGE } from "#api/workload/principal.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
@@ -183,7 +183,7 @@ function functionHeaders(
   return credential ? { ...headers, [CALLER_HEADER]: credential } : headers;
 }
 
-/** Sets the header of a durable attempt. A caller's own is removed, in any spelling. */
+/** Sets the headers of a durable attempt. A caller's DURABLE_HEADER is removed, in any spelling. */
 function withDurableAttempt(
   headers: DataCall["headers"],
   attempt: DurableAttempt | undefined,
@@ -191,7 +191,12 @@ function withDurableAttempt(
   const own = Object.keys(headers).some(isDurableHeader)
     ? Object.fromEntries(Object.entries(headers).filter(([name]) => !isDurableHeader(name)))
     : headers;
-  return attempt === undefined ? own : { ...own, [DURABLE_HEADER]: renderDurableAttempt(attempt) };
+  if (attempt === undefined) return own;
+  return {
+    ...own,
+    [DURABLE_HEADER]: renderDurableAttempt(attempt),
+    [RETRIED_BY_HEADER]: "durable",
+  };
 }
 
 function isDurableHeader(name: string): boolean {

@@ -12,6 +12,7 @@ import { randomUUID } from "node:crypto";
 
 import { create } from "@bufbuild/protobuf";
 
+import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import type { Logger } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -52,11 +53,12 @@ import { isProtected } from "../meta/protection.ts";
 import { replicasOf } from "../meta/replicas.ts";
 import type { Shard, StoredObject } from "../shards/shard.ts";
 import type { NewDurableCall } from "./durable/durable-invocations.ts";
-import { DurableInvocations, RESULT_TTL_MS } from "./durable/durable-invocations.ts";
+import { DurableInvocations } from "./durable/durable-invocations.ts";
 import { DurableMethods } from "./durable/durable-methods.ts";
 import { methodResponder } from "./durable/method-answers.ts";
 import type { QueuedAt } from "./durable/queue.ts";
 import { InvocationQueue } from "./durable/queue.ts";
+import { resultTtlMsOf } from "./durable/result-ttl.ts";
 import type { CallingHost, Job } from "./function-call.ts";
 import {
   callerIn,
@@ -300,7 +302,7 @@ export class Invocations {
       throw refuse("STORAGE_FULL", "the disk of this partition is full: only deletes are accepted");
     }
     const { method, request, headers } = call;
-    const ttlMs = fn.resultTtlSeconds === 0 ? RESULT_TTL_MS : fn.resultTtlSeconds * 1000;
+    const ttlMs = resultTtlMsOf(fn, headers);
     const durable = { ...at, invocations, fn, timeLimitMs, method, request, headers, ttlMs };
     if (call.respondAsync === true) this.durable.accept(durable, respond, () => this.#queue.wake());
     else if (fn.durable || isStoredAsDurable(durable)) {
@@ -584,6 +586,7 @@ const METHOD_HEADERS: ReadonlySet<string> = new Set([
   "tracestate",
   PRINCIPAL_HEADER,
   CALLER_HEADER,
+  RETRIED_BY_HEADER,
 ]);
 
 /** True for a pending durable call, also if its function is not declared durable any more. */

@@ -1,12 +1,12 @@
 // The alarms of an object are listed in one of its entries, and each alarm's call carries its id. A
 // call whose id is not listed is skipped, so every way of deleting an object cancels its alarms.
 import { classPrincipal } from "#api/workload/principal.ts";
+import { ALARM_OPTION } from "#api/workload/write-limits.ts";
 
 import { FunctionError } from "../errors.ts";
 import type { FunctionHandler, FunctionHandlers } from "../serve.ts";
 
-/** Option of an alarm's call that has its id. */
-export const ALARM_OPTION = "oaas-alarm";
+export { ALARM_OPTION };
 
 /** Ids of alarms by method. */
 export type Alarms = ReadonlyMap<string, unknown>;

@@ -9,7 +9,7 @@ import {
   ValueResponseSchema,
 } from "#api/gen/oprc-data_pb.ts";
 import { InvocationResponseSchema, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import { stillRunningMessage } from "#api/workload/durable.ts";
+import { RETRIED_BY_HEADER, stillRunningMessage } from "#api/workload/durable.ts";
 import { CONSISTENCY_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
 import {
   addService,
@@ -19,6 +19,7 @@ import {
 } from "#workloads/platform/grpc/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
+import { runFor } from "../call-context.ts";
 import { ObjectClient } from "../object-client.ts";
 import { GridWorld } from "./grid-world.ts";
 import { ObjectProxy } from "./oaas-object.ts";
@@ -140,4 +141,24 @@ it("a proxy asks for no Strong read, which Mst shards refuse", async () => {
   world.close();
   await server.close(0);
   expect(demands).toEqual([undefined, undefined]);
+});
+
+it("a nested call says what retries the method that makes it", async () => {
+  const invokeObj = (_request: unknown, call: { header(name: string): unknown }) => {
+    const payload = Buffer.from(JSON.stringify(call.header(RETRIED_BY_HEADER) ?? null));
+    return Promise.resolve(create(InvocationResponseSchema, { payload }));
+  };
+  const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
+    addService(server, OprcFunction, { invokeObj } as never),
+  );
+  const address = `127.0.0.1:${server.port}`;
+  const options = { dataService: address, class: "shop.Cart", gateway: address };
+  const world = new GridWorld({ ...options, log: silentLogger });
+  const header = (name: string) => (name === RETRIED_BY_HEADER ? "durable" : undefined);
+  const said = await runFor({ deadlineAtMs: Number.POSITIVE_INFINITY, header }, () =>
+    world.invoke(ObjectRef.from("shop.Bill", 0, "anna"), "add", undefined),
+  );
+  world.close();
+  await server.close(0);
+  expect(said).toBe("durable");
 });

@@ -102,11 +102,16 @@ async function callWithRetries(what: MethodCall): Promise<Answer> {
       return await (WATCH_OPTION in what.call.options ? withWatchHeaders(run, trace) : run);
     } catch (thrown: unknown) {
       const cause = trace.failure ?? thrown;
-      if (cause instanceof ObjectError && cause.retry.kind !== "never") throw stateAway(cause);
+      if (cause instanceof ObjectError && isPassing(what, cause)) throw stateAway(cause);
       const isRace = cause instanceof ObjectError && cause.code === "VERSION_MISMATCH";
       if (!isRace || !isRepeatable(what, trace) || tries === TRIES) throw cause;
     }
   }
+}
+
+/** A request that has timed out may have taken effect, except in a readonly method. */
+function isPassing({ options }: MethodCall, { retry, code }: ObjectError): boolean {
+  return retry.kind !== "never" || (code === "DEADLINE_EXCEEDED" && options.readonly === true);
 }
 
 /** The data service retries a durable call, and only its next attempt loads the steps. */
@@ -143,9 +148,9 @@ async function callOnObject(
   const own: Own = { stored, later: new Later(ref, world, alarms), steps };
   bindOwn(what, object, own, trace);
   const warn = (message: string): void => world.warn(message, ref);
-  const entries = entrySourceOf(world, ref);
+  const entries = entrySourceOf(world, ref, trace.waits);
   const state = new CallState(object, { stored, system, migrations, entries, warn });
-  const result = await runMethod(what, object, argument).finally(() => {
+  const result = await runMethod(what, object, argument, trace.waits).finally(() => {
     own.later.close();
     steps?.close();
     state.close();

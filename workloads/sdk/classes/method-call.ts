@@ -1,7 +1,7 @@
 // One call of a method, and how the author's code is run for it within its time.
 import { errorMessage } from "#api/base/index.ts";
 
-import { FunctionError } from "../errors.ts";
+import { FunctionError, ObjectError } from "../errors.ts";
 import type { Invocation } from "../serve.ts";
 import type { MethodOptions } from "./decorators.ts";
 import { timeoutOf } from "./decorators.ts";
@@ -10,6 +10,7 @@ import { parseInput } from "./input.ts";
 import type { Migration } from "./migrations.ts";
 import type { ObjectRef } from "./object-ref.ts";
 import type { Commit } from "./storage.ts";
+import { Waits } from "./waits.ts";
 import type { HostWorld } from "./world.ts";
 
 /** A class that authors write. */
@@ -49,27 +50,39 @@ export interface Trace {
    * step could not be recorded.
    */
   failure: Error | undefined;
+  /** Its open reads and, in a watch, its open nested calls. */
+  readonly waits: Waits;
 }
 
 /** The trace of a run that has done nothing yet. */
 export function newTrace(): Trace {
-  return { version: 0n, hasEffects: false, dependsOnCaller: false, failure: undefined };
+  return {
+    version: 0n,
+    hasEffects: false,
+    dependsOnCaller: false,
+    failure: undefined,
+    waits: new Waits(),
+  };
 }
 
-/** Checks the argument and runs the method. An OaaSError becomes APP_ERROR. */
+/**
+ * Checks the argument and runs the method. An OaaSError becomes APP_ERROR. The time limit is a
+ * SYSTEM_ERROR, or ObjectError DEADLINE_EXCEEDED if one of the `waits` of a readonly method stalls.
+ */
 export async function runMethod(
   what: MethodCall,
   object: object,
   argument: unknown,
+  waits?: Waits,
 ): Promise<unknown> {
   const { input } = what.options;
   const body = (object as Record<string, (argument: unknown) => unknown>)[what.name];
   const parsed =
     input === undefined ? argument : await withinLimit(what, () => parseInput(input, argument));
-  return await withinLimit(what, () => body?.call(object, parsed));
+  return await withinLimit(what, () => body?.call(object, parsed), waits);
 }
 
-async function withinLimit(what: MethodCall, run: () => unknown): Promise<unknown> {
+async function withinLimit(what: MethodCall, run: () => unknown, waits?: Waits): Promise<unknown> {
   const { name, options } = what;
   const startMs = performance.now();
   const limitMs = Math.ceil(
@@ -84,7 +97,12 @@ async function withinLimit(what: MethodCall, run: () => unknown): Promise<unknow
     const late = Promise.withResolvers<never>();
     timer = setTimeout(
       () => {
-        late.reject(new FunctionError("SYSTEM_ERROR", `${name} took longer than ${limitMs} ms`));
+        const text = `${name} took longer than ${limitMs} ms`;
+        late.reject(
+          options.readonly === true && waits?.hasStalled(limitMs) === true
+            ? new ObjectError("DEADLINE_EXCEEDED", `a request has stalled, and ${text}`, {})
+            : new FunctionError("SYSTEM_ERROR", text),
+        );
       },
       Math.max(0, Math.ceil(startMs + limitMs - performance.now())),
     );

@@ -1,5 +1,7 @@
 // The world as a running method sees it. It notes in the trace what the method does there, sends
 // the nested calls of a durable method through its steps, and defers the deletion of its object.
+import { WATCH_OPTION } from "#api/workload/watch.ts";
+
 import { isLockConflict } from "../errors.ts";
 import type { ObjectState } from "../object-client.ts";
 import type { Later } from "./later.ts";
@@ -32,13 +34,15 @@ export function methodWorld(what: MethodCall, own: Own, trace: Trace): World {
       return act(...args);
     });
   return {
-    read: reading((ref, options) => world.read(ref, options)),
-    readEntry: reading((ref, key) => world.readEntry(ref, key)),
+    read: reading((ref, options) => trace.waits.track(world.read(ref, options))),
+    readEntry: reading((ref, key) => trace.waits.track(world.readEntry(ref, key))),
     write: changing((ref, batch) => world.write(ref, batch)),
     delete: changing((ref) => deleteFrom(what, own, ref)),
     invoke: changing(async (ref, name, payload) => {
       try {
-        return await (own.steps ?? world).invoke(ref, name, payload);
+        const called = (own.steps ?? world).invoke(ref, name, payload);
+        // Only a watch may repeat a nested call, which it does with every run anyway.
+        return await (WATCH_OPTION in what.call.options ? trace.waits.track(called) : called);
       } catch (cause: unknown) {
         if (isLockConflict(cause)) trace.failure ??= cause;
         throw cause;

@@ -11,6 +11,7 @@ import type { ObjectRef } from "./object-ref.ts";
 import { isRowKey, isTableMarker } from "./row-keys.ts";
 import type { EntrySource } from "./rows.ts";
 import { encodeSystemEntry, parseSystemEntry } from "./system-entry.ts";
+import type { Waits } from "./waits.ts";
 import type { HostWorld, ReadOptions, World } from "./world.ts";
 
 /** What a method leaves to be stored. */
@@ -47,10 +48,10 @@ export async function loadObject(
 }
 
 /** Where the tables of an object read their rows, which are never older than its fields. */
-export function entrySourceOf(world: HostWorld, ref: ObjectRef): EntrySource {
+export function entrySourceOf(world: HostWorld, ref: ObjectRef, waits: Waits): EntrySource {
   return {
-    read: (key) => world.readEntry(ref, key, { newest: true }),
-    list: (range) => world.listEntries(ref, range),
+    read: (key) => waits.track(world.readEntry(ref, key, { newest: true })),
+    list: (range) => waits.track(world.listEntries(ref, range)),
   };
 }
 

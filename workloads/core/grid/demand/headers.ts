@@ -1,6 +1,8 @@
 // How a call over REST or gRPC says what comes beside its request: HTTP headers, or gRPC metadata
 // of the same names.
 import { isNamespace, NAMESPACE_HEADER } from "#api/workload/class-address.ts";
+import type { Retrier } from "#api/workload/durable.ts";
+import { parseRetrier, RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 
 import type { ReadDemand } from "./demand.ts";
@@ -46,6 +48,8 @@ export interface CallHeaders {
   readonly respondAsync: boolean;
   /** See {@link ASYNC_IF_DURABLE}. */
   readonly isAsyncIfDurable?: true;
+  /** See {@link RETRIED_BY_HEADER}. It is read only beside an idempotency key. */
+  readonly retriedBy?: Retrier | undefined;
   /** The namespace whose class is meant. */
   readonly namespace?: string | undefined;
   /** The credential of a function that calls, as it came. */
@@ -108,7 +112,8 @@ export function readCallHeaders(get: (name: string) => string | undefined): Call
   const respondAsync = prefer !== undefined && RESPOND_ASYNC.test(prefer);
   const headers = { idempotencyKey: key, demand, session, token, respondAsync };
   const ifDurable = prefer === ASYNC_IF_DURABLE ? { isAsyncIfDurable: true as const } : {};
-  return { kind: "ok", headers: { ...headers, ...ifDurable, namespace, caller, trace } };
+  const retriedBy = key === undefined ? undefined : parseRetrier(get(RETRIED_BY_HEADER));
+  return { kind: "ok", headers: { ...headers, ...ifDurable, retriedBy, namespace, caller, trace } };
 }
 
 function readTrace(

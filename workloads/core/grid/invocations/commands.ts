@@ -52,6 +52,8 @@ export type InvocationCommand =
       readonly id: string;
       readonly attempt: number;
       readonly dueMs: number;
+      /** The call could not be attempted, so the time until `dueMs` is added to its retries. */
+      readonly isInterrupted?: boolean;
     }
   /** Records a step of a durable call, if `attempt` is running and is its latest attempt. */
   | ({ readonly kind: "step"; readonly id: string; readonly attempt: number } & RecordedStep)
@@ -127,6 +129,7 @@ export function encodeInvocationCommand(command: InvocationCommand): Uint8Array 
       writer.text(command.id);
       writer.varint(command.attempt);
       writer.varint(command.dueMs);
+      writer.byte(command.isInterrupted === true ? 1 : 0);
       break;
     case "step":
       writer.text(command.id);
@@ -164,7 +167,9 @@ function readCommand(reader: ByteReader, kind: InvocationCommand["kind"]): Invoc
   }
   const attempt = reader.varint();
   if (kind === "drop") return { kind, id, attempt };
-  if (kind === "retry") return { kind, id, attempt, dueMs: reader.varint() };
+  if (kind === "retry") {
+    return { kind, id, attempt, dueMs: reader.varint(), isInterrupted: reader.bool() };
+  }
   if (kind === "step") {
     const name = reader.text(reader.remaining);
     return { kind, id, attempt, name, result: reader.bytes(reader.remaining) };

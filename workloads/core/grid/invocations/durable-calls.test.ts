@@ -132,6 +132,25 @@ describe("a durable call", () => {
     ]);
   });
 
+  it("keeps the rest of its day of retries while its function is disabled for two days", () => {
+    const partition = running();
+    const failUntil = (dueMs: number, isInterrupted: boolean): void => {
+      const attempt = partition.call?.attempt ?? 0;
+      partition.run({ kind: "retry", id: "a", attempt, dueMs, isInterrupted });
+      partition.nowMs = dueMs;
+      partition.run({ ...start, atMs: dueMs });
+    };
+    failUntil(partition.nowMs + DURABLE_RETRY_MS / 2, false);
+    for (let hour = 0; hour < 48; hour += 1) failUntil(partition.nowMs + 3_600_000, true);
+    const { durable } = partition.call ?? {};
+    assert(durable !== undefined, "the call is pending");
+    const failed = { ...durable, attempt: 50, mayGiveUp: true };
+    const plans = [DURABLE_RETRY_MS / 2 - 1, DURABLE_RETRY_MS / 2].map(
+      (ms) => planRetry(failed, partition.nowMs + ms, { next: () => 1 }).kind,
+    );
+    expect(plans).toEqual(["retry", "give-up"]);
+  });
+
   it("leaves only an ordinary result when it ends", () => {
     const partition = running();
     partition.step(1, "charge", "r-1");

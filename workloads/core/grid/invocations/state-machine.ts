@@ -306,9 +306,11 @@ function retry(
 ): InvocationOutcome {
   const { id, dueMs } = command;
   const existing = runningDurableCall(writer, command, nowMs);
-  if (existing === undefined) return { kind: "superseded" };
+  if (existing?.durable === undefined) return { kind: "superseded" };
   writer.set(indexKey(writer.number, DURABLE_WAITING, existing.atMs, id), undefined);
-  const call: Invocation = { ...existing, state: "queued", atMs: dueMs };
+  const lostMs = command.isInterrupted === true ? Math.max(0, dueMs - existing.atMs) : 0;
+  const durable = { ...existing.durable, interruptedMs: existing.durable.interruptedMs + lostMs };
+  const call: Invocation = { ...existing, state: "queued", atMs: dueMs, durable };
   putDurableIndexEntry(writer, id, call);
   putInvocation(writer, id, call);
   return { kind: "done" };

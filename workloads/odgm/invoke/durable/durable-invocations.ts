@@ -21,9 +21,6 @@ import { DurableRun, keyReused } from "./durable-run.ts";
 import { acceptedResponse, invocationFingerprint, replayResult } from "./results.ts";
 import type { StagedCall } from "./staged.ts";
 
-/** How long a result is kept if the function does not configure a time to live. */
-export const RESULT_TTL_MS = 3_600_000;
-
 /** A durable call as received from a caller. `ttlMs` is how long its result will be kept. */
 export interface NewDurableCall extends DurableCall {
   readonly method: Method;

@@ -279,10 +279,13 @@ export class DurableRun {
       ...fields,
       why: why.slice(0, LOGGED_MAX),
     });
-    this.#propose({ kind: "retry", id, attempt, dueMs: plan.dueMs }, () => {
-      this.#host.wakeQueue(plan.dueMs - systemClock.nowMs());
-      this.#finish(refuse("FUNCTION_UNAVAILABLE", why));
-    });
+    this.#propose(
+      { kind: "retry", id, attempt, dueMs: plan.dueMs, isInterrupted: !mayGiveUp },
+      () => {
+        this.#host.wakeQueue(plan.dueMs - systemClock.nowMs());
+        this.#finish(refuse("FUNCTION_UNAVAILABLE", why));
+      },
+    );
   }
 
   /** Ends the call with its last failure as the result, and stores its dead letter atomically. */

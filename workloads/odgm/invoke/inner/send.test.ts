@@ -4,6 +4,8 @@ import { expect, it } from "@jest/globals";
 import { CollectionFunctionSchema, CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
+import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
+import { ALARM_OPTION } from "#api/workload/write-limits.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { refuse } from "../../base/errors.ts";
@@ -33,8 +35,24 @@ it.each([
   ["CONDITION_FALSE", "decided"],
 ] as const)("a sent call that is refused with %s is %s", (reason, want) => {
   const call: InnerHost["call"] = (_call, respond) => void respond.fail(refuse(reason, "no"));
+  const fates: string[] = [];
+  send(hostOf(call), job, (_result, fate) => fates.push(fate));
+  expect(fates).toEqual([want]);
+});
+
+it.each([
+  [{}, "send"],
+  [{ [ALARM_OPTION]: "id" }, undefined],
+])("a sent call with the options %j says that it is retried by %s", (options, want) => {
+  const said: unknown[] = [];
+  const host = hostOf(({ headers }) => void said.push(headers[RETRIED_BY_HEADER]));
+  send(host, { ...job, request: { ...job.request, options } }, () => undefined);
+  expect(said).toEqual([want]);
+});
+
+function hostOf(call: InnerHost["call"]): InnerHost {
   const local = new Invoker(call);
-  const host: InnerHost = {
+  return {
     collection: (cls) => {
       throw refuse("NO_CLASS", cls);
     },
@@ -50,7 +68,4 @@ it.each([
     time: nodeTime,
     log: silentLogger,
   };
-  const fates: string[] = [];
-  send(host, job, (_result, fate) => fates.push(fate));
-  expect(fates).toEqual([want]);
-});
+}

@@ -3,7 +3,9 @@
 import { toBinary } from "@bufbuild/protobuf";
 
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import { reasonRow } from "#api/workload/reasons.ts";
+import { ALARM_OPTION } from "#api/workload/write-limits.ts";
 
 import { statusName } from "../../events/deliver.ts";
 import type { CallEnded } from "../function-call.ts";
@@ -25,7 +27,9 @@ export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => voi
     done(new Uint8Array(0), "decided");
     return () => undefined;
   }
-  const headers = callerHeaders(host, job);
+  // An alarm needs no long-lived result: its object skips one that has already run.
+  const retried = ALARM_OPTION in others ? {} : { [RETRIED_BY_HEADER]: "send" };
+  const headers = { ...callerHeaders(host, job), ...retried };
   const object = objectId === "" ? undefined : objectId;
   const timeoutMs = Math.min(job.call.timeoutMs, job.timeLimitMs);
   const what = { cls, partition, object, fn, payload, options: others, id, timeoutMs, headers };
