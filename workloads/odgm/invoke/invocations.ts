@@ -12,15 +12,12 @@ import { randomUUID } from "node:crypto";
 
 import { create } from "@bufbuild/protobuf";
 
-import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
-import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import type { Logger } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
 import {
-  CALLER_HEADER,
   EXCLUSIVE_HEADER,
   mayCall,
   renderExclusiveToken,
@@ -55,7 +52,7 @@ import type { Shard, StoredObject } from "../shards/shard.ts";
 import type { NewDurableCall } from "./durable/durable-invocations.ts";
 import { DurableInvocations } from "./durable/durable-invocations.ts";
 import { DurableMethods } from "./durable/durable-methods.ts";
-import { methodResponder } from "./durable/method-answers.ts";
+import { METHOD_HEADERS, methodResponder } from "./durable/method-answers.ts";
 import type { QueuedAt } from "./durable/queue.ts";
 import { InvocationQueue } from "./durable/queue.ts";
 import { resultTtlMsOf } from "./durable/result-ttl.ts";
@@ -580,14 +577,6 @@ function methodCallOf(call: DataCall, id: string): DataCall {
     respondAsync: call.respondAsync === true || call.isAsyncIfDurable === true,
   };
 }
-
-const METHOD_HEADERS: ReadonlySet<string> = new Set([
-  "traceparent",
-  "tracestate",
-  PRINCIPAL_HEADER,
-  CALLER_HEADER,
-  RETRIED_BY_HEADER,
-]);
 
 /** True for a pending durable call, also if its function is not declared durable any more. */
 function isStoredAsDurable({ invocations, id }: NewDurableCall): boolean {

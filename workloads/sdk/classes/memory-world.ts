@@ -104,6 +104,8 @@ export class TestWorld implements HostWorld {
   readonly #later = new Map<string, Queued>();
   readonly #warnings = new Warnings();
   #passedMs = 0;
+  /** Added to `Date`. Each rehearsal adds one, because a retry never sees the same time. */
+  #rehearsedMs = 0;
   /** The end of the last call in each line. */
   readonly #lastCalls = new Map<string, Promise<unknown>>();
 
@@ -378,13 +380,15 @@ export class TestWorld implements HostWorld {
     const run = async () => await runFor(NO_HEADERS, () => handler(call), { caller });
     try {
       const answer = await withShiftedDate(
-        () => this.#passedMs,
+        () => this.#passedMs + this.#rehearsedMs,
         () => acting.run({ cls: ref.cls, caller }, run),
       );
       return decodePayload(String(answer.payload), answer.headers);
     } catch (cause: unknown) {
       const isOurs = cause instanceof FunctionError && cause.code === "APP_ERROR";
       throw isOurs ? new OaaSError(cause.message, { cause }) : cause;
+    } finally {
+      if (durableRun?.isRehearsal === true) this.#rehearsedMs += 1;
     }
   }
 }

@@ -1,6 +1,6 @@
 // Durable methods. This repository sets noUncheckedIndexedAccess, so the class here declares `step`;
 // test/conformance/runner/types.test.ts checks classes that do not.
-import { expect, it } from "@jest/globals";
+import { expect, it, jest } from "@jest/globals";
 
 import { DURABLE_RETRY_MS, STEPS_MAX } from "#api/workload/durable.ts";
 
@@ -279,4 +279,25 @@ it.each([WithFields, WithMethods])("%p keeps its own `step` and `callId`", async
   expose(target, { next: { durable: true }, ...(target === WithFields ? { idle: {} } : {}) });
   const object = new TestWorld({ "p.C": target }).object("p.C", "a");
   expect([await object.invoke("next"), await object.invoke("next")]).toEqual([2, 3]);
+});
+
+it("a test notices a nested call whose argument has the current time", async () => {
+  class Stamper extends OaaSObject {
+    count = 0;
+    add(): void {
+      this.count += 1;
+    }
+    async stamp(): Promise<void> {
+      await this.object("p.C/0/b").invoke("add", Date.now());
+    }
+  }
+  expose(Stamper, { add: {}, stamp: { durable: true } });
+  const world = new TestWorld({ "p.C": Stamper });
+  jest.useFakeTimers();
+  try {
+    await world.object("p.C", "a").invoke("stamp");
+  } finally {
+    jest.useRealTimers();
+  }
+  expect(await world.object("p.C", "b").get("count")).toBe(2);
 });

@@ -1,13 +1,24 @@
 // What the caller of a durable function is told when the final result does not come. The leader
 // always reports a failure, and the member that received the call translates it for its caller. So
 // a member that does not know durable functions cannot pass an unfinished call off as a success.
-import { stillRunningMessage } from "#api/workload/durable.ts";
+import { RETRIED_BY_HEADER, stillRunningMessage } from "#api/workload/durable.ts";
+import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
 import type { DataCall } from "../../base/call.ts";
 import { refuse } from "../../base/errors.ts";
 import { stillRunningResponse } from "./results.ts";
+
+/** The headers of its caller that the call of a durable function keeps. */
+export const METHOD_HEADERS: ReadonlySet<string> = new Set([
+  "traceparent",
+  "tracestate",
+  PRINCIPAL_HEADER,
+  CALLER_HEADER,
+  RETRIED_BY_HEADER,
+]);
 
 /** The reason of {@link stillRunning}. It passes only between members. */
 const STILL_RUNNING = "STILL_RUNNING";

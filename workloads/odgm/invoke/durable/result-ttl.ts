@@ -1,5 +1,5 @@
-// How long a partition keeps the result of a call. A call that is repeated after that runs again, so
-// the result must outlive the retries of whoever made the call.
+// How long a partition keeps the result of a call. A call that is repeated after that runs again,
+// so the result must outlive the retries of whoever made the call.
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import { DURABLE_RETRY_MS, parseRetrier, RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 
@@ -14,8 +14,8 @@ const NESTED_MS = DURABLE_RETRY_MS + 2 * DAY_MS;
 const SENT_MS = 8 * DAY_MS;
 
 /**
- * Returns the time to live of a call's result, a multiple of one second. Sends to ordinary functions
- * get no more than other calls, because there can be too many of them to keep for a week.
+ * Returns the time to live of a call's result, a multiple of one second. Sends to ordinary
+ * functions get no more than other calls, because they can be too many to keep for a week.
  */
 export function resultTtlMsOf(
   fn: Pick<CollectionFunction, "durable" | "resultTtlSeconds">,
