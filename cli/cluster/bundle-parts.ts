@@ -1,12 +1,7 @@
 // The ConfigMaps of a package's bundles in a cluster. Running pods mount the operator's copies, so
 // these can be overwritten and removed at any time.
-import type { KubeConfig, KubernetesObject } from "@kubernetes/client-node";
-import {
-  ApiException,
-  CoreV1Api,
-  KubernetesObjectApi,
-  PatchStrategy,
-} from "@kubernetes/client-node";
+import type { KubeConfig, KubernetesObject, KubernetesObjectApi } from "@kubernetes/client-node";
+import { ApiException, CoreV1Api, PatchStrategy } from "@kubernetes/client-node";
 
 import { LABELS } from "#api/meta/index.ts";
 import type { OPackageSpec } from "#api/oaas/v1alpha1/index.ts";

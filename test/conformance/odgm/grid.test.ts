@@ -74,7 +74,7 @@ class Bed {
     const entries = classes.map(([position, collection, content]) => {
       const generation = this.#generation + 1n;
       const common = { collection, generation, members, partitions, shardType: this.#shardType };
-      return { position, spec: this.grid.spec(1, { ...common, ...content } as Content) };
+      return { position, spec: this.grid.spec(1, { ...common, ...content }) };
     });
     const nextPosition = Math.max(this.#nextPosition, ...classes.map(([at]) => at + 1));
     const grid = { classes: entries, nextPosition };
@@ -306,7 +306,7 @@ describe("the classes of a grid", () => {
     });
     expect(fn.about("a")).toEqual([]);
 
-    await bed.rollOut([0, A, { ...ofA, resting: true } as Content], [1, B, ofB]);
+    await bed.rollOut([0, A, { ...ofA, resting: true }], [1, B, ofB]);
     await beats(fn.about("b").length + 2);
     const calls = gateway.told.length;
     await beats(fn.about("b").length + 2);

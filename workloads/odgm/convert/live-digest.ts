@@ -58,15 +58,17 @@ export class LiveDigest {
       if (this.#scannedTo >= keyText(end) || this.#written.size >= writtenMax) continue;
       const start = this.#scannedTo > keyText(first) ? keyBytes(this.#scannedTo) : first;
       for await (const items of slices(this.#records, { start, end })) {
-        for (const { key, value } of items) {
-          const text = keyText(key);
-          if (!this.#written.has(text) && !isIdempotencyRecord(key)) this.#sum.add(key, value);
-          this.#scannedTo = `${text}\u0000`;
-        }
+        for (const { key, value } of items) this.#addScanned(key, value);
         if (this.#written.size >= writtenMax) break;
       }
     }
     if (this.#failure !== undefined) throw this.#failure.cause;
+  }
+
+  #addScanned(key: Uint8Array, value: Uint8Array): void {
+    const text = keyText(key);
+    if (!this.#written.has(text) && !isIdempotencyRecord(key)) this.#sum.add(key, value);
+    this.#scannedTo = `${text}\u0000`;
   }
 
   /** Returns the digest. Call it once, when the writes have ended and are all readable. */

@@ -35,7 +35,7 @@ export function applyShop({ sim }: World, classes: Classes): void {
     })),
   };
   const object = { apiVersion: "oaas.io/v1alpha1", kind: "OPackage", metadata: SHOP, spec };
-  sim.server.userApply(PACKAGES, object as KubeObject);
+  sim.server.userApply(PACKAGES, object);
 }
 
 /** Some of three classes. Only class C ever has the policy Delete. */
