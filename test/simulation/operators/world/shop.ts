@@ -2,7 +2,7 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollection, OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
 import { gridClassOf } from "#api/workload/grid.ts";
-import type { KubeObject, Live } from "#controllers/runtime/index.ts";
+import type { Live } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import { conditionsOf } from "#controllers/runtime/testing/index.ts";
