@@ -18,7 +18,12 @@ const PACKAGE = {
   spec: {
     classes: [
       { name: "Probe", code: { source: PROBE_SOURCE }, storage: { size: "128Mi" } },
-      { name: "Ledger", code: { source: LEDGER_SOURCE }, storage: { size: "128Mi" } },
+      // One pod, because the class keeps its mock provider in the memory of its module.
+      {
+        name: "Ledger",
+        code: { source: LEDGER_SOURCE, scale: { min: 1, max: 1 } },
+        storage: { size: "128Mi" },
+      },
     ],
   },
 };
