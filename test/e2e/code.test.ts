@@ -17,6 +17,7 @@ import { silentLogger } from "#workloads/platform/index.ts";
 import { GridWorld } from "#workloads/sdk/classes/grid-world.ts";
 import { ObjectProxy, ObjectRef } from "#workloads/sdk/classes/index.ts";
 
+import { GatewayClient } from "./support/gateway.ts";
 import { condition, eventually, waitCondition } from "./support/kube.ts";
 import type { World } from "./support/world.ts";
 import { openWorld } from "./support/world.ts";
@@ -27,7 +28,11 @@ const READY = { type: "Ready", status: "True" };
 const PACKAGE = { kind: "opackage", name: "shop" };
 
 let world: World;
-beforeAll(async () => void (world = await openWorld("e2e-code")), 300_000);
+beforeAll(async () => {
+  const opened = await openWorld("e2e-code");
+  // Another suite's package "shop" may own the short address.
+  world = { ...opened, gateway: new GatewayClient(opened.gateway.url, "e2e-code") };
+}, 300_000);
 afterAll(async () => await world.dispose(), 300_000);
 
 async function call(id: string, method: string, body: unknown): Promise<unknown> {

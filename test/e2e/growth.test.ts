@@ -11,8 +11,8 @@ import { gatewayOnEveryNode, oneGatewayLess, openWorld } from "./support/world.t
 
 const NAME = "notes";
 const ODGM = "app.kubernetes.io/component=odgm";
-/** Enough for the conversion to outlast several looks at its status. */
-const PARTITIONS = 8;
+/** The most that the clients of Traffic cover. */
+const PARTITIONS = 3;
 const BASIC = {
   collection: "growth.Note",
   partitions: PARTITIONS,
