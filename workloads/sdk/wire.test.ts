@@ -29,11 +29,14 @@ it.each<Batch>([
   expect(Buffer.compare(encodeBatch(REF, batch), want)).toBe(0);
 });
 
-it.each([0, 2] as const)("a response with status %i has the bytes of the generated codec", (status) => {
-  const response = { status, payload: Uint8Array.of(1), headers: { a: "ä", b: "2" } };
-  const want = toBinary(InvocationResponseSchema, create(InvocationResponseSchema, response));
-  expect(Buffer.compare(encodeResponse(response), want)).toBe(0);
-});
+it.each([0, 2] as const)(
+  "a response with status %i has the bytes of the generated codec",
+  (status) => {
+    const response = { status, payload: Uint8Array.of(1), headers: { a: "ä", b: "2" } };
+    const want = toBinary(InvocationResponseSchema, create(InvocationResponseSchema, response));
+    expect(Buffer.compare(encodeResponse(response), want)).toBe(0);
+  },
+);
 
 it("a state is read as the generated codec reads it", () => {
   const entries = { größe: { data: Uint8Array.of(49), typeNote: "note" }, empty: {} };

@@ -65,7 +65,8 @@ export class Server {
       const url = this.url + this.pathOf(`o${number}`, "read");
       const response = await fetch(url, { method: "POST" });
       const text = await response.text();
-      if (!response.ok || !/^\d+$/.test(text)) throw new Error(`${url}: ${response.status} ${text}`);
+      if (!response.ok || !/^\d+$/.test(text))
+        throw new Error(`${url}: ${response.status} ${text}`);
       sum += Number(text);
     }
     return sum;
