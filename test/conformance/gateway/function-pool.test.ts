@@ -1,5 +1,7 @@
 // How calls of a stateless function spread over connections, which is what Kubernetes balances.
+import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer as createHttpServer } from "node:http";
 import type { AddressInfo, Server, Socket } from "node:net";
@@ -22,6 +24,7 @@ let functions: FunctionServer;
 let proxy: Server;
 let pool: FunctionPool;
 let open: Set<Socket>;
+let deafProcess: ChildProcess | undefined;
 let accepted = 0;
 let gates: (() => void)[] = [];
 
@@ -51,6 +54,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   pool.close();
+  deafProcess?.kill("SIGKILL");
   for (const socket of open) socket.destroy();
   await new Promise((resolve) => proxy.close(resolve));
   await functions.close(0);
@@ -81,36 +85,38 @@ function call(more: Partial<FunctionCall> = {}): Promise<string> {
   });
 }
 
-/** Listens and never accepts. */
+const BACKLOG = 16;
+/** Listens without accepting until it reads a port. Then it passes its connections on to that. */
 const DEAF = `
-const server = require("node:net").createServer();
-server.listen({ port: 0, host: "127.0.0.1", backlog: 1 }, () => {
-  require("node:fs").writeSync(1, String(server.address().port));
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+const [fs, net] = [require("node:fs"), require("node:net")];
+const text = Buffer.alloc(5);
+let port;
+const server = net.createServer((socket) => {
+  const inner = net.connect(port, "127.0.0.1");
+  for (const each of [socket, inner]) each.on("error", () => each.destroy());
+  socket.pipe(inner).pipe(socket);
+});
+server.listen({ port: 0, host: "127.0.0.1", backlog: ${BACKLOG} }, () => {
+  fs.writeSync(1, String(server.address().port));
+  port = Number(text.toString("utf8", 0, fs.readSync(0, text)));
+  if (port === 0) process.exit();
 });`;
 
 /** A port at which connections are neither made nor refused, as at a pod that has just gone. */
-async function startDeaf(): Promise<{ readonly port: number; end(): Promise<void> }> {
-  const child = spawn(process.execPath, ["-e", DEAF], { stdio: ["ignore", "pipe", "inherit"] });
-  const port = await new Promise<number>((resolve) => {
-    child.stdout.once("data", (text: Buffer) => resolve(Number(text.toString())));
-  });
-  for (let isFull = false; !isFull;) {
+async function startDeaf(): Promise<{ readonly port: number; forwardTo(server: Server): void }> {
+  const child = spawn(process.execPath, ["-e", DEAF], { stdio: ["pipe", "pipe", "inherit"] });
+  deafProcess = child;
+  const [text] = (await once(child.stdout, "data")) as [Buffer];
+  const port = Number(text.toString());
+  // Linux queues one connection more than the backlog.
+  for (let queued = 0; queued <= BACKLOG; queued += 1) {
     const socket = connect(port, "127.0.0.1").on("error", () => undefined);
-    isFull = await new Promise<boolean>((resolve) => {
-      socket.once("connect", () => resolve(false));
-      setTimeout(() => resolve(true), 300);
-    });
-    if (isFull) socket.destroy();
-    else open.add(socket);
+    open.add(socket);
+    await once(socket, "connect");
   }
   return {
     port,
-    end: () =>
-      new Promise((resolve) => {
-        child.once("close", () => resolve());
-        child.kill("SIGKILL");
-      }),
+    forwardTo: (server) => void child.stdin.end(String((server.address() as AddressInfo).port)),
   };
 }
 
@@ -222,9 +228,7 @@ describe("FunctionPool", () => {
       what: "another connection",
       deadlineMs: 10_000,
     });
-    await deaf.end();
-    await new Promise<void>((resolve) => proxy.close(() => resolve()));
-    await new Promise<void>((resolve) => proxy.listen(deaf.port, "127.0.0.1", () => resolve()));
+    deaf.forwardTo(proxy);
     await arrived(8);
     for (const gate of gates) gate();
     expect(await Promise.all(calls)).toEqual(Array.from({ length: 8 }, () => "done"));
@@ -243,9 +247,9 @@ describe("FunctionPool", () => {
       what: "another connection",
       deadlineMs: 10_000,
     });
-    await deaf.end();
     const server = createHttpServer((_request, response) => response.end("fine"));
-    await new Promise<void>((resolve) => server.listen(deaf.port, "127.0.0.1", () => resolve()));
+    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", () => resolve()));
+    deaf.forwardTo(server);
     expect(await one).toBe("done");
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));
