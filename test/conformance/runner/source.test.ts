@@ -69,6 +69,7 @@ it.each([
   ["in a method", "for (const step of Doc.migrations) step?.(this);", ""],
   ["by destructuring", "const { migrations } = Doc; migrations.forEach((one) => one?.(this));", ""],
   ["in a function", "upgrade(this);", "function upgrade(doc) { Doc.migrations[0](doc); }"],
+  ["through a parameter", "run(Doc, this);", "function run(cls, doc) { cls.migrations[0](doc); }"],
 ])("a class that runs its own `static migrations` %s keeps them", async (_how, body, outside) => {
   const source = `import { method, OaaSObject } from "oaas";
 export default class Doc extends OaaSObject {
@@ -88,7 +89,7 @@ ${outside}`;
   expect(world.lines.map(({ message }) => message).join()).toContain("reads the list itself");
 });
 
-it("a list that continues that of its base class, or is named in a comment, is run", async () => {
+it("a list that continues its base's, is counted, or is named in a comment, is run", async () => {
   const source = `import { method, OaaSObject } from "oaas";
 class Base extends OaaSObject {
   static migrations = [(old) => old];
@@ -98,7 +99,7 @@ export default class Doc extends Base {
   @method()
   open() {
     /*! See Doc.migrations. */
-    return Doc.name;
+    return Doc.migrations.length;
   }
 }`;
   expect((await checkSource(source, "doc.ts", path())).migrations).toBe(2);

@@ -5,13 +5,17 @@
 const COMMENT = /(?<!\S)\/\/.*|(?<!\S)\/\*[^]*?\*\//;
 /** A list that continues that of a base class, as it is written and as it is compiled. */
 const CONTINUED = /(?:static\s+migrations\s*=|"migrations",)\s*(?:\[\s*\.\.\.)?[\w$]+\.migrations/;
-const NO_READ = new RegExp(`${COMMENT.source}|${CONTINUED.source}`, "g");
+/** Counting the list does not run it. */
+const COUNTED = /\.migrations\??\.length\b/;
+const NO_READ = new RegExp(`${COMMENT.source}|${CONTINUED.source}|${COUNTED.source}`, "g");
 const MEMBER = String.raw`(?:\.migrations\b|\[["']migrations["']\])(?!\s*=[^=])`;
 const READ_IN_CLASS = new RegExp(
   String.raw`(?<!\.\.)${MEMBER}|\bmigrations\b[\w$\s,:]{0,200}\}\s*=(?![=>])`,
 );
-/** A module may hold packages, so only a read from a class counts. The group is its name. */
-const READ_IN_MODULE = new RegExp(String.raw`(?<![\w$])([\w$]+)${MEMBER}`, "g");
+/** The CLI begins every bundle with an import of this name. */
+const BUNDLE_MARK = "__oaasCreateRequire";
+/** A bundle may hold packages, so only a read from a class counts. The group is its name. */
+const READ_IN_BUNDLE = new RegExp(String.raw`(?<![\w$])([\w$]+)${MEMBER}`, "g");
 
 const readInModule = new WeakSet<object>();
 
@@ -25,7 +29,10 @@ export function readsOwnMigrations(target: unknown): boolean {
 
 /** Searches the text of the class's module too, for a function outside of the class. */
 export function noteModule(target: abstract new () => object, text: string): void {
-  const reads = [...text.replaceAll(NO_READ, "").matchAll(READ_IN_MODULE)];
+  const code = text.replaceAll(NO_READ, "");
   const names = ["constructor", target.name, `_${target.name}`];
-  if (reads.some(([, name = ""]) => names.includes(name))) readInModule.add(target);
+  const isRead = code.includes(BUNDLE_MARK)
+    ? [...code.matchAll(READ_IN_BUNDLE)].some(([, name = ""]) => names.includes(name))
+    : READ_IN_CLASS.test(code);
+  if (isRead) readInModule.add(target);
 }
