@@ -39,6 +39,7 @@ export default class Counter extends OaaSObject {
   @method() peek() { return this.ran("peek"); }
   @method() refuse() { throw new OaaSError("at " + this.ran("refuse")); }
   @method({ readonly: true }) read() { return this.count; }
+  @method({ readonly: true }) note() { this.ran("note"); }
   @method() fill(length: number) { return (this.text += "x".repeat(length)).length; }
   @method() async tell() {
     const told = this.object("other.Class/0/o").invoke("hear", this.ran("tell"));
@@ -91,8 +92,8 @@ export class CounterBed {
     const port = await freePort();
     const url = `http://127.0.0.1:${port}`;
     const writers = WRITERS.map((name) => ({ name, url, concurrency: "Exclusive" }));
-    const reader = { name: "read", url, immutable: true };
-    const functions = [...writers, reader];
+    const readers = ["read", "note"].map((name) => ({ name, url, immutable: true }));
+    const functions = [...writers, ...readers];
     const basic = { shardType: "Basic", members: 1, partitions: 1, functions } as const;
     return new CounterBed(await BackupBed.start({ ...basic, ...shape }, program), port);
   }
@@ -166,11 +167,20 @@ export class CounterBed {
   }
 
   /** Holds the commits of a {@link HOLDING} member, or lets them go on. */
-  async holdCommits(isHeld: boolean): Promise<void> {
-    const toggles = (): number => this.#member.log().split("commits toggled").length - 1;
+  holdCommits(isHeld: boolean): Promise<void> {
+    return this.#toggle("SIGUSR2", "commits toggled", isHeld);
+  }
+
+  /** Makes a {@link HOLDING} member refuse writes as overloaded, or ends that. */
+  overload(isOverloaded: boolean): Promise<void> {
+    return this.#toggle("SIGWINCH", "overload toggled", isOverloaded);
+  }
+
+  async #toggle(signal: NodeJS.Signals, line: string, isOn: boolean): Promise<void> {
+    const toggles = (): number => this.#member.log().split(line).length - 1;
     const before = toggles();
-    if (before % 2 === Number(isHeld)) return;
-    this.#member.kill("SIGUSR2");
+    if (before % 2 === Number(isOn)) return;
+    this.#member.kill(signal);
     await waitUntil(() => toggles() > before, { what: "the signal", ...PATIENT });
   }
 

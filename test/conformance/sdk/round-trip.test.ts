@@ -93,6 +93,17 @@ describe("a call", () => {
     expect(await bed.call("told", "read")).toBe("10");
     await bed.logs("version mismatch");
   });
+
+  it.each([1, CARRIED_BYTES_MAX])(
+    "has no result if its write of %i bytes meets an overloaded disk",
+    async (length) => {
+      const id = `busy-${length}`;
+      await bed.overload(true);
+      const first = await bed.call(id, "fill", `${length}`, id);
+      await bed.overload(false);
+      expect([first, await bed.call(id, "fill", `${length}`, id)]).toEqual(["failed", `${length}`]);
+    },
+  );
 });
 
 describe("while a write is not synced", () => {

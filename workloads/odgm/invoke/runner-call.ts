@@ -184,7 +184,7 @@ export class RunnerCallAttempt {
   #refused({ isRepeatable }: RunnerAnswer, failure: GrpcFailure): void {
     if (failure.status === status.ABORTED && isRepeatable) this.#callPlainly();
     else if (failure.status === status.DEADLINE_EXCEEDED) this.#end(failure, true);
-    else if (failure.status === status.UNAVAILABLE) {
+    else if (failure.status === status.UNAVAILABLE || failure.code === "OVERLOADED") {
       const text = `${STATE_AWAY_MESSAGE}: ${failure.message}`;
       this.#end(refuse("FUNCTION_UNAVAILABLE", text, { cause: failure }), true);
     } else {

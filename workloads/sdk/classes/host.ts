@@ -1,6 +1,7 @@
 // Runs the methods of a class: reads the object, fills the fields, calls the method, and writes
 // what has changed at the version that was read.
 import { WATCH_OPTION } from "#api/workload/watch.ts";
+import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import type { Carried } from "../carried.ts";
 import { FunctionError, needsRollout, ObjectError, stateAway } from "../errors.ts";
@@ -110,7 +111,8 @@ async function callWithRetries(what: MethodCall): Promise<Answer> {
 }
 
 /** A request that has timed out may have taken effect, except in a readonly method. */
-function isPassing({ options }: MethodCall, { retry, code }: ObjectError): boolean {
+function isPassing({ options }: MethodCall, { retry, code, cause }: ObjectError): boolean {
+  if (cause instanceof GrpcFailure && cause.code === "OVERLOADED") return true;
   return retry.kind !== "never" || (code === "DEADLINE_EXCEEDED" && options.readonly === true);
 }
 
