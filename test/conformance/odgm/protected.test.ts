@@ -328,6 +328,7 @@ describe("the link", () => {
       const unchecked = [
         "STATS",
         "CAPABILITIES",
+        "AWAIT_VERSION",
         "OPEN_SESSION",
         "CLOSE_SESSION",
         "GROUP",

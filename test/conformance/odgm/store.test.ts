@@ -194,7 +194,7 @@ describe("a program and stores of other formats", () => {
     });
     expect(await compact(dataDir)).toMatchObject({
       code: 3,
-      log: expect.stringMatching(/version 4/),
+      log: expect.stringMatching(/version 5/),
     });
     expect(filesOf(dataDir)).toEqual(before);
   });
