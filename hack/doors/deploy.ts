@@ -3,6 +3,7 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
+import { waitForCrds } from "#hack/cluster/crds.ts";
 import { archivesOf, buildImages } from "#hack/images/index.ts";
 import type { BuiltImage } from "#hack/images/index.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
@@ -69,8 +70,8 @@ export async function installKinds(cluster: Cluster): Promise<void> {
   const folder = join(ROOT, "crds");
   await cluster.kubectl([...applyServerSide(), "-k", folder]);
   const kinds = (await readdir(folder)).filter((name) => name.endsWith(".yaml"));
-  const names = kinds.map((file) => file.replace(/^([^.]+)\.(.+)\.yaml$/, "crd/$1.$2"));
-  await cluster.kubectl(["wait", "--for=condition=Established", "--timeout=60s", ...names]);
+  const names = kinds.map((file) => file.replace(/^([^.]+)\.(.+)\.yaml$/, "$1.$2"));
+  await waitForCrds(cluster, names);
 }
 
 /** Installs kinds, operators and gateway and waits until all their pods are up to date. */

@@ -7,6 +7,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
+import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { deploymentsIn, substituteImages } from "#hack/doors/deploy.ts";
 import type { BuiltImage } from "#hack/images/index.ts";
@@ -89,7 +90,7 @@ async function rolledOut(manifests: string): Promise<void> {
 
 async function installFormer(): Promise<void> {
   await apply(await kustomize(former.root, "crds"));
-  await cluster.kubectl(["wait", "--for=condition=Established", "crd", "--all"]);
+  await waitForCrds(cluster);
   const rendered = await kustomize(former.root, "config/overlays/production");
   const manifests = substituteImages(rendered, former.images);
   await apply(manifests);

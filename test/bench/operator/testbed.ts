@@ -10,6 +10,7 @@ import { UndiciTransport } from "#controllers/runtime/client/undici-transport.ts
 import { createMetrics } from "#controllers/runtime/base/metrics.ts";
 import { systemClock, systemRng, systemTimers } from "#controllers/runtime/base/timers.ts";
 import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";
+import { waitForCrds } from "#hack/cluster/crds.ts";
 import { localEngine } from "#hack/cluster/engines/local/engine.ts";
 import { processRecords } from "#hack/cluster/engines/local/processes.ts";
 import { stateBase } from "#hack/cluster/engines/local/state.ts";
@@ -156,8 +157,7 @@ async function install(cluster: Cluster, accounts: readonly string[]): Promise<v
   const objects = [siteCrd(), namespace(SYSTEM_NAMESPACE), ...rights(accounts)];
   const input = JSON.stringify({ apiVersion: "v1", kind: "List", items: objects });
   await cluster.kubectl(["apply", "--server-side", "-f", "-"], { input });
-  const crd = "crd/sites.bench.example.io";
-  await cluster.kubectl(["wait", "--for=condition=Established", crd, "--timeout=60s"]);
+  await waitForCrds(cluster, ["sites.bench.example.io"]);
 }
 
 /** The first requests of a kind cost an API server far more than all later ones. */

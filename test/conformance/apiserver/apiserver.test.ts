@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { openCredentials } from "#controllers/runtime/client/credentials.ts";
 import { UndiciTransport } from "#controllers/runtime/client/undici-transport.ts";
 import { FakeApiServer, FakeClock } from "#controllers/runtime/testing/index.ts";
+import { waitForCrds } from "#hack/cluster/crds.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";
 
 import { APPLY_CASES } from "./cases-apply.ts";
@@ -34,7 +35,7 @@ beforeAll(async () => {
   const moment = () => new Promise<void>((resolve) => setTimeout(resolve, 50));
   real = { transport, moment };
   await cluster.kubectl(["apply", "-f", "-"], { input: JSON.stringify(GIZMO_CRD) });
-  await cluster.kubectl(["wait", "--for=condition=Established", `crd/${GIZMO_CRD.metadata.name}`]);
+  await waitForCrds(cluster);
   const manifests = CASES.map((_one, at) => ({
     apiVersion: "v1",
     kind: "Namespace",

@@ -18,6 +18,7 @@ import {
   OPACKAGE,
 } from "#api/oaas/v1alpha1/index.ts";
 import { OST_TARGET, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
+import { waitForCrds } from "#hack/cluster/crds.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 
@@ -68,12 +69,10 @@ export class ApiServer {
   static async open(name = "kinds"): Promise<ApiServer> {
     const cluster = await openControlPlane(name, false);
     await cluster.kubectl(["apply", "--server-side", "-k", join(repositoryRoot, "crds")]);
-    await cluster.kubectl([
-      "wait",
-      "--for=condition=Established",
-      "--timeout=30s",
-      ...KINDS.map((kind) => `crd/${kind.plural}.${kind.group}`),
-    ]);
+    await waitForCrds(
+      cluster,
+      KINDS.map((kind) => `${kind.plural}.${kind.group}`),
+    );
     const config = new KubeConfig();
     config.loadFromString(await readFile(cluster.kubeconfigPath, "utf8"));
     const { server, agent } = connection(config);

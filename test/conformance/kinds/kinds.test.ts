@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { convert } from "#api/convert/index.ts";
 import { BUILT_IN_ISSUERS } from "#api/workload/principal.ts";
 
+import { waitForCrds } from "#hack/cluster/crds.ts";
 import { ApiServer, KINDS, repositoryRoot } from "./api-server.ts";
 import type { Manifest } from "./api-server.ts";
 import { issuerRefusals } from "./refusals/issuer.ts";
@@ -294,8 +295,7 @@ describe("what the compiler makes of anybody's types", () => {
   beforeAll(async () => {
     const files = unions.flatMap((name) => ["-f", join(rows, `${name}.yaml`)]);
     await api.cluster.kubectl(["apply", "--server-side", ...files]);
-    const crds = unions.map((name) => `crd/${name.replace("-", "")}s.rows.example.com`);
-    await api.cluster.kubectl(["wait", "--for=condition=Established", "--timeout=30s", ...crds]);
+    await waitForCrds(api.cluster);
   });
 
   it("every golden CRD is accepted", async () => {

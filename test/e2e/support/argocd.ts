@@ -3,6 +3,7 @@
 import { mkdir } from "node:fs/promises";
 import { delimiter, dirname, join } from "node:path";
 
+import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { ensureCondaProgram } from "#test/support/conda.ts";
 import { startDaemon } from "#test/support/daemon.ts";
@@ -105,7 +106,7 @@ async function install(kube: Kube): Promise<void> {
       JSON.stringify({ ...head, metadata: { name: `${plural}.argoproj.io` }, spec }),
     );
   }
-  await kube.run("wait", "--for=condition=Established", "crd", "--all");
+  await waitForCrds(kube.cluster);
   const named = (name: string) => ({ name, labels: { "app.kubernetes.io/part-of": "argocd" } });
   const everywhere = { sourceRepos: ["*"], destinations: [{ server: "*", namespace: "*" }] };
   const items = [

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 import type { PackageObject } from "#cli/cluster/deploy.ts";
 import { deploy, packageOf, packageText } from "#cli/cluster/deploy.ts";
 import type { ProjectRules } from "#cli/rules/parse.ts";
+import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";
 
@@ -33,7 +34,7 @@ let cluster: Cluster;
 beforeAll(async () => {
   cluster = await openControlPlane("cli", false);
   await cluster.kubectl(["apply", "--server-side", "-f", "crds/opackages.oaas.io.yaml"]);
-  await cluster.kubectl(["wait", "--for=condition=Established", "crd/opackages.oaas.io"]);
+  await waitForCrds(cluster);
   config.loadFromFile(cluster.kubeconfigPath);
 });
 

@@ -10,6 +10,7 @@ import { KubeConfig } from "@kubernetes/client-node";
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { parseOstSettings } from "#api/workload/ost.ts";
 import { MAP_FINALIZER, newMap } from "#api/workload/volume-map.ts";
+import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
@@ -49,7 +50,7 @@ async function mapNow(): Promise<RawstorMap | undefined> {
 beforeAll(async () => {
   cluster = await openControlPlane("mds", false);
   await cluster.kubectl(["apply", "--server-side", "-k", "crds"]);
-  await cluster.kubectl(["wait", "--for=condition=Established", "--timeout=30s", "crd", "--all"]);
+  await waitForCrds(cluster);
   folder = await mkdtemp(join(tmpdir(), "mds-"));
   const keyFile = join(folder, "key");
   const dataDir = join(folder, "disk");

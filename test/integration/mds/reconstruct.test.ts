@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
 import { parseOstSettings } from "#api/workload/ost.ts";
 import { MAP_FINALIZER, newMap } from "#api/workload/volume-map.ts";
+import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
@@ -57,7 +58,7 @@ async function mapNames(): Promise<string> {
 beforeAll(async () => {
   cluster = await openControlPlane("reconstruct", false);
   await cluster.kubectl(["apply", "--server-side", "-k", "crds"]);
-  await cluster.kubectl(["wait", "--for=condition=Established", "--timeout=30s", "crd", "--all"]);
+  await waitForCrds(cluster);
   folder = await mkdtemp(join(tmpdir(), "reconstruct-"));
   keyFile = join(folder, "key");
   await writeFile(keyFile, "k".repeat(32));

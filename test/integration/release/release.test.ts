@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 import { parseDocument } from "yaml";
 
+import { waitForCrds } from "#hack/cluster/crds.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 
@@ -49,7 +50,7 @@ describe("a release in a cluster", () => {
   it("is installed with one command", async () => {
     await helm("install", "oaas", release.chart, ...inCluster, "--create-namespace");
     expect(await get("deploy", "-A", "-o", "name")).toContain("deployment.apps/oaas-operator");
-    await cluster.kubectl(["wait", "--for=condition=Established", "--timeout=60s", "crd", "--all"]);
+    await waitForCrds(cluster);
   });
 
   it("is upgraded, CRDs as well, and what an admin has made and edited stays", async () => {

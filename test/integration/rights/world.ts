@@ -5,6 +5,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import { waitForCrds } from "#hack/cluster/crds.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 
@@ -69,7 +70,7 @@ export class World {
     const cluster = await openControlPlane(name);
     const world = new World(cluster, await mkdtemp(join(tmpdir(), "rights-")));
     await cluster.kubectl(["apply", "--server-side", "-k", join(repositoryRoot, "crds")]);
-    await cluster.kubectl(["wait", "--for=condition=Established", "--timeout=30s", "crd", "--all"]);
+    await waitForCrds(cluster);
     await world.install(overlay);
     return world;
   }
