@@ -10,8 +10,9 @@ import { runJest } from "./jest.ts";
 import { areStandalone, needNoCluster } from "./runner/e2e-suites.ts";
 
 const words = process.argv.slice(2);
-const isAlone = needNoCluster(words);
-if (!areStandalone(words)) await prepareClusterPrograms();
+const isHelp = words.includes("--help") || words.includes("-h");
+const isAlone = isHelp || needNoCluster(words);
+if (!isHelp && !areStandalone(words)) await prepareClusterPrograms();
 if (!isAlone) await bringUpE2eCluster();
 const args = words.filter((arg) => arg !== "all");
 process.exitCode = await runJest(["e2e"], args);
