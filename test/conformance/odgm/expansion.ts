@@ -29,6 +29,8 @@ export interface Shape {
   readonly options: Readonly<Record<string, string>>;
   /** Where its functions are; none if absent. */
   readonly routes?: NonNullable<OdgmCollectionSpec["routes"]>;
+  /** The functions as members get them, in place of `routes`. */
+  readonly functions?: WantedCollection["functions"];
   /** Default Folded. */
   readonly objectIds?: "Exact";
   /** Ordinals that shall hold nothing any more. */
@@ -166,7 +168,7 @@ export class Expander {
       inMemory: false,
       lost: new Set(),
       disabled: false,
-      functions: routedFunctions({ collection: COLLECTION, routes }),
+      functions: this.#shape.functions ?? routedFunctions({ collection: COLLECTION, routes }),
       members: this.#grid.pods.map(({ ordinal, odgm }) => ({
         environment: "default",
         ordinal,

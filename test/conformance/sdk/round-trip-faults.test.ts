@@ -1,18 +1,24 @@
-// A counter with many callers through a power loss, a leader change and a rollback. No two callers
-// may get the same count, and the counter must show the highest one that was answered.
+// A counter with many callers through a power loss, a leader change, a slot move, a conversion and a
+// rollback. No two callers may get the same count, and the counter must show the highest one that
+// was answered.
 import { join } from "node:path";
 
 import { afterAll, afterEach, expect, it, jest } from "@jest/globals";
 import { stop } from "esbuild";
 
+import { assert } from "#api/base/index.ts";
+import type { RoutedFunction } from "#controllers/odgm-collection/plan/functions.ts";
 import { startRecording } from "#test/support/power/index.ts";
 import { sourcesAt } from "#test/support/release-at.ts";
 import { RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { DataClient } from "../odgm/data-client.ts";
+import type { Shape } from "../odgm/expansion.ts";
+import { Expander } from "../odgm/expansion.ts";
 import { COLLECTION, options } from "../odgm/members.ts";
 import { clearAll, ODGM_MAIN, startOdgm } from "../odgm/odgm-process.ts";
+import { movingId } from "../odgm/slot-bed.ts";
 import { CounterBed, counterSource, HOLDING } from "./counter-bed.ts";
 
 jest.setTimeout(240_000);
@@ -30,12 +36,12 @@ afterEach(async () => {
 afterAll(() => stop());
 
 /** Sixteen callers increment one counter until `end`. */
-function startLoad() {
+function startLoad(id = "hot") {
   const answers: { readonly count: number; readonly atMs: number }[] = [];
   let isOver = false;
   const caller = async (): Promise<void> => {
     while (!isOver) {
-      const count = Number(await bed.call("hot", "add"));
+      const count = Number(await bed.call(id, "add"));
       if (Number.isInteger(count)) answers.push({ count, atMs: Date.now() + 1 });
     }
   };
@@ -105,6 +111,78 @@ it("a leader change keeps every count that was answered", async () => {
   await load.more(40);
   await load.end();
   expect(Number(await bed.call("hot", "read"))).toBeGreaterThanOrEqual(load.highest());
+});
+
+it.each<[string, Partial<Shape>]>([
+  ["a slot move", { partitions: 4 }],
+  ["a conversion to Raft", { shardType: "Raft" }],
+])("%s keeps every count that was answered", async (_what, change) => {
+  bed = await CounterBed.start({}, { partitions: 2 });
+  await bed.serve(counterSource());
+  await bed.ready();
+  const { grid } = bed.members;
+  const { committed } = await grid.pod(0).admin.getStatus({}, options);
+  assert(committed !== undefined, "the member serves");
+  const functions = committed.functions.map(
+    (fn) => ({ ...fn, activeOrdinals: [] }) as RoutedFunction,
+  );
+  const basic = { shardType: "Basic", replicas: 1, partitions: 2, functions } as const;
+  const shape = { ...basic, resolvedClassJson: "{}", options: {}, ...change };
+  const incarnations = committed.members.map(({ incarnation }) => incarnation);
+  const expander = new Expander(grid, incarnations, { shape, onGeneration: () => undefined });
+  const id = movingId("hot");
+  const load = startLoad(id);
+  try {
+    await load.more(100);
+    expander.start();
+    await waitUntil(() => expander.isDone, { what: "the change", ...PATIENT });
+    await load.more(100);
+  } finally {
+    await Promise.all([load.end(), expander.stop()]);
+  }
+  expect(Number(await bed.call(id, "read"))).toBeGreaterThanOrEqual(load.highest());
+});
+
+it("triggers fire once for each call, after the sync", async () => {
+  const target = { function: "note", object: "$source" };
+  const triggers = [
+    { name: "written", source: { key: "count", events: ["Updated"] }, target },
+    { name: "refused", source: { function: "refuse", events: ["Failed"] }, target },
+  ];
+  bed = await CounterBed.start(HOLDING, { resolvedClassJson: JSON.stringify({ triggers }) });
+  await bed.serve(counterSource());
+  await bed.ready();
+  await bed.holdCommits(true);
+  const adds = [1, 2, 3].map(() => bed.call("o", "add"));
+  await bed.logs("ran add o 3");
+  const refused = bed.call("o", "refuse");
+  await bed.logs("ran refuse o 3");
+  await bed.call("o", "read");
+  await bed.call("o", "read");
+  const early = bed.logged("ran note");
+  await bed.holdCommits(false);
+  await Promise.all([...adds, refused]);
+  await waitUntil(() => bed.logged("ran note").length >= 3, { what: "3 events", ...PATIENT });
+  expect([early, bed.logged("ran note").length]).toEqual([[], 3]);
+});
+
+it("a write that a full disk refuses is seen by no later call", async () => {
+  const env = { ODGM_STORAGE_CAPACITY_BYTES: String(4 * 1024 * 1024), ODGM_STORAGE_LIMIT: "0.85" };
+  bed = await CounterBed.start({ env });
+  await bed.serve(counterSource());
+  await bed.ready();
+  const answers: string[] = [];
+  const fillUp = async (): Promise<boolean> => {
+    const id = `o${answers.length}`;
+    const calls = [1, 2, 3].map(() => bed.call(id, "fill", "30000"));
+    const ends = await Promise.all(calls);
+    answers.push(String(30_000 * ends.filter((end) => /^\d+$/.test(end)).length));
+    return ends.every((end) => /^status 3: the disk of this partition is full/.test(end));
+  };
+  await waitUntil(fillUp, { what: "a full disk", ...PATIENT });
+  const stored = await Promise.all(answers.map((_, at) => bed.members.data.get(`o${at}`)));
+  const lengths = stored.map((object) => String((object?.["text"] ?? '""').length - 2));
+  expect(lengths).toEqual(answers);
 });
 
 it("a runner of the former release gets a plain call, after the sync", async () => {
