@@ -27,7 +27,7 @@ export interface DataCall extends CallExtras {
    */
   readonly unsynced?: object | undefined;
   /** See `WriteOptions.onAccepted`. */
-  readonly onAccepted?: (() => void) | undefined;
+  readonly onAccepted?: (() => boolean) | undefined;
   /** Marks of the caller's session, of any partition; counts beside the demand's own. */
   readonly session?: readonly PlacedMark[] | undefined;
 }

@@ -170,7 +170,11 @@ export class RunnerCallAttempt {
         method: Method.BATCH_SET_VALUES,
         request: answer.write,
         timeoutMs: this.#leftMs,
-        onAccepted: () => void (isDecided = true),
+        onAccepted: () => {
+          isDecided = true;
+          // This call has ended without waiting for the last sync, so the next one probably will.
+          return this.#isUnsynced;
+        },
       };
       this.#ask(write, (result) => {
         if (result instanceof GrpcFailure) this.#refused(answer, result);

@@ -55,8 +55,11 @@ export interface WriteOptions {
   readonly depth?: number;
   /** Mst only: a restore writes, which fires no triggers. */
   readonly isRestore?: boolean;
-  /** Basic only: called before `write` returns if the write is certain unless the process ends. */
-  readonly onAccepted?: (() => void) | undefined;
+  /**
+   * Basic only: called before `write` returns if the write is certain unless the process ends.
+   * Returns whether its sync may wait for the write of the object's next call.
+   */
+  readonly onAccepted?: (() => boolean) | undefined;
 }
 
 /** The writes that a shard has accepted, and that are not durable yet. */
@@ -70,7 +73,10 @@ export interface UnsyncedState {
   has(id: string): boolean;
   /** The object after them. Nothing read here may leave the class before `whenDurable`. */
   view(id: string): ObjectView;
-  /** Calls back when all of them are durable; never, if the sync fails. */
+  /**
+   * Calls back when all of them are durable; never, if the sync fails. It is for a call that begins
+   * on them: their sync may wait briefly for its write.
+   */
   whenDurable(done: () => void): void;
 }
 

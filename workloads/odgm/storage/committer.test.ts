@@ -62,8 +62,7 @@ function makeCommitter() {
   return { store, committer: new Committer(store, { observer, log: silentLogger }) };
 }
 
-function make() {
-  const { store, committer } = makeCommitter();
+function make({ store, committer } = makeCommitter()) {
   const shard = new BasicShard({
     partition: 0,
     number: 0,
@@ -82,6 +81,80 @@ function make() {
   };
   return { store, shard, done, set };
 }
+
+/** A shard whose delays end when the test says so. */
+function makeDelaying() {
+  const store = new ManualStore();
+  const delays = new Set<() => void>();
+  const timers = {
+    monotonicMs: () => 0,
+    soon: (run: () => void) => void setImmediate(run),
+    schedule: (_ms: number, run: () => void) => {
+      delays.add(run);
+      return () => void delays.delete(run);
+    },
+  };
+  const observer = { committed: () => undefined };
+  const committer = new Committer(store, { observer, log: silentLogger, timers });
+  const { shard, done, set } = make({ store, committer });
+  /** A call of "a" ends, and the next one begins unless it was the last. */
+  const endCall = async ({ isLast = false, isPatient = true } = {}): Promise<void> => {
+    shard.write(
+      { kind: "mutate", id: "a", sets: [{ key: "k", value }], deletes: [], create: true },
+      { mayGrow: true, view: false, onAccepted: () => isPatient },
+      () => done.push("call"),
+    );
+    if (!isLast) shard.unsynced.whenDurable(() => undefined);
+    await turn();
+  };
+  return { store, delays, done, set, endCall };
+}
+
+describe("a batch of pipelined calls", () => {
+  it("waits for the last call, and answers none before it is durable", async () => {
+    const { store, delays, done, endCall } = makeDelaying();
+    await endCall();
+    await endCall();
+    expect([store.commits.length, delays.size]).toEqual([0, 1]);
+    await endCall({ isLast: true });
+    expect([store.commits.length, delays.size, done]).toEqual([1, 0, []]);
+    await store.release();
+    expect(done).toEqual(["call", "call", "call"]);
+  });
+
+  it("is committed when its delay ends, even if calls go on", async () => {
+    const { store, delays, endCall } = makeDelaying();
+    await endCall();
+    for (const run of delays) run();
+    await endCall();
+    expect(store.commits).toHaveLength(1);
+    await endCall();
+    await store.release();
+    expect([store.commits.length, delays.size]).toEqual([1, 1]);
+  });
+
+  it("does not wait after a call that is not patient", async () => {
+    const { store, endCall } = makeDelaying();
+    await endCall({ isPatient: false });
+    expect(store.commits).toHaveLength(1);
+  });
+
+  it("does not delay another write", async () => {
+    const { store, set, endCall } = makeDelaying();
+    await endCall();
+    set("b");
+    await endCall();
+    expect(store.commits).toHaveLength(1);
+  });
+
+  it("does not delay a runner that waits for the sync with a version mismatch", async () => {
+    const { store, set, endCall } = makeDelaying();
+    await endCall();
+    set("a", 99);
+    await turn();
+    expect(store.commits).toHaveLength(1);
+  });
+});
 
 describe("group commit", () => {
   it("takes all writes of a turn in one commit and answers none before it is durable", async () => {

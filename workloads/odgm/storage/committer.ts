@@ -1,6 +1,6 @@
 // Group commit: everything that is written in one turn of the event loop, and everything that comes
 // while a commit is on its way, goes to the store as one transaction. No result is reported before
-// its transaction is durable.
+// its transaction is durable. A batch may wait briefly for an announced write; see `expectWrite`.
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
 import type { CommitOptions, Store, StoreWrite, Timers } from "#workloads/core/grid/store/index.ts";
@@ -26,6 +26,12 @@ interface Batch {
   bytes: number;
   /** At least one write requested a sync. */
   sync: boolean;
+  /** Set by `expectWrite`, and reset by the next `add`. */
+  expectsWrite: boolean;
+  /** Set by a waiter that is not patient, or after {@link DELAY_MS_MAX}; never reset. */
+  isUrgent: boolean;
+  /** Cancels that timer. Set when the batch is first delayed. */
+  cancelDelay: (() => void) | undefined;
 }
 
 /** Numbers for the metrics of the program. */
@@ -33,10 +39,18 @@ export interface CommitObserver {
   committed(writes: number, milliseconds: number): void;
 }
 
-const PROCESS: Pick<Timers, "monotonicMs" | "soon"> = {
+type CommitTimers = Pick<Timers, "monotonicMs" | "soon" | "schedule">;
+
+const PROCESS: CommitTimers = {
   monotonicMs: systemClock.monotonicMs,
   soon: (run) => void setImmediate(run),
+  schedule: (ms, run) => {
+    const timer = setTimeout(run, ms);
+    return () => clearTimeout(timer);
+  },
 };
+/** How long a batch waits for announced writes, in all. */
+const DELAY_MS_MAX = 2;
 /** Write bytes not yet durable beyond which {@link Committer.isOverloaded}. */
 const PENDING_BYTES_MAX = 32 * 1024 * 1024;
 
@@ -45,7 +59,7 @@ export class Committer {
   readonly #store: Store;
   readonly #observer: CommitObserver;
   readonly #log: Logger;
-  readonly #timers: Pick<Timers, "monotonicMs" | "soon">;
+  readonly #timers: CommitTimers;
   #open = newBatch(1);
   #inflight: Batch | undefined;
   #scheduled = false;
@@ -57,7 +71,7 @@ export class Committer {
       readonly observer: CommitObserver;
       readonly log: Logger;
       /** Those of the process if not given. */
-      readonly timers?: Pick<Timers, "monotonicMs" | "soon">;
+      readonly timers?: CommitTimers;
     },
   ) {
     this.#store = store;
@@ -84,6 +98,7 @@ export class Committer {
   add(member: CommitMember, writes: readonly StoreWrite[], options: CommitOptions = {}): void {
     const batch = this.#open;
     if (options.sync !== false) batch.sync = true;
+    batch.expectsWrite = false;
     batch.members.add(member);
     for (const write of writes) {
       batch.writes.set(byteText(write.key), write);
@@ -92,16 +107,34 @@ export class Committer {
     this.#schedule();
   }
 
-  /** Calls back once everything added so far is durable; at once if it is. */
-  whenDurable(callback: () => void): void {
-    if (this.#open.members.size > 0) this.#open.waiters.push(callback);
-    else if (this.#inflight !== undefined) this.#inflight.waiters.push(callback);
+  /**
+   * Calls back once everything added so far is durable; at once if it is. A patient waiter lets the
+   * batch wait for an announced write.
+   */
+  whenDurable(callback: () => void, isPatient = false): void {
+    if (this.#open.members.size > 0) {
+      this.#open.waiters.push(callback);
+      if (!isPatient) this.#hurry();
+    } else if (this.#inflight !== undefined) this.#inflight.waiters.push(callback);
     else callback();
+  }
+
+  /**
+   * Announces another write, so that it can share the sync of the open batch. The batch waits
+   * for it while all of its waiters are patient, and no longer than {@link DELAY_MS_MAX}.
+   */
+  expectWrite(): void {
+    this.#open.expectsWrite = true;
   }
 
   /** Resolves once everything added so far is durable. */
   drain(): Promise<void> {
     return new Promise((resolve) => this.whenDurable(resolve));
+  }
+
+  #hurry(): void {
+    this.#open.isUrgent = true;
+    this.#schedule();
   }
 
   #schedule(): void {
@@ -110,12 +143,20 @@ export class Committer {
     this.#timers.soon(() => {
       this.#scheduled = false;
       // The end of the commit before may have begun the next one already.
-      if (this.#inflight === undefined) void this.#flush();
+      if (this.#inflight === undefined) this.#flushOrDelay();
     });
+  }
+
+  #flushOrDelay(): void {
+    const batch = this.#open;
+    if (batch.members.size === 0) return;
+    if (batch.isUrgent || !batch.expectsWrite) void this.#flush();
+    else batch.cancelDelay ??= this.#timers.schedule(DELAY_MS_MAX, () => this.#hurry());
   }
 
   async #flush(): Promise<void> {
     const batch = this.#open;
+    batch.cancelDelay?.();
     this.#open = newBatch(batch.number + 1);
     this.#inflight = batch;
     for (const member of batch.members) {
@@ -135,11 +176,21 @@ export class Committer {
     this.#observer.committed(batch.writes.size, this.#timers.monotonicMs() - startedAtMs);
     this.#inflight = undefined;
     for (const member of batch.members) member.batchDurable(batch.number);
-    if (this.#open.members.size > 0) void this.#flush();
+    this.#flushOrDelay();
     for (const waiter of batch.waiters) waiter();
   }
 }
 
 function newBatch(number: number): Batch {
-  return { number, writes: new Map(), members: new Set(), waiters: [], bytes: 0, sync: false };
+  return {
+    number,
+    writes: new Map(),
+    members: new Set(),
+    waiters: [],
+    bytes: 0,
+    sync: false,
+    expectsWrite: false,
+    isUrgent: false,
+    cancelDelay: undefined,
+  };
 }

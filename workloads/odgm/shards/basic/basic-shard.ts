@@ -214,7 +214,7 @@ export class BasicShard implements Shard, CommitMember {
     },
     has: (id) => this.#pending.has(id),
     view: (id) => (this.#pending.has(id) ? viewOf(this.partition, this.#newestState(id)) : this),
-    whenDurable: (done) => this.#committer.whenDurable(done),
+    whenDurable: (done) => this.#awaitWithNextWrite(done),
   };
 
   get mark(): SessionMark {
@@ -393,8 +393,13 @@ export class BasicShard implements Shard, CommitMember {
             object: view ? readMerged(this.#newestState(write.id), write.id) : undefined,
           };
     if (identity?.kind === "key") this.#remember(identity, outcome);
-    if (outcome.kind === "done") onAccepted?.();
-    this.#committer.whenDurable(() => done(outcome));
+    const isPatient = outcome.kind === "done" && onAccepted?.() === true;
+    this.#committer.whenDurable(() => done(outcome), isPatient);
+  }
+
+  #awaitWithNextWrite(done: () => void): void {
+    this.#committer.expectWrite();
+    this.#committer.whenDurable(done, true);
   }
 
   /** A key in Raft's form has no copy of the object, so its answer has the present state. */
