@@ -355,7 +355,7 @@ export class Member {
     for (const collection of this.#collections.values()) collection.close();
     await this.#grid?.classes.close();
     this.#open?.host.groups.close();
-    await this.#open?.host.committer.drain();
+    await this.#open?.host.committer.close();
     this.#open?.guard.close();
     await this.#options.dataDir.close();
   }

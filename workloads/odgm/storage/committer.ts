@@ -63,7 +63,8 @@ export class Committer {
   #open = newBatch(1);
   #inflight: Batch | undefined;
   #scheduled = false;
-  #failed = false;
+  /** After a failed commit or {@link close}, no batch is committed. */
+  #isStopped = false;
 
   constructor(
     store: Store,
@@ -132,13 +133,19 @@ export class Committer {
     return new Promise((resolve) => this.whenDurable(resolve));
   }
 
+  /** Drains, and commits nothing afterwards. Later writes are dropped and never acknowledged. */
+  async close(): Promise<void> {
+    await this.drain();
+    this.#isStopped = true;
+  }
+
   #hurry(): void {
     this.#open.isUrgent = true;
     this.#schedule();
   }
 
   #schedule(): void {
-    if (this.#scheduled || this.#inflight !== undefined || this.#failed) return;
+    if (this.#scheduled || this.#inflight !== undefined || this.#isStopped) return;
     this.#scheduled = true;
     this.#timers.soon(() => {
       this.#scheduled = false;
@@ -149,7 +156,7 @@ export class Committer {
 
   #flushOrDelay(): void {
     const batch = this.#open;
-    if (batch.members.size === 0) return;
+    if (batch.members.size === 0 || this.#isStopped) return;
     if (batch.isUrgent || !batch.expectsWrite) void this.#flush();
     else batch.cancelDelay ??= this.#timers.schedule(DELAY_MS_MAX, () => this.#hurry());
   }
@@ -169,7 +176,7 @@ export class Committer {
       await this.#store.commit([...batch.writes.values()], { sync: batch.sync });
     } catch (cause: unknown) {
       // The store has failed and its guard ends the process; no waiter is answered.
-      this.#failed = true;
+      this.#isStopped = true;
       this.#log.error("commit failed", { error: errorReasons(cause) });
       return;
     }

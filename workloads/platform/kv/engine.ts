@@ -254,11 +254,14 @@ export class LogEngine implements KvEngine {
     if (this.#broken === undefined) {
       await this.#maintenance.drained();
       await this.#restoring.drained();
-      // The last mark says that everything before it is durable.
-      await this.#barrier(NOTHING);
-      if (!this.#log.isMarked) await this.#barrier(NOTHING);
     }
+    // Set before the last frames: a commit queued behind them would write to a closed file.
     this.#isClosed = true;
+    if (this.#broken === undefined) {
+      // The last mark says that everything before it is durable.
+      await this.#closingFrame();
+      if (!this.#log.isMarked) await this.#closingFrame();
+    }
     await this.#log.close();
     await this.#parts.checkpoint.close();
   }
@@ -279,8 +282,20 @@ export class LogEngine implements KvEngine {
     this.#assertWell();
     assert(!this.#isClosed, "nothing is committed to a closed store");
     const all = expiryRecords(writes);
-    this.#queue.push({ writes: all, sync, applied, failed });
     if (this.#accepted !== undefined) note(this.#accepted, all);
+    this.#push({ writes: all, sync, applied, failed });
+  }
+
+  /** Syncs all accepted commits of a store that accepts no more. */
+  #closingFrame(): Promise<void> {
+    return new Promise((applied, failed) => {
+      this.#assertWell();
+      this.#push({ writes: [], sync: true, applied, failed });
+    });
+  }
+
+  #push(pending: Pending): void {
+    this.#queue.push(pending);
     if (this.#isRunning) return;
     this.#isRunning = true;
     void this.#run();
