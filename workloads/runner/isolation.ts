@@ -12,6 +12,8 @@ const GENERATED = [
   /globalThis\[(?:\/\* @__PURE__ \*\/ )?Symbol\.for\("oaas\.sdk"\)\]/,
   '__typeError("Function expected")',
 ];
+/** A bundle keeps its imports of the SDK, one for each of its files. */
+const SDK_IMPORT = /^import (?:(?:\{[\w$\s,]*\}|\* as [\w$]+) from )?"oaas";$/gm;
 const SOURCE_MAP = /^\/\/# sourceMappingURL=.*$/gm;
 
 /** The ways to other modules, to the network, to all globals, and to work after the call. */
@@ -27,6 +29,6 @@ const EXIT = new RegExp(
 
 /** Whether the module names none of the ways out of its process. */
 export function isIsolated(module: string): boolean {
-  const code = module.replace(SOURCE_MAP, "");
+  const code = module.replace(SOURCE_MAP, "").replace(SDK_IMPORT, "");
   return !EXIT.test(GENERATED.reduce<string>((rest, line) => rest.replace(line, ""), code));
 }
