@@ -3525,6 +3525,25 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
+                migrations:
+                  description: Set once code with migrations has served.
+                  type: object
+                  properties:
+                    current:
+                      description: In the code that serves.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    highest:
+                      description: In any version that has served. The class is not ready while `current` is lower.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                  required:
+                    - current
+                    - highest
                 nfr:
                   description: Measurements and what follows from them.
                   type: object

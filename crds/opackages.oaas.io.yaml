@@ -3560,6 +3560,12 @@ spec:
                             - name
                         maxItems: 256
                         x-kubernetes-list-type: atomic
+                      migrations:
+                        description: The highest number of migrations in a version of its code that has served.
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
                       name:
                         description: Its name.
                         type: string

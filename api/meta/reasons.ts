@@ -45,6 +45,7 @@ export const REASONS = {
   PodsRejected: "PodsRejected",
   ProgressDeadlineExceeded: "ProgressDeadlineExceeded",
   RunFailed: "RunFailed",
+  MigrationsRemoved: "MigrationsRemoved",
   RolledBack: "RolledBack",
   RollbackBlocked: "RollbackBlocked",
   // Data trouble.

@@ -105,3 +105,14 @@ export function mstProblemOf({
   const fix = "remove them, or deploy a new class with shardType Basic or Raft";
   return `Mst shards do not support ${used.join(", ")}: ${fix}`;
 }
+
+/** What is wrong with code that has fewer migrations than an earlier version, without a subject. */
+export function removedMigrationsText(current: number, highest: number): string {
+  const counts = `has ${current} of the ${highest} migrations that have already served`;
+  return `${counts}, so calls on migrated objects fail`;
+}
+
+/** The fix for {@link removedMigrationsText}. */
+export const RESTORE_MIGRATIONS =
+  "restore the list `static migrations` and only append to it: " +
+  "to undo a migration, append one that reverses it";

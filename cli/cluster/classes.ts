@@ -53,8 +53,8 @@ async function packageClass(
   if (built.kind === "refused") return built;
   const named = await nameClass(built.module, { folder, file: file.file, program });
   if (named.kind === "refused") return named;
-  const { name, methods } = named;
-  const cls = { ...file, name, methods };
+  const { name, methods, migrations } = named;
+  const cls = { ...file, name, methods, migrations };
   if (built.kind === "source") return { kind: "packaged", cls };
   const bundle = packBundle({ package: packageName, class: name }, built.module, methods);
   return { kind: "packaged", cls: { ...cls, bundle } };

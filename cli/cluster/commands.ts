@@ -80,7 +80,11 @@ export function addClusterCommands(program: Command, programOf: ProgramOf): void
     .option("--context <name>", "context of the kubeconfig")
     .option("-n, --namespace <name>", "namespace of the package")
     .option("--timeout <seconds>", "how long to wait until it is served", secondsOf, DEPLOY_SECONDS)
-    .option("--force", "take over fields of other programs, and remove their extra rules", false)
+    .option(
+      "--force",
+      "take over fields of other programs, remove their extra rules, and allow fewer migrations",
+      false,
+    )
     .option("--open", "allow removing the rules that the deployed package has", false)
     .option("--print", "print the package and its ConfigMaps instead of applying them")
     .action((options: DeployFlags) => deployFolder(options, programOf));

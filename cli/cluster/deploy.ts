@@ -13,7 +13,7 @@ import {
 import { stringify } from "yaml";
 
 import { ANNOTATIONS, LABELS, labelValue } from "#api/meta/index.ts";
-import type { OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
+import type { ClassStatus, OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
 import type { BundlePartConfigMap } from "#api/workload/bundle.ts";
 import type { CodeMethod } from "#api/workload/code.ts";
 import { CHECK_CONTAINER } from "#controllers/class-runtime/plan/reports.ts";
@@ -31,6 +31,7 @@ import type { Settings } from "../settings/parse.ts";
 import { applyParts, FIELD_MANAGER, placedParts, removeUnusedParts } from "./bundle-parts.ts";
 import { clusterProblem } from "./connection.ts";
 import { extraRules, managersOf, removalOf } from "./extra-rules.ts";
+import { refuseRemovedMigrations } from "./migrations.ts";
 
 const RESOURCE = { group: "oaas.io", version: "v1alpha1", plural: "opackages" } as const;
 const API_VERSION = `${RESOURCE.group}/${RESOURCE.version}`;
@@ -43,6 +44,8 @@ export interface PackagedClass {
   /** Sent instead of the source, for a class with imports. */
   readonly bundle?: PackedBundle;
   readonly methods: readonly CodeMethod[];
+  /** The length of its list of migrations. Default 0. */
+  readonly migrations?: number;
 }
 
 /** The part of an OPackage that is read here. */
@@ -50,6 +53,7 @@ export interface PackageObject extends KubernetesObject {
   readonly spec?: OPackageSpec;
   readonly status?: {
     readonly observedGeneration?: number;
+    readonly classes?: readonly ClassStatus[];
     readonly conditions?: readonly {
       readonly type: string;
       readonly status: string;
@@ -120,7 +124,10 @@ function partsOf(classes: readonly PackagedClass[]): readonly BundlePartConfigMa
 export interface DeployOptions {
   readonly classes: readonly PackagedClass[];
   readonly timeoutMs: number;
-  /** Takes over fields of other managers, and removes the rules that they have added. */
+  /**
+   * Takes over fields of other managers, removes the rules that they have added, and applies
+   * classes that would lose access to their objects.
+   */
   readonly force: boolean;
   /** The package may lose its rules. */
   readonly open: boolean;
@@ -209,6 +216,7 @@ async function applyPackage(
   const preview = await apply("All");
   refuseRuleChanges(document, { before, preview }, options);
   if (!force) refuseRenaming(before?.spec?.classes ?? [], preview.spec?.classes ?? []);
+  if (!force) refuseRemovedMigrations(before?.status?.classes ?? [], options.classes);
   for (const warning of removalWarnings(before, preview)) warn?.(warning);
   const parts = partsOf(options.classes);
   await applyParts(api, parts, before ?? document);

@@ -13,7 +13,12 @@ const NOWHERE = "127.0.0.1:1";
 
 /** The name, or what keeps the class from being served anywhere. */
 export type NamedClass =
-  | { readonly kind: "named"; readonly name: string; readonly methods: readonly CodeMethod[] }
+  | {
+      readonly kind: "named";
+      readonly name: string;
+      readonly methods: readonly CodeMethod[];
+      readonly migrations: number;
+    }
   | { readonly kind: "refused"; readonly problem: string };
 
 /** Loads the module of the class in `file` of the project in `folder`, as a pod would. */
@@ -41,7 +46,7 @@ export function nameClass(
       return started;
     }
     await started.process.stop();
-    const { name, methods } = started.process;
-    return { kind: "named", name: name.slice("none.".length), methods };
+    const { name, methods, migrations } = started.process;
+    return { kind: "named", name: name.slice("none.".length), methods, migrations };
   });
 }

@@ -65,6 +65,8 @@ export interface ClassProcess {
   /** Wire id "package.Class". */
   readonly name: string;
   readonly methods: readonly CodeMethod[];
+  /** The length of its list of migrations. */
+  readonly migrations: number;
   readonly url: string;
   /** Settled when the process has ended, with what it ended by. */
   readonly ended: Promise<string>;
@@ -135,6 +137,7 @@ function running(
   return {
     name: loaded.name,
     methods: loaded.methods,
+    migrations: loaded.migrations,
     url: `http://127.0.0.1:${port}`,
     ended,
     inspect: (inspectPort) => {

@@ -30,6 +30,7 @@ import { codeRevisionOf } from "./status/code-revision.ts";
 import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
 import { goalsStatus } from "./status/goals.ts";
 import { protectionStatus } from "./status/protection.ts";
+import { migrationCountsOf, withRemovedMigrations } from "./status/migrations.ts";
 import { asleepSummary, healthInSleep, sleepMessage } from "./status/sleep.ts";
 import { judgeWorkload } from "./status/workload.ts";
 import type { WorkloadHealth } from "./status/workload.ts";
@@ -59,7 +60,9 @@ export function computeStatus(
   plan: RuntimePlan,
   outcome: PassOutcome,
 ): ClassRuntimeStatusDraft {
-  const functions = plan.functions.map((fn) => judgeFunction(observed, fn));
+  const functions = plan.functions.map((fn) =>
+    withRemovedMigrations(judgeFunction(observed, fn), observed),
+  );
   const functionsReady = functionsCondition(plan, functions);
   const dataReady = dataCondition(plan, observed.collection);
   const goals = goalsStatus(observed, plan);
@@ -81,6 +84,7 @@ export function computeStatus(
       functions: functions.length === 0 ? undefined : functions.map((fn) => fn.status),
       methods: nonEmpty(plan.methods),
       codeRevision: codeRevisionOf(observed.runtime, observed.pods),
+      migrations: migrationCountsOf(observed),
       collection: collectionSummary(observed.collection),
       confirmedRules: rules?.confirmedRules,
       nfr: goals.nfr,

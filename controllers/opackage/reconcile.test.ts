@@ -63,7 +63,7 @@ function start() {
     freezeObjects: true,
   });
   manager.add(opackageController());
-  manager.add(classRuntimeController({ systemNamespace: "oaas-system" }));
+  manager.add(classRuntimeController({ systemNamespace: "oaas-system", runnerImage: "runner" }));
   manager.add(environmentController({ operatorVersion: "test" }));
   const stopping = new AbortController();
   const running = manager.run(stopping.signal);
@@ -409,6 +409,36 @@ describe("edits", () => {
 });
 
 describe("trouble below", () => {
+  it("code that lacks a migration stalls the package, which records the count", async () => {
+    const { server } = world;
+    const serve = async (migrations: number): Promise<OPackage | undefined> => {
+      const classes = [{ name: "Counter", code: { source: `version ${migrations}` } }];
+      server.userApply(OPACKAGE, packageWith({ classes, functions: [] }));
+      await world.settled();
+      const { metadata, spec } = deploymentOf(server, "Counter.code").spec?.template ?? {};
+      const pod = { metadata: { ...key("code-0"), labels: metadata?.labels ?? {} }, spec };
+      server.userApply(KINDS.Pod, { apiVersion: "v1", kind: "Pod", ...pod } as KubeObject);
+      const state = { terminated: { exitCode: 0, message: `methods f:::m${migrations}` } };
+      const status = {
+        conditions: [{ type: "Ready", status: "True" }],
+        initContainerStatuses: [{ name: "check", state }],
+      };
+      server.userPatch(KINDS.Pod, key("code-0"), { status }, "status", "kubelet");
+      await world.settled();
+      makeReady(server);
+      await world.settled();
+      return server.read(PACKAGES, key("quickstart"));
+    };
+    expect(conditionOf(await serve(2), "Ready")?.status).toBe("True");
+    const reverted = await serve(1);
+    const reason = "MigrationsRemoved";
+    const message = expect.stringMatching(/has 1 of the 2 migrations.*only append/);
+    expect(conditionOf(reverted, "Ready")).toMatchObject({ status: "False", reason, message });
+    expect(conditionOf(reverted, "Stalled")).toMatchObject({ reason });
+    expect(reverted?.status?.classes).toMatchObject([{ name: "Counter", migrations: 2 }]);
+    expect(conditionOf(await serve(2), "Ready")?.status).toBe("True");
+  });
+
   it("an image that cannot be pulled shows in function, runtime and package", async () => {
     world.server.userApply(OPACKAGE, packageWith({}));
     await world.settled();

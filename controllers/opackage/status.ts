@@ -27,6 +27,7 @@ import type { DeploymentPlan, RuntimeTarget } from "./plan/deployments.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
 import { dependentsOf } from "./plan/observed.ts";
 import { runtimeOrigins } from "./plan/field-origins.ts";
+import { servedMigrationsOf } from "./status/migrations.ts";
 import { protectionOf } from "./status/protection.ts";
 import { asRunning, stalledCondition } from "./status/running.ts";
 
@@ -79,7 +80,7 @@ export function computeStatus(
         outcome.kind === "applied"
           ? (observed.package.metadata.generation ?? 0)
           : observed.package.status?.acceptedGeneration,
-      classes: nonEmpty(plan.classes.map(classStatus)),
+      classes: nonEmpty(plan.classes.map((one) => classStatus(one, observed))),
       deployments: nonEmpty(deployments),
       classNames: columnText((observed.package.spec.classes ?? []).map(({ name }) => name)),
       deploymentConditions: columnText(deployments.flatMap(({ condition }) => condition ?? [])),
@@ -100,11 +101,15 @@ function columnText(values: readonly string[]): string | undefined {
   return nonEmpty([...new Set(values)])?.join(",");
 }
 
-function classStatus(resolution: PackagePlan["classes"][number]): ClassStatus {
+function classStatus(
+  resolution: PackagePlan["classes"][number],
+  { runtimes }: ObservedPackage,
+): ClassStatus {
   return present({
     name: resolution.member.name,
     inherited: nonEmpty(resolution.inherited),
     hash: resolution.hash,
+    migrations: servedMigrationsOf(runtimes, resolution.member),
   });
 }
 
@@ -281,6 +286,7 @@ const ofPods: ReadonlySet<string> = new Set([
   REASONS.ConfigError,
   REASONS.CrashLooping,
   REASONS.ImagePullFailed,
+  REASONS.MigrationsRemoved,
   REASONS.PodSecurityViolation,
   REASONS.PodsRejected,
   REASONS.ProgressDeadlineExceeded,

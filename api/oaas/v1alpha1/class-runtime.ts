@@ -233,6 +233,8 @@ export interface ClassRuntimeStatus extends StatusBase {
    * @maxLength 128
    */
   readonly codeRevision?: string;
+  /** Set once code with migrations has served. */
+  readonly migrations?: MigrationCounts;
   /**
    * Digest of the rules that every gateway has confirmed. Unset until then.
    *
@@ -243,6 +245,14 @@ export interface ClassRuntimeStatus extends StatusBase {
   readonly collection?: CollectionSummary;
   /** Measurements and what follows from them. */
   readonly nfr?: NfrStatus;
+}
+
+/** Lengths of the class's list of migrations. */
+export interface MigrationCounts {
+  /** In the code that serves. */
+  readonly current: Int32;
+  /** In any version that has served. The class is not ready while `current` is lower. */
+  readonly highest: Int32;
 }
 
 /** A method of the class's code. */

@@ -423,6 +423,8 @@ export interface ClassStatus {
    * @maxLength 64
    */
   readonly hash?: string;
+  /** The highest number of migrations in a version of its code that has served. */
+  readonly migrations?: Int32;
 }
 
 /** A member that a class inherits. */

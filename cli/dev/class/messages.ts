@@ -5,7 +5,12 @@ import type { CodeMethod } from "#api/workload/code.ts";
 export type ClassReport =
   /** The author's code is loaded from now on. */
   | { readonly kind: "loading" }
-  | { readonly kind: "loaded"; readonly name: string; readonly methods: readonly CodeMethod[] }
+  | {
+      readonly kind: "loaded";
+      readonly name: string;
+      readonly methods: readonly CodeMethod[];
+      readonly migrations: number;
+    }
   | { readonly kind: "refused"; readonly problem: string };
 
 /** To the process of a class. */

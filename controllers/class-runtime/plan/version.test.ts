@@ -282,6 +282,22 @@ describe("a version with a new migration", () => {
     expect(world.stalled).toMatchObject(blocked("CrashLooping"));
   });
 
+  it("is missed once it is reverted, until an edit restores it", () => {
+    const world = next("v2+2", "v1+1", undefined).over(600, undefined);
+    const message = expect.stringMatching(/has 1 of the 2 migrations.*only append/);
+    expect(world.stalled).toMatchObject({ reason: "MigrationsRemoved", message });
+    expect(world.status).toMatchObject({ ready: false, condition: "Running" });
+    world.source = "v3+2";
+    expect(world.edit({ image: "unused" }, undefined).stalled).toBeUndefined();
+    expect(world.over(60, undefined).status?.ready).toBe(true);
+  });
+
+  it("can be reverted if its pods were never ready", () => {
+    const world = next("v1", "v2+1", undefined, true).over(120, undefined);
+    world.source = "v1";
+    expect(world.edit({ image: "unused" }, undefined).over(60, undefined).status?.ready).toBe(true);
+  });
+
   it("is rolled back like any other if the version before has that migration", () => {
     expect(next("v1+1", "v2+1", good).over(150, good).over(30, failing).images).toBe("v1+1 v1+1");
     expect(next("v1+1", "v2+1", undefined, true).over(60, undefined).images).toBe("v1+1 v1+1");

@@ -17,6 +17,7 @@ import { Inputs } from "#cli/bundle/inputs.ts";
 import type { PackedBundle } from "#cli/bundle/parts.ts";
 import { packBundle } from "#cli/bundle/parts.ts";
 import { findClasses } from "#cli/class-files.ts";
+import { packagedClasses } from "#cli/cluster/classes.ts";
 import type { PackageObject } from "#cli/cluster/deploy.ts";
 import { initClass } from "#cli/init.ts";
 
@@ -179,6 +180,14 @@ it("imported files are not classes, unless they have or inherit methods", async 
   });
   const { files, warnings } = await findClasses(folder);
   expect([files.map(({ file }) => file), warnings]).toEqual([["order.ts", "src/rush.ts"], []]);
+});
+
+it("deploy knows the number of migrations of a class", async () => {
+  const source = ORDER.replace("@method", "static migrations = [(a) => a, (b) => b];\n@method");
+  await writeFiles(folder, { ...MONEY, "order.ts": source });
+  const program = join(ROOT, "cli/dev/class/main.ts");
+  const classes = await packagedClasses({ folder, packageName: "shop" }, program, () => undefined);
+  expect(classes).toMatchObject([{ name: "Order", migrations: 2 }]);
 });
 
 describe("the runner's check", () => {

@@ -22,7 +22,7 @@ const RESOURCES = [
   { name: "opackages", kind: "OPackage", namespaced: true },
   { name: "configmaps", kind: "ConfigMap", namespaced: true },
 ];
-const PLAIN = { name: "Cart", source: "class", methods: [] };
+const PLAIN = { name: "Cart", source: "class", methods: [], migrations: 0 };
 
 const config = new KubeConfig();
 let stored: Map<string, KubernetesObject>;
@@ -87,10 +87,11 @@ async function run(
   classes: readonly PackagedClass[],
   rules?: ProjectRules,
   name = "shop",
+  force = false,
 ): Promise<void> {
   events = [];
   const tell = (line: string): void => void events.push(line);
-  const options = { classes, timeoutMs: 60_000, force: false, open: false, tell, warn: tell };
+  const options = { classes, timeoutMs: 60_000, force, open: false, tell, warn: tell };
   await deploy(config, packageOf(name, "prod", classes, rules), options);
 }
 
@@ -134,6 +135,26 @@ it("does not replace a class whose objects are stored under a generated name", a
   await run([{ ...PLAIN, name: "_Cart" }]);
   await expect(run([PLAIN])).rejects.toThrow("class _Cart would be removed");
   expect(events).toEqual([]);
+});
+
+it("refuses fewer migrations than have served, unless it is forced", async () => {
+  const runAfterTwo = (migrations: number, force = false): Promise<void> => {
+    const status = {
+      classes: [
+        { name: "Cart", migrations: 2 },
+        { name: "Order", migrations: 9 },
+      ],
+    };
+    const live = { ...packageOf("shop", "prod", [PLAIN], undefined), status };
+    stored.set("shop", live);
+    return run([{ ...bundled("Cart", 10), migrations }], undefined, "shop", force);
+  };
+  await expect(runAfterTwo(1)).rejects.toThrow("class Cart has 1 of the 2 migrations");
+  expect(events).toEqual([]);
+  await runAfterTwo(1, true);
+  expect(events).toContain("apply opackages");
+  await runAfterTwo(2);
+  expect(events).toContain("apply opackages");
 });
 
 it("a refused package changes no part", async () => {
