@@ -87,13 +87,23 @@ export class CounterBed {
     this.#client = createGrpcClient(OprcFunction, { address: this.#member.at("grpc") });
   }
 
-  /** Starts the members; by default one, with a Basic partition. */
-  static async start(program: MemberProgram, shape?: Partial<BedShape>): Promise<CounterBed> {
+  /** Starts the members; by default one, with a Basic partition. `durable` names more methods. */
+  static async start(
+    program: MemberProgram,
+    shape?: Partial<BedShape>,
+    durable: readonly string[] = [],
+  ): Promise<CounterBed> {
     const port = await freePort();
     const url = `http://127.0.0.1:${port}`;
     const writers = WRITERS.map((name) => ({ name, url, concurrency: "Exclusive" }));
     const readers = ["read", "note"].map((name) => ({ name, url, immutable: true }));
-    const functions = [...writers, ...readers];
+    const durables = durable.map((name) => ({
+      name,
+      url,
+      concurrency: "Exclusive",
+      durable: true,
+    }));
+    const functions = [...writers, ...readers, ...durables];
     const basic = { shardType: "Basic", members: 1, partitions: 1, functions } as const;
     return new CounterBed(await BackupBed.start({ ...basic, ...shape }, program), port);
   }
