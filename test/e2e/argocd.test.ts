@@ -1,5 +1,7 @@
 // A real Argo CD installs a release and a package from a Git repository by the commands of the guide,
-// reverts drift, prunes by policy, and shows a broken version as Degraded until the next commit.
+// reverts drift, prunes by policy, deploys a bundle, and shows a broken version as Degraded until
+// the next commit.
+import { randomUUID } from "node:crypto";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -18,6 +20,15 @@ import { openGuide } from "./support/runbook.ts";
 const MINUTES_5 = 300_000;
 const PACKAGE = "packages/quickstart.yaml";
 const SYSTEM = "release/kustomize/argocd/system";
+const OAAS = join(import.meta.dirname, "../../bin/oaas.mjs");
+const IMPORTING_CLASS = `import { method, OaaSObject } from "oaas";
+import { step } from "./step.ts";
+
+export default class Box extends OaaSObject {
+  total = 0;
+  @method() add() { return (this.total += step); }
+}
+`;
 const WELL = { sync: "Synced", health: "Healthy" };
 
 /** The part of an Application's status that the test reads. */
@@ -25,7 +36,7 @@ interface Status {
   readonly sync?: { readonly status: string; readonly revision?: string };
   readonly health?: { readonly status: string };
   readonly resources?: readonly {
-    readonly kind: string;
+    readonly name: string;
     readonly requiresPruning?: boolean;
     readonly health?: { readonly message?: string };
   }[];
@@ -147,6 +158,31 @@ it("shows a broken version as Degraded while the old one answers; the next commi
   });
 });
 
+it("deploys a class with an import, and its next version, from the printed manifests", async () => {
+  const cwd = join(world.folder, "project");
+  await mkdir(cwd);
+  await writeFile(join(cwd, "package.json"), '{"name": "bundled", "type": "module"}');
+  await writeFile(join(cwd, "box.ts"), IMPORTING_CLASS);
+  const settings = { spec: { classes: [{ name: "Box", storage: { size: "128Mi" } }] } };
+  await writeFile(join(cwd, "oaas.yaml"), JSON.stringify(settings));
+  const gateway = await world.gateway();
+  const add = async (id: string) => (await gateway.invokeOn("bundled.Box", id, "add", "null")).text;
+  await orLogs(world.cluster, async () => {
+    for (const step of [1, 10]) {
+      await writeFile(join(cwd, "step.ts"), `export const step = ${step};\n`);
+      const print = [process.execPath, OAAS, "deploy", "--print"];
+      const { stdout } = await check(hostRunner, print, { cwd });
+      expect(stdout).toContain("kind: ConfigMap");
+      await writeFile(join(world.folder, "packages", "bundled.yaml"), stdout);
+      await commit(`steps of ${step}`);
+      await shows("oaas-packages", WELL);
+      await eventually(`the code with steps of ${step}`, MINUTES_5, async () =>
+        (await add(randomUUID())) === String(step) ? true : undefined,
+      );
+    }
+  });
+});
+
 it("prunes an object of the system that leaves the repository, and never a package", async () => {
   await orLogs(world.cluster, async () => {
     const system = argo.in("oaas-system");
@@ -167,7 +203,7 @@ it("prunes an object of the system that leaves the repository, and never a packa
       argo.in("default").get("configmap", "extra"),
     );
     const { resources } = await shows("oaas-packages", { sync: "OutOfSync", health: "Healthy" });
-    expect(resources?.find(({ kind }) => kind === "OPackage")?.requiresPruning).toBe(true);
+    expect(resources?.find(({ name }) => name === "quickstart")?.requiresPruning).toBe(true);
     expect(await world.count(1)).toEqual({ status: 200, count: 7 });
   });
 });

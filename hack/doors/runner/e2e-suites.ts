@@ -47,9 +47,9 @@ const GUARDING_DATA: readonly E2eSuite[] = [
     about: ["config/operators", "docs/guides/upgrade.md"],
     cluster: "own",
   },
-  { name: "growth", minutes: 4, about: ["workloads/odgm/convert", "controllers/odgm-collection"] },
+  { name: "growth", minutes: 1, about: ["workloads/odgm/convert", "controllers/odgm-collection"] },
   { name: "grid", minutes: 7, about: GRID },
-  { name: "shared-pods", minutes: 5, about: [...GRID, "controllers/opackage"] },
+  { name: "shared-pods", minutes: 1, about: [...GRID, "controllers/opackage"] },
   { name: "claim", minutes: 6, about: [...CLAIMS, "docs/guides/volumes.md"] },
   { name: "disaster", minutes: 4, about: BACKUPS },
   { name: "restore", minutes: 2, about: BACKUPS, cluster: "own" },
@@ -59,10 +59,10 @@ const GUARDING_DATA: readonly E2eSuite[] = [
 ];
 
 const OTHERS: readonly E2eSuite[] = [
-  { name: "identity", minutes: 4, about: [GATEWAY, "workloads/odgm/serve", ...CLASSES] },
+  { name: "identity", minutes: 2, about: [GATEWAY, "workloads/odgm/serve", ...CLASSES] },
   {
     name: "applications",
-    minutes: 8,
+    minutes: 2.5,
     about: ["examples/shop", "examples/chat", "workloads/sdk/client", ...CLASSES, ...GRID],
   },
   { name: "class-suite", minutes: 1, about: CLASSES },
@@ -74,7 +74,7 @@ const OTHERS: readonly E2eSuite[] = [
   { name: "scale-to-zero", minutes: 3, about: ["operators/oaas/zero", GATEWAY] },
   { name: "goals", minutes: 5, about: ["operators/oaas/goals", "controllers/class-runtime"] },
   { name: "release", minutes: 2, about: ["hack/release", "hack/images/push"], cluster: "own" },
-  { name: "argocd", minutes: 5, about: ["config/argocd", "docs/guides/argocd.md"], cluster: "own" },
+  { name: "argocd", minutes: 6, about: ["config/argocd", "docs/guides/argocd.md"], cluster: "own" },
   { name: "stock-kernel", minutes: 10, about: [DRIVER], cluster: "none" },
 ];
 

@@ -73,12 +73,17 @@ export class ReleaseCluster {
     return (await this.cluster.kubectl(args, { timeoutMs: 310_000 })).stdout;
   }
 
-  /** Waits until the gateway serves the quickstart, and then counts once. */
-  async count(amount: number): Promise<unknown> {
+  /** A client of the gateway's Service, which must exist. */
+  async gateway(): Promise<GatewayClient> {
     const address = await this.kubectl(
       ...["get", "service", "gateway", SYSTEM, "-o", "jsonpath={.spec.clusterIP}"],
     );
-    const gateway = new GatewayClient(`http://${address}`);
+    return new GatewayClient(`http://${address}`);
+  }
+
+  /** Waits until the gateway serves the quickstart, and then counts once. */
+  async count(amount: number): Promise<unknown> {
+    const gateway = await this.gateway();
     const cls = "quickstart.Counter";
     await eventually("an echo", 120_000, async () => {
       const path = `/api/class/${cls}/0/invokes/echo`;
