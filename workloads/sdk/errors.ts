@@ -72,6 +72,19 @@ export function stateAway(cause: ObjectError): GrpcFailure {
   return notNow(`${STATE_AWAY_MESSAGE}: ${cause.message}`, cause);
 }
 
+/** A full disk has refused the write of a method's own object. The call ends with this failure. */
+export class StorageFull extends GrpcFailure {
+  constructor(cause: ObjectError) {
+    super(GrpcCode.resourceExhausted, FULL, cause.message, { cause });
+  }
+}
+
+/** Throws the failure of a method's commit, as {@link StorageFull} if the disk is full. */
+export function throwCommitFailure(cause: unknown): never {
+  if (!(cause instanceof ObjectError && cause.cause instanceof GrpcFailure)) throw cause;
+  throw cause.cause.code === FULL ? new StorageFull(cause) : cause;
+}
+
 /** Refuses a call that another version of the class or of its data pods will take. */
 export function needsRollout(reason: string): GrpcFailure {
   return notNow(`${OTHER_VERSION_MESSAGE}: ${reason}`);
@@ -83,6 +96,7 @@ export function notNow(message: string, cause?: unknown): GrpcFailure {
 }
 
 const AWAY: Reason = "FUNCTION_UNAVAILABLE";
+const FULL: Reason = "STORAGE_FULL";
 
 /**
  * Whether a call was refused because an older one holds its object. A function that holds an object

@@ -37,7 +37,7 @@ import {
 import type { Admit, ClassTrust } from "./admission.ts";
 import { Admission } from "./admission.ts";
 import type { Caller } from "./caller.ts";
-import { FunctionError, isUndecided, needsRollout } from "./errors.ts";
+import { FunctionError, isUndecided, needsRollout, StorageFull } from "./errors.ts";
 import { Carried } from "./carried.ts";
 import { runFor } from "./call-context.ts";
 import type { FunctionResponse } from "./wire.ts";
@@ -172,7 +172,10 @@ async function invoke(
     };
   } catch (cause: unknown) {
     if (isUndecided(cause)) throw cause;
-    return failed(call, cause, log);
+    // This logs the failure, also for a full disk.
+    const response = failed(call, cause, log);
+    if (cause instanceof StorageFull) throw cause;
+    return response;
   }
 }
 

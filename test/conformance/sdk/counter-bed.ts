@@ -72,6 +72,8 @@ export class CounterBed {
   readonly members: BackupBed;
   /** The payloads of the calls that have reached the mock. */
   readonly heard: string[] = [];
+  /** The reason of each call that has ended as "failed". */
+  readonly reasons: string[] = [];
   /** The mock answers when this has ended. */
   onHear: () => Promise<void> = () => Promise.resolve();
   readonly #port: number;
@@ -149,8 +151,9 @@ export class CounterBed {
       const text = Buffer.from(answer.payload ?? []).toString();
       return answer.status === ResponseStatus.OKAY ? text : `status ${answer.status}: ${text}`;
     } catch (cause: unknown) {
-      if (cause instanceof GrpcFailure) return "failed";
-      throw cause;
+      if (!(cause instanceof GrpcFailure)) throw cause;
+      this.reasons.push(cause.code);
+      return "failed";
     }
   }
 

@@ -12,6 +12,7 @@ import { startRecording } from "#test/support/power/index.ts";
 import { sourcesAt } from "#test/support/release-at.ts";
 import { RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
+import { CARRIED_BYTES_MAX } from "#workloads/core/grid/store/index.ts";
 
 import { DataClient } from "../odgm/data-client.ts";
 import type { Shape } from "../odgm/expansion.ts";
@@ -166,20 +167,28 @@ it("triggers fire once for each call, after the sync", async () => {
   expect([early, bed.logged("ran note").length]).toEqual([[], 3]);
 });
 
-it("a write that a full disk refuses is seen by no later call", async () => {
+it("a write that a full disk refuses ends as STORAGE_FULL and is seen by no later call", async () => {
   const env = { ODGM_STORAGE_CAPACITY_BYTES: String(4 * 1024 * 1024), ODGM_STORAGE_LIMIT: "0.85" };
   bed = await CounterBed.start({ env });
   await bed.serve(counterSource());
   await bed.ready();
+  // The runner writes an object of this size itself.
+  const large = String(CARRIED_BYTES_MAX + 1);
+  expect(await bed.call("large", "fill", large)).toBe(large);
+  bed.reasons.length = 0;
   const answers: string[] = [];
   const fillUp = async (): Promise<boolean> => {
     const id = `o${answers.length}`;
     const calls = [1, 2, 3].map(() => bed.call(id, "fill", "30000"));
     const ends = await Promise.all(calls);
     answers.push(String(30_000 * ends.filter((end) => /^\d+$/.test(end)).length));
-    return ends.every((end) => /^status 3: the disk of this partition is full/.test(end));
+    return ends.every((end) => !/^\d+$/.test(end));
   };
   await waitUntil(fillUp, { what: "a full disk", ...PATIENT });
+  expect([...new Set(bed.reasons.splice(0))]).toEqual(["STORAGE_FULL"]);
+  await bed.call("large", "fill", "1");
+  expect(bed.reasons).toEqual(["STORAGE_FULL"]);
+  await bed.logs("the disk of this partition is full");
   const stored = await Promise.all(answers.map((_, at) => bed.members.data.get(`o${at}`)));
   const lengths = stored.map((object) => String((object?.["text"] ?? '""').length - 2));
   expect(lengths).toEqual(answers);

@@ -193,7 +193,7 @@ export class RunnerCallAttempt {
       this.#end(refuse("FUNCTION_UNAVAILABLE", text, { cause: failure }), true);
     } else {
       this.#report(`${failure.code}: ${failure.message}`);
-      this.#end(systemError(failure.message), true);
+      this.#end(failure.code === "STORAGE_FULL" ? failure : systemError(failure.message), true);
     }
   }
 

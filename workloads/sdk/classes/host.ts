@@ -4,7 +4,13 @@ import { WATCH_OPTION } from "#api/workload/watch.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import type { Carried } from "../carried.ts";
-import { FunctionError, needsRollout, ObjectError, stateAway } from "../errors.ts";
+import {
+  FunctionError,
+  needsRollout,
+  ObjectError,
+  stateAway,
+  throwCommitFailure,
+} from "../errors.ts";
 import type { Answer, FunctionHandler, FunctionHandlers } from "../serve.ts";
 import type { Alarms } from "./alarms.ts";
 import { ALARM_OPTION } from "./alarms.ts";
@@ -163,7 +169,7 @@ async function callOnObject(
   // A result that cannot be sent fails the call before anything is written.
   const answer = answerOf(what, result);
   if (options.readonly === true) assertUnchanged(name, changes?.changed ?? [], own.later);
-  else await store(what, own, { state, changes, trace });
+  else await store(what, own, { state, changes, trace }).catch(throwCommitFailure);
   return answer;
 }
 
