@@ -35,8 +35,10 @@ export async function readManifest(
 ): Promise<Readonly<Record<string, unknown>> | undefined> {
   const path = join(folder, "package.json");
   try {
+    // npm accepts the byte order mark that some editors on Windows write.
+    const text = (await readFile(path, "utf8")).replace(/^\uFEFF/, "");
     // JSON without a type; every field is checked where it is used.
-    return JSON.parse(await readFile(path, "utf8")) as Readonly<Record<string, unknown>>;
+    return JSON.parse(text) as Readonly<Record<string, unknown>>;
   } catch (cause: unknown) {
     if ((cause as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw new Problem(`${path}: ${errorMessage(cause)}`, "correct the file", { cause });

@@ -9,6 +9,10 @@ export const LATER_MS_MAX = 315_360_000_000;
  * Raft log, which has at most 1 MiB.
  */
 export const EFFECT_BYTES_MAX = 448 * 1024;
+/** The message for a call that exceeds it. */
+export const EFFECT_TOO_LARGE =
+  `one call writes at most ${EFFECT_BYTES_MAX} bytes to its object, and a changed field is ` +
+  "written whole: keep a large collection in a Table, or spread the rows over several calls";
 
 /** A queued call whose name starts with this is an alarm: it runs as its class. */
 export const ALARM_NAME_PREFIX = "alarm ";

@@ -46,6 +46,8 @@ export interface GatewayRequest {
 
 /** An answer, whatever its status. */
 export interface GatewayAnswer {
+  /** The class that the request has named. */
+  readonly cls: string | undefined;
   readonly status: number;
   readonly text: string;
   /** Seconds, from the header Retry-After. */
@@ -58,6 +60,7 @@ export interface GatewayAnswer {
 
 /** An answer with a status of 300 or more. */
 export interface Refusal {
+  readonly cls?: string | undefined;
   readonly status: number;
   readonly code: string;
   readonly message: string;
@@ -164,6 +167,7 @@ export class GatewayClient {
 
   async #sendWithRetries(request: GatewayRequest): Promise<GatewayAnswer> {
     const { path, isRepeatable, isInvocation = false } = request;
+    const cls = /\/class\/([^/?]+)/.exec(path)?.[1];
     const headers = {
       accept: "application/json",
       ...(request.body === undefined ? {} : { "content-type": "text/plain;charset=UTF-8" }),
@@ -182,7 +186,8 @@ export class GatewayClient {
         const isUnauthenticated =
           status === UNAUTHENTICATED && !mayHaveRun && faultOf(text).code === "UNAUTHENTICATED";
         const { "retry-after": retryAfter, location } = response.headers;
-        if (isLast || isFinal) return { status, text, retryAfter, location, isUnauthenticated };
+        if (isLast || isFinal)
+          return { cls, status, text, retryAfter, location, isUnauthenticated };
       } catch (cause: unknown) {
         if (isLast) throw unreachable(this.url, cause);
       }
@@ -251,7 +256,7 @@ function faultOf(text: string): { readonly code: string; readonly message: strin
   }
 }
 
-function adviceOn({ status, code, retryAfter = "1" }: Refusal): string {
+function adviceOn({ status, code, retryAfter = "1", cls = "CLASS" }: Refusal): string {
   if (code === "UNAUTHENTICATED") {
     return `send a valid token or API key with --token-file or ${TOKEN_ENV}`;
   }
@@ -266,11 +271,11 @@ function adviceOn({ status, code, retryAfter = "1" }: Refusal): string {
     return `${check}; choose a namespace with -n`;
   }
   if (code === "NO_FUNCTION") return "only methods with @method() can be called";
-  if (code === "NO_OBJECT") return `list the objects: ${command("object list CLASS")}`;
+  if (code === "NO_OBJECT") return `list the objects: ${command(`object list ${cls}`)}`;
   if (status < 400) return "the address redirects; name the final one with --gateway";
   if (status === 422) return "the method refused the call; nothing was changed";
   if (status === TIMED_OUT)
     return "the request may still take effect; read the object before you retry";
-  if (status >= 500) return `read the log of the class: ${command("logs CLASS")}`;
+  if (status >= 500) return `read the log of the class: ${command(`logs ${cls}`)}`;
   return "correct the request and send it again";
 }

@@ -49,7 +49,9 @@ export async function printWatch(
     });
   } catch (cause: unknown) {
     if (!(cause instanceof CallError)) throw cause;
-    throw cause.status === 0 ? unreachable(url, cause.cause) : refusalOf(cause);
+    const { status, code, message } = cause;
+    if (status === 0) throw unreachable(url, cause.cause);
+    throw refusalOf({ status, code, message, cls: request.name.cls });
   }
 }
 

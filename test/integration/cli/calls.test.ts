@@ -64,6 +64,16 @@ it("follows a 202 to the result, through a failover and an expired token", async
   );
 }, 60_000);
 
+it.each([
+  [500, "broken", "logs shop.Cart"],
+  [404, '{"error":{"code":"NO_OBJECT","message":"none"}}', "object list shop.Cart"],
+])("the advice on status %d names the class", async (status, text, want) => {
+  const { client } = await gateway([status, text]);
+  await expect(client.invoke(ANNA, "pay", "{}")).rejects.toMatchObject({
+    advice: expect.stringContaining(want),
+  });
+});
+
 it("a durable call that ends with an error is an error", async () => {
   const { client } = await gateway([202, "{}"], [422, "declined"]);
   await expect(client.invoke(ANNA, "pay", "{}")).rejects.toThrow("declined");

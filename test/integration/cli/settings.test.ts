@@ -7,6 +7,7 @@ import { afterEach, beforeEach, expect, it } from "@jest/globals";
 
 import { packageOf, packageText } from "#cli/cluster/deploy.ts";
 import { initClass } from "#cli/init.ts";
+import { openProject } from "#cli/project.ts";
 import { gridWarnings, readSettings, SETTINGS_FILE } from "#cli/settings/file.ts";
 
 import { makeFolder, writeFiles } from "./project-folder.ts";
@@ -30,6 +31,11 @@ it("a further class joins the grid, and the file keeps its comments and line end
     `${text.slice(1)}    - name: wish-list\r\n      class: Wish_List\r\n      grid: main\r\n`,
   );
 }, 60_000);
+
+it("package.json may begin with a byte order mark", async () => {
+  await writeFiles(folder, { "package.json": '\uFEFF{ "name": "stall" }' });
+  expect((await openProject(folder)).packageName).toBe("stall");
+});
 
 it("a project without the file keeps separate data pods", async () => {
   await rm(join(folder, SETTINGS_FILE));

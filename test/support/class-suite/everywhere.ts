@@ -178,7 +178,7 @@ function describeMistakes(place: Place): void {
     ["sendTo", { ref: "suite.Porbe/0/a", name: "keep" }, /send of keep on suite.Porbe\/0\/a: /],
     ["hang", undefined, /hang took longer than 100 ms/],
     ["flood", 257, /one write queues at most 256 calls/],
-    ["keep", "x".repeat(500_000), /one call writes at most 458752 bytes/],
+    ["keep", "x".repeat(500_000), /one call writes at most 458752 bytes.*in a Table/],
   ])("%s fails and writes nothing (%#)", async (method, argument, message) => {
     await expect(object("wrong").invoke(method, argument)).rejects.toThrow(message);
     expect(await object("wrong").getAll()).toEqual({});

@@ -1,6 +1,6 @@
 // The stored objects of a TestWorld. As in odgm, a write and a read without rows cost the same
 // however many rows the object has.
-import { EFFECT_BYTES_MAX, LATER_MAX } from "#api/workload/write-limits.ts";
+import { EFFECT_BYTES_MAX, EFFECT_TOO_LARGE, LATER_MAX } from "#api/workload/write-limits.ts";
 import { compareText } from "#workloads/core/grid/store/index.ts";
 
 import { ObjectError } from "../errors.ts";
@@ -132,6 +132,5 @@ function assertWithinLimits(batch: Batch): void {
     throw new ObjectError("INVALID_ARGUMENT", `one write queues at most ${LATER_MAX} calls`, {});
   }
   if (batch.expectedVersion === undefined || batchBytes(batch) <= EFFECT_BYTES_MAX) return;
-  const message = `one call writes at most ${EFFECT_BYTES_MAX} bytes to its object`;
-  throw new ObjectError("INVALID_ARGUMENT", message, {});
+  throw new ObjectError("INVALID_ARGUMENT", EFFECT_TOO_LARGE, {});
 }

@@ -1,4 +1,4 @@
-import { EFFECT_BYTES_MAX } from "#api/workload/write-limits.ts";
+import { EFFECT_BYTES_MAX, EFFECT_TOO_LARGE } from "#api/workload/write-limits.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
 import type { RequestIdentity } from "#workloads/core/grid/raft/index.ts";
@@ -106,8 +106,7 @@ export class StagedCall implements ObjectView {
   #write(write: ObjectWrite, view: boolean): WriteOutcome {
     const bytes = estimateBytes(write);
     if (this.#bytes + bytes > EFFECT_BYTES_MAX) {
-      const text = `one call writes at most ${EFFECT_BYTES_MAX} bytes to its object`;
-      return { kind: "refused", failure: refuse("INVALID_REQUEST", text) };
+      return { kind: "refused", failure: refuse("INVALID_REQUEST", EFFECT_TOO_LARGE) };
     }
     const plan = planWrite(objectReader(this.#layer), write, this.#source.nowMs);
     if (plan.kind !== "planned") return plan;
