@@ -417,7 +417,7 @@ describe("trouble below", () => {
       await world.settled();
       const { metadata, spec } = deploymentOf(server, "Counter.code").spec?.template ?? {};
       const pod = { metadata: { ...key("code-0"), labels: metadata?.labels ?? {} }, spec };
-      server.userApply(KINDS.Pod, { apiVersion: "v1", kind: "Pod", ...pod } as KubeObject);
+      server.userApply(KINDS.Pod, { apiVersion: "v1", kind: "Pod", ...pod });
       const state = { terminated: { exitCode: 0, message: `methods f:::m${migrations}` } };
       const status = {
         conditions: [{ type: "Ready", status: "True" }],
