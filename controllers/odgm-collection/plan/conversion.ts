@@ -44,7 +44,7 @@ export function hasBegunConversion({ shardType, partitions }: CollectionSpec): b
 export const CONVERT_TO_RAFT = "oaas.io/convert-to-raft";
 
 /**
- * Refuses a conversion that nobody has asked for. A collection that was created as Raft over
+ * Refuses a conversion that no edit has requested. A collection that was created as Raft over
  * retained Basic volumes may say Raft only because its class is Strong, and a conversion cannot be
  * undone. A collection that has created the Basic data, or adopted it as Basic, has been edited.
  */

@@ -93,14 +93,14 @@ export class OaaSObject {
    * With the compiler option noUncheckedIndexedAccess or noPropertyAccessFromIndexSignature, put
    * `declare step: Step;` into the class.
    */
-  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- see the note on `caller`
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- subclasses may redeclare it
   readonly [name: Key<"step">]: [this] extends [unknown] ? any : Step;
 
   /**
    * `this.callId`: the id of the running call, which is the same in every attempt. A subclass may
    * have its own `callId`, as with `caller`.
    */
-  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- see the note on `caller`
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- subclasses may redeclare it
   readonly [name: Key<"callId">]: [this] extends [unknown] ? any : string;
 
   static {

@@ -1,5 +1,5 @@
 // How long a partition keeps the result of a call. A call that is repeated after that runs again,
-// so the result must outlive the retries of whoever made the call.
+// so the result must outlive the caller's retries.
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import { DURABLE_RETRY_MS, parseRetrier, RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 
