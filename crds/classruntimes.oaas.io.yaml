@@ -802,8 +802,8 @@ spec:
                                 type: object
                                 properties:
                                   concurrency:
-                                    description: "Calls at the same time per pod that are wanted. Not served yet: setting it stalls the
-                                      object with reason Unsupported."
+                                    description: Calls in flight per pod at which pods are added, up to max (default 10). Excludes
+                                      targetCpuUtilization.
                                     type: integer
                                     format: int32
                                     minimum: 1
@@ -1579,8 +1579,9 @@ spec:
                             required:
                               - image
                           knative:
-                            description: "A Knative Service. Not served yet: setting it stalls the object with reason
-                              Unsupported."
+                            description: A container that scales with its calls, down to zero. It runs as a Knative Service if
+                              the template is Knative and the cluster has Knative Serving, and
+                              otherwise as a Deployment.
                             type: object
                             properties:
                               args:
@@ -1602,7 +1603,9 @@ spec:
                                 maxItems: 64
                                 x-kubernetes-list-type: atomic
                               concurrency:
-                                description: "Calls at the same time per pod; 0: no limit. Default 0."
+                                description: "Concurrent calls per pod, beyond which pods are added. Knative also queues further
+                                  calls; a Deployment does not. Default 0: pods are added at 100
+                                  calls, and none are queued."
                                 type: integer
                                 format: int32
                                 minimum: 0
@@ -1772,7 +1775,7 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - name
                               maxScale:
-                                description: "Most pods; 0: no limit. Default 0."
+                                description: "Most pods; 0: no limit on Knative, and 10 as a Deployment. Default 0."
                                 type: integer
                                 format: int32
                                 minimum: 0
@@ -2287,8 +2290,8 @@ spec:
                         type: object
                         properties:
                           concurrency:
-                            description: "Calls at the same time per pod that are wanted. Not served yet: setting it stalls the
-                              object with reason Unsupported."
+                            description: Calls in flight per pod at which pods are added, up to max (default 10). Excludes
+                              targetCpuUtilization.
                             type: integer
                             format: int32
                             minimum: 1
@@ -3138,8 +3141,7 @@ spec:
                       description: Export traces. Default true.
                       type: boolean
                 templateHint:
-                  description: "Template to use. Default: chosen from the requirements, then from the environment.
-                    Knative is not served yet."
+                  description: "Template to use. Default: chosen from the requirements, then from the environment."
                   type: string
                   enum:
                     - Dev
@@ -3407,6 +3409,12 @@ spec:
                           - Running
                           - Down
                           - Deleted
+                      drainStartTime:
+                        description: "After a switch of workload: since when the former one gets no calls. It is deleted
+                          soon."
+                        type: string
+                        format: date-time
+                        maxLength: 64
                       message:
                         description: Human-readable details.
                         type: string
@@ -3486,6 +3494,16 @@ spec:
                         description: URL at which the function is called.
                         type: string
                         maxLength: 1024
+                      workload:
+                        description: "Set for provision.knative: the workload that gets the calls."
+                        type: string
+                        enum:
+                          - Knative
+                          - Deployment
+                      workloadReason:
+                        description: Why that workload gets them.
+                        type: string
+                        maxLength: 512
                     required:
                       - name
                   maxItems: 64

@@ -50,7 +50,7 @@ spec:
                   description: Nothing new is placed here; existing deployments stay.
                   type: boolean
                 defaultTemplate:
-                  description: "Template for classes that specify none. Default: by tier. Knative is not served yet."
+                  description: "Template for classes that specify none. Default: by tier."
                   type: string
                   enum:
                     - Dev

@@ -330,8 +330,8 @@ spec:
                             type: object
                             properties:
                               concurrency:
-                                description: "Calls at the same time per pod that are wanted. Not served yet: setting it stalls the
-                                  object with reason Unsupported."
+                                description: Calls in flight per pod at which pods are added, up to max (default 10). Excludes
+                                  targetCpuUtilization.
                                 type: integer
                                 format: int32
                                 minimum: 1
@@ -1284,7 +1284,7 @@ spec:
                               x-kubernetes-list-type: set
                             template:
                               description: "Template in this environment. Default: chosen from the requirements, then by
-                                environment. Knative is not served yet."
+                                environment."
                               type: string
                               enum:
                                 - Dev
@@ -1856,8 +1856,8 @@ spec:
                                 type: object
                                 properties:
                                   concurrency:
-                                    description: "Calls at the same time per pod that are wanted. Not served yet: setting it stalls the
-                                      object with reason Unsupported."
+                                    description: Calls in flight per pod at which pods are added, up to max (default 10). Excludes
+                                      targetCpuUtilization.
                                     type: integer
                                     format: int32
                                     minimum: 1
@@ -2633,8 +2633,9 @@ spec:
                             required:
                               - image
                           knative:
-                            description: "A Knative Service. Not served yet: setting it stalls the object with reason
-                              Unsupported."
+                            description: A container that scales with its calls, down to zero. It runs as a Knative Service if
+                              the template is Knative and the cluster has Knative Serving, and
+                              otherwise as a Deployment.
                             type: object
                             properties:
                               args:
@@ -2656,7 +2657,9 @@ spec:
                                 maxItems: 64
                                 x-kubernetes-list-type: atomic
                               concurrency:
-                                description: "Calls at the same time per pod; 0: no limit. Default 0."
+                                description: "Concurrent calls per pod, beyond which pods are added. Knative also queues further
+                                  calls; a Deployment does not. Default 0: pods are added at 100
+                                  calls, and none are queued."
                                 type: integer
                                 format: int32
                                 minimum: 0
@@ -2826,7 +2829,7 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - name
                               maxScale:
-                                description: "Most pods; 0: no limit. Default 0."
+                                description: "Most pods; 0: no limit on Knative, and 10 as a Deployment. Default 0."
                                 type: integer
                                 format: int32
                                 minimum: 0
@@ -3341,8 +3344,8 @@ spec:
                         type: object
                         properties:
                           concurrency:
-                            description: "Calls at the same time per pod that are wanted. Not served yet: setting it stalls the
-                              object with reason Unsupported."
+                            description: Calls in flight per pod at which pods are added, up to max (default 10). Excludes
+                              targetCpuUtilization.
                             type: integer
                             format: int32
                             minimum: 1

@@ -26,6 +26,8 @@ export const LABELS = {
   environment: "oaas.io/environment",
   collection: "oaas.io/collection",
   function: "oaas.io/function",
+  /** Instead of `function`, on a Knative Service and its pods. */
+  knativeFunction: "oaas.io/knative-function",
   target: "rawstor.io/target",
   volume: "rawstor.io/volume",
   /** "true" on the pod of a target that a degraded volume cannot do without. */
@@ -49,6 +51,8 @@ export const LABELS = {
   idleSeconds: "oaas.io/idle-seconds",
   /** In the selector of such a Service while it selects no pod: milliseconds since the epoch. */
   closedAt: "oaas.io/closed-at",
+  /** On the Deployment and the Service of a function that scales by calls: calls per pod. */
+  concurrency: "oaas.io/concurrency",
 } as const;
 
 /** Inventory label of a group: `<group>/owner-uid`. */
@@ -83,6 +87,9 @@ export const ANNOTATIONS = {
   generation: "oaas.io/generation",
   /** On the Deployment of a function that scales to zero: digest of the edit that it has. */
   appliedEdit: "oaas.io/applied-edit",
+  /** On the Deployment of a function that scales by calls: its fewest and most pods. */
+  minReplicas: "oaas.io/min-replicas",
+  maxReplicas: "oaas.io/max-replicas",
   /** Source of a class, in the template of its pods: each revision keeps its own. */
   classSource: "oaas.io/class-source",
   /** On a part of a bundle: the bundle's digest. */

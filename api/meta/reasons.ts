@@ -48,6 +48,7 @@ export const REASONS = {
   MigrationsRemoved: "MigrationsRemoved",
   RolledBack: "RolledBack",
   RollbackBlocked: "RollbackBlocked",
+  KnativeFailed: "KnativeFailed",
   // Data trouble.
   IdentityLost: "IdentityLost",
   ConversionBlocked: "ConversionBlocked",
@@ -76,6 +77,7 @@ export const REASONS = {
   FoldedIds: "FoldedIds",
   UnknownMethod: "UnknownMethod",
   ZenohNotServed: "ZenohNotServed",
+  KnativeIngress: "KnativeIngress",
   // Measurements.
   NoData: "NoData",
   Observed: "Observed",

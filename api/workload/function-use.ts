@@ -1,4 +1,4 @@
-// The report in which a gateway or a data pod tells the operator when it last called each function:
+// The report in which a gateway or a data pod tells the operator about its calls of each function:
 // JSON on the health port. All times are ages, so the clocks of the two need not agree.
 
 /** `GET PATH?seen=N` is answered once `waits` differs from N, or after {@link USE_HOLD_MS}. */
@@ -14,6 +14,11 @@ export interface UseReport {
   readonly waits: number;
   /** Time since the last call ended, by {@link serviceOfUrl}; 0 while a call runs or waits. */
   readonly idleMs: Readonly<Record<string, number>>;
+  /**
+   * Calls in flight, averaged while the request was held; Services without any are left out. Absent
+   * in the reports of older releases.
+   */
+  readonly inFlight?: Readonly<Record<string, number>>;
 }
 
 /** Makes reports; see {@link USE_PATH}. */
@@ -29,9 +34,11 @@ export function serviceOfUrl(url: string): string | undefined {
 
 /** The report in this JSON value; undefined if it is none. */
 export function parseUseReport(value: unknown): UseReport | undefined {
-  const { uptimeMs, waits, idleMs } = (value ?? {}) as Readonly<Record<string, unknown>>;
-  if (typeof idleMs !== "object" || idleMs === null) return undefined;
-  const numbers = [uptimeMs, waits, ...Object.values(idleMs as Record<string, unknown>)];
+  const { uptimeMs, waits, idleMs, inFlight = {} } = (value ?? {}) as Record<string, unknown>;
+  const maps = [idleMs, inFlight];
+  if (maps.some((map) => typeof map !== "object" || map === null)) return undefined;
+  const values = maps.flatMap((map) => Object.values(map as Record<string, unknown>));
+  const numbers = [uptimeMs, waits, ...values];
   const isValid = numbers.every((number) => typeof number === "number" && number >= 0);
   return isValid ? (value as UseReport) : undefined;
 }

@@ -6,7 +6,6 @@ import type { ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import {
-  KNATIVE_UNSUPPORTED,
   RAFT_PERSISTENT,
   servedClassFields,
   servedFunctionFields,
@@ -60,8 +59,6 @@ export const CLASS_RUNTIME_UNSERVED: readonly string[] = [
   "collection.group",
   "constraints.budget",
   "functions[].outputClass",
-  "functions[].provision.knative",
-  "functions[].scale.concurrency",
   "requirements.locality",
   "resolvedClass.functions[].outputClass",
   "resolvedClass.hasTables",
@@ -72,9 +69,6 @@ export const CLASS_RUNTIME_UNSERVED: readonly string[] = [
 /** Values of served fields that are legal and not served yet. */
 export function unsupportedValues(spec: ClassRuntimeSpec): readonly Problem[] {
   const found: Problem[] = [];
-  if (spec.templateHint === "Knative") {
-    found.push(unsupported("spec.templateHint", KNATIVE_UNSUPPORTED));
-  }
   found.push(...enforcementProblems(spec.enforcement, "spec.enforcement"));
   const shardType = spec.collection?.shardType ?? "Basic";
   const keys = spec.resolvedClass?.keys ?? [];

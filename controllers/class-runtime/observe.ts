@@ -26,6 +26,8 @@ import { NO_BUNDLES } from "./bundle-port.ts";
 import { observeBundles, PART_INDEX } from "./observe-bundles.ts";
 import type { ClassRuntimeDefaults, ObservedEnvironment, ObservedRuntime } from "./plan.ts";
 import { firstClaimant } from "./plan/claim.ts";
+import type { KnativeService } from "./plan/knative-service.ts";
+import { KNATIVE_SERVICE } from "./plan/knative-service.ts";
 import type { ObservedRules, Sibling } from "./plan/observed.ts";
 import { sourceKey } from "./plan/source.ts";
 import type { GoalsPort, RulesPort } from "./port.ts";
@@ -39,6 +41,8 @@ export const RUNTIMES = defineKind<ClassRuntime>(CLASS_RUNTIME);
 export const ENVIRONMENTS = defineKind<Environment>(ENVIRONMENT);
 /** OdgmCollections. */
 export const COLLECTIONS = defineKind<OdgmCollection>(ODGM_COLLECTION);
+/** Knative Services. */
+export const KNATIVE_SERVICES = defineKind<KnativeService>(KNATIVE_SERVICE);
 
 /** Selects the pods of functions, and no others. */
 export const FUNCTION_PODS = [
@@ -122,6 +126,10 @@ export function observe(
     services: new Map(
       reader.owned(KINDS.Service, uid).map((found) => [found.metadata.name, found]),
     ),
+    knativeServices: new Map(
+      reader.owned(KNATIVE_SERVICES, uid).map((found) => [found.metadata.name, found]),
+    ),
+    hasKnativeApi: reader.isInstalled(KNATIVE_SERVICES),
     pods: reader.list(KINDS.Pod, {
       index: { name: RUNTIME_LABEL_INDEX, value: runtimeLabelKey(runtime) },
     }),

@@ -245,22 +245,6 @@ describe("a runtime is refused", () => {
       message: "spec.environment: environment e is another cluster, which is not served yet",
     },
     {
-      name: "for Knative, by its own wish",
-      observed: observe({ templateHint: "Knative" }),
-      reason: "Unsupported",
-      message:
-        "spec.templateHint: the template Knative is not served: it needs the API group " +
-        "serving.knative.dev",
-    },
-    {
-      name: "for Knative, by its environment",
-      observed: observe({}, inEnvironment({ defaultTemplate: "Knative" })),
-      reason: "Unsupported",
-      message:
-        "spec.environment: the template Knative is not served: it needs the API group " +
-        "serving.knative.dev",
-    },
-    {
       name: "for Raft without a disk",
       observed: observe({
         collection: { shardType: "Raft", replicas: 3 },

@@ -13,7 +13,6 @@ import type {
   FunctionRequirements,
   FunctionSpec,
   MethodStatus,
-  Template,
 } from "#api/oaas/v1alpha1/index.ts";
 import {
   effectiveClassRuntime,
@@ -28,7 +27,6 @@ import {
   ADD_RULES,
   haltAt,
   invalid,
-  KNATIVE_UNSUPPORTED,
   refusalOf,
   rulesRequired,
   unsupported,
@@ -37,6 +35,7 @@ import {
 import { unsupportedValues } from "./fields.ts";
 import type { BundleCall, BundlePlan } from "./plan/bundle.ts";
 import { planBundles } from "./plan/bundle.ts";
+import { withKnative } from "./plan/knative.ts";
 import { methodsOf, withMethods } from "./plan/methods.ts";
 import type { FunctionPlan, ObservedEnvironment, ObservedRuntime } from "./plan/observed.ts";
 import type { ClassGoals } from "./plan/goals/class-goals.ts";
@@ -45,7 +44,7 @@ import { readMemory } from "./plan/goals/memory.ts";
 import { boundsOfScale, enforceScale, planScale, scaleProblems } from "./plan/scale.ts";
 import { withSleep } from "./plan/sleep.ts";
 import { missingSource, sourceProblems } from "./plan/source.ts";
-import { chooseTemplate } from "./plan/template.ts";
+import { choosePodTemplate, chooseTemplate } from "./plan/template.ts";
 import type { ServedTemplate } from "./plan/template.ts";
 import { planVersion } from "./plan/version.ts";
 import { functionChildName, functionUrl } from "./render/names.ts";
@@ -72,7 +71,10 @@ export interface CollectionPlan {
 /** What happens next. `halt` says why nothing may be touched. */
 export interface RuntimePlan {
   readonly halt: Halt | undefined;
+  /** Template of Deployments and data pods. */
   readonly template: ServedTemplate;
+  /** The chosen template is Knative; `template` is then the one for all other pods. */
+  readonly isKnative: boolean;
   readonly templateReason: string;
   readonly functions: readonly FunctionPlan[];
   /** Methods of the class's code. */
@@ -103,21 +105,24 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
   const { spec } = observed.runtime;
   const environment = environmentOf(observed);
   const choice = chooseTemplate(spec, environment);
-  const template = choice.template === "Knative" ? "Dev" : choice.template;
+  const template = choosePodTemplate(spec, environment);
+  const setting = { template: choice.template, nodeSelector: environment.nodeSelector };
   const wanted = (spec.functions ?? []).map((fn) => planFunction(observed.runtime, fn, template));
-  const halt = haltOf(observed, choice.template);
+  const halt = haltOf(observed);
   const { wait, calls }: BundlePlan =
     halt === undefined ? planCode(observed, wanted) : { wait: undefined, calls: [] };
   const methods = methodsOf(observed.runtime, observed.pods);
   const names = namesOfFunctions(observed.runtime, methods);
   const functions = wanted
     .map((fn) => (wait && fn.spec.provision?.code ? { ...fn, awaitsCode: true } : fn))
+    .map((fn) => withKnative(observed, fn, setting, now))
     .map((fn) => withGoals(observed, fn))
     .map((fn) => planVersion(observed, fn, names.get(fn.spec.name) ?? [], now))
     .map((fn) => withSleep(observed, fn, halt !== undefined || fn.awaitsCode === true, now));
   return {
     halt,
     template,
+    isKnative: choice.template === "Knative",
     templateReason: choice.reason,
     functions,
     methods,
@@ -165,7 +170,7 @@ function withGoals(observed: ObservedRuntime, fn: FunctionPlan): FunctionPlan {
   // The user's own autoscaler decides.
   if (foreignAutoscaled?.has(name) === true) return fn;
   const bounds = boundsOfScale(fn.scale, fn.spec, spec.constraints);
-  const isDirect = fn.scale.kind === "fixed" || !hasMetricsApi;
+  const isDirect = fn.scale.kind === "fixed" || (fn.scale.kind === "autoscaled" && !hasMetricsApi);
   const present = isDirect ? deployments.get(name)?.spec?.replicas : undefined;
   const target = readMemory(status?.nfr, fn.spec.name).target ?? present ?? bounds.min;
   return { ...fn, bounds, scale: enforceScale(fn.scale, bounds, target, hasMetricsApi) };
@@ -182,9 +187,9 @@ function environmentOf(observed: ObservedRuntime): Place {
 }
 
 /** Why nothing may be touched, the user's own faults first. */
-function haltOf(observed: ObservedRuntime, template: Template): RuntimePlan["halt"] {
+function haltOf(observed: ObservedRuntime): RuntimePlan["halt"] {
   const { spec } = observed.runtime;
-  const refusal = refusalOf([...problemsOf(observed, template), ...unsupportedValues(spec)]);
+  const refusal = refusalOf([...problemsOf(observed), ...unsupportedValues(spec)]);
   if (refusal !== undefined) return { kind: "refused", ...refusal };
   if (observed.claimedBy !== undefined) {
     return haltAt("refused", {
@@ -207,7 +212,7 @@ function haltOf(observed: ObservedRuntime, template: Template): RuntimePlan["hal
   return undefined;
 }
 
-function problemsOf(observed: ObservedRuntime, template: Template): readonly Problem[] {
+function problemsOf(observed: ObservedRuntime): readonly Problem[] {
   const { spec } = observed.runtime;
   const found: Problem[] = [];
   const functions = spec.functions ?? [];
@@ -236,9 +241,6 @@ function problemsOf(observed: ObservedRuntime, template: Template): readonly Pro
     found.push(...environmentProblems(observed, observed.environment.environment));
   }
   found.push(...accessProblems(spec.resolvedClass), ...missingRules(observed));
-  if (template === "Knative" && spec.templateHint === undefined) {
-    found.push(unsupported("spec.environment", KNATIVE_UNSUPPORTED));
-  }
   return found;
 }
 
@@ -289,7 +291,8 @@ function planFunction(
     effectiveClassRuntime(spec).state === "Enabled" &&
     state !== "Disabled" &&
     !(spec.disabledFunctions ?? []).includes(fn.name);
-  const deployed = fn.provision?.deployment !== undefined || fn.provision?.code !== undefined;
+  const { deployment, knative, code } = fn.provision ?? {};
+  const deployed = (deployment ?? knative ?? code) !== undefined;
   return {
     spec: fn,
     served,

@@ -23,6 +23,7 @@ import {
   COLLECTIONS,
   ENVIRONMENTS,
   FUNCTION_PODS,
+  KNATIVE_SERVICES,
   observe,
   PACKAGE_INDEX,
   packageKey,
@@ -52,6 +53,7 @@ import {
 import { plan } from "./plan.ts";
 import type { BundleCall } from "./plan/bundle.ts";
 import { hasPendingScaling } from "./plan/goals/class-goals.ts";
+import { drainRecheckMs } from "./plan/knative.ts";
 import { hasPendingRollback } from "./plan/rollback.ts";
 import { wakingRecheckMs } from "./plan/sleep.ts";
 import type { GoalsPort, RulesPort } from "./port.ts";
@@ -71,6 +73,7 @@ const CHILDREN: readonly ChildKind[] = [
   { kind: KINDS.ConfigMap },
   { kind: KINDS.Deployment },
   { kind: KINDS.HorizontalPodAutoscaler },
+  { kind: KNATIVE_SERVICES },
   { kind: KINDS.NetworkPolicy },
   { kind: COLLECTIONS, dryRun: true },
   { kind: KINDS.PodDisruptionBudget },
@@ -153,7 +156,8 @@ export function classRuntimeController(
 
 function recheckMsOf(decided: RuntimePlan): number | undefined {
   if (hasPendingScaling(decided) || hasPendingRollback(decided)) return CARRY_OUT_MS;
-  return decided.bundleCalls.length > 0 ? AFTER_CALL_MS : wakingRecheckMs(decided.functions);
+  if (decided.bundleCalls.length > 0) return AFTER_CALL_MS;
+  return wakingRecheckMs(decided.functions) ?? drainRecheckMs(decided.functions);
 }
 
 function watchesOf(defaults: ClassRuntimeDefaults): readonly WatchedKind<never>[] {

@@ -4,6 +4,7 @@
 import type {
   ClassRuntime,
   CollectionShape,
+  ContainerParts,
   FunctionRoute,
   OdgmCollectionSpec,
   ResolvedClass,
@@ -37,6 +38,7 @@ import { drainTimeoutOf, routeTimeouts } from "./plan/methods.ts";
 import { sourceOf } from "./plan/source.ts";
 import { codeParts, runnerEnv } from "./render/code.ts";
 import { functionPort } from "./render/container.ts";
+import { keptTemplate, partsWithPort, renderKnative, revisionTemplate } from "./render/knative.ts";
 import {
   bundleCopyNames,
   collectionName,
@@ -50,6 +52,7 @@ import {
 } from "./render/names.ts";
 import { withSleep } from "./render/sleep.ts";
 import { withTables } from "./render/tables.ts";
+import type { FunctionWorkload } from "./render/templates.ts";
 import { TEMPLATES } from "./render/templates.ts";
 import { withTrust } from "./render/trust.ts";
 import { partsOfVersion, rolloutOf, withVersion } from "./render/version.ts";
@@ -68,9 +71,13 @@ export function render(
     const message = "the operator was started without --runner-image, which runs it";
     return renderHalt(haltAt("refused", { reason: REASONS.Unsupported, path, message }));
   }
-  const functions = plan.functions.flatMap((fn) =>
-    withSleep(renderFunction(observed, plan, fn, defaults), fn.sleep),
-  );
+  const functions = plan.functions.flatMap((fn) => {
+    const own = withSleep(renderFunction(observed, plan, fn, defaults), fn.sleep);
+    // During a switch both workloads use one account.
+    const isNew = ({ kind, metadata }: Rendered): boolean =>
+      !own.some((one) => one.kind === kind && one.metadata.name === metadata.name);
+    return [...own, ...renderKnativeFunction(observed, plan, fn).filter(isNew)];
+  });
   const data =
     plan.collection === undefined ? [] : [renderCollection(observed, plan, plan.collection)];
   return sortObjects([...withTrust(functions, observed, defaults.systemNamespace), ...data]);
@@ -109,8 +116,50 @@ function readBackFrom(
   if (labels?.[LABELS.idleSeconds] !== undefined) {
     return (kind === "Service" ? services : deployments)?.get(name);
   }
-  const isReadBack = autoscaled.has(name) || codeWait !== undefined;
+  const isScaled = autoscaled.has(name) || labels?.[LABELS.concurrency] !== undefined;
+  const isReadBack = isScaled || codeWait !== undefined;
   return kind === "Deployment" && isReadBack ? deployments.get(name) : undefined;
+}
+
+/** What a function's objects have in common, whichever workload runs it. */
+function commonParts(
+  { runtime }: ObservedRuntime,
+  plan: RuntimePlan,
+  fn: FunctionPlan,
+  parts: ContainerParts | undefined,
+): Pick<FunctionWorkload, "namespace" | "nameOf" | "labels" | "annotations" | "env"> {
+  return {
+    namespace: namespaceOf(runtime),
+    nameOf: (kind) => functionChildName(runtime, kind, fn.spec.name),
+    labels: functionLabels(runtime, fn.spec.name),
+    annotations: inheritedAnnotations(runtime),
+    env: renderFunctionEnv(
+      present({
+        port: parts === undefined ? 0 : functionPort(parts),
+        class: runtime.spec.class,
+        callTimeoutMs: fn.timeoutMs,
+        odgmService:
+          plan.collection === undefined
+            ? undefined
+            : dataServiceAddress(namespaceOf(runtime), dataPodsName(runtime)),
+      }),
+    ),
+  };
+}
+
+/** A Knative Service that is being replaced keeps its template: it may not fit the new spec. */
+function renderKnativeFunction(
+  observed: ObservedRuntime,
+  plan: RuntimePlan,
+  fn: FunctionPlan,
+): readonly Rendered[] {
+  if (fn.knative?.hasService !== true) return [];
+  const parts = fn.knative.wanted === "Knative" ? fn.spec.provision?.knative : undefined;
+  const { maxReplicas } = observed.runtime.spec.constraints ?? {};
+  const { timeoutMs } = fn;
+  const workload = { ...commonParts(observed, plan, fn, parts), timeoutMs, maxReplicas };
+  const template = parts ? revisionTemplate(workload, parts) : keptTemplate(fn.knative.live);
+  return template === undefined ? [] : renderKnative(workload, template);
 }
 
 function renderFunction(
@@ -119,8 +168,9 @@ function renderFunction(
   fn: FunctionPlan,
   defaults: ClassRuntimeDefaults,
 ): readonly Rendered[] {
-  const code = fn.spec.provision?.code;
-  const parts = fn.spec.provision?.deployment ?? (code && codeParts(code, defaults));
+  const { deployment, knative, code } = fn.spec.provision ?? {};
+  const parts =
+    deployment ?? (knative && partsWithPort(knative)) ?? (code && codeParts(code, defaults));
   if (fn.scale === undefined || parts === undefined) return [];
   const { runtime } = observed;
   const deploymentName = functionChildName(runtime, "Deployment", fn.spec.name);
@@ -131,11 +181,9 @@ function renderFunction(
   const source = sourceOf(code, observed.sources);
   const bundle = code?.bundle;
   const shardType = effectiveClassRuntime(runtime.spec).collection?.shardType;
+  const common = commonParts(observed, plan, fn, parts);
   const objects = TEMPLATES[plan.template]({
-    namespace: namespaceOf(runtime),
-    nameOf: (kind) => functionChildName(runtime, kind, fn.spec.name),
-    labels: functionLabels(runtime, fn.spec.name),
-    annotations: inheritedAnnotations(runtime),
+    ...common,
     selector: functionSelector(runtime, fn.spec.name),
     parts: partsOfVersion(parts, rollout, account),
     source: bundle === undefined ? source : { bundle, copies: bundleCopyNames(runtime, bundle) },
@@ -143,22 +191,13 @@ function renderFunction(
       ...(code === undefined
         ? {}
         : runnerEnv(namespaceOf(runtime), defaults.systemNamespace, shardType)),
-      ...renderFunctionEnv(
-        present({
-          port: functionPort(parts),
-          class: runtime.spec.class,
-          callTimeoutMs: fn.timeoutMs,
-          odgmService:
-            plan.collection === undefined
-              ? undefined
-              : dataServiceAddress(namespaceOf(runtime), dataPodsName(runtime)),
-        }),
-      ),
+      ...common.env,
     },
     timeoutMs: drainTimeoutOf(callTimeoutOf(bundle?.methodTimeoutMs, fn.timeoutMs), source),
     scale: fn.scale,
     liveReplicas: live?.spec?.replicas,
     hasAutoscaler: observed.autoscaled.has(deploymentName),
+    hasForeignAutoscaler: observed.foreignAutoscaled?.has(deploymentName) === true,
     nodeSelector: plan.nodeSelector,
     systemNamespace: defaults.systemNamespace,
     onlyCollection: runtime.spec.resolvedClass?.allow && dataPodsName(runtime),

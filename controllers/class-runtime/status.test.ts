@@ -240,8 +240,8 @@ describe("conditions of a ClassRuntime", () => {
   });
 
   it("refused: failed, and the children that are there are still told about", () => {
-    const given = { spec: { templateHint: "Knative" as const }, ready: deployment(2) };
-    const refusal = { reason: "Unsupported", message: "m", path: "spec.templateHint" };
+    const given = { spec: { disabledFunctions: ["g"] }, ready: deployment(2) };
+    const refusal = { reason: "Unsupported", message: "m", path: "spec.disabledFunctions" };
     const judged = judge(given, { kind: "refused", refusal });
     expect(judged.kstatus).toBe("Failed");
     expect(judged.conditions["Stalled"]).toBe("True Unsupported");

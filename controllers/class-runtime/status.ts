@@ -24,11 +24,13 @@ import {
 } from "#controllers/objects/index.ts";
 
 import type { FunctionPlan, ObservedRuntime, RuntimePlan } from "./plan.ts";
+import { workloadFields } from "./plan/knative.ts";
 import { functionChildName } from "./render/names.ts";
 import { addressOf, elsewhere } from "./status/address.ts";
 import { codeRevisionOf } from "./status/code-revision.ts";
 import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
 import { goalsStatus } from "./status/goals.ts";
+import { judgeKnativeService } from "./status/knative.ts";
 import { protectionStatus } from "./status/protection.ts";
 import { migrationCountsOf, withRemovedMigrations } from "./status/migrations.ts";
 import { asleepSummary, healthInSleep, sleepMessage } from "./status/sleep.ts";
@@ -78,8 +80,10 @@ export function computeStatus(
           ? (observed.runtime.metadata.generation ?? 0)
           : observed.runtime.status?.acceptedGeneration,
       problems: statusProblems(problemsOf(observed, plan, outcome)),
-      template: plan.template,
-      templateReason: plan.templateReason,
+      template: plan.isKnative ? ("Knative" as const) : plan.template,
+      templateReason: plan.isKnative
+        ? `${plan.templateReason}; Deployments and data pods follow ${plan.template}`
+        : plan.templateReason,
       address: addressOf(observed)?.path,
       functions: functions.length === 0 ? undefined : functions.map((fn) => fn.status),
       methods: nonEmpty(plan.methods),
@@ -127,7 +131,7 @@ function judgeFunction(observed: ObservedRuntime, fn: FunctionPlan): JudgedFunct
     const status = { name, condition: "Down", ready: false, reason: REASONS.Disabled, message };
     return { status: status as FunctionStatus, health: undefined };
   }
-  if (fn.scale === undefined) {
+  if (fn.scale === undefined && fn.knative === undefined) {
     const status: FunctionStatus = present({
       name,
       condition: "Running" as const,
@@ -144,19 +148,28 @@ function judgeFunction(observed: ObservedRuntime, fn: FunctionPlan): JudgedFunct
     functionChildName(observed.runtime, "Deployment", name),
   );
   const seen = healthInSleep(judgeWorkload(deployment, podsOf(observed, name)), fn.sleep);
-  const health = withBlockedRollback(withRollback(withCanary(seen, fn), fn), fn);
+  const { knative } = fn;
+  // During a switch the new workload is judged, because only that one follows the spec.
+  const isKnative = knative?.wanted === "Knative";
+  const health = isKnative
+    ? judgeKnativeService(knative.live, podsOf(observed, name, LABELS.knativeFunction))
+    : withBlockedRollback(withRollback(withCanary(seen, fn), fn), fn);
+  const isAbsent = (isKnative ? knative.live : deployment) === undefined;
+  const isSwitching = knative !== undefined && knative.serving !== knative.wanted;
+  const sleep = knative?.serving === "Knative" ? undefined : fn.sleep;
   return {
     health,
     status: present({
       name,
-      condition: conditionOf(deployment === undefined, health),
+      condition: isSwitching ? ("Deploying" as const) : conditionOf(isAbsent, health),
       ready: health.settled,
       reason: health.trouble?.reason,
       replicas: health.replicas,
       readyReplicas: health.ready,
       url: fn.url,
-      sleep: fn.sleep?.state,
-      message: health.trouble?.message ?? sleepMessage(fn.sleep),
+      sleep: sleep?.state,
+      ...workloadFields(knative),
+      message: health.trouble?.message ?? sleepMessage(sleep),
       canary: fn.canary?.record,
       rollback: fn.rollback?.record,
     }),
@@ -200,9 +213,13 @@ function conditionOf(
   return health.trouble?.failing === true && health.ready === 0 ? "Down" : "Deploying";
 }
 
-function podsOf(observed: ObservedRuntime, functionName: string): readonly Pod[] {
+function podsOf(
+  observed: ObservedRuntime,
+  functionName: string,
+  label: string = LABELS.function,
+): readonly Pod[] {
   const wanted = labelValue(functionName);
-  return observed.pods.filter((pod) => pod.metadata?.labels?.[LABELS.function] === wanted);
+  return observed.pods.filter((pod) => pod.metadata?.labels?.[label] === wanted);
 }
 
 function functionsCondition(

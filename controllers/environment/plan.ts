@@ -1,11 +1,7 @@
-// An Environment has nothing to create: it is described and watched. The plan only says whether the
-// description can be served.
+// An Environment has nothing to create: it is described and watched.
 
 import type { Environment } from "#api/oaas/v1alpha1/index.ts";
-import { refusalOf } from "#controllers/objects/index.ts";
 import type { Node } from "kubernetes-types/core/v1.js";
-
-import { unsupportedValues } from "./fields.ts";
 
 /** All reads of one pass. */
 export interface ObservedEnvironment {
@@ -32,20 +28,18 @@ export interface EnvironmentDefaults {
   readonly operatorVersion: string;
 }
 
-/** Why the environment cannot be used, if so. */
+/** What status needs besides the observations. */
 export interface EnvironmentPlan {
-  readonly refused: { readonly reason: string; readonly message: string } | undefined;
   readonly operatorVersion: string;
 }
 
 /** Decides. */
 export function plan(
-  observed: ObservedEnvironment,
+  _observed: ObservedEnvironment,
   _now: Date,
   defaults: EnvironmentDefaults,
 ): EnvironmentPlan {
   return {
-    refused: refusalOf(unsupportedValues(observed.environment.spec)),
     operatorVersion: defaults.operatorVersion,
   };
 }

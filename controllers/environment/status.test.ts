@@ -5,7 +5,6 @@ import type { Environment } from "#api/oaas/v1alpha1/index.ts";
 
 import type { ObservedEnvironment } from "./plan.ts";
 import { plan } from "./plan.ts";
-import { render } from "./render.ts";
 import { computeStatus } from "./status.ts";
 
 function node(given: {
@@ -38,7 +37,7 @@ function judge(
   const decided = plan(observed, new Date(0), { operatorVersion: "1.2.3" });
   const { fields, conditions } = computeStatus(observed, decided, { kind: "applied" });
   const ready = conditions.find((condition) => condition.type === "Ready");
-  return { fields, ready, conditions, rendered: render(observed, decided) };
+  return { fields, ready, conditions };
 }
 
 describe("status of an Environment", () => {
@@ -118,16 +117,5 @@ describe("status of an Environment", () => {
   it("has all its conditions from the first visit on", () => {
     const { conditions } = judge({}, []);
     expect(conditions.map((c) => c.type)).toEqual(["Ready", "Reachable", "OperatorReady"]);
-  });
-
-  it("refuses a template that is not served", () => {
-    expect(judge({ defaultTemplate: "Knative" }, []).rendered).toMatchObject({
-      refused: {
-        reason: "Unsupported",
-        message:
-          "spec.defaultTemplate: the template Knative is not served: it needs the API group " +
-          "serving.knative.dev",
-      },
-    });
   });
 });

@@ -24,7 +24,6 @@ export {
   describeProblems,
   enforcementProblems,
   invalid,
-  KNATIVE_UNSUPPORTED,
   RAFT_PERSISTENT,
   timerProblems,
   refusalOf,

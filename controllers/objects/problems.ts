@@ -68,10 +68,6 @@ export function refusalOf(
   return first && { reason: first.reason, message: describeProblems(problems), problems };
 }
 
-/** Why Knative is refused. */
-export const KNATIVE_UNSUPPORTED =
-  "the template Knative is not served: it needs the API group serving.knative.dev";
-
 /** Values of the function at `path` that are legal and not served yet. */
 export function unsupportedFunctionValues(fn: FunctionSpec, path: string): readonly Problem[] {
   const found: Problem[] = [];
@@ -88,9 +84,11 @@ export function unsupportedFunctionValues(fn: FunctionSpec, path: string): reado
   if (state === "Frozen") {
     found.push(unsupported(`${path}.state`, "Frozen is not served yet; use Enabled or Disabled"));
   }
-  if (fn.provision?.code?.scale?.concurrency !== undefined) {
-    const message = "scaling by concurrency is not served yet; use targetCpuUtilization";
-    found.push(unsupported(`${path}.provision.code.scale.concurrency`, message));
+  const { concurrency, targetCpuUtilization } = fn.scale ?? fn.provision?.code?.scale ?? {};
+  if (concurrency !== undefined && targetCpuUtilization !== undefined) {
+    const scale = fn.scale === undefined ? `${path}.provision.code.scale` : `${path}.scale`;
+    const message = `pods follow one measure; remove this or ${scale}.targetCpuUtilization`;
+    found.push(invalid(`${scale}.concurrency`, message));
   }
   const address = addressProblem(fn);
   if (address !== undefined) {

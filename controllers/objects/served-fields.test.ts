@@ -211,6 +211,24 @@ function withIdleTime(spec: Pick<OPackage["spec"], "functions">): object {
   return { ...spec, functions };
 }
 
+/** The spec with two more functions, which scale by their calls. */
+function withCallScaling<T extends Pick<OPackage["spec"], "functions">>(spec: T): T {
+  const knative = { image: "k:1", minScale: 1, maxScale: 3, concurrency: 4 };
+  const more = [
+    { name: "by-calls", provision: { deployment: { image: "c:1" } }, scale: { concurrency: 5 } },
+    { name: "serverless", provision: { knative } },
+  ];
+  return { ...spec, functions: [...(spec.functions ?? []), ...more] };
+}
+
+function packageWithCallScaling(spec: OPackage["spec"]): OPackage["spec"] {
+  const bindings = [{ name: "by-calls" }, { name: "serverless" }];
+  const classes = (spec.classes ?? []).map((cls) =>
+    cls.name === "Cart" ? { ...cls, functions: [...(cls.functions ?? []), ...bindings] } : cls,
+  );
+  return withCallScaling({ ...spec, classes });
+}
+
 // The full documents have no rules, so that their goldens show what open classes get.
 const {
   classes: [guarded] = [],
@@ -253,15 +271,19 @@ const honoured = [
     spec: withIdleTime(
       runtimeInGrid(
         runtimeWithRules(
-          withBundle(document<ClassRuntime>("class-runtime/testdata/full.yaml").spec),
+          withCallScaling(
+            withBundle(document<ClassRuntime>("class-runtime/testdata/full.yaml").spec),
+          ),
         ),
       ),
     ),
     effect: runtimeEffect as (spec: never) => string,
     // The three probes are one shape, and rendered by one function.
-    // So is the scale of code; test/conformance/mutation changes each of its fields.
+    // So are the containers of knative and deployment, and the scale of code;
+    // test/conformance/mutation changes each of its fields.
     unit: (path: string) =>
       path
+        .replace(/\.knative\.(?!minScale|maxScale|concurrency)/, ".deployment.")
         .replace(/\.probes\.(liveness|readiness|startup)\./, ".probes.*.")
         .replace(/\.provision\.code\.scale\..*/, ".scale"),
     // What taking it away does not show, because it says what holds anyway or is for people.
@@ -295,13 +317,17 @@ const honoured = [
     crd: "opackages.oaas.io.yaml",
     table: OPACKAGE_SERVED,
     spec: withIdleTime(
-      packageWithGrid(packageWithRules(document<OPackage>("opackage/testdata/full.yaml").spec)),
+      packageWithGrid(
+        packageWithRules(
+          packageWithCallScaling(document<OPackage>("opackage/testdata/full.yaml").spec),
+        ),
+      ),
     ),
     effect: packageEffect as (spec: never) => string,
     // What is handed down whole is one field here; the runtime's own test goes deeper.
     unit: (path: string) =>
       path
-        .replace(/^(functions\[\]\.(provision\.deployment|variables)).*$/, "$1")
+        .replace(/^(functions\[\]\.(provision\.(deployment|knative)|variables)).*$/, "$1")
         .replace(/^(classes\[\]\.code).*$/, "$1"),
     silent: new Map([
       ["author", "for people"],

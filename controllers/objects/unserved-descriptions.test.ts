@@ -63,9 +63,6 @@ function specWith(path: string, value: unknown): unknown {
   }, value);
 }
 
-/** `functions[].provision.code` is served as a whole, and this field in it is refused by value. */
-const REFUSED_IN_CODE = /\bcode\.scale\.concurrency$/;
-
 describe.each([
   ["OPackage", "opackages.oaas.io", opackage.OPACKAGE_SERVED],
   ["ClassRuntime", "classruntimes.oaas.io", runtime.CLASS_RUNTIME_SERVED],
@@ -84,9 +81,7 @@ describe.each([
         .map(({ path }) => path)
         .filter((path) => !some.some((other) => other.path !== path && contains(other.path, path)));
     const refused = fields.filter(
-      ({ path }) =>
-        REFUSED_IN_CODE.test(path) ||
-        !served.some((entry) => contains(entry, path) || contains(path, entry)),
+      ({ path }) => !served.some((entry) => contains(entry, path) || contains(path, entry)),
     );
     const marker = new RegExp(`Not served (yet|in ${kind}):`);
     const described = fields.filter(({ schema }) => marker.test(schema.description ?? ""));
@@ -97,7 +92,6 @@ describe.each([
 describe.each<[string, (spec: never) => readonly Problem[]]>([
   ["opackages.oaas.io", opackage.unsupportedValues],
   ["classruntimes.oaas.io", runtime.unsupportedValues],
-  ["environments.oaas.io", environment.unsupportedValues],
 ])("the CRD %s", (crdName, unsupportedValues) => {
   it("names each refused enum value in a sentence that states the restriction", () => {
     const refused = readSpecFields(crdName).flatMap(({ path, schema }) => {

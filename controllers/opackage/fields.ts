@@ -5,7 +5,6 @@
 import type { OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import {
-  KNATIVE_UNSUPPORTED,
   RAFT_PERSISTENT,
   servedClassFields,
   servedFunctionFields,
@@ -70,8 +69,6 @@ export const OPACKAGE_UNSERVED: readonly string[] = [
   "deployments[].telemetry",
   "functions[].outputClass",
   "functions[].provision.code",
-  "functions[].provision.knative",
-  "functions[].scale.concurrency",
 ];
 
 /** Values that are legal and not served yet. Deployments are judged when they are planned. */
@@ -92,11 +89,6 @@ export function unsupportedValues(spec: OPackageSpec): readonly Problem[] {
   (spec.deployments ?? []).forEach((deployment, i) => {
     const path = `spec.deployments[${i}].enforcement`;
     found.push(...enforcementProblems(deployment.enforcement, path));
-    (deployment.members ?? []).forEach((member, m) => {
-      if (member.template !== "Knative") return;
-      const path = `spec.deployments[${i}].members[${m}].template`;
-      found.push(unsupported(path, KNATIVE_UNSUPPORTED));
-    });
   });
   return found;
 }

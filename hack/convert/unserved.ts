@@ -4,18 +4,13 @@ import { OPACKAGE_SERVED, unsupportedValues } from "#controllers/opackage/fields
 import { findUnsupported } from "#controllers/runtime/index.ts";
 
 const LEAVE_OUT = "leave it out to run the rest";
-/** By the last name of the path. */
-const ADVICE: Readonly<Record<string, string>> = {
-  knative: "rename it to deployment, and write minScale and maxScale as scale beside provision",
-};
 
 /** One line for each such field, with its path and what to do; packages only. */
 export function unservedOf(object: Conversion["objects"][number]): readonly string[] {
   if (object.kind !== "OPackage") return [];
-  const fields = findUnsupported(object.spec, OPACKAGE_SERVED).map((path) => {
-    const name = path.slice(path.lastIndexOf(".") + 1);
-    return `${path}: ${ADVICE[name] ?? LEAVE_OUT}`;
-  });
+  const fields = findUnsupported(object.spec, OPACKAGE_SERVED).map(
+    (path) => `${path}: ${LEAVE_OUT}`,
+  );
   const values = unsupportedValues(object.spec).map(({ path, message }) => `${path}: ${message}`);
   return [...fields, ...values];
 }

@@ -7,7 +7,7 @@ import { effectiveClassRuntime, effectiveOdgmCollection } from "#api/oaas/v1alph
 import { FUNCTION_PORTS } from "#api/workload/function.ts";
 import { gridClassOf } from "#api/workload/grid.ts";
 import { bindingsOf } from "#controllers/class-runtime/plan.ts";
-import { functionUrl } from "#controllers/class-runtime/render/names.ts";
+import { functionUrl, knativeUrl } from "#controllers/class-runtime/render/names.ts";
 import { hasRules } from "#controllers/odgm-collection/plan/generation.ts";
 import { mayBeLeftOver } from "#controllers/odgm-collection/plan/grid/class.ts";
 
@@ -72,7 +72,8 @@ export function runtimeAccess(runtime: ClassRuntime): WantedAccess {
     const fn = spec.functions?.find((one) => one.name === target);
     // The route has the URL in status, which is a former staticUrl until the edit is reconciled.
     const url = status?.functions?.find((one) => one.name === target)?.url;
-    const isOwn = url === undefined || url === functionUrl(runtime, target, FUNCTION_PORTS.service);
+    const own = [functionUrl(runtime, target, FUNCTION_PORTS.service), knativeUrl(runtime, target)];
+    const isOwn = url === undefined || own.includes(url);
     return [name, { external: fn?.provision?.staticUrl !== undefined || !isOwn }] as const;
   });
   return {

@@ -126,10 +126,7 @@ export interface ClassRuntimeSpec {
   readonly resolvedClass?: ResolvedClass;
   /** The environment it runs in. Immutable. Default: default. */
   readonly environment?: DnsLabel;
-  /**
-   * Template to use. Default: chosen from the requirements, then from the environment. Knative is
-   * not served yet.
-   */
+  /** Template to use. Default: chosen from the requirements, then from the environment. */
   readonly templateHint?: Template;
   /**
    * Addons of the class. Default: Odgm, a data grid; an empty list means functions without data.
@@ -272,6 +269,9 @@ export interface MethodStatus {
 /** Asleep: no pods until the next call. Waking: calls wait for the first pod. */
 export type SleepState = "Awake" | "Asleep" | "Waking";
 
+/** Workload of a function: a Knative Service, or a Deployment of the operator. */
+export type FunctionWorkloadKind = "Knative" | "Deployment";
+
 /** Observed state of a function. */
 export interface FunctionStatus {
   /** Its name. */
@@ -292,6 +292,16 @@ export interface FunctionStatus {
   readonly readyReplicas?: Int32;
   /** Set if it scales to zero. */
   readonly sleep?: SleepState;
+  /** Set for provision.knative: the workload that gets the calls. */
+  readonly workload?: FunctionWorkloadKind;
+  /**
+   * Why that workload gets them.
+   *
+   * @maxLength 512
+   */
+  readonly workloadReason?: string;
+  /** After a switch of workload: since when the former one gets no calls. It is deleted soon. */
+  readonly drainStartTime?: Time;
   /**
    * URL at which the function is called.
    *

@@ -32,6 +32,14 @@ export interface EffectiveEnvironment {
   readonly kubeconfigKey: string | undefined;
 }
 
+/** The environment's template for all that Knative does not run: data pods and Deployments. */
+export function podTemplateOf({
+  defaultTemplate,
+  tier,
+}: Pick<EffectiveEnvironment, "defaultTemplate" | "tier">): EnvironmentTier {
+  return defaultTemplate === "Knative" ? tier : defaultTemplate;
+}
+
 /** `spec` with its defaults; an absent spec is this whole cluster. */
 export function effectiveEnvironment(spec: EnvironmentSpec): EffectiveEnvironment {
   const tier = spec.tier ?? "Cloud";

@@ -117,7 +117,7 @@ export interface EnvironmentSpec {
    * @x-kubernetes-list-type atomic
    */
   readonly zenohRouters?: readonly HostPort[];
-  /** Template for classes that specify none. Default: by tier. Knative is not served yet. */
+  /** Template for classes that specify none. Default: by tier. */
   readonly defaultTemplate?: Template;
   /** Share of time in which it is available. Default: the observed share. */
   readonly availability?: Ratio;

@@ -78,9 +78,15 @@ export function parseFunctionRef(ref: string, ownPackage: string): PackageMember
   return { package: ref.slice(0, slash), name: ref.slice(slash + 1) };
 }
 
-/** The scale of a function, which code carries within itself. */
+/** Calls in flight per pod at which Knative adds pods by default. */
+const KNATIVE_TARGET = 100;
+
+/** The scale of a function, which code and knative carry within themselves. */
 export function functionScale(spec: FunctionSpec): Scale {
-  return spec.scale ?? spec.provision?.code?.scale ?? {};
+  const { code, knative } = spec.provision ?? {};
+  if (knative === undefined) return spec.scale ?? code?.scale ?? {};
+  const { minScale: min = 0, maxScale: max = 0, concurrency = 0 } = knative;
+  return { min, ...(max === 0 ? {} : { max }), concurrency: concurrency || KNATIVE_TARGET };
 }
 
 /** Time without calls after which the function loses its pods; undefined: it keeps them. */

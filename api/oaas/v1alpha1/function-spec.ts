@@ -162,7 +162,10 @@ export interface Provision {
    * write `classes[].code` instead.
    */
   readonly code?: ClassCode;
-  /** A Knative Service. Not served yet: setting it stalls the object with reason Unsupported. */
+  /**
+   * A container that scales with its calls, down to zero. It runs as a Knative Service if the
+   * template is Knative and the cluster has Knative Serving, and otherwise as a Deployment.
+   */
   readonly knative?: KnativeProvision;
   /**
    * An address outside: http://host[:port]/ or grpc://host:port. A path or TLS needs staticProtocol
@@ -177,7 +180,7 @@ export interface Provision {
 }
 
 /**
- * A Knative Service.
+ * A function that scales with its calls.
  *
  * @x-kubernetes-validations [
  *   {
@@ -196,12 +199,15 @@ export interface KnativeProvision extends ContainerParts {
    */
   readonly minScale?: Int32;
   /**
-   * Most pods; 0: no limit. Default 0.
+   * Most pods; 0: no limit on Knative, and 10 as a Deployment. Default 0.
    *
    * @maximum 1000
    */
   readonly maxScale?: Int32;
-  /** Calls at the same time per pod; 0: no limit. Default 0. */
+  /**
+   * Concurrent calls per pod, beyond which pods are added. Knative also queues further calls; a
+   * Deployment does not. Default 0: pods are added at 100 calls, and none are queued.
+   */
   readonly concurrency?: Int32;
 }
 

@@ -356,10 +356,7 @@ export interface DeploymentMember {
    * @x-kubernetes-list-type set
    */
   readonly standbyFunctions?: readonly FunctionName[];
-  /**
-   * Template in this environment. Default: chosen from the requirements, then by environment.
-   * Knative is not served yet.
-   */
+  /** Template in this environment. Default: chosen from the requirements, then by environment. */
   readonly template?: Template;
 }
 

@@ -41,8 +41,8 @@ export interface Scale {
    */
   readonly max?: Int32;
   /**
-   * Calls at the same time per pod that are wanted. Not served yet: setting it stalls the object
-   * with reason Unsupported.
+   * Calls in flight per pod at which pods are added, up to max (default 10). Excludes
+   * targetCpuUtilization.
    *
    * @minimum 1
    */

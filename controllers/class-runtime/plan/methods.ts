@@ -84,7 +84,7 @@ export function routeTimeouts(
   const hardMs = Math.min(...limits.flatMap((one) => one?.hardLatencyMs ?? []));
   const ownMs = fn.spec.provision?.code === undefined ? undefined : method?.timeoutMs;
   const timeoutMs = Math.max(fn.timeoutMs, Math.min(callTimeoutOf(ownMs, fn.timeoutMs), hardMs));
-  if (fn.sleep === undefined) return { timeoutMs };
+  if (fn.sleep === undefined || fn.knative?.serving === "Knative") return { timeoutMs };
   const wakeMs = wakeTimeoutOf(fn.spec, runtime);
   return { timeoutMs, wakeTimeoutMs: Math.max(1, Math.min(wakeMs, hardMs - timeoutMs)) };
 }

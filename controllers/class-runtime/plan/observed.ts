@@ -8,6 +8,7 @@ import type {
   Environment,
   FunctionProtocol,
   FunctionSpec,
+  FunctionWorkloadKind,
   OdgmCollection,
   SleepState,
 } from "#api/oaas/v1alpha1/index.ts";
@@ -15,6 +16,7 @@ import type { ClassAddress } from "#api/workload/class-address.ts";
 
 import type { CanaryPlan } from "./canary.ts";
 import type { Measured } from "./goals/figures.ts";
+import type { KnativeService } from "./knative-service.ts";
 import type { RollbackPlan } from "./rollback.ts";
 import type { ScaleBounds, ScalePlan } from "./scale.ts";
 
@@ -88,6 +90,10 @@ export interface ObservedRuntime {
   readonly deployments: ReadonlyMap<string, Deployment>;
   /** Services of ours, by name. */
   readonly services?: ReadonlyMap<string, Service>;
+  /** Knative Services of ours, by name. */
+  readonly knativeServices?: ReadonlyMap<string, KnativeService>;
+  /** The cluster serves the API of Knative Serving. */
+  readonly hasKnativeApi?: boolean;
   /** Pods of our functions, in any order. */
   readonly pods: readonly Pod[];
   /** Versions of its Deployments, in any order. */
@@ -122,6 +128,21 @@ export interface SleepPlan {
   readonly template: PodTemplateSpec | undefined;
 }
 
+/** The part of a function's plan that `provision.knative`, or a Knative Service, adds. */
+export interface KnativePlan {
+  readonly wanted: FunctionWorkloadKind;
+  /** Why that workload is wanted. */
+  readonly reason: string;
+  /** The workload that the routes name. It differs from `wanted` until that one is ready. */
+  readonly serving: FunctionWorkloadKind;
+  /** The Knative Service shall exist. The Deployment shall if the function's plan has a `scale`. */
+  readonly hasService: boolean;
+  /** The Knative Service as it was seen. */
+  readonly live: KnativeService | undefined;
+  /** Since when no route names the former workload; undefined if there is none. */
+  readonly drainStartTime: string | undefined;
+}
+
 /** One function: where it is called, and what runs it. */
 export interface FunctionPlan {
   readonly spec: FunctionSpec;
@@ -131,8 +152,10 @@ export interface FunctionPlan {
   readonly standby: boolean;
   /** Undefined for a function without a workload and without an address. */
   readonly url: string | undefined;
-  /** Undefined: nothing of ours runs it. */
+  /** Undefined: it has no Deployment. */
   readonly scale: ScalePlan | undefined;
+  /** Set if it has `provision.knative`, or still a Knative Service. */
+  readonly knative?: KnativePlan | undefined;
   /** Between which counts goals move its pods; undefined: they do not. */
   readonly bounds?: ScaleBounds | undefined;
   /** The present version is being compared with the one before. */

@@ -21,6 +21,13 @@ export type ScalePlan =
       readonly min: number;
       readonly max: number;
       readonly cpuPercent: number;
+    }
+  /** The operator's own scaler keeps this many calls in flight per pod. */
+  | {
+      readonly kind: "calls";
+      readonly min: number;
+      readonly max: number;
+      readonly concurrency: number;
     };
 
 const templatePods: Readonly<Record<ServedTemplate, number>> = { Dev: 1, Edge: 2, Cloud: 2 };
@@ -32,16 +39,18 @@ export function planScale(
   constraints: Constraints | undefined,
 ): ScalePlan {
   const limit = constraints?.maxReplicas ?? Number.POSITIVE_INFINITY;
-  const { min: given, max: wantedMax, targetCpuUtilization } = functionScale(fn);
+  const { min: given, max: wantedMax, targetCpuUtilization, concurrency } = functionScale(fn);
   // The plan is that of the function while it is awake; see sleep.ts.
   const wantedMin = given === 0 ? 1 : given;
   const min =
     wantedMin ?? Math.min(templatePods[template], wantedMax ?? Number.POSITIVE_INFINITY, limit);
   const hasRoom = wantedMax !== undefined && wantedMax > min;
-  if (template !== "Cloud" && !hasRoom && targetCpuUtilization === undefined) {
+  if (template !== "Cloud" && !hasRoom && (targetCpuUtilization ?? concurrency) === undefined) {
     return { kind: "fixed", replicas: min };
   }
   const max = Math.min(wantedMax ?? Math.max(min, DEFAULT_PODS_MAX), limit);
+  if (concurrency !== undefined)
+    return { kind: "calls", min, max: Math.max(min, max), concurrency };
   return {
     kind: "autoscaled",
     min,
@@ -65,7 +74,7 @@ export function boundsOfScale(
   fn: FunctionSpec,
   constraints: Constraints | undefined,
 ): ScaleBounds {
-  if (scale.kind === "autoscaled") return { min: scale.min, max: scale.max };
+  if (scale.kind !== "fixed") return { min: scale.min, max: scale.max };
   const min = scale.replicas;
   const limit = constraints?.maxReplicas ?? Number.POSITIVE_INFINITY;
   const max = Math.min(functionScale(fn).max ?? DEFAULT_PODS_MAX, limit);
@@ -83,6 +92,7 @@ export function enforceScale(
   hasMetricsApi: boolean,
 ): ScalePlan {
   const pods = Math.min(Math.max(target, min), max);
+  if (scale.kind === "calls") return { ...scale, min: pods };
   if (scale.kind === "autoscaled" && hasMetricsApi) return { ...scale, min: pods };
   return { kind: "fixed", replicas: pods };
 }
@@ -97,5 +107,8 @@ export function scaleProblems(
   const { min } = functionScale(fn);
   if (limit === undefined || min === undefined || min <= limit) return [];
   const parent = fn.scale === undefined ? `${path}.provision.code` : path;
-  return [invalid(`${parent}.scale.min`, `${min} is above constraints.maxReplicas ${limit}`)];
+  const field = fn.provision?.knative
+    ? `${path}.provision.knative.minScale`
+    : `${parent}.scale.min`;
+  return [invalid(field, `${min} is above constraints.maxReplicas ${limit}`)];
 }

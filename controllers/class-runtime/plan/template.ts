@@ -1,10 +1,16 @@
 // Which template a runtime gets: what it says, else what its requirements ask for, else what its
 // environment suggests. Requirements never choose less than the environment would have given.
 
-import { assertNever } from "#api/base/index.ts";
-import type { ClassRuntimeSpec, FunctionRequirements, Template } from "#api/oaas/v1alpha1/index.ts";
+import { assert, assertNever } from "#api/base/index.ts";
+import type {
+  ClassRuntimeSpec,
+  EffectiveEnvironment,
+  FunctionRequirements,
+  Template,
+} from "#api/oaas/v1alpha1/index.ts";
+import { podTemplateOf } from "#api/oaas/v1alpha1/index.ts";
 
-/** Templates that are served. */
+/** Templates for Deployments and data pods. */
 export type ServedTemplate = Exclude<Template, "Knative">;
 
 /** The chosen template and one sentence why. */
@@ -36,6 +42,19 @@ export function chooseTemplate(
   const asked = askedByRequirements(strictestRequirements(spec));
   if (asked === undefined || rank(asked.template) <= rank(fallback.template)) return fallback;
   return asked;
+}
+
+/** The template of all pods that Knative does not run: the one that would be chosen without it. */
+export function choosePodTemplate(
+  spec: ClassRuntimeSpec,
+  environment: EffectiveEnvironment & { readonly name: string },
+): ServedTemplate {
+  const { templateHint, ...unhinted } = spec;
+  const defaultTemplate = podTemplateOf(environment);
+  const given = templateHint === "Knative" ? unhinted : spec;
+  const { template } = chooseTemplate(given, { ...environment, defaultTemplate });
+  assert(template !== "Knative", "neither the hint nor the default is Knative");
+  return template;
 }
 
 /** Folds the requirements of the runtime and of each of its functions. */

@@ -12,6 +12,7 @@ export const FUNCTION_COMPONENT = "function";
 export type FunctionChildKind =
   | "Deployment"
   | "HorizontalPodAutoscaler"
+  | "KnativeService"
   | "NetworkPolicy"
   | "PodDisruptionBudget"
   | "Service"
@@ -67,6 +68,12 @@ export function dataPodsName(runtime: ClassRuntime): string {
 export function functionUrl(runtime: ClassRuntime, functionName: string, port: number): string {
   const service = functionChildName(runtime, "Service", functionName);
   return `http://${service}.${namespaceOf(runtime)}.svc:${port}`;
+}
+
+/** Cluster-local address of a function's Knative Service. Knative's ingress routes by this host. */
+export function knativeUrl(runtime: ClassRuntime, functionName: string): string {
+  const service = functionChildName(runtime, "KnativeService", functionName);
+  return `http://${service}.${namespaceOf(runtime)}.svc:80`;
 }
 
 /** Labels that all children carry. */

@@ -4,7 +4,7 @@
 
 import type { ContainerParts } from "#api/oaas/v1alpha1/index.ts";
 import { FUNCTION_PORTS, functionGraceSeconds } from "#api/workload/function.ts";
-import { LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
+import { ANNOTATIONS, LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
 import type { MetadataInput, Rendered } from "#controllers/objects/index.ts";
 import {
   deployment,
@@ -50,6 +50,8 @@ export interface FunctionWorkload {
   readonly liveReplicas: number | undefined;
   /** An autoscaler, ours or not, is pointed at the Deployment. */
   readonly hasAutoscaler: boolean;
+  /** That autoscaler is the user's. */
+  readonly hasForeignAutoscaler: boolean;
   readonly nodeSelector: Readonly<Record<string, string>>;
   readonly systemNamespace: string;
   /** For a class with rules: the collection whose members alone may call from the namespace. */
@@ -174,7 +176,8 @@ function pods(workload: FunctionWorkload, options: { readonly spread: boolean })
  * leaving the field out while we alone own it would make it fall to 1, writing ours would fight.
  */
 function replicasOf(workload: FunctionWorkload): number {
-  const { scale, liveReplicas, hasAutoscaler } = workload;
+  const { scale, liveReplicas } = workload;
+  const hasAutoscaler = workload.hasAutoscaler || scale.kind === "calls";
   const planned = scale.kind === "fixed" ? scale.replicas : scale.min;
   if (!hasAutoscaler || liveReplicas === undefined) return planned;
   if (scale.kind === "fixed") return liveReplicas;
@@ -197,10 +200,18 @@ function withRequests({ parts, scale, source }: FunctionWorkload): ContainerPart
 }
 
 function metadata(workload: FunctionWorkload, kind: FunctionChildKind): MetadataInput {
+  const { namespace, labels, annotations, scale, hasForeignAutoscaler } = workload;
+  const plain = { name: workload.nameOf(kind), namespace, labels, annotations };
+  if (scale.kind !== "calls" || hasForeignAutoscaler) return plain;
+  if (kind !== "Deployment" && kind !== "Service") return plain;
+  // The scaler in operators/oaas/zero works on these two objects alone.
   return {
-    name: workload.nameOf(kind),
-    namespace: workload.namespace,
-    labels: workload.labels,
-    annotations: workload.annotations,
+    ...plain,
+    labels: { ...labels, [LABELS.concurrency]: String(scale.concurrency) },
+    annotations: {
+      ...annotations,
+      [ANNOTATIONS.minReplicas]: String(scale.min),
+      [ANNOTATIONS.maxReplicas]: String(scale.max),
+    },
   };
 }

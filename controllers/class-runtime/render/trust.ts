@@ -2,7 +2,7 @@
 // file, and the identities that may sign credentials. Neither depends on the text of the rules, so
 // editing a rule or a key restarts no pod. The kubelet updates the file when the CA is renewed.
 
-import type { Deployment } from "kubernetes-types/apps/v1.js";
+import type { Deployment, DeploymentSpec } from "kubernetes-types/apps/v1.js";
 import type { Container, PodSpec } from "kubernetes-types/core/v1.js";
 
 import { childName } from "#api/meta/index.ts";
@@ -41,7 +41,7 @@ export function withTrust(
   if (runtime.spec.resolvedClass?.allow === undefined) {
     return objects.map((object) => withPod(object, withoutTrust));
   }
-  if (!objects.some(({ kind }) => kind === "Deployment")) return objects;
+  if (!objects.some((object) => podOf(object) !== undefined)) return objects;
   const { clusterUid = "", caBundle } = rules ?? {};
   const namespace = namespaceOf(runtime);
   const name = childName({
@@ -68,10 +68,16 @@ function signersOf(runtime: ClassRuntime, clusterUid: string, system: string): r
   return [gateway, collectionIdentity(clusterUid, key)];
 }
 
+/** The pod of a Deployment or of a Knative Service, which has it in the same place. */
+function podOf(object: Rendered): PodSpec | undefined {
+  return (object as Rendered<{ readonly spec?: Partial<DeploymentSpec> }>).spec?.template?.spec;
+}
+
 function withPod(object: Rendered, change: (pod: PodSpec) => PodSpec): Rendered {
   const { spec } = object as Rendered<Deployment>;
-  if (object.kind !== "Deployment" || spec?.template.spec === undefined) return object;
-  const template = { ...spec.template, spec: change(spec.template.spec) };
+  const pod = podOf(object);
+  if (pod === undefined) return object;
+  const template = { ...spec?.template, spec: change(pod) };
   return { ...object, spec: { ...spec, template } } as Rendered<Deployment>;
 }
 

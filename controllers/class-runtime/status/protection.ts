@@ -9,6 +9,7 @@ import { protectedCondition, rulesOf } from "#controllers/objects/index.ts";
 import type { ObservedRuntime, RuntimePlan } from "../plan.ts";
 import { namespaceOf } from "../render/names.ts";
 import { hasTrust } from "../render/trust.ts";
+import { judgeKnativeService } from "./knative.ts";
 
 /** The part of the status that a class with rules has. */
 export interface ProtectionStatus {
@@ -60,14 +61,21 @@ function membersLack({ collection }: ObservedRuntime, plan: RuntimePlan): string
 }
 
 /** Terminating pods count, because they answer until they exit. */
-function podsLack({ deployments, pods }: ObservedRuntime): string | undefined {
+function podsLack({ deployments, knativeServices, pods }: ObservedRuntime): string | undefined {
   const pod = pods.find(
     ({ spec, status }) =>
       !hasTrust(spec) && status?.phase !== "Failed" && status?.phase !== "Succeeded",
   );
   if (pod !== undefined) return `pod ${pod.metadata?.name ?? ""} does not verify its callers`;
   const old = [...deployments].find(([, { spec }]) => !hasTrust(spec?.template.spec));
-  return old && `the pods of Deployment ${old[0]} do not verify their callers`;
+  if (old !== undefined) return `the pods of Deployment ${old[0]} do not verify their callers`;
+  // Until a new revision is ready, a call may start a pod of the previous one.
+  const knative = [...(knativeServices ?? [])].find(
+    ([, one]) => !hasTrust(one.spec?.template.spec) || !judgeKnativeService(one, []).settled,
+  );
+  return (
+    knative && `Knative Service ${knative[0]} is not ready with a revision that verifies callers`
+  );
 }
 
 /**
@@ -95,6 +103,7 @@ function warningsOf(observed: ObservedRuntime, plan: RuntimePlan): readonly Cond
   const zenoh = "a class with rules is not served over Zenoh, which carries no identity";
   const isOnZenoh = plan.zenohRouters.length > 0 && plan.collection !== undefined;
   const found = [
+    { reason: REASONS.KnativeIngress, message: knativeIngress(plan) },
     { reason: REASONS.FoldedIds, message: foldedIds(observed, plan) },
     { reason: REASONS.UnknownMethod, message: unknownMethods(observed, plan) },
     { reason: REASONS.ZenohNotServed, message: isOnZenoh ? zenoh : undefined },
@@ -103,6 +112,14 @@ function warningsOf(observed: ObservedRuntime, plan: RuntimePlan): readonly Cond
   if (first === undefined) return [];
   const message = found.map((warning) => warning.message).join("; ");
   return [{ type: types.RULES_WARNING, status: "True", reason: first.reason, message }];
+}
+
+/** A network policy cannot tell callers apart behind Knative's ingress. */
+function knativeIngress({ functions }: RuntimePlan): string | undefined {
+  const names = functions.filter((fn) => fn.knative?.hasService).map((fn) => fn.spec.name);
+  if (names.length === 0) return undefined;
+  const fix = "verify x-oprc-caller there, as the SDK does";
+  return `every pod of the cluster can call ${names.join(", ")} through Knative; ${fix}`;
 }
 
 function foldedIds(

@@ -4,10 +4,10 @@ import type { Quantity } from "#api/meta/index.ts";
 import { childName, parseQuantity } from "#api/meta/index.ts";
 import type {
   DeletionPolicy,
+  EnvironmentTier,
   OdgmCollection,
   OdgmCollectionSpec,
   ShardType,
-  Template,
 } from "#api/oaas/v1alpha1/index.ts";
 import {
   effectiveClass,
@@ -15,6 +15,7 @@ import {
   effectiveEnvironment,
   effectiveOdgmCollection,
   parseClassRef,
+  podTemplateOf,
 } from "#api/oaas/v1alpha1/index.ts";
 import { gridWireName } from "#api/workload/grid.ts";
 import type { Problem } from "#controllers/objects/index.ts";
@@ -37,7 +38,7 @@ export interface GridPlan {
 }
 
 /** Most data pods that a template spreads the partitions of one class over. */
-const DATA_NODES: Readonly<Record<Template, number>> = { Dev: 1, Edge: 2, Cloud: 3, Knative: 1 };
+const DATA_NODES: Readonly<Record<EnvironmentTier, number>> = { Dev: 1, Edge: 2, Cloud: 3 };
 
 /** Name of the OdgmCollection that holds a deployment in this environment, if it names a grid. */
 export function gridName(
@@ -201,10 +202,10 @@ export function planGrids(
       collection: gridWireName(packageName(observed), grid),
       gridOf: packageName(observed),
       deletionPolicy: deletionPolicyOf(deployments),
-      nodes: nodesOf(deployments, place.defaultTemplate, existing),
+      nodes: nodesOf(deployments, podTemplateOf(place), existing),
       placement: present({
         nodeSelector: nonEmptyMap(place.nodeSelector),
-        spread: place.defaultTemplate === "Dev" ? ("Soft" as const) : ("Hard" as const),
+        spread: podTemplateOf(place) === "Dev" ? ("Soft" as const) : ("Hard" as const),
       }),
       storage: sharedStorage(deployments, existing),
       zenohRouters: nonEmpty(place.zenohRouters),
@@ -221,13 +222,14 @@ function deletionPolicyOf(plans: readonly DeploymentPlan[]): DeletionPolicy {
 /** As many pods as the largest class would have by itself. The count only rises. */
 function nodesOf(
   plans: readonly DeploymentPlan[],
-  template: Template,
+  template: EnvironmentTier,
   existing: OdgmCollection | undefined,
 ): number {
   if (plans.every(({ disabled }) => disabled)) return 0;
   const counts = plans.map(({ data, runtimes }) => {
     const { partitions = 1, replicas = 1 } = data ?? {};
-    const most = DATA_NODES[runtimes[0]?.member?.template ?? template];
+    const own = runtimes[0]?.member?.template ?? template;
+    const most = DATA_NODES[own === "Knative" ? template : own];
     return Math.max(replicas, Math.min(most, partitions * replicas));
   });
   return Math.max(...counts, existing?.spec.nodes ?? 0, existing?.status?.storeCount ?? 0);

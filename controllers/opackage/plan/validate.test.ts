@@ -410,10 +410,6 @@ describe("values that are legal and not served yet", () => {
       path: "spec.deployments[0].environments",
     },
     { spec: deployed({}, { environments: ["far"] }), path: "spec.deployments[0].environments[0]" },
-    {
-      spec: deployed({}, { members: [{ id: 1, environment: "e", template: "Knative" }] }),
-      path: "spec.deployments[0].members[0].template",
-    },
     { spec: deployed({ stateType: "Collection" }), path: "spec.classes[0].stateType" },
     { spec: { functions: [{ name: "copy", type: "Builtin" }] }, path: "spec.functions[0].name" },
     {

@@ -2,6 +2,8 @@
 // paths, left alone, waited for, or not ours. Writes nothing; the applier does what is decided
 // here, and the dry-run of a whole controller prints it.
 
+import type { OwnerReference } from "kubernetes-types/meta/v1.js";
+
 import { assert, assertNever } from "#api/base/index.ts";
 
 import { isAppliedBy, isHeldBy } from "../kinds/decode.ts";
@@ -103,6 +105,8 @@ export function inventoryOf(
   const { uid } = parent.object.metadata;
   const owner = ownerText(parent);
   const index = ownerIndex(parent.kind.group);
+  const isOtherController = (one: OwnerReference): boolean =>
+    one.controller === true && one.uid !== uid;
   return context.targets.all().flatMap((target) =>
     context.children.flatMap((declared) => {
       const informers = target.view.get(kindId(declared.kind)) ?? [];
@@ -110,6 +114,8 @@ export function inventoryOf(
       for (const { store } of informers) {
         for (const live of store.lookup(index, uid)) {
           if (live.metadata.annotations?.[names.owner] !== owner) continue;
+          // Controllers such as Knative's copy both stamps from a child of ours to their own.
+          if (live.metadata.ownerReferences?.some(isOtherController) === true) continue;
           found.set(keyText(keyOf(live)), live);
         }
       }

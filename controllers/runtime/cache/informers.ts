@@ -52,6 +52,10 @@ export interface Informer {
   readonly synced: boolean;
   /** What holds up the reflectors; empty if nothing does. */
   readonly problems: readonly string[];
+  /** False while the API server does not serve an optional kind. */
+  readonly isInstalled: boolean;
+  /** Calls the listener whenever `isInstalled` may have changed. */
+  onInstalledChange(listener: () => void): void;
   whenSynced(): Promise<void>;
   /** What it keeps of an object that is selected. */
   shown(object: Live): Live;
@@ -82,6 +86,7 @@ class SharedInformer implements Informer {
   readonly #transform: Transform;
   /** Shared by all informers of the kind. */
   readonly #count: Gauge.Internal<"kind">;
+  readonly #installListeners: (() => void)[] = [];
 
   constructor(request: InformerRequest, options: InformersOptions) {
     this.kind = request.kind;
@@ -113,6 +118,7 @@ class SharedInformer implements Informer {
           logger,
           metrics,
           transform: this.#transform,
+          onInstalledChange: () => this.#installListeners.forEach((listener) => listener()),
           ...(silenceMs === undefined ? {} : { silenceMs }),
         }),
     );
@@ -145,6 +151,14 @@ class SharedInformer implements Informer {
 
   get synced(): boolean {
     return this.reflectors.every((reflector) => reflector.synced);
+  }
+
+  get isInstalled(): boolean {
+    return this.reflectors.every((reflector) => reflector.isInstalled);
+  }
+
+  onInstalledChange(listener: () => void): void {
+    this.#installListeners.push(listener);
   }
 
   get problems(): readonly string[] {

@@ -91,6 +91,10 @@ export class CacheReader implements Reader {
     return this.#collect<T>(kind, (informer) => informer.store.lookup(this.#ownerIndex, ownerUid));
   }
 
+  isInstalled(kind: Kind): boolean {
+    return this.#informers(kind).every((informer) => informer.isInstalled);
+  }
+
   #collect<T extends object>(
     kind: Kind<T>,
     find: (informer: Informer) => readonly Live[],

@@ -41,6 +41,8 @@ export interface ReflectorOptions {
   readonly metrics: Metrics;
   /** A stream without a byte for this long is dead; 70,000 if not given. */
   readonly silenceMs?: number;
+  /** {@link Reflector.isInstalled} has changed. */
+  readonly onInstalledChange?: () => void;
 }
 
 const BACKOFF = { baseMs: 800, maxMs: 30_000 };
@@ -115,6 +117,7 @@ export class Reflector {
   #synced = false;
   readonly #syncWaiters: (() => void)[] = [];
   #lastError = "";
+  #isInstalled = true;
 
   constructor(options: ReflectorOptions) {
     this.#options = options;
@@ -132,6 +135,11 @@ export class Reflector {
   /** True once the first list is in the store. */
   get synced(): boolean {
     return this.#synced;
+  }
+
+  /** False from a 404 for an optional kind until a watch of it is accepted. */
+  get isInstalled(): boolean {
+    return this.#isInstalled;
   }
 
   /** Why it is not synced, or why the last attempt failed; empty if all is well. */
@@ -158,7 +166,7 @@ export class Reflector {
       } catch (cause) {
         if (signal.aborted) return;
         if (this.#options.kind.optional === true && isStatus(cause, 404)) this.#notInstalled();
-        this.#failed(cause, startedAtMs);
+        else this.#failed(cause, startedAtMs);
         await this.#pause(signal, isOutage(cause));
       }
     }
@@ -191,10 +199,8 @@ export class Reflector {
       this.#relistReason = this.#isDoubted ? "rewound" : "periodic";
     }
     if (this.#version === "") {
-      this.#options.metrics.relists.inc({
-        kind: this.#options.kind.kind,
-        reason: this.#relistReason,
-      });
+      const labels = { kind: this.#options.kind.kind, reason: this.#relistReason };
+      if (this.#isInstalled) this.#options.metrics.relists.inc(labels);
       if (this.#streamingList && (await this.#streamList(signal))) return;
       await this.#pageList(signal);
     }
@@ -318,7 +324,10 @@ export class Reflector {
       ...(this.#options.metadataOnly ? { accept: partial("PartialObjectMetadata") } : {}),
       signal,
     });
-    if (response.status === 200) return response;
+    if (response.status === 200) {
+      this.#setInstalled(true);
+      return response;
+    }
     throw new ApiError({
       status: response.status,
       body: response.body,
@@ -440,10 +449,23 @@ export class Reflector {
 
   /** The CRD of an optional kind is missing, so it has no objects. The next attempt lists again. */
   #notInstalled(): void {
-    const { store, namespace } = this.#options;
+    const { store, namespace, world } = this.#options;
+    this.#setInstalled(false);
     const isKnown = this.#synced && this.#version === "" && store.size === 0;
     if (!isKnown) this.#replace([], this.#seen, store.mark(namespace));
     this.#version = "";
+    this.#lastError = "";
+    this.#waitMs = backoffMs(BACKOFF, this.#attempt++, world.rng);
+  }
+
+  #setInstalled(isInstalled: boolean): void {
+    if (isInstalled === this.#isInstalled) return;
+    this.#isInstalled = isInstalled;
+    this.#attempt = 0;
+    const { kind, onInstalledChange } = this.#options;
+    const message = isInstalled ? "optional kind is installed" : "optional kind is not installed";
+    this.#log.info(message, { group: kind.group });
+    onInstalledChange?.();
   }
 
   /** Decides how the next attempt begins and how long to wait before it. */

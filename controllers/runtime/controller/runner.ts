@@ -253,6 +253,9 @@ export class ControllerRunner {
       }
     }
     for (const informer of used) {
+      informer.onInstalledChange(() => {
+        for (const object of this.#primary.store.values()) this.wake(keyOf(object));
+      });
       informer.store.addIndex(ownerIndex(group), ownerIndexValues(group));
       for (const declared of controller.spec.indexes ?? []) {
         if (kindId(declared.kind) !== kindId(informer.kind)) continue;

@@ -21,6 +21,8 @@ export interface Reader {
   list<T extends object>(kind: Kind<T>, filter?: ListFilter): readonly Live<T>[];
   /** Objects of a kind that carry this inventory label, from any creator, sorted likewise. */
   owned<T extends object>(kind: Kind<T>, ownerUid: string): readonly Live<T>[];
+  /** False while an optional kind has no CRD. A change wakes all objects of the controller. */
+  isInstalled(kind: Kind): boolean;
   /**
    * What is cached of a cluster beside the manager's own: the child kinds that are declared with
    * `clusters: "Any"`. Undefined if no such cluster was added. While it is not `reachable`, the

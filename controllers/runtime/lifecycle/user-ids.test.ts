@@ -29,6 +29,15 @@ it("leaves the ids out of every pod and keeps the rest of the restricted profile
   expect(spec.finalizer?.finalize({}, new Date(0), {}).children).toEqual([ASSIGNED]);
 });
 
+it("leaves the ids out of the containers of a pod without a security context", () => {
+  const knative = (securityContext: object) => ({
+    spec: { template: { spec: { containers: [{ securityContext }] } } },
+  });
+  const fixed = knative({ runAsUser: 1, runAsGroup: 1, runAsNonRoot: true });
+  const { spec } = withUserIds(controller([fixed]), "assigned");
+  expect(spec.render({}, {}, {})).toEqual([knative({ runAsNonRoot: true })]);
+});
+
 it("passes a refusal on", () => {
   const refusal = { refused: { reason: "Invalid", message: "no" } };
   expect(withUserIds(controller(refusal), "assigned").spec.render({}, {}, {})).toBe(refusal);

@@ -1,7 +1,7 @@
 // OpenShift gives each namespace a range of user and group ids and refuses pods that name others.
 // With `--user-ids=assigned` an operator leaves the ids out of every pod that it creates.
 import { Option } from "commander";
-import type { PodSpec } from "kubernetes-types/core/v1.js";
+import type { PodSecurityContext, PodSpec } from "kubernetes-types/core/v1.js";
 
 import type { AnyController, Child, Rendered } from "../controller/types.ts";
 
@@ -22,10 +22,19 @@ interface Workload {
 export function applyUserIds<T extends object>(object: T, userIds: UserIds): T {
   const { spec } = object as Workload;
   const pod = spec?.template?.spec;
-  if (userIds === "fixed" || pod?.securityContext === undefined) return object;
-  const { runAsUser: _, runAsGroup: __, fsGroup: ___, ...securityContext } = pod.securityContext;
-  const template = { ...spec?.template, spec: { ...pod, securityContext } };
-  return { ...object, spec: { ...spec, template } };
+  if (userIds === "fixed" || pod === undefined) return object;
+  // A Knative Service may have no security context on its pod, so its containers carry the ids.
+  const changed =
+    pod.securityContext === undefined
+      ? { ...pod, containers: pod.containers.map(withoutIds) }
+      : withoutIds(pod);
+  return { ...object, spec: { ...spec, template: { ...spec?.template, spec: changed } } };
+}
+
+function withoutIds<T extends { readonly securityContext?: PodSecurityContext }>(part: T): T {
+  if (part.securityContext === undefined) return part;
+  const { runAsUser: _, runAsGroup: __, fsGroup: ___, ...securityContext } = part.securityContext;
+  return { ...part, securityContext };
 }
 
 /** The controller with {@link applyUserIds} on every child, also on those of its finalizer. */

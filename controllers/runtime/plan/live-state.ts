@@ -16,6 +16,8 @@ export interface LiveState {
   /** Objects of a kind with this label selector (all if empty); none if the kind is not served. */
   list(kind: KindId, labelSelector: string): Promise<readonly Live[]>;
   get(kind: KindId, key: ObjectKey): Promise<Live | undefined>;
+  /** Whether the API server serves an optional kind. Without this method none is served. */
+  isInstalled?(kind: KindId): Promise<boolean>;
 }
 
 /** The state of a cluster. Uses GET and LIST, nothing else. */
@@ -30,6 +32,7 @@ export function clusterState(client: Client): LiveState {
       }
     },
     get: (kind, key) => client.get(kind, key),
+    isInstalled: (kind) => client.hasGroup(kind.group),
   };
 }
 
@@ -47,6 +50,7 @@ export function remembered(state: LiveState): LiveState {
       once(lists, `${kindId(kind)}|${selector}`, () => state.list(kind, selector)),
     get: (kind, key) =>
       once(objects, `${kindId(kind)} ${keyText(key)}`, () => state.get(kind, key)),
+    isInstalled: async (kind) => (await state.isInstalled?.(kind)) ?? false,
   };
 }
 
@@ -70,6 +74,7 @@ export function snapshotState(objects: readonly KubeObject[]): LiveState {
       const text = keyText(key);
       return Promise.resolve(ofKind(kind).find((object) => keyText(keyOf(object)) === text));
     },
+    isInstalled: (kind) => Promise.resolve(ofKind(kind).length > 0),
   };
 }
 

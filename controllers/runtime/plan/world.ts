@@ -146,6 +146,8 @@ export class PlanWorld {
       store: new Store({ logger: this.#logger, freeze: true }),
       synced: true,
       problems: [],
+      isInstalled: kind.optional !== true || ((await this.#state.isInstalled?.(kind)) ?? false),
+      onInstalledChange: () => undefined,
       matches: compileSelector(labelSelector),
       whenSynced: () => Promise.resolve(),
       shown: (object) => (metadataOnly ? metadataOf(object) : object),

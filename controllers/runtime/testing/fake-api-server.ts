@@ -148,7 +148,7 @@ export class FakeApiServer implements Transport {
         ? answerOf(fault)
         : request.query?.["sendInitialEvents"] !== undefined && !this.#streamingLists
           ? new StatusError(422, "Invalid", "sendInitialEvents is forbidden").answer
-          : undefined;
+          : this.#unknownPath(request.path);
     if (refused !== undefined) {
       const { status, body, retryAfterMs } = this.#logged(
         request,
@@ -313,6 +313,17 @@ export class FakeApiServer implements Transport {
     if (fault?.kind !== "delay") return fault;
     await fault.until;
     return undefined;
+  }
+
+  /** The 404 for a kind that is not served. */
+  #unknownPath(path: string): Answer | undefined {
+    try {
+      this.#target(path);
+      return undefined;
+    } catch (cause) {
+      if (cause instanceof StatusError) return cause.answer;
+      throw cause;
+    }
   }
 
   #answer(request: ApiRequest): Answer {

@@ -185,7 +185,7 @@ it("serves routes without the CRD of Issuer, and notices when it is installed", 
   const { warnings } = await world.start();
   expect(world.names()).toEqual(["kubernetes"]);
   await world.pass(REFRESH_MS);
-  expect(warnings("watch failed")).toBe(1);
+  expect(warnings("watch failed")).toBe(0);
   world.hasCrd = true;
   world.declare("login", "https://id.example.com");
   await world.pass(60_000);

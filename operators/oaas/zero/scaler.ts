@@ -1,6 +1,7 @@
-// Scales idle functions to zero and back, on the leader. Like an autoscaler it works on Deployments
-// and Services alone, so a function also wakes while its ClassRuntime is suspended or refused. Each
-// step is one compare-and-swap, and all state is in those two objects and in the callers.
+// Scales functions by their calls, on the leader: to zero and back, and by `scale.concurrency`.
+// Like an autoscaler it works on Deployments and Services alone, so a function also wakes while its
+// ClassRuntime is suspended or refused. Each step is one compare-and-swap. Only the last minute of
+// load is kept in memory; a new leader removes no pod until it has measured that again.
 import { once } from "node:events";
 
 import type { Deployment } from "kubernetes-types/apps/v1.js";
@@ -8,7 +9,7 @@ import type { Pod, Service } from "kubernetes-types/core/v1.js";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
-import { FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
+import { ANNOTATIONS, FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import { formatHostPort, GATEWAY_PORTS } from "#api/workload/gateway.ts";
 import { ODGM_PORTS } from "#api/workload/odgm.ts";
 import { FUNCTION_PODS, RUNTIMES } from "#controllers/class-runtime/observe.ts";
@@ -25,6 +26,8 @@ import type {
 } from "#controllers/runtime/index.ts";
 import { isStatus, KINDS, sleep, systemClock, systemTimers } from "#controllers/runtime/index.ts";
 
+import type { LoadSample } from "./demand.ts";
+import { loadOf, planReplicas, withSample } from "./demand.ts";
 import type { Caller, Sleeper, Step } from "./step.ts";
 import { planStep } from "./step.ts";
 import { UseWatch } from "./use-watch.ts";
@@ -36,13 +39,12 @@ const WRITE = { fieldManager: FIELD_MANAGERS.scaleToZero, timeoutMs: 5_000 };
 
 /** The scaler; `namespace` is that of the gateways. */
 export function zeroScaler(manager: Manager, namespace: string, log: Logger): Runnable {
-  const labelSelector = `${LABELS.managedBy}=${MANAGED_BY.oaas},${LABELS.idleSeconds}`;
+  const scaled = [LABELS.idleSeconds, LABELS.concurrency].flatMap((label) => {
+    const labelSelector = `${LABELS.managedBy}=${MANAGED_BY.oaas},${label}`;
+    return [KINDS.Deployment, KINDS.Service].map((kind) => ({ kind, labelSelector }));
+  });
   const views = {
-    functions: manager.view([
-      { kind: KINDS.Deployment, labelSelector },
-      { kind: KINDS.Service, labelSelector },
-      { kind: KINDS.Pod, labelSelector: FUNCTION_PODS },
-    ]),
+    functions: manager.view([...scaled, { kind: KINDS.Pod, labelSelector: FUNCTION_PODS }]),
     data: manager.view([
       { kind: RUNTIMES },
       { kind: KINDS.Pod, labelSelector: `${LABELS.component}=${COMPONENT}` },
@@ -65,6 +67,9 @@ interface Workload {
   readonly service: Live<Service>;
 }
 
+/** A step of scaling to zero, or a new number of pods. */
+type Change = Step | { readonly replicas: number };
+
 class Scaler {
   readonly #views: Views;
   readonly #client: Client;
@@ -75,6 +80,8 @@ class Scaler {
   readonly #needed = new Set<string>();
   /** Cached objects that a write replaces: no decision rests on them. */
   readonly #replaced = new WeakSet<object>();
+  /** By uid of the Deployment. `#pass` adds a sample each tick, and drops those of the gone. */
+  readonly #loads = new Map<string, readonly LoadSample[]>();
   #news = new AbortController();
 
   constructor(views: Views, client: Client, log: Logger) {
@@ -104,11 +111,17 @@ class Scaler {
     const services = Map.groupBy(reader.list(KINDS.Service), functionOf);
     const pods = Map.groupBy(services.size === 0 ? [] : reader.list(KINDS.Pod), functionOf);
     this.#needed.clear();
-    for (const deployment of reader.list(KINDS.Deployment)) {
+    const deployments = reader.list(KINDS.Deployment);
+    const uids = new Set(deployments.map(({ metadata }) => metadata.uid));
+    for (const uid of this.#loads.keys()) if (!uids.has(uid)) this.#loads.delete(uid);
+    for (const deployment of deployments) {
       const [service] = services.get(functionOf(deployment)) ?? [];
       if (service === undefined) continue;
       const workload = { deployment, service };
-      const step = planStep(this.#observe(workload, pods.get(functionOf(deployment)) ?? []));
+      const seen = this.#observe(workload, pods.get(functionOf(deployment)) ?? []);
+      const resize = this.#planResize(deployment, seen);
+      const sleeps = deployment.metadata.labels?.[LABELS.idleSeconds] !== undefined;
+      const step = (sleeps ? planStep(seen) : undefined) ?? resize;
       const isStale = this.#replaced.has(deployment) || this.#replaced.has(service);
       if (step !== undefined && !isStale) void this.#take(step, workload);
     }
@@ -117,6 +130,28 @@ class Scaler {
       watch.close();
       this.#watches.delete(address);
     }
+  }
+
+  /** Records the load of a function that scales by calls, and returns the count if it changes. */
+  #planResize({ metadata }: Live<Deployment>, seen: Sleeper): Change | undefined {
+    const { uid, labels = {}, annotations = {} } = metadata;
+    const target = {
+      concurrency: Number(labels[LABELS.concurrency]),
+      min: Number(annotations[ANNOTATIONS.minReplicas]),
+      max: Number(annotations[ANNOTATIONS.maxReplicas]),
+    };
+    const isAwake = seen.replicas > 0 && seen.closedAtMs === undefined;
+    if (!isAwake || !Object.values(target).every((number) => number > 0)) {
+      this.#loads.delete(uid);
+      return undefined;
+    }
+    const atMs = systemClock.monotonicMs();
+    const before = this.#loads.get(uid) ?? [];
+    const isDue = atMs - (before.at(-1)?.atMs ?? -Infinity) >= TICK_MS;
+    const samples = isDue ? withSample(before, loadOf(seen.callers, atMs)) : before;
+    this.#loads.set(uid, samples);
+    const replicas = planReplicas(samples, target, seen.replicas);
+    return replicas === seen.replicas ? undefined : { replicas };
   }
 
   #observe({ deployment, service }: Workload, pods: readonly Pod[]): Sleeper {
@@ -168,8 +203,10 @@ class Scaler {
     return watch;
   }
 
-  async #take(step: Step, { deployment, service }: Workload): Promise<void> {
-    const isCount = step === "start" || step === "stop";
+  async #take(step: Change, { deployment, service }: Workload): Promise<void> {
+    const isCount = step !== "open" && step !== "close";
+    const [what, fields] =
+      typeof step === "string" ? ["scale to zero", { step }] : ["scale by concurrency", step];
     const object = isCount ? deployment : service;
     const { namespace = "", name, resourceVersion } = object.metadata;
     const key = { namespace, name };
@@ -181,13 +218,13 @@ class Scaler {
     try {
       if (isCount) await this.#client.jsonPatch(KINDS.Deployment, key, patch, WRITE);
       else await this.#client.jsonPatch(KINDS.Service, key, patch, WRITE);
-      this.#log.info("scale to zero", { ...key, step });
+      this.#log.info(what, { ...key, ...fields });
     } catch (cause: unknown) {
       // After a conflict the cache brings the newer object, and with it another pass.
       if (isStatus(cause, 409)) return;
-      this.#log.warn("scale to zero failed, retrying", {
+      this.#log.warn(`${what} failed, retrying`, {
         ...key,
-        step,
+        ...fields,
         error: errorReasons(cause),
       });
       this.#replaced.delete(object);
@@ -195,7 +232,8 @@ class Scaler {
   }
 }
 
-function changeOf(step: Step): JsonPatchOperation {
+function changeOf(step: Change): JsonPatchOperation {
+  if (typeof step !== "string") return { op: "add", path: "/spec/replicas", value: step.replicas };
   const mark = `/spec/selector/${LABELS.closedAt.replace("/", "~1")}`;
   switch (step) {
     case "close":

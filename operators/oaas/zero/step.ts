@@ -11,6 +11,8 @@ export type Caller =
       readonly untilMs: number;
       /** End of its last call, or the time of the report if one runs or waits. */
       readonly usedAtMs: number | undefined;
+      /** Its average calls in flight; undefined if its release does not report them. */
+      readonly inFlight?: number | undefined;
     }
   /** It has no recent report. */
   | { readonly kind: "unknown" }

@@ -47,7 +47,8 @@ export class UseWatch {
     const { askedAtMs, gotAtMs, uptimeMs, idleMs } = this.#last;
     const ageMs = idleMs[service];
     const usedAtMs = ageMs === undefined ? undefined : gotAtMs - ageMs;
-    return { kind: "reported", fromMs: gotAtMs - uptimeMs, untilMs: askedAtMs, usedAtMs };
+    const inFlight = this.#last.inFlight && (this.#last.inFlight[service] ?? 0);
+    return { kind: "reported", fromMs: gotAtMs - uptimeMs, untilMs: askedAtMs, usedAtMs, inFlight };
   }
 
   close(): void {

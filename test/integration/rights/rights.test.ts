@@ -219,6 +219,7 @@ function explains(entry: (typeof UNUSED)[number], right: Right): boolean {
     entry.operator === right.operator &&
     entry.part === right.part &&
     entry.verbs.includes(right.verb) &&
+    (entry.group ?? right.group) === right.group &&
     (entry.resources === undefined || entry.resources.includes(right.resource))
   );
 }

@@ -8,6 +8,8 @@ export type Part = "own" | "served" | "cluster";
 export interface UnusedRights {
   readonly operator: typeof OAAS | typeof RAWSTOR;
   readonly part: Part;
+  /** All API groups if not given. */
+  readonly group?: string;
   /** All resources of the part if not given. */
   readonly resources?: readonly string[];
   readonly verbs: readonly string[];
@@ -68,6 +70,13 @@ export const UNUSED: readonly UnusedRights[] = [
     resources: ["odgmcollections"],
     verbs: ["delete"],
     reason: "a runtime whose class stops having data prunes its collection; packages make none",
+  },
+  {
+    operator: OAAS,
+    part: "served",
+    group: "serving.knative.dev",
+    verbs: ["create", "delete", "patch"],
+    reason: "Knative is not installed here (test/integration/knative)",
   },
   { operator: OAAS, part: "served", verbs: ["list"], reason: LIST },
   { operator: OAAS, part: "served", verbs: ["get"], reason: NAME },

@@ -3,10 +3,12 @@ import { serviceOfUrl, USE_HOLD_MS } from "#api/workload/function-use.ts";
 
 /** Longer than the longest `scale.idleSeconds`. */
 const KEPT_MS = 25 * 3_600_000;
+/** Calls in flight are sampled while a report is held, so counting them costs a call nothing. */
+const SAMPLE_MS = 100;
 
 /**
- * When this process last called each function. All functions count, also those that keep their
- * pods: the operator may learn that a function scales to zero before this process does.
+ * When and how much this process calls each function. All functions count, also those that keep
+ * their pods: the operator may learn that a function scales to zero before this process does.
  */
 export class FunctionUse implements UseReporter {
   readonly #startedAtMs = performance.now();
@@ -43,7 +45,7 @@ export class FunctionUse implements UseReporter {
   }
 
   async report(seen: number | undefined): Promise<UseReport> {
-    if (seen === this.#waits) await this.#hold();
+    const inFlight = await this.#averageCalls(seen === this.#waits ? this.#hold() : undefined);
     const nowMs = performance.now();
     const idleMs: Record<string, number> = {};
     for (const [url, { calls, endedAtMs }] of this.#byUrl) {
@@ -51,7 +53,26 @@ export class FunctionUse implements UseReporter {
       const ageMs = calls > 0 ? 0 : Math.ceil(nowMs - endedAtMs);
       if (service !== undefined) idleMs[service] = Math.min(ageMs, idleMs[service] ?? ageMs);
     }
-    return { uptimeMs: Math.floor(nowMs - this.#startedAtMs), waits: this.#waits, idleMs };
+    const uptimeMs = Math.floor(nowMs - this.#startedAtMs);
+    return { uptimeMs, waits: this.#waits, idleMs, inFlight };
+  }
+
+  /** The calls in flight by Service, averaged until `held` ends. */
+  async #averageCalls(held: Promise<void> | undefined): Promise<Record<string, number>> {
+    const sums = new Map<string, number>();
+    let count = 0;
+    const sample = (): void => {
+      count += 1;
+      for (const [url, { calls }] of this.#byUrl) {
+        const service = calls > 0 ? serviceOfUrl(url) : undefined;
+        if (service !== undefined) sums.set(service, (sums.get(service) ?? 0) + calls);
+      }
+    };
+    const timer = setInterval(sample, SAMPLE_MS).unref();
+    await held;
+    clearInterval(timer);
+    sample();
+    return Object.fromEntries([...sums].map(([service, sum]) => [service, sum / count]));
   }
 
   #hold(): Promise<void> {

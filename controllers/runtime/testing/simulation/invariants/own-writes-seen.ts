@@ -22,6 +22,7 @@ function watched(reader: Reader, see: (object: Live) => void): Reader {
   return {
     signal: reader.signal,
     cluster: (name) => reader.cluster(name),
+    isInstalled: (kind) => reader.isInstalled(kind),
     get(kind, key) {
       const object = reader.get(kind, key);
       if (object !== undefined) see(object);
