@@ -54,6 +54,10 @@ export const ODGM_ENV = {
   healthListen: "ODGM_HEALTH_LISTEN",
   insecure: "ODGM_INSECURE",
   collection: "ODGM_COLLECTION",
+  nodeId: "ODGM_NODE_ID",
+  members: "ODGM_MEMBERS",
+  linkBasePort: "ODGM_LINK_BASE_PORT",
+  replaceStore: "ODGM_REPLACE_STORE",
   format: "ODGM_FORMAT",
   reflection: "ODGM_REFLECTION_ENABLED",
   idLengthMax: "ODGM_MAX_STRING_ID_LEN",
@@ -74,9 +78,7 @@ export const ODGM_ENV = {
 
 /** Names of the seeds and of upstream that have no effect, each with the reason. */
 export const ODGM_ENV_NOT_SERVED: Readonly<Record<string, string>> = {
-  ODGM_NODE_ID: "members are (collection, ordinal, incarnation); the store keeps the incarnation",
-  ODGM_NODE_ADDR: "addresses of members come with the generation",
-  ODGM_MEMBERS: "members come with the generation, so that it is the same on every node",
+  ODGM_NODE_ADDR: "addresses of members are given in ODGM_MEMBERS, as ID=HOST:PORT",
   ODGM_MAX_SESSIONS: "one Zenoh session carries everything",
   ODGM_ENABLE_GRANULAR_STORAGE: "objects are always stored per entry",
   ODGM_GRANULAR_PREFETCH_LIMIT: "an object is read in one pass",
@@ -159,6 +161,22 @@ export function renderOdgmEnv(config: OdgmPodConfig): readonly OdgmEnvVar[] {
   ];
 }
 
+/** What the environment says about fixed members; the program checks it if it is one of them. */
+export interface OdgmMembersConfig {
+  /** `ID,...` or `ID=HOST:PORT,...`. */
+  readonly list: string;
+  readonly nodeId: string | undefined;
+  /** Members without addresses listen on loopback, on consecutive ports from this one. */
+  readonly basePort: number;
+  /** undefined = as its own entry says. */
+  readonly linkListen: HostPort | undefined;
+  readonly tlsDir: string | undefined;
+  /** The URI SAN of every member. */
+  readonly identity: string;
+  /** The incarnation of the lost store that an empty one may replace. */
+  readonly replaces: string | undefined;
+}
+
 /** The role in which the program runs. */
 export type OdgmRole =
   | {
@@ -182,7 +200,9 @@ export type OdgmRole =
   | {
       /** No operator: collections come from ODGM_COLLECTION and are kept in the store. */
       readonly kind: "standalone";
-      /** The JSON text; counts only for an empty store. */
+      /** Present if ODGM_MEMBERS is set. */
+      readonly members?: OdgmMembersConfig;
+      /** The JSON text. For a program that runs alone it counts only if the store is empty. */
       readonly collections: string | undefined;
       /** Format an empty folder even if no collections are given. */
       readonly format: boolean;
@@ -315,8 +335,10 @@ function parseZenohPeers(reader: EnvReader): readonly HostPort[] {
 function parseRole(reader: EnvReader, env: Env): OdgmRole {
   const collection = reader.text(ODGM_ENV.collectionName);
   if (collection === undefined) {
+    const list = reader.text(ODGM_ENV.members);
     return {
       kind: "standalone",
+      ...(list === undefined ? {} : { members: parseMembersConfig(reader, list) }),
       collections: reader.text(ODGM_ENV.collection),
       format: reader.flag(ODGM_ENV.format, false),
     };
@@ -339,6 +361,19 @@ function parseRole(reader: EnvReader, env: Env): OdgmRole {
     linkListen,
     adminListen,
     tls: parseTls(reader, [linkListen, adminListen]),
+  };
+}
+
+function parseMembersConfig(reader: EnvReader, list: string): OdgmMembersConfig {
+  const hasListen = reader.text(ODGM_ENV.linkListen) !== undefined;
+  return {
+    list,
+    nodeId: reader.text(ODGM_ENV.nodeId),
+    basePort: reader.integer(ODGM_ENV.linkBasePort, { min: 1, max: 65535, otherwise: 18081 }),
+    linkListen: hasListen ? reader.address(ODGM_ENV.linkListen, { host: "", port: 0 }) : undefined,
+    tlsDir: reader.text(ODGM_ENV.tlsDir),
+    identity: reader.text(ODGM_ENV.linkIdentities)?.split(",")[0]?.trim() ?? "spiffe://odgm/member",
+    replaces: reader.text(ODGM_ENV.replaceStore),
   };
 }
 

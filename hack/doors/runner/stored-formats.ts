@@ -25,7 +25,7 @@ export const STORED_FORMATS: readonly string[] = [
   ...inFolder("workloads/odgm", "storage/data-dir", "archive/partition-file"),
   ...inFolder("workloads/odgm", "raft/commands", "shards/raft/raft-commands"),
   ...inFolder("workloads/odgm", "convert/records", "raft/state-digest", "shards/raft/raft-records"),
-  "workloads/odgm/member/grid-classes.ts",
+  ...inFolder("workloads/odgm", "member/grid-classes", "member/fixed-member", "meta/fixed-layout"),
   "controllers/odgm-collection/plan/grid/entries.ts",
   ...inFolder("workloads/ost", "blocks", "intents", "layout", "superblock"),
   ...inFolder("workloads/ost/volumes", "dirty", "owner", "records", "sealed"),

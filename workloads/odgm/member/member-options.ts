@@ -31,6 +31,8 @@ export interface MemberOptions {
   readonly owner: Owner;
   /** For a member of a grid: the package whose classes it holds. */
   readonly gridOf?: string | undefined;
+  /** For a fixed member: its ordinal in the generations that it is given. */
+  readonly fixedOrdinal?: number;
   readonly peers: Peers;
   readonly metrics: MemberObserver;
   readonly log: Logger;

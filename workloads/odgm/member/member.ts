@@ -2,11 +2,17 @@ import { assert, errorReasons } from "#api/base/index.ts";
 import type { CollectionSpec, Grid, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 import { packageOf } from "#workloads/core/grid/demand/index.ts";
 import { checkSpec } from "#workloads/core/grid/meta/index.ts";
-import type { KvEngine, StoreRange, StoreSnapshot } from "#workloads/core/grid/store/index.ts";
+import type {
+  KvEngine,
+  Store,
+  StoreRange,
+  StoreSnapshot,
+} from "#workloads/core/grid/store/index.ts";
 import { systemKey } from "#workloads/core/grid/store/index.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import { systemClock, systemRng } from "#workloads/platform/clock/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { refuse } from "../base/errors.ts";
@@ -37,7 +43,7 @@ interface OpenStore {
   readonly host: CollectionHost;
   readonly engine: Pick<KvEngine, "snapshot">;
   readonly guard: StorageGuard;
-  /** Undefined in a program that runs alone. */
+  /** Undefined without an operator. */
   readonly meta: MetaGroup | undefined;
 }
 
@@ -70,6 +76,8 @@ export class Member {
   #state: DataDirState = { kind: "empty" };
   #open: OpenStore | undefined;
   #closing = false;
+  /** Why a fixed member serves nothing. Set by `withhold`, reset by `serveFixed`. */
+  #withheld: GrpcFailure | undefined;
   #resignedUntilMs = 0;
   /** Changes of the served collections run one at a time. */
   readonly #changes = new SerialQueue();
@@ -162,6 +170,7 @@ export class Member {
     const found = this.#collections.get(name);
     if (found !== undefined && !found.spec.disabled && !found.spec.resting) return found;
     if (found !== undefined) throw refuse("CLASS_DISABLED", `class ${name} is disabled`);
+    if (this.#withheld !== undefined) throw this.#withheld;
     if (name === this.owner.collection || packageOf(name) === this.#options.gridOf) {
       throw refuse("NO_GENERATION", `class ${name} has no generation here yet`);
     }
@@ -325,6 +334,33 @@ export class Member {
     });
   }
 
+  /** A fixed member: serves these generations. They are not stored, and their order is fixed. */
+  serveFixed(specs: readonly CollectionSpec[]): Promise<void> {
+    return this.#changes.run(async () => {
+      const { host } = this.#requireStore();
+      for (const spec of specs) {
+        assert(checkSpec(spec) === undefined, "the configuration of a fixed member was checked");
+        await prepare(spec);
+      }
+      for (const spec of specs) this.#serve(host, spec);
+      this.#withheld = undefined;
+      this.#changed();
+    });
+  }
+
+  /** A fixed member: closes its collections, if it has any, and refuses calls with this failure. */
+  withhold(refusal: GrpcFailure): void {
+    this.#withheld = refusal;
+    for (const collection of this.#collections.values()) collection.close();
+    this.#collections.clear();
+    this.#changed();
+  }
+
+  /** The store, for system records. Throws the refusal if it is not open. */
+  get store(): Pick<Store, "get" | "commit"> {
+    return this.#requireStore().host.store;
+  }
+
   /** A message of another member for the Raft groups here. Throws the refusal. */
   receiveForGroups(from: string, payload: Uint8Array, answer: (bytes: Uint8Array) => void): void {
     if (this.#closing) throw refuse("SHUTTING_DOWN", "this member is shutting down");
@@ -393,13 +429,13 @@ export class Member {
   }
 
   async #openStore(format: FormatRecord, raw: KvEngine): Promise<OpenStore> {
-    const { log, metrics, dataDir, owner, events } = this.#options;
+    const { log, metrics, dataDir, owner, events, fixedOrdinal } = this.#options;
     const wrote = (bytes: number): void => this.#open?.guard.wrote(bytes);
     observeStore(metrics.registry, raw);
     const store = guardStore(raw, this.#options.onStoreFailure, wrote);
     const committer = new Committer(store, { observer: metrics, log });
     const standalone = owner.collection === STANDALONE_OWNER.collection;
-    const ordinal = standalone ? undefined : owner.ordinal;
+    const ordinal = standalone ? undefined : (fixedOrdinal ?? owner.ordinal);
     const { incarnation } = format;
     const hasher = xxh3;
     // The incarnation names the member in all its groups.
@@ -447,7 +483,7 @@ export class Member {
       await prepare(spec);
       this.#serve(host, spec);
     }
-    const meta = standalone ? undefined : await this.#openMeta(host);
+    const meta = standalone || fixedOrdinal !== undefined ? undefined : await this.#openMeta(host);
     if (groups.damage !== undefined) {
       // Every group has durably forgotten what it had: nothing relies on what was lost.
       await committer.drain();

@@ -1,14 +1,29 @@
 // Links to the other members of the collection, one per member, opened when first needed.
 import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
 import type { Logger } from "#api/base/index.ts";
-import type { TlsFolder } from "#workloads/platform/index.ts";
+import type { DialTarget } from "#workloads/platform/http2/index.ts";
+import type { GrpcFailure, ServerCall, TlsFolder } from "#workloads/platform/index.ts";
 import { StreamClient } from "#workloads/platform/index.ts";
+
+import { refuse } from "../base/errors.ts";
+
+/** Metadata of a link: the incarnation of the store that the caller expects at the other end. */
+const STORE_HEADER = "oaas-store";
+
+/** The refusal for a link that expects another store than this one. */
+export function refusalOfLink(stream: ServerCall, incarnation: string): GrpcFailure | undefined {
+  const expected = stream.header(STORE_HEADER);
+  if (expected === undefined || expected === incarnation) return undefined;
+  return refuse("STORE_FOREIGN", `a member runs without its store ${expected}`);
+}
 
 /** How members know each other. */
 export interface PeerOptions {
   /** undefined = plaintext. */
   readonly tls: { readonly folder: TlsFolder; readonly identity: string } | undefined;
   readonly log: Logger;
+  /** Each link names the store that it expects, because no operator checks the stores. */
+  readonly namesStores?: boolean;
 }
 
 /** The links of one collection's member. */
@@ -36,33 +51,43 @@ export class Peers {
   /** The link to this member's address. */
   linkTo(member: CollectionMember): StreamClient {
     const address = member.linkAddress;
-    const known = this.#links.get(address);
+    const key = this.#keyOf(member);
+    const known = this.#links.get(key);
     if (known !== undefined) return known;
-    const { tls, log } = this.#options;
+    const { log, namesStores } = this.#options;
     const link = new StreamClient({
       service: "Link",
-      target: {
-        address,
-        ...(tls === undefined ? {} : { tls: { folder: tls.folder, serverIdentity: tls.identity } }),
-      },
+      target: this.targetOf(address),
+      metadata: namesStores === true ? [STORE_HEADER, member.incarnation] : [],
       log: calm(log.child({ peer: address })),
     });
-    this.#links.set(address, link);
+    this.#links.set(key, link);
     return link;
+  }
+
+  /** How the link port of a member is dialed. */
+  targetOf(address: string): DialTarget {
+    const { tls } = this.#options;
+    if (tls === undefined) return { address };
+    return { address, tls: { folder: tls.folder, serverIdentity: tls.identity } };
   }
 
   /** Closes links to members that are not in the generation any more. */
   retain(members: readonly CollectionMember[]): void {
-    const wanted = new Set(members.map((member) => member.linkAddress));
-    for (const [address, link] of this.#links) {
-      if (wanted.has(address)) continue;
-      this.#links.delete(address);
+    const wanted = new Set(members.map((member) => this.#keyOf(member)));
+    for (const [key, link] of this.#links) {
+      if (wanted.has(key)) continue;
+      this.#links.delete(key);
       link.close();
     }
   }
 
   close(): void {
     this.retain([]);
+  }
+
+  #keyOf({ linkAddress, incarnation }: CollectionMember): string {
+    return this.#options.namesStores === true ? `${linkAddress} ${incarnation}` : linkAddress;
   }
 }
 

@@ -10,6 +10,7 @@ import { CallerCredentials, openTlsFolder } from "#workloads/platform/index.ts";
 import type { Callers } from "../invoke/function-call.ts";
 import type { Member } from "../member/member.ts";
 import { isProtected } from "../meta/protection.ts";
+import type { Membership } from "./membership.ts";
 
 /** What a member shows to others, and which identities it admits. */
 export interface MemberTls {
@@ -20,12 +21,20 @@ export interface MemberTls {
 }
 
 /** Opens the folder of certificates; undefined if the program has none. */
-export async function openTls(role: OdgmRole, log: Logger): Promise<MemberTls | undefined> {
-  if (role.kind !== "member" || role.tls === undefined) return undefined;
-  const folder = await openTlsFolder(role.tls.folder, { log });
+export async function openTls(
+  role: OdgmRole,
+  membership: Membership | undefined,
+  log: Logger,
+): Promise<MemberTls | undefined> {
+  const own = membership?.tls;
+  // Fixed members have no admin port, and admit only each other.
+  const fixed = own && { folder: own.folder, adminIdentity: "", linkIdentities: [own.identity] };
+  const tls = role.kind === "member" ? role.tls : fixed;
+  if (tls === undefined) return undefined;
+  const folder = await openTlsFolder(tls.folder, { log });
   // The first identity is the collection's own: that of every member.
-  const identity = role.tls.linkIdentities[0] ?? "";
-  return { ...role.tls, folder, peers: { folder, identity } };
+  const identity = tls.linkIdentities[0] ?? "";
+  return { ...tls, folder, peers: { folder, identity } };
 }
 
 /** Members vouch for their own classes, gateways for those whose functions they call. */

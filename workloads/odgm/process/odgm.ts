@@ -4,6 +4,7 @@ import { randomUUID } from "node:crypto";
 import type { Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmConfig, OdgmRole } from "#api/workload/odgm.ts";
+import { ODGM_ENV } from "#api/workload/odgm.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
 import { FunctionPool } from "#workloads/platform/functions/index.ts";
 import type { ShutdownStep } from "#workloads/platform/index.ts";
@@ -17,6 +18,7 @@ import type { Callers } from "../invoke/function-call.ts";
 import { InnerFunctions } from "../invoke/inner/inner-functions.ts";
 import { Member, STANDALONE_OWNER } from "../member/member.ts";
 import { Peers } from "../member/peers.ts";
+import { ordinalOf } from "../meta/fixed-layout.ts";
 import { contentDigest, withGeneration } from "../meta/spec.ts";
 import { SlotMover } from "../moves/slot-mover.ts";
 import { Calls } from "../serve/calls.ts";
@@ -26,7 +28,10 @@ import { MstShard } from "../shards/mst/mst-shard.ts";
 import { RaftShard } from "../shards/raft/raft-shard.ts";
 import type { Shard } from "../shards/shard.ts";
 import { DataDir } from "../storage/data-dir.ts";
+import type { MemberTls } from "./certificates.ts";
 import { callersOf, openTls } from "./certificates.ts";
+import type { Membership } from "./membership.ts";
+import { membershipOf, openFixedMember } from "./membership.ts";
 import type { ShardLag } from "./metrics.ts";
 import { OdgmMetrics } from "./metrics.ts";
 import type { Servers } from "./servers.ts";
@@ -75,30 +80,13 @@ const DRAIN_MS = 5000;
 export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   const { config, log } = options;
   for (const name of config.notServed) log.warn("setting without effect", { name });
-  const tls = await openTls(config.role, log);
-  const dataDir = DataDir.lock(config.dataDir, log);
-  const metrics = new OdgmMetrics("gridOf" in config.role);
-  if (tls !== undefined) exposeExpiry(metrics.registry, tls.folder);
-  const member = await Member.start({
-    dataDir,
-    ...ownerOf(config.role),
-    peers: new Peers({ tls: tls?.peers, log }),
-    metrics,
-    log,
-    storageLimit: config.storageLimit,
-    storageCapacityBytes: config.storageCapacityBytes,
-    events: config.events,
-    onStoreFailure: (cause) => {
-      dataDir.markSuspect(String(cause));
-      options.onStoreFailure(cause);
-    },
-  });
-  if (config.role.kind === "standalone") await prepareStandalone(member, config.role, log);
+  const { member, metrics, tls, fixed } = await startMember(options);
   observeMember(metrics, member);
   const mover = new SlotMover(member, log, nodeTimers);
   const stopSweeping = sweepExpired(member, nodeTime, log);
   const functions = new FunctionPool();
-  const callers = options.callers ?? (tls && callersOf(tls, member));
+  // Fixed members have only Public functions, and hand them no credentials.
+  const callers = options.callers ?? (fixed ? undefined : tls && callersOf(tls, member));
   const parts = { member, metrics, functions, callers };
   const routes = routesOf(config, parts, () => context.calls);
   const events = startEvents(options, { ...parts, routes }, () => context.calls);
@@ -112,7 +100,8 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   });
   const calls: Calls = new Calls(member, config, { functions, inner, events, callers, log });
   const context = { calls, metrics };
-  const servers = await startServers(options, { member, context, tls });
+  const servers = await startServers(options, { member, context, tls, fixed });
+  fixed?.member.start();
   const { zenohRouters: routers } = config;
   const zenoh =
     routers.length === 0
@@ -127,6 +116,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
     collections: () => member.collections.map(({ spec }) => spec),
     objectIdsOf: (cls) => member.collections.find(({ name }) => name === cls)?.objectIds,
     shutdown: [
+      { name: "greetings", run: () => fixed?.member.close() },
       { name: "moves", run: () => mover.close() },
       { name: "invocations", run: () => calls.close() },
       { name: "endings", run: stopSweeping },
@@ -144,6 +134,38 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   };
 }
 
+/** Opens the store in the role that the configuration asks for. */
+async function startMember(options: OdgmOptions) {
+  const { config, log } = options;
+  const { role } = config;
+  const dataDir = DataDir.lock(config.dataDir, log);
+  const membership =
+    role.kind === "standalone" ? membershipOf(role, await dataDir.storedOwner()) : undefined;
+  const tls: MemberTls | undefined = await openTls(role, membership, log);
+  const metrics = new OdgmMetrics("gridOf" in role || membership !== undefined);
+  if (tls !== undefined) exposeExpiry(metrics.registry, tls.folder);
+  const member = await Member.start({
+    dataDir,
+    ...ownerOf(role, membership),
+    peers: new Peers({ tls: tls?.peers, log, namesStores: membership !== undefined }),
+    metrics,
+    log,
+    storageLimit: config.storageLimit,
+    storageCapacityBytes: config.storageCapacityBytes,
+    events: config.events,
+    onStoreFailure: (cause) => {
+      dataDir.markSuspect(String(cause));
+      options.onStoreFailure(cause);
+    },
+  });
+  const fixed = membership && {
+    member: await openFixedMember(member, membership, log),
+    linkListen: membership.linkListen,
+  };
+  if (role.kind === "standalone" && !fixed) await prepareStandalone(member, role, log);
+  return { member, metrics, tls, fixed };
+}
+
 function portsOf(
   { grpc, link, admin }: Servers,
   health: { readonly port: number } | undefined,
@@ -157,7 +179,11 @@ async function serveAnew(member: Member, wanted: CollectionSpec): Promise<void> 
   await member.apply(withGeneration(wanted, generation));
 }
 
-function ownerOf(role: OdgmRole) {
+function ownerOf(role: OdgmRole, membership: Membership | undefined) {
+  if (membership !== undefined) {
+    const { owner, nodes, position } = membership;
+    return { owner, fixedOrdinal: ordinalOf(nodes, position) };
+  }
   return role.kind === "standalone"
     ? { owner: STANDALONE_OWNER }
     : { owner: { collection: role.collection, ordinal: role.ordinal }, gridOf: role.gridOf };
@@ -168,6 +194,13 @@ async function prepareStandalone(
   role: Extract<OdgmRole, { kind: "standalone" }>,
   log: Logger,
 ): Promise<void> {
+  if (role.members !== undefined) {
+    const why =
+      "this program runs alone, as no member has an address and no collection has replicas";
+    for (const name of [ODGM_ENV.nodeId, ODGM_ENV.members]) {
+      log.warn("setting without effect", { name: `${name}: ${why}` });
+    }
+  }
   const wanted = role.collections === undefined ? undefined : parseCollections(role.collections);
   if (member.storeView.kind === "empty") {
     if (wanted === undefined && !role.format) {

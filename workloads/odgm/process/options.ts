@@ -151,7 +151,7 @@ function buildCommand(run: {
     .helpOption("-h, --help", "show this")
     .option(
       "--collections <file>",
-      `JSON list of collections, for an empty folder only (${ODGM_ENV.collection}: the text)`,
+      `JSON list of collections, as upstream writes it (${ODGM_ENV.collection}: the text)`,
     );
   for (const { flags, help, env } of FLAGS) command.option(flags, `${help} (${env})`);
   // Without a subcommand the program runs; Commander would print its help. Options after one are

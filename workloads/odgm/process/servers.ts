@@ -8,6 +8,7 @@ import { DataStream, file_oaas_stream } from "#api/gen/oaas-stream_pb.ts";
 import { DataService, file_oprc_data } from "#api/gen/oprc-data_pb.ts";
 import { file_oprc_invoke, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import type { UseReporter } from "#api/workload/function-use.ts";
+import type { HostPort } from "#api/workload/gateway.ts";
 import type { OdgmConfig } from "#api/workload/odgm.ts";
 import type { GrpcServer, GrpcServices } from "#workloads/platform/index.ts";
 import {
@@ -18,7 +19,9 @@ import {
 } from "#workloads/platform/index.ts";
 
 import { addBackup } from "../backup/service.ts";
+import type { FixedMember } from "../member/fixed-member.ts";
 import type { Member } from "../member/member.ts";
+import { refusalOfLink } from "../member/peers.ts";
 import { addAdmin } from "../serve/admin.ts";
 import type { ServiceContext } from "../serve/services.ts";
 import { addDataServices, addLink } from "../serve/services.ts";
@@ -50,10 +53,11 @@ export async function startServers(
     member: Member;
     context: ServiceContext & { readonly metrics: OdgmMetrics };
     tls: MemberTls | undefined;
+    fixed: { readonly member: FixedMember; readonly linkListen: HostPort } | undefined;
   },
 ): Promise<Servers> {
   const { config, version } = options;
-  const { member, context, tls } = parts;
+  const { member, context, tls, fixed } = parts;
   const { role } = config;
   const admit = (identities: readonly string[]) =>
     tls === undefined ? {} : { tls: { folder: tls.folder, admit: identities } };
@@ -65,11 +69,15 @@ export async function startServers(
         )
       : undefined;
   const loopback = options.hasLoopbackLink === true ? { host: "127.0.0.1", port: 0 } : undefined;
-  const linkListen = role.kind === "member" ? role.linkListen : loopback;
+  const linkListen = role.kind === "member" ? role.linkListen : (fixed?.linkListen ?? loopback);
   const link =
     linkListen &&
-    (await startGrpcServer({ listen: linkListen, ...admit(tls?.linkIdentities ?? []) }, (server) =>
-      addLinkPort(server, member, context),
+    (await startGrpcServer(
+      { listen: linkListen, ...admit(tls?.linkIdentities ?? []) },
+      (server) => {
+        addLinkPort(server, member, context);
+        fixed?.member.addService(server);
+      },
     ));
   const unread = {
     bytesMax: UNREAD_BYTES_MAX,
@@ -84,7 +92,7 @@ export async function startServers(
 
 /** Registers every service of port 8081. */
 export function addLinkPort(server: GrpcServices, member: Member, context: ServiceContext): void {
-  addLink(server, context);
+  addLink(server, context, (stream) => refusalOfLink(stream, member.incarnation));
   addBackup(server, member);
 }
 

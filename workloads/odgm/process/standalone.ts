@@ -1,11 +1,18 @@
-// ODGM_COLLECTION: upstream's JSON list of CreateCollectionRequest, as the generations of a program
-// that runs alone. What cannot be honoured is refused by name; nothing is rounded or dropped.
+// ODGM_COLLECTION: upstream's JSON list of CreateCollectionRequest, as the collections of a program
+// without an operator. What cannot be honoured is refused by name.
 import { create } from "@bufbuild/protobuf";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import {
+  CollectionMemberSchema,
+  CollectionSpecSchema,
+  PartitionAssignmentSchema,
+} from "#api/gen/oaas-admin_pb.ts";
 import { nearestName, PlatformError } from "#api/base/index.ts";
 import { PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
+
+import type { FixedNode, PlacedCollection } from "../meta/fixed-layout.ts";
+import { spreadReplicas } from "../meta/fixed-layout.ts";
 
 /** The JSON is not what it should be; the message names the path. */
 export class CollectionsError extends PlatformError {
@@ -13,9 +20,10 @@ export class CollectionsError extends PlatformError {
   override readonly code = "ODGM_COLLECTIONS";
 }
 
-/** Upstream's names of shard types that one replica can be of. */
-const SHARD_TYPES: ReadonlyMap<string, "Basic" | "Raft"> = new Map([
+/** Upstream's names of shard types. */
+const SHARD_TYPES: ReadonlyMap<string, "Basic" | "Mst" | "Raft"> = new Map([
   ...["", "basic", "none", "single"].map((name) => [name, "Basic"] as const),
+  ["mst", "Mst"],
   ["raft", "Raft"],
 ]);
 /** Options that mean something here; values are texts, as upstream's. */
@@ -35,39 +43,93 @@ const FIELDS = {
     ...["name", "partition_count", "replica_count", "shard_assignments", "shard_type"],
     ...["options", "invocations"],
   ],
+  assignment: ["primary", "replica", "shard_ids"],
   invocations: ["fn_routes", "disabled_fn"],
   route: ["url", "protocol", "stateless", "standby", "active_group", "wasm_module_url"],
 } as const;
 
-/** The collections of this text, as generation 1 each. Throws {@link CollectionsError}. */
+/** One element of the list. */
+interface CollectionRequest {
+  readonly path: string;
+  /** Without members and partitions. Active groups name node ids. */
+  readonly content: CollectionSpec;
+  readonly partitions: number;
+  readonly replicas: number;
+  /** Unchecked: a program that runs alone does not read them. */
+  readonly assignments: unknown;
+}
+
+/**
+ * The collections of a program that runs alone, as generation 1 each. Throws
+ * {@link CollectionsError}, as the other functions of this file do.
+ */
 export function parseCollections(text: string): readonly CollectionSpec[] {
+  return parseRequests(text).map((request) => {
+    const { content, partitions } = request;
+    checkReplicas(request, 1);
+    return create(CollectionSpecSchema, {
+      ...content,
+      members: [create(CollectionMemberSchema, { id: 1n, ordinal: 0 })],
+      partitions: Array.from({ length: partitions }, (_, partition) =>
+        create(PartitionAssignmentSchema, {
+          partition,
+          members: [1n],
+          // The store of the program, whatever its incarnation will be.
+          founders: content.shardType === "Raft" ? ["alone"] : [],
+        }),
+      ),
+    });
+  });
+}
+
+/** True if a collection asks for more than one replica. */
+export function wantsReplicas(text: string): boolean {
+  return parseRequests(text).some(({ replicas }) => replicas > 1);
+}
+
+/** The collections of fixed members, with their replicas placed. */
+export function placeCollections(
+  text: string,
+  nodes: readonly FixedNode[],
+): readonly PlacedCollection[] {
+  return parseRequests(text).map((request) => {
+    const { path, content, partitions, replicas } = request;
+    checkReplicas(request, nodes.length);
+    const functions = content.functions.map((fn) => {
+      const at = `${path}.invocations.fn_routes.${fn.name}.active_group`;
+      const activeGroup = fn.activeGroup.map((id) => BigInt(positionOf(id, nodes, at) + 1));
+      return { ...fn, activeGroup };
+    });
+    const holders =
+      parseAssignments(request, nodes) ??
+      spreadReplicas({ partitions, replicas, members: nodes.length });
+    return { content: { ...content, functions }, holders };
+  });
+}
+
+function parseRequests(text: string): readonly CollectionRequest[] {
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch (cause: unknown) {
     throw new CollectionsError("not JSON", { cause });
   }
-  const specs = asList(value, "$").map((item, at) => parseCollection(item, `$[${at}]`));
-  const names = specs.map((spec) => spec.collection);
+  const requests = asList(value, "$").map((item, at) => parseRequest(item, `$[${at}]`));
+  const names = requests.map(({ content }) => content.collection);
   const twice = names.find((name, at) => names.indexOf(name) !== at);
   if (twice !== undefined) throw new CollectionsError(`collection ${twice} is named twice`);
-  return specs;
+  return requests;
 }
 
-function parseCollection(value: unknown, path: string): CollectionSpec {
+function parseRequest(value: unknown, path: string): CollectionRequest {
   const item = asRecord(value, path, FIELDS.collection);
   const collection = asText(item["name"], `${path}.name`);
   if (collection === "") throw new CollectionsError(`${path}.name: is required`);
   const partitions = asCount(item["partition_count"] ?? 1, `${path}.partition_count`);
-  const replicas = asCount(item["replica_count"] ?? 1, `${path}.replica_count`);
+  const replicas = Math.max(1, asCount(item["replica_count"] ?? 1, `${path}.replica_count`));
   if (partitions < 1 || partitions > PARTITIONS_MAX) {
     throw new CollectionsError(
       `${path}.partition_count: 1 to ${PARTITIONS_MAX}, not ${partitions}`,
-    );
-  }
-  if (replicas > 1) {
-    throw new CollectionsError(
-      `${path}.replica_count: ${replicas} replicas are not supported in standalone mode`,
     );
   }
   const typeName = asText(item["shard_type"] ?? "", `${path}.shard_type`);
@@ -77,7 +139,13 @@ function parseCollection(value: unknown, path: string): CollectionSpec {
       `${path}.shard_type: "${typeName}" is not supported in standalone mode`,
     );
   }
-  return create(CollectionSpecSchema, {
+  if (shardType === "Basic" && replicas > 1) {
+    throw new CollectionsError(
+      `${path}.replica_count: ${replicas} replicas are not supported by this shard_type; ` +
+        "use raft or mst",
+    );
+  }
+  const content = create(CollectionSpecSchema, {
     collection,
     package: collection.includes(".") ? collection.slice(0, collection.lastIndexOf(".")) : "",
     generation: 1n,
@@ -85,15 +153,51 @@ function parseCollection(value: unknown, path: string): CollectionSpec {
     shardType,
     persistent: true,
     options: parseOptions(item["options"], `${path}.options`),
-    members: [{ id: 1n, ordinal: 0 }],
-    partitions: Array.from({ length: partitions }, (_, partition) => ({
-      partition,
-      members: [1n],
-      // The store of the program, whatever its incarnation will be.
-      founders: shardType === "Raft" ? ["alone"] : [],
-    })),
     functions: parseFunctions(item["invocations"], `${path}.invocations`),
   });
+  return { path, content, partitions, replicas, assignments: item["shard_assignments"] };
+}
+
+function checkReplicas({ path, replicas }: CollectionRequest, members: number): void {
+  if (replicas <= members) return;
+  throw new CollectionsError(
+    `${path}.replica_count: ${replicas} replicas need as many members in ODGM_MEMBERS`,
+  );
+}
+
+/** The placement that `shard_assignments` asks for; undefined if it is absent or empty. */
+function parseAssignments(
+  request: CollectionRequest,
+  nodes: readonly FixedNode[],
+): PlacedCollection["holders"] | undefined {
+  const path = `${request.path}.shard_assignments`;
+  const list = asList(request.assignments ?? [], path);
+  if (list.length === 0) return undefined;
+  if (list.length !== request.partitions) {
+    throw new CollectionsError(`${path}: needs one entry per partition, ${request.partitions}`);
+  }
+  return list.map((value, partition) => {
+    const at = `${path}[${partition}]`;
+    const item = asRecord(value, at, FIELDS.assignment);
+    const holders = asList(item["replica"], `${at}.replica`).map((id) =>
+      positionOf(id, nodes, `${at}.replica`),
+    );
+    if (holders.length !== request.replicas || new Set(holders).size < holders.length) {
+      throw new CollectionsError(`${at}.replica: must name ${request.replicas} different members`);
+    }
+    if (item["primary"] === undefined || item["primary"] === null) return holders;
+    // Upstream's primary is the id of a shard, not of a member.
+    const shardIds = asList(item["shard_ids"] ?? [], `${at}.shard_ids`);
+    const primary = holders[shardIds.indexOf(item["primary"])];
+    if (primary === undefined) throw new CollectionsError(`${at}.primary: is not in shard_ids`);
+    return [primary, ...holders.filter((holder) => holder !== primary)];
+  });
+}
+
+function positionOf(id: unknown, nodes: readonly FixedNode[], path: string): number {
+  const position = nodes.findIndex((node) => node.id === String(id));
+  if (position >= 0) return position;
+  throw new CollectionsError(`${path}: ${String(id)} is not in ODGM_MEMBERS`);
 }
 
 function parseOptions(value: unknown, path: string): Record<string, string> {
@@ -123,10 +227,12 @@ function parseFunctions(value: unknown, path: string) {
     if (url.startsWith("wasm://") || (wasm !== undefined && wasm !== null)) {
       throw new CollectionsError(`${at}: WASM functions are not served`);
     }
+    const protocol = asProtocol(item["protocol"] ?? "Grpc", `${at}.protocol`);
     return {
       name,
-      url,
-      protocol: asProtocol(item["protocol"] ?? "Grpc", `${at}.protocol`),
+      // The path of a gRPC call is that of its method.
+      url: protocol === "" ? url.replace(/^(\w+:\/\/[^/]+)\/.+$/, "$1") : url,
+      protocol,
       stateless: asFlag(item["stateless"] ?? false, `${at}.stateless`),
       standby: asFlag(item["standby"] ?? false, `${at}.standby`),
       activeGroup: asList(item["active_group"] ?? [], `${at}.active_group`).map((id) =>

@@ -89,9 +89,13 @@ export function addDataServices(services: GrpcServices, context: ServiceContext)
   addExchange(services, "DataStream", exchange(context, false));
 }
 
-/** Adds what 8081 serves. */
-export function addLink(services: GrpcServices, context: ServiceContext): void {
-  addExchange(services, "Link", exchange(context, true));
+/** Adds what 8081 serves. See {@link addExchange} for `refusalOf`. */
+export function addLink(
+  services: GrpcServices,
+  context: ServiceContext,
+  refusalOf?: (stream: ServerCall) => GrpcFailure | undefined,
+): void {
+  addExchange(services, "Link", exchange(context, true), refusalOf);
 }
 
 function exchange({ calls, metrics }: ServiceContext, isFromMember: boolean): StreamHandler {

@@ -127,6 +127,17 @@ export class DataDir {
     return new DataDir(path, fd, log, networkTypeOf(path));
   }
 
+  /** Whose store it is. Undefined if it has no readable format record; `open` then says why. */
+  async storedOwner(): Promise<Owner | undefined> {
+    try {
+      const format = JSON.parse(await readFile(this.#file(FORMAT_FILE), "utf8")) as FormatRecord;
+      return { collection: String(format.collection), ordinal: format.ordinal };
+    } catch (cause: unknown) {
+      this.#log.debug("the store has no readable owner", { error: errorMessage(cause) });
+      return undefined;
+    }
+  }
+
   /** Looks at the folder and opens its store if it is ours. Trouble with it is `refused`. */
   async open(owner: Owner): Promise<DataDirState> {
     try {

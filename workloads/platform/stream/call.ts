@@ -42,6 +42,8 @@ export interface StreamClientOptions {
   readonly target: DialTarget;
   readonly service: "Link" | "DataStream";
   readonly log: Logger;
+  /** Metadata with which each stream is opened: names and values in turn. */
+  readonly metadata?: readonly string[];
   /** Limit of each stream's send queue, above which calls fail with LINK_BUSY. Default: 16 MiB. */
   readonly queueBytesMax?: number;
   /** A peer that sends nothing for this long counts as away. Default and maximum: 7 s. */

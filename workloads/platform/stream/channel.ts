@@ -81,7 +81,7 @@ export class Channel {
   }
 
   /** Opens the stream and returns its write side. The channel must be ready. */
-  open(): FrameSink {
+  open(metadata: readonly string[] = []): FrameSink {
     const { address, tls } = this.#target;
     const transport = this.#transport;
     const host = {
@@ -102,6 +102,7 @@ export class Channel {
       ...[":method", "POST", ":scheme", tls === undefined ? "http" : "https"],
       ...[":path", this.#path, ":authority", address],
       ...["te", "trailers", "content-type", "application/grpc"],
+      ...metadata,
     ]);
     const stream = transport?.connection.open(fields, call);
     call.stream = stream;

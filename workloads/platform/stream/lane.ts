@@ -104,6 +104,7 @@ const SHUTTING_DOWN_MESSAGE = "the peer is shutting down";
 export class StreamLane {
   readonly #target: StreamClientOptions["target"];
   readonly #path: string;
+  readonly #metadata: readonly string[] | undefined;
   readonly #log: Logger;
   readonly #queueBytesMax: number;
   readonly #silentMs: number;
@@ -138,6 +139,7 @@ export class StreamLane {
     this.#target = options.target;
     const service = options.service === "Link" ? Link : DataStream;
     this.#path = methodPath(service.method.exchange);
+    this.#metadata = options.metadata;
     this.#log = options.log;
     this.#queueBytesMax = options.queueBytesMax ?? QUEUE_BYTES_MAX;
     this.#silentMs = options.silentMs ?? DEAD_AFTER_MS;
@@ -301,7 +303,7 @@ export class StreamLane {
     stream.pulse.heard();
     this.#connectMs = RECONNECT_MS;
     this.#unconnectedSinceMs = undefined;
-    stream.sink = stream.channel.open();
+    stream.sink = stream.channel.open(this.#metadata);
     this.#outbox.attach(stream.sink);
   }
 

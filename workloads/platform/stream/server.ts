@@ -40,14 +40,22 @@ const UNSENT_BYTES_MAX = 16 * 1024 * 1024;
 const PARTIAL_BYTES_MAX = 2 * GRPC_MESSAGE_BYTES_MAX;
 const EMPTY_BYTES: Uint8Array = new Uint8Array(0);
 
-/** Registers the service's `exchange` method, which passes each call on a stream to `handler`. */
+/**
+ * Registers the service's `exchange` method, which passes each call on a stream to `handler`.
+ * `refusalOf` sees each stream once; if it returns a failure, all calls of that stream get it.
+ */
 export function addExchange(
   services: GrpcServices,
   service: "Link" | "DataStream",
   handler: StreamHandler,
+  refusalOf?: (stream: ServerCall) => GrpcFailure | undefined,
 ): void {
   const { exchange } = (service === "Link" ? Link : DataStream).method;
-  services.add(methodPath(exchange), (call) => new Exchange(call, handler));
+  services.add(methodPath(exchange), (call) => {
+    const refusal = refusalOf?.(call);
+    if (refusal === undefined) return new Exchange(call, handler);
+    return new Exchange(call, (_call, respond) => void respond.fail(refusal));
+  });
 }
 
 /** The server's record of one call, which is also the responder given to the call's handler. */
