@@ -46,13 +46,13 @@ export function convertDeployment(
   if (replicas !== undefined && replicas > 1 && shardType === "Basic") {
     grid.replicas?.refuse("replicas of this shard type would be unrelated copies; use mst or raft");
   }
-  const assignments = fields.get("assignments")?.items() ?? [];
+  const places = placesOf(fields);
   const spec = present<Omit<OPackageDeployment, "name" | "class">>({
-    ...placesOf(fields),
+    ...places,
     partitions: grid.partitions?.integer({ min: 1, max: 4096 }),
     replicas,
     shardType,
-    assignments: nonEmpty(assignments.flatMap((item) => convertAssignment(item) ?? [])),
+    assignments: assignmentsOf(fields.get("assignments"), places),
     options: namedValues(fields.get("options")),
     requirements: requirements(fields.get("nfr_requirements", "requirements")),
     constraints: constraints(fields.get("constraints")),
@@ -180,6 +180,22 @@ function convertMember(field: Field): DeploymentMember | undefined {
   fields.done();
   if (id === undefined || environment === undefined) return field.refuse("needs id and env");
   return { id, environment, ...member };
+}
+
+/** Assignments choose among members, so they say nothing if they name the only one. */
+function assignmentsOf(
+  field: Field | undefined,
+  { members, environments }: Places,
+): readonly ShardAssignment[] | undefined {
+  const assignments = nonEmpty(
+    field?.items().flatMap((item) => convertAssignment(item) ?? []) ?? [],
+  );
+  if (assignments === undefined || (members ?? environments ?? []).length > 1) return assignments;
+  const owners = assignments.flatMap((one) => one.owners);
+  const only = members?.[0]?.id ?? owners[0];
+  if (owners.some((id) => id !== only)) return assignments;
+  field?.warn("left out: the only member holds every partition, and the operator numbers shards");
+  return undefined;
 }
 
 function convertAssignment(field: Field): ShardAssignment | undefined {

@@ -254,13 +254,16 @@ function variablesOf(field: Field | undefined): readonly Variable[] | undefined 
       }
       const fields = item.fields();
       const name = fields?.get("name")?.text();
-      const description = fields?.get("description", "displayName", "display_name")?.text();
+      const description = fields
+        ?.get("description", "comment", "displayName", "display_name")
+        ?.text();
+      const required = fields?.get("required")?.boolean();
       fields?.done();
       if (name === undefined) {
         item.refuse("has no name");
         return [];
       }
-      return [present<Variable>({ name, description, required: undefined })];
+      return [present<Variable>({ name, description, required })];
     }),
   );
 }

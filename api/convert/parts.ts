@@ -9,6 +9,7 @@ import type {
   Telemetry,
 } from "../oaas/v1alpha1/index.ts";
 
+import { withoutExponent } from "./numbers.ts";
 import type { Field, Fields } from "./reader.ts";
 import { LOG_LEVELS } from "./words.ts";
 
@@ -89,8 +90,8 @@ function quantities(
 }
 
 function quantity(field: Field | undefined): string | undefined {
-  const text = field?.text();
-  if (field === undefined || text === undefined || text === "") return undefined;
+  const text = withoutExponent(field?.text() ?? "");
+  if (field === undefined || text === "") return undefined;
   if (/^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE])?$/.test(text)) return text;
   return field.refuse(`${JSON.stringify(text)} is not a quantity, such as 500m or 128Mi`);
 }
@@ -115,10 +116,10 @@ export function requirements(field: Field | undefined): Requirements | undefined
 
 /** 99.95 as 0.9995, digit for digit. */
 function percentToRatio(field: Field): string | undefined {
-  const text = field.text();
-  const match = /^([0-9]{1,2})(?:\.([0-9]{1,7}))?$/.exec(text ?? "");
-  if (text !== undefined && /^100(\.0*)?$/.test(text)) return "1";
-  if (match === null) return field.refuse(`${text ?? ""} is not a percentage from 0 to 100`);
+  const text = withoutExponent(field.text() ?? "");
+  const match = /^([0-9]{1,2})(?:\.([0-9]{1,7}))?$/.exec(text);
+  if (/^100(\.0*)?$/.test(text)) return "1";
+  if (match === null) return field.refuse(`${text} is not a percentage from 0 to 100`);
   const digits = `${(match[1] ?? "").padStart(2, "0")}${match[2] ?? ""}`.replace(/0+$/, "");
   return digits === "" ? "0" : `0.${digits}`;
 }

@@ -1,6 +1,7 @@
 // Reading a foreign document without losing anything: every field is asked for by its names, every
 // value is taken exactly or refused, and fields that were not asked for are reported.
 
+import { withoutExponent } from "./numbers.ts";
 import type { ScalarSource, Source } from "./source.ts";
 import { entryOf } from "./source.ts";
 
@@ -71,14 +72,15 @@ export class Field {
     return scalar?.text;
   }
 
-  /** A whole number, exactly. */
+  /** A whole number, exactly; `1.0` and `1E3` are whole. */
   integer(range: { readonly min: number; readonly max: number }): number | undefined {
     const scalar = this.#scalar("a whole number");
     if (scalar === undefined) return undefined;
-    if (!/^-?[0-9]+$/.test(scalar.text)) {
+    const text = withoutExponent(scalar.text);
+    if (!/^-?[0-9]+(\.0*)?$/.test(text)) {
       return this.refuse(`${scalar.text} is not a whole number; it would have to be rounded`);
     }
-    const value = Number(scalar.text);
+    const value = Number(text);
     if (!Number.isSafeInteger(value)) return this.refuse(`${scalar.text} is beyond 2^53`);
     if (value < range.min || value > range.max) {
       return this.refuse(`${scalar.text} is not from ${range.min} to ${range.max}`);
@@ -98,7 +100,7 @@ export class Field {
   ratio(): string | undefined {
     const scalar = this.#scalar("a number from 0 to 1");
     if (scalar === undefined) return undefined;
-    const text = scalar.text.replace(/^\./, "0.").replace(/\.$/, "");
+    const text = withoutExponent(scalar.text.replace(/^\./, "0.")).replace(/\.$/, "");
     if (/^(0(\.[0-9]{1,9})?|1(\.0{1,9})?)$/.test(text)) return text;
     if (/^[0-9]+(\.[0-9]+)?$/.test(text) && Number(text) > 1) {
       return this.refuse(`${text} is above 1; a ratio is meant, such as 0.999`);
