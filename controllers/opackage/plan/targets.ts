@@ -1,4 +1,5 @@
 // What triggers and timers call must be there: the class, and a function bound to it or inherited.
+// They call as their class, so the function's `access` must admit that class.
 import type {
   Access,
   OPackageClass,
@@ -8,7 +9,7 @@ import type {
 } from "#api/oaas/v1alpha1/index.ts";
 import { parseClassRef, wireClassId } from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
-import { invalid, timerProblems, unsupported } from "#controllers/objects/index.ts";
+import { invalid, timerProblems } from "#controllers/objects/index.ts";
 
 import { declaredClass, lineageOf } from "./lineage.ts";
 
@@ -31,7 +32,10 @@ export function eventProblems(
   const self = { package: scope.own, name: cls.name };
   const of = (target: TriggerTarget, at: string): readonly Problem[] =>
     targetProblems(scope, { self, target, judge }, `${path}.${at}.target`);
-  const found: Problem[] = [...timerProblems(cls.timers, path)];
+  const found: Problem[] = [
+    ...timerProblems(cls.timers, path),
+    ...inheritedProblems(scope, self, path),
+  ];
   (cls.timers ?? []).forEach(({ target }, i) => found.push(...of(target, `timers[${i}]`)));
   (cls.triggers ?? []).forEach(({ source, target }, i) => {
     found.push(...of(target, `triggers[${i}]`));
@@ -58,10 +62,35 @@ function targetProblems(
     return [invalid(`${path}.function`, `class ${id} has no function ${target.function}`)];
   }
   if (access === "unknown" || access === "Public" || id === wireClassId(self)) return [];
-  const message = `other classes are reached through the gateway, where ${target.function} is`;
-  return [
-    unsupported(`${path}.function`, `${message} ${access}; only Public functions are called`),
-  ];
+  if (access === "Internal" && member.package === self.package) return [];
+  const only = access === "Internal" ? `package ${member.package}` : "that class";
+  const fix = member.package === self.package ? "Internal" : "Public";
+  const message = `${target.function} of ${id} is ${access}, so only ${only} may call it`;
+  return [invalid(`${path}.function`, `${message}; make it ${fix}`)];
+}
+
+/**
+ * An inherited trigger or timer calls as the class that inherits it, so it cannot reach the
+ * Internal functions of the other classes in the package that declares it.
+ */
+function inheritedProblems(scope: Scope, self: PackageMember, path: string): readonly Problem[] {
+  const start = declaredClass(scope.packages, self);
+  const lineage = start && lineageOf(scope.packages, start);
+  if (lineage?.kind !== "ok") return [];
+  const calls = lineage.classes.flatMap((from) => [
+    ...(from.body.triggers ?? []).map((one) => ({ ...one, name: `trigger ${one.name}`, from })),
+    ...(from.body.timers ?? []).map((one) => ({ ...one, name: `timer ${one.name}`, from })),
+  ]);
+  return calls.flatMap(({ name, target, from }, at) => {
+    const isOverridden = calls.findIndex((other) => other.name === name) < at;
+    if (isOverridden || from.package === scope.own || target.class === undefined) return [];
+    const member = parseClassRef(target.class, from.package);
+    if (member.package !== from.package || member.name === from.name) return [];
+    if (accessOf(scope, member, target.function) !== "Internal") return [];
+    const calling = `${name} of ${wireClassId(from)} calls ${target.function}`;
+    const why = `which is Internal to package ${member.package}`;
+    return [invalid(`${path}.parents`, `${calling}, ${why}; override it, or make that Public`)];
+  });
 }
 
 /** Access of a function of the class; `unknown` if not all that it inherits from is there. */
