@@ -194,6 +194,7 @@ describe("fixed members", () => {
         ODGM_COLLECTION: JSON.stringify([
           { name: "strong", replica_count: 3, shard_type: "raft" },
           { name: "merged", replica_count: 3, shard_type: "mst" },
+          { name: "single", shard_type: "raft" },
         ]),
       });
       await cluster.start([3, 2]);
@@ -204,6 +205,7 @@ describe("fixed members", () => {
       await cluster.client(3, "merged").set("first", { k: "v" });
       await cluster.has(1, "merged", "first");
       await cluster.has(2, "merged", "first");
+      await cluster.client(3, "single").set("first", { k: "v" });
 
       const strangerDir = scratch();
       await writeLeaf(strangerDir, { uri: "spiffe://odgm/other", by: authority });
@@ -231,10 +233,16 @@ describe("fixed members", () => {
       await cluster.has(2, "strong", "second");
       await cluster.client(2, "strong").set("third", { k: "v" });
       expect(cluster.node(1).log()).not.toMatch(/generation in force|replica begins/);
+      expect([
+        await failureOf(cluster.client(1, "merged").get("first")),
+        await failureOf(cluster.client(2, "single").get("first")),
+      ]).toMatchObject([{ code: "STORE_EMPTY" }, { code: "STORE_FOREIGN" }]);
 
       await cluster.kill(1);
       await cluster.start([1], { ...empty, ODGM_REPLACE_STORE: lost });
       await cluster.has(1, "merged", "first");
+      await cluster.client(2, "single").set("second", { k: "v" });
+      expect(await cluster.client(2, "single").get("first")).toBeUndefined();
       // As the primary, the new store leads once it has caught up and votes.
       await cluster.logs(1, / leads .*strong\/0/);
       await cluster.kill(3);
