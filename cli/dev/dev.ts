@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { errorMessage, errorReasons } from "#api/base/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
+import { startTracing } from "#workloads/platform/tracing/index.ts";
 
 import { findClasses } from "../class-files.ts";
 import { command } from "../command.ts";
@@ -42,6 +43,7 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
   const state = join(project.folder, STATE_FOLDER);
   await mkdir(state, { recursive: true });
   const log = createLogger({ service: "oaas", level: "warn", format: "plain" });
+  const flush = await startTracing(process.env, "oaas-dev", log);
   const platform = await startPlatform({
     dataDir: join(state, "data"),
     port: options.port,
@@ -87,7 +89,7 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
     { name: "address", run: () => rm(stateFile(folder), { force: true }) },
   ];
   exitOnSignal({
-    steps: Promise.resolve([...ending, ...platform.shutdown]),
+    steps: Promise.resolve([...ending, ...platform.shutdown, ...flush]),
     boundMs: SHUTDOWN_MS,
     log,
   });

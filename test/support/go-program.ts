@@ -29,7 +29,7 @@ export async function buildGoProgram(
   const folder = join(cachesFolder(), "bin", `${name}-${hash.digest("hex").slice(0, 12)}`);
   const program = join(folder, name);
   if (existsSync(program)) return program;
-  say(`building ${name} (once; cold: about a minute)`);
+  say(`building ${name} (once; cold: one to three minutes)`);
   mkdirSync(folder, { recursive: true });
   const env = { CGO_ENABLED: "0", GOFLAGS: "-trimpath -buildvcs=false", GOTOOLCHAIN: "local" };
   const argv = ["go", "build", "-ldflags", "-s -w", "-o", `${program}.part`, main];

@@ -6,6 +6,7 @@ import { errorReasons } from "#api/base/index.ts";
 import { GATEWAY_ENV, GATEWAY_ENV_PREFIX, parseGatewayEnv } from "#api/workload/gateway.ts";
 import { batchedWrite, createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
+import { startTracing } from "#workloads/platform/tracing/index.ts";
 
 import { startGateway } from "./program.ts";
 
@@ -68,10 +69,14 @@ const log = createLogger({
   format: config.logFormat,
   write: batchedWrite(),
 });
+const flush = await startTracing(process.env, "gateway", log);
 try {
   const starting = startGateway(config, log);
   exitOnSignal({
-    steps: starting.then((gateway) => [{ name: "gateway", run: () => gateway.close(GRACE_MS) }]),
+    steps: starting.then((gateway) => [
+      { name: "gateway", run: () => gateway.close(GRACE_MS) },
+      ...flush,
+    ]),
     boundMs: SHUTDOWN_MS,
     log,
   });

@@ -12,11 +12,13 @@ import { GrpcServices, isGrpc, ServerCall } from "#workloads/platform/grpc/index
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 import type { TlsFolder } from "#workloads/platform/tls/index.ts";
 import { exposeExpiry, openTlsFolder } from "#workloads/platform/tls/index.ts";
+import { isTracing } from "#workloads/platform/tracing/index.ts";
 
 import { Dispatcher } from "./calls/dispatcher.ts";
 import type { LinkSecurity } from "./calls/member-pool.ts";
 import { MemberPool } from "./calls/member-pool.ts";
 import type { DispatcherOptions, Targets } from "./calls/options.ts";
+import { TracedDispatcher } from "./calls/traced-dispatcher.ts";
 import { callersOf } from "./callers.ts";
 import { openTokenVerifier } from "./identity/open.ts";
 import type { GaugeSources } from "./metrics.ts";
@@ -220,7 +222,7 @@ export async function startGateway(
   const tokens = openTokenVerifier(sources.table, metrics.registry, log);
   const members = new MemberPool(securityOf(config, folder), log);
   const functions = new FunctionPool();
-  const dispatcher = new Dispatcher({
+  const dispatcher = new (isTracing() ? TracedDispatcher : Dispatcher)({
     targets: sources.targets,
     members,
     functions,

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { errorMessage, errorReasons } from "#api/base/index.ts";
 import { BACKUP_REFUSED_CODE, renderReport } from "#api/workload/backup.ts";
 import { createLogger, exitOnSignal, silentLogger } from "#workloads/platform/index.ts";
+import { startTracing } from "#workloads/platform/tracing/index.ts";
 
 import { leaveReport, runJob } from "./archive/job.ts";
 import { compact, compactText } from "./process/compact.ts";
@@ -55,6 +56,7 @@ if (commandLine.kind === "exit") {
     level: config.logLevel,
     format: config.logFormat,
   });
+  const flush = await startTracing(process.env, config.serviceName, log);
   try {
     const starting = startOdgm({
       config,
@@ -65,7 +67,7 @@ if (commandLine.kind === "exit") {
         process.exit(4);
       },
     });
-    const steps = starting.then((running) => running.shutdown);
+    const steps = starting.then((running) => [...running.shutdown, ...flush]);
     exitOnSignal({ steps, boundMs: SHUTDOWN_BOUND_MS, log });
     await starting;
   } catch (cause: unknown) {

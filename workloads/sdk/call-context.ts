@@ -11,6 +11,7 @@ import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import { CALLER_HEADER, chainOf, EXCLUSIVE_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
+import { activeTraceParent } from "#workloads/platform/tracing/spans.ts";
 
 import type { Caller } from "./caller.ts";
 
@@ -115,7 +116,9 @@ function heldId(headers: Readonly<Record<string, string>>): string | undefined {
  * outside of one.
  */
 export function handedOn(): Readonly<Record<string, string>> {
-  return current.getStore()?.headers ?? {};
+  const headers = current.getStore()?.headers ?? {};
+  const traceparent = activeTraceParent();
+  return traceparent === undefined ? headers : { ...headers, traceparent };
 }
 
 /**

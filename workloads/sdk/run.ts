@@ -4,6 +4,7 @@ import type { FunctionConfig } from "#api/workload/function.ts";
 import { FUNCTION_ENV, parseFunctionEnv } from "#api/workload/function.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
+import { startTracing } from "#workloads/platform/tracing/index.ts";
 
 import type { Admit } from "./admission.ts";
 import { ObjectClient } from "./object-client.ts";
@@ -60,6 +61,7 @@ export async function runFunctions(
     client ??= new ObjectClient({ address: config.odgmService });
     return client;
   };
+  const flush = await startTracing(about.env, config.class ?? service, log);
   try {
     const { port, host, callTimeoutMs = GRACE_MS } = config;
     const graceMs = Math.max(callTimeoutMs, about.longestCallMs ?? 0);
@@ -72,6 +74,7 @@ export async function runFunctions(
       steps: starting.then((server) => [
         { name: "server", run: () => server.close(graceMs) },
         { name: "objects", run: () => client?.close() },
+        ...flush,
       ]),
       boundMs: graceMs + CLOSING_MS,
       log,

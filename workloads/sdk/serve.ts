@@ -33,6 +33,7 @@ import {
   startGrpcServer,
   status,
 } from "#workloads/platform/grpc/index.ts";
+import { inSpan, isTracing, statusError } from "#workloads/platform/tracing/index.ts";
 
 import type { Admit, ClassTrust } from "./admission.ts";
 import { Admission } from "./admission.ts";
@@ -179,6 +180,20 @@ async function invoke(
   }
 }
 
+/** Runs a handler in its span, which is the parent of the calls that the handler makes. */
+function traced(
+  { class: cls, function: fn, object }: Invocation,
+  context: ServerContext,
+  run: () => Promise<FunctionResponse>,
+): Promise<FunctionResponse> {
+  const parent = context.header("traceparent");
+  const attributes = { "oaas.class": cls, "oaas.function": fn, "oaas.object": object };
+  const name = `method ${cls}/${fn}`;
+  return inSpan({ name, kind: "Server", parent, attributes }, run, (end) =>
+    statusError(end.status),
+  );
+}
+
 function invocationOf(
   request: InvocationRequest | ObjectInvocationRequest,
   object: string | undefined,
@@ -250,7 +265,8 @@ export function serveFunctions(
     const object = request.$typeName === "oprc.InvocationRequest" ? undefined : request.objectId;
     const call = invocationOf(request, object, context, { caller: admitted?.caller, carried });
     const served = instead === undefined ? handlers : { "*": instead };
-    return await runFor(context, () => invoke(served, call, log), admitted);
+    const run = (): Promise<FunctionResponse> => invoke(served, call, log);
+    return await runFor(context, isTracing() ? () => traced(call, context, run) : run, admitted);
   };
   return startGrpcServer(
     {

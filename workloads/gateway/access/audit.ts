@@ -5,6 +5,7 @@ import { cutText } from "#api/base/index.ts";
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
 import { MethodSchema } from "#api/gen/oaas-stream_pb.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
+import { traceFields } from "#workloads/platform/tracing/index.ts";
 
 import type { ClassPolicy } from "./policy.ts";
 
@@ -16,6 +17,8 @@ export interface AuditedCall {
   readonly fn: string;
   /** Empty if the caller is anonymous or was not identified. */
   readonly callerId: string;
+  /** Absent while a call is being admitted: its span begins after that. */
+  readonly traceparent?: string | undefined;
 }
 
 /** Limited lines of one kind per window. */
@@ -86,7 +89,7 @@ export class Audit {
   }
 }
 
-function fieldsOf({ policy, method, object, fn, callerId }: AuditedCall): LogFields {
+function fieldsOf({ policy, method, object, fn, callerId, traceparent }: AuditedCall): LogFields {
   return {
     namespace: policy.namespace,
     class: policy.cls,
@@ -94,5 +97,6 @@ function fieldsOf({ policy, method, object, fn, callerId }: AuditedCall): LogFie
     object: cutText(object, NAME_LENGTH_MAX),
     function: cutText(fn, NAME_LENGTH_MAX),
     caller: cutText(callerId, NAME_LENGTH_MAX),
+    ...traceFields(traceparent),
   };
 }

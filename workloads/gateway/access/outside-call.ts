@@ -43,7 +43,8 @@ export function startOutside(
   }
   const { object, fn, callerId, maySeeState, expiresAtMs } = outside;
   const ids = known === undefined ? undefined : { known, stored: inner.invocation ?? known };
-  const answered = { policy, method, object, fn, callerId, maySeeState, ids };
+  const traceparent = call.headers?.trace?.["traceparent"];
+  const answered = { policy, method, object, fn, callerId, maySeeState, ids, traceparent };
   const filtered = new OutsideSink(sink, answered, audit);
   const leftMs = isStreaming(method) ? expiresAtMs - Date.now() : Infinity;
   if (leftMs > TIMEOUT_MS_MAX) return start(inner, filtered);

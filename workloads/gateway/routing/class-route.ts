@@ -80,6 +80,8 @@ export interface ClassRoute extends ClassPolicy {
   readonly origins: readonly string[];
   /** What the gateway reports to the operator; undefined for an open class. */
   readonly rulesDigest?: string | undefined;
+  /** Share of the calls that begin a sampled trace; undefined: the gateway's own. */
+  readonly samplingRatio?: number | undefined;
 }
 
 /** Result of {@link indexClass}. */
@@ -129,6 +131,7 @@ export function indexClass(entry: ClsRouting): IndexResult {
       disabled: entry.protection?.disabled ?? entry.exactIds?.disabled ?? entry.disabled,
       functions: new Map(entry.functions.map((fn) => [fn.name, indexFunction(fn, entry)])),
       origins: entry.origins,
+      samplingRatio: entry.samplingRatio,
       rulesDigest: rulesDigest(entry.namespace, entry.name.replace(/^.*\//, ""), entry),
     },
   };

@@ -91,10 +91,10 @@ export function gatewayInvoker(address: string, functions: Pick<FunctionPool, "c
 export function deliver(
   routes: DeliveryRoutes,
   source: EventSource,
-  { stored, failures, isWanted, policy, principal }: Delivery,
+  { stored, failures, isWanted, traceparent, policy, principal }: Delivery,
   done: DeliveryCallback,
 ): void {
-  const { target, depth } = stored.event;
+  const { kind, target, depth } = stored.event;
   const invoker = routes.serves(target.cls, source.cls) ? routes.local : routes.gateway;
   if (invoker === undefined) {
     done("refused", `class ${target.cls} is not served here, and no gateway is known`);
@@ -106,13 +106,14 @@ export function deliver(
   const credential = routes.credentialOf?.(source.cls);
   const headers = {
     ...withPrincipal(eventTrace(id, depth, xxh3), principal),
+    ...(traceparent === undefined ? {} : { traceparent }),
     [IDEMPOTENCY_HEADER]: id,
     ...(credential === undefined ? {} : { [CALLER_HEADER]: credential }),
   };
   const { timeoutMs } = policy;
   // A durable target has taken the event once it has stored the call, and retries it by itself.
   const call = { ...target, ...payload, id, timeoutMs, headers, isWanted, isAsyncIfDurable: true };
-  invoker.invoke(call, (outcome) => {
+  invoker.invoke({ ...call, spanName: `trigger ${kind} ${source.cls}` }, (outcome) => {
     const { verdict, why } = verdictOf(outcome);
     done(verdict, why);
   });

@@ -17,6 +17,7 @@ import {
   readEvents,
 } from "#workloads/core/grid/events/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
+import { traceFields } from "#workloads/platform/tracing/index.ts";
 
 import type { Time } from "../base/timers.ts";
 import type { ShardEvents } from "../shards/shard-events.ts";
@@ -35,6 +36,8 @@ export interface Attempt {
    * event, or this replica has stopped delivering events.
    */
   readonly isWanted: () => boolean;
+  /** The span of the call that fired the event, if it is known. */
+  readonly traceparent?: string | undefined;
 }
 
 /** Receives the result of a delivery attempt. `why` is the error text, empty on success. */
@@ -272,6 +275,7 @@ export class Dispatcher {
     const { deliver, observer, time, log } = this.#options;
     const { event } = stored;
     const isWanted = (): boolean => this.#session === session && session.unsettled.has(stored);
+    const traceparent = this.#traceOf(stored);
     const onVerdict = (verdict: Verdict, why: string): void => {
       if (this.#session !== session) return;
       observer.eventTried(verdict);
@@ -289,7 +293,8 @@ export class Dispatcher {
         const result = verdict === "taken" ? {} : { why, fate: fate.kind };
         const called = `${target.cls}/${target.fn}`;
         const id = eventIdText(stored.id);
-        log.info(`event ${verdict}`, { event: id, kind, object, key, fn, called, ...result });
+        const fields = { event: id, kind, object, key, fn, called, ...result };
+        log.info(`event ${verdict}`, { ...fields, ...traceFields(traceparent) });
       }
       if (fate.kind === "taken") this.#acknowledged.push(stored);
       else if (fate.kind === "dead") this.#undeliverable.push({ stored, why });
@@ -297,8 +302,13 @@ export class Dispatcher {
     };
     session.unsettled.add(stored);
     const failures = session.queue.failureCount(stored);
-    if (event.depth <= policy.maxDepth) deliver({ stored, failures, isWanted }, policy, onVerdict);
+    const attempt = { stored, failures, isWanted, traceparent };
+    if (event.depth <= policy.maxDepth) deliver(attempt, policy, onVerdict);
     else onVerdict("refused", `a chain of triggered events is longer than ${policy.maxDepth}`);
+  }
+
+  #traceOf(stored: StoredEvent): string | undefined {
+    return stored.event.context["traceparent"] ?? this.#options.events.traceOf?.(stored);
   }
 
   /** Stores the results of a batch of finished events with one `settle` command. */
@@ -383,6 +393,7 @@ export class Dispatcher {
         fn,
         called,
         why,
+        ...traceFields(this.#traceOf(stored)),
       });
       observer.eventDead();
       session.deadLetterIds.push(stored.id);

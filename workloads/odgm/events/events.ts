@@ -12,6 +12,7 @@ import type { ServedCollection } from "../member/collection.ts";
 import type { EventDefaults } from "../shards/class-events.ts";
 import { classEvents, eventSource } from "../shards/class-events.ts";
 import type { ShardEvents } from "../shards/shard-events.ts";
+import { traceToStore } from "../meta/stored-trace.ts";
 import type { Shard } from "../shards/shard.ts";
 import { DamageGuard } from "../storage/damage-guard.ts";
 import { ClassTimers } from "./class-timers.ts";
@@ -128,11 +129,13 @@ export class Events {
       classEvents(collection.spec, this.#host.defaults).ends.has(fn) ||
       (object !== undefined && shard?.events?.hasEndTrigger(fn, object) === true);
     if (!firesTrigger) return undefined;
+    const end = toFunctionEnd(fn, result);
+    const traceparent = traceToStore(call.headers);
     return {
       kind: "ended",
       object,
       depth: eventDepth(call.headers),
-      end: toFunctionEnd(fn, result),
+      end: traceparent === undefined ? end : { ...end, context: { ...end.context, traceparent } },
     };
   }
 

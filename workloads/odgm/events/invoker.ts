@@ -13,6 +13,7 @@ import {
 } from "#api/gen/oprc-invoke_pb.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
+import { callError, isTracing, startSpan } from "#workloads/platform/tracing/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
@@ -36,6 +37,8 @@ export interface OwnInvocation {
   readonly isAsyncIfDurable?: boolean;
   /** See {@link DataCall.isWanted}. */
   readonly isWanted?: DataCall["isWanted"];
+  /** If given, the call has a span of this name while tracing is on. */
+  readonly spanName?: string;
 }
 
 /** How it ended. */
@@ -65,6 +68,11 @@ export class Invoker {
   /** Calls `done` once, in this turn or later. */
   invoke(invocation: OwnInvocation, done: (outcome: OwnOutcome) => void): void {
     const { method, request } = requestOf(invocation);
+    const { spanName: name, headers } = invocation;
+    const span =
+      name !== undefined && isTracing()
+        ? startSpan({ name, kind: "Client", parent: headers?.["traceparent"] })
+        : undefined;
     const call: DataCall = {
       method,
       request,
@@ -74,12 +82,18 @@ export class Invoker {
       isOwn: true,
       isAsyncIfDurable: invocation.isAsyncIfDurable,
       isWanted: invocation.isWanted,
-      headers: { ...invocation.headers },
+      headers: span === undefined ? { ...headers } : { ...headers, traceparent: span.traceparent },
       identity: this.#remembers(invocation.cls) ? { kind: "key", key: invocation.id } : undefined,
     };
     this.#handle(call, {
-      ok: ([response]) => done(answered(response)),
-      fail: (failure) => done(failed(failure)),
+      ok: ([response = new Uint8Array(0)]) => {
+        span?.end(callError(method, response));
+        done(answered(response));
+      },
+      fail: (failure) => {
+        span?.end(failure.code);
+        done(failed(failure));
+      },
     });
   }
 }
@@ -95,9 +109,9 @@ function requestOf(invocation: OwnInvocation): Pick<DataCall, "method" | "reques
   return { method: Method.INVOKE_OBJ, request: toBinary(ObjectInvocationRequestSchema, message) };
 }
 
-function answered(bytes: Uint8Array | undefined): OwnOutcome {
+function answered(bytes: Uint8Array): OwnOutcome {
   try {
-    const response = fromBinary(InvocationResponseSchema, bytes ?? new Uint8Array(0));
+    const response = fromBinary(InvocationResponseSchema, bytes);
     return { kind: "answered", response };
   } catch (cause: unknown) {
     const text = `the answer is not an InvocationResponse: ${errorMessage(cause)}`;

@@ -19,6 +19,7 @@ import type {
   FunctionPoolLimits,
 } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
+import { callError, isTracing } from "#workloads/platform/tracing/index.ts";
 
 import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
@@ -27,6 +28,7 @@ import type { Member } from "../member/member.ts";
 import { principalIn, withPrincipal } from "../meta/principals.ts";
 import type { Pipeline, RunnerHost } from "./runner-call.ts";
 import { RunnerCallAttempt } from "./runner-call.ts";
+import { startFunctionSpan } from "./function-span.ts";
 
 /** What calls of functions run on. */
 export interface CallingHost {
@@ -102,6 +104,21 @@ const BACKOFF_MS = 50;
 
 /** Calls the function; returns what cancels it. */
 export function callFunction(host: CallingHost, job: Job, done: CallEnded): () => void {
+  if (!isTracing()) return callWithRetries(host, job, done);
+  const { call, fn, spec, durable } = job;
+  const span = startFunctionSpan(spec.collection, fn, call.headers, durable?.attempt);
+  const headers = { ...call.headers, traceparent: span.traceparent };
+  const cancel = callWithRetries(host, { ...job, call: { ...call, headers } }, (result, fate) => {
+    span.end(callError(call.method, result));
+    done(result, fate);
+  });
+  return () => {
+    span.end("CANCELLED");
+    cancel();
+  };
+}
+
+function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => void {
   const { member } = host;
   const { call, fn, timeLimitMs, spec } = job;
   const startedAt = performance.now();

@@ -48,6 +48,7 @@ import type { Owner, ServedCollection } from "../member/collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
 import { isProtected } from "../meta/protection.ts";
 import { replicasOf } from "../meta/replicas.ts";
+import { storedTraceOf } from "../meta/stored-trace.ts";
 import type { Shard, StoredObject } from "../shards/shard.ts";
 import type { NewDurableCall } from "./durable/durable-invocations.ts";
 import { DurableInvocations } from "./durable/durable-invocations.ts";
@@ -352,7 +353,8 @@ export class Invocations {
     if (disabled !== undefined && durable === undefined) throw disabled;
     const text = `class ${collection.name} has no workload for function "${name}"`;
     const refusal = disabled ?? (hasWorkload(fn) ? undefined : refuse("NO_FUNCTION", text));
-    const trace = durable && durable.depth > 0 ? eventTrace(id, durable.depth, xxh3) : {};
+    const depth = durable && durable.depth > 0 ? eventTrace(id, durable.depth, xxh3) : {};
+    const trace = { ...depth, ...storedTraceOf(queued?.request) };
     return {
       collection,
       fn: durable === undefined ? fn : { ...fn, durable: true },

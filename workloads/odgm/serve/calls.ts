@@ -8,6 +8,7 @@ import { eventDepth } from "#workloads/core/grid/events/index.ts";
 import type { Addressed } from "#workloads/core/grid/store/index.ts";
 import { EMPTY_RESPONSE, encodeCapabilities } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
+import { isTracing } from "#workloads/platform/tracing/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";
@@ -21,6 +22,7 @@ import { callerIn } from "../invoke/function-call.ts";
 import type { InvokeSettings } from "../invoke/invocations.ts";
 import { Invocations } from "../invoke/invocations.ts";
 import { withQueuingPrincipal } from "../meta/principals.ts";
+import { withWriteTrace } from "../meta/stored-trace.ts";
 import { calledCollection } from "../member/called-collection.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
@@ -44,6 +46,7 @@ import { withRetries } from "./retries.ts";
 import { RetryWaits } from "./retry-waits.ts";
 import { answerStaged, stagingToken } from "./staged-data.ts";
 import { answerSteps } from "./steps.ts";
+import { handleTraced } from "./traced-calls.ts";
 
 /** What is done on a replica here. */
 interface LocalWork {
@@ -90,13 +93,17 @@ export class Calls {
 
   /** Answers through `respond`; returns what cancels it. Never throws. */
   handle(call: DataCall, respond: Responder): Cancel {
+    return isTracing() ? handleTraced(call, respond, this.#answer) : this.#answer(call, respond);
+  }
+
+  readonly #answer = (call: DataCall, respond: Responder): Cancel => {
     try {
       return this.#handle(call, respond);
     } catch (cause: unknown) {
       respond.fail(toFailure(cause));
       return undefined;
     }
-  }
+  };
 
   #withRetries(call: DataCall, respond: Responder, run: Parameters<typeof withRetries>[3]): Cancel {
     return withRetries(this.#waits, call, respond, (now, answer) => run(this.#admit(now), answer));
@@ -215,9 +222,11 @@ export class Calls {
     }
     this.#member.requireRoom();
     const identity = identityOf(call, write);
+    // The identity leaves the trace out, because a retry has another span.
+    const traced = withWriteTrace(write, call.headers);
     const staging = stagingToken(call, collection.name, write.id);
     if (staging !== undefined) {
-      const asked = { kind: "write" as const, write, options: { identity, view } };
+      const asked = { kind: "write" as const, write: traced, options: { identity, view } };
       const staged = { ...this.#staging, call, collection, shard, hidden, asked };
       return answerStaged(staged, staging, respond);
     }
@@ -230,7 +239,7 @@ export class Calls {
       depth: eventDepth(call.headers),
       onAccepted: call.onAccepted,
     };
-    const work = { collection, shard, hidden, write, options };
+    const work = { collection, shard, hidden, write: traced, options };
     const written: Responder = {
       ok: (responses, extras) => {
         respond.ok(responses, extras);

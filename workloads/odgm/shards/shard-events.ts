@@ -1,4 +1,8 @@
-import type { OutboxCommand, OutboxReader } from "#workloads/core/grid/events/index.ts";
+import type {
+  OutboxCommand,
+  OutboxReader,
+  StoredEvent,
+} from "#workloads/core/grid/events/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 /**
@@ -22,6 +26,8 @@ export interface ShardEvents {
   setRules(text: string): void;
   /** Whether the class or the object has a trigger on the end of this function. */
   hasEndTrigger(fn: string, object: string | undefined): boolean;
+  /** The traceparent of the write that fired an event, for a shard that cannot store it there. */
+  traceOf?(stored: StoredEvent): string | undefined;
   /** Applies an outbox command. Calls `done` once: when it is durable, or with the failure. */
   run(command: OutboxCommand, done: (failure: GrpcFailure | undefined) => void): void;
   /**

@@ -8,6 +8,8 @@ import { pino } from "pino";
 import type { LogFields, Logger } from "#api/base/index.ts";
 import { fieldText, lineFields } from "#api/base/index.ts";
 
+import { activeTraceParent, traceFields } from "../tracing/spans.ts";
+
 /** How to log. `write` gets whole lines; the default is a synchronous write to stderr. */
 export interface LogOptions {
   readonly service: string;
@@ -31,6 +33,7 @@ export function createLogger(options: LogOptions): Logger {
         timestamp: pino.stdTimeFunctions.isoTime,
         formatters: { level: (label) => ({ level: label }) },
         serializers: { error: serializeError },
+        mixin: () => ({ ...traceFields(activeTraceParent()) }),
       },
       destination,
     ),

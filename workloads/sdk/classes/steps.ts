@@ -17,6 +17,7 @@ import {
   STEPS_BYTES_MAX,
   STEPS_MAX,
 } from "#api/workload/durable.ts";
+import { activeTraceParent, inSpan } from "#workloads/platform/tracing/spans.ts";
 
 import { FailedCall, isOaaSError, OaaSError } from "./errors.ts";
 import type { Trace } from "./method-call.ts";
@@ -83,7 +84,7 @@ export class Steps {
       throw new Error(`${label} is used twice in one call: in a loop, put an id into the name`);
     }
     const running: RunningStep = { steps: this, name, inner: [] };
-    const run: Effect = (key) => enclosing.run(running, effect, key);
+    const run: Effect = (key) => enclosing.run(running, traced(name, effect), key);
     return await this.#holding(name, () => this.#once(name, label, run), running.inner);
   }
 
@@ -229,6 +230,13 @@ export function refusingStep(method: string): Step {
   return () => {
     throw new Error(`step needs a durable method: put @method({ durable: true }) on ${method}`);
   };
+}
+
+/** The effect in a span of its own. A step that returns its record does not run, and has none. */
+function traced(name: string, effect: Effect): Effect {
+  const parent = activeTraceParent();
+  if (parent === undefined) return effect;
+  return (key) => inSpan({ name: `step ${name}`, kind: "Internal", parent }, () => effect(key));
 }
 
 /** An OaaSError is a result, so that a retry cannot succeed where the method has compensated. */

@@ -6,6 +6,7 @@ import { create } from "@bufbuild/protobuf";
 import type { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { parseId } from "#api/workload/object-ids.ts";
+import { parseTraceParent, renderTraceParent } from "#workloads/core/grid/demand/traceparent.ts";
 import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
@@ -22,6 +23,14 @@ const PROBE_MS = 5_000;
 const UNKNOWN_MS = 10_000;
 
 type Read = (ref: ObjectRef, options: CallOptions) => Promise<unknown>;
+
+/** The headers of a probe. It always fails, which a trace must not show as an error. */
+function unsampled(): Readonly<Record<string, string>> {
+  const headers = handedOn();
+  const span = parseTraceParent(headers["traceparent"]);
+  if (span === undefined) return headers;
+  return { ...headers, traceparent: renderTraceParent({ ...span, traceFlags: 0 }) };
+}
 
 /** Probes targets through the gateway. */
 export class TargetProbe {
@@ -47,7 +56,7 @@ export class TargetProbe {
     const request = create(ObjectInvocationRequestSchema, { clsId, fnId, objectId: NO_ID });
     try {
       // The data pod makes the real call with the class's credential and no other header.
-      await this.#functions.invokeObj(request, { headers: handedOn(), timeoutMs: probeMs() });
+      await this.#functions.invokeObj(request, { headers: unsampled(), timeoutMs: probeMs() });
     } catch (cause: unknown) {
       if (!(cause instanceof GrpcFailure)) throw cause;
       if (MISSING.has(cause.code)) return cause.message;

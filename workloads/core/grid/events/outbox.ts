@@ -166,8 +166,17 @@ export class Outbox {
     if (this.rules === undefined) return false;
     const { write, before, triggers, depth } = pending;
     const cause = { object: write.id, depth, atMs: at.timeMs };
-    const changes = changesOf(before, write);
-    return this.append(changeEvents(this.rules, triggers, changes, cause), at, writer);
+    const events = changeEvents(this.rules, triggers, changesOf(before, write), cause);
+    const { traceparent } = write;
+    if (traceparent === undefined) return this.append(events, at, writer);
+    const traced = events.map((one) => ({ ...one, context: { ...one.context, traceparent } }));
+    return this.append(traced, at, writer);
+  }
+
+  /** The id after the last event of the latest operation, if that has this index and any events. */
+  idAfter(index: number): Pick<EventId, "order" | "n"> | undefined {
+    const order = this.orderBase + index;
+    return order === this.lastOrder ? { order, n: this.nextInOrder } : undefined;
   }
 
   /**

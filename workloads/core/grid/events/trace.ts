@@ -1,13 +1,16 @@
-// How far a chain of events has come, in what functions hand on anyway: the W3C trace context. An
-// event begins a trace of its own, named after its id so that every try has the same; `oaas` in its
-// tracestate says the depth. What a function writes or calls with that context is one further. So
-// loops end also through functions that know nothing of events.
+// How far a chain of events has come, in what functions hand on anyway: the W3C trace context. The
+// member `oaas` of tracestate holds the depth, and what a function writes or calls with that
+// context is one deeper. So loops end also through functions that know nothing of events.
 import type { Hasher } from "#api/base/index.ts";
 import { utf8Encode } from "#api/base/index.ts";
+import { NO_SPAN_ID } from "#workloads/core/grid/demand/traceparent.ts";
 
 const MEMBER = /(?:^|,)\s*oaas=d(\d{1,4})\s*(?:,|$)/;
 
-/** Trace headers of the call that an event makes. */
+/**
+ * Trace headers of the call that an event makes. The traceparent is made up from the key, because
+ * libraries forward no tracestate without one. The trace of the event's cause replaces it.
+ */
 export function eventTrace(
   key: string,
   depth: number,
@@ -19,7 +22,7 @@ export function eventTrace(
     return (value === 0n ? 1n : value).toString(16).padStart(16, "0");
   };
   return {
-    traceparent: `00-${part("a")}${part("b")}-${part("c")}-01`,
+    traceparent: `00-${part("a")}${part("b")}-${NO_SPAN_ID}-01`,
     tracestate: `oaas=d${depth}`,
   };
 }

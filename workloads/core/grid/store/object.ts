@@ -55,12 +55,15 @@ export type ObjectWrite =
       /** With the version, the content that it must have; only where versions can be shared. */
       readonly expectedDigest?: Uint8Array | undefined;
       readonly terms?: WriteTerms;
+      /** For the events that the write fires. It is not part of a Raft command. */
+      readonly traceparent?: string;
     }
   | {
       readonly kind: "delete";
       readonly id: string;
       readonly expectedVersion?: number | undefined;
       readonly expectedDigest?: Uint8Array | undefined;
+      readonly traceparent?: string;
     };
 
 /** What a write comes to. */

@@ -16,6 +16,7 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { Cancel } from "../../base/call.ts";
 import { principalIn } from "../../meta/principals.ts";
+import { withStoredTrace } from "../../meta/stored-trace.ts";
 import type { DurableCall, DurableEnd, DurableHost, RunningAttempt } from "./durable-run.ts";
 import { DurableRun, keyReused } from "./durable-run.ts";
 import { acceptedResponse, invocationFingerprint, replayResult } from "./results.ts";
@@ -181,7 +182,8 @@ function openCommand(call: NewDurableCall, isQueued: boolean) {
   const { id, object, fn, request, ttlMs, method } = call;
   // A synchronous call stores no principal: each retry brings its own.
   const principal = isQueued ? principalIn(call.collection.spec, call.headers) : undefined;
-  const stored = principal === undefined ? request : withStoredPrincipal(request, principal);
+  const traced = isQueued ? withStoredTrace(request, call.headers) : request;
+  const stored = principal === undefined ? traced : withStoredPrincipal(traced, principal);
   return {
     kind: "open" as const,
     id,

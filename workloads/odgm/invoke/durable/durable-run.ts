@@ -24,6 +24,7 @@ import {
 import { INVOCATION_HEADER, responseStatus } from "#workloads/core/net/rest/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
+import { traceFields } from "#workloads/platform/tracing/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import type { ServedCollection } from "../../member/collection.ts";
@@ -277,6 +278,7 @@ export class DurableRun {
     const fields = { collection: collection.name, fn: fn.name, object, id, attempt };
     this.#host.log.warn("a durable call has failed and will be retried", {
       ...fields,
+      ...traceFields(this.#call.headers["traceparent"]),
       why: why.slice(0, LOGGED_MAX),
     });
     this.#propose(
@@ -304,7 +306,8 @@ export class DurableRun {
         this.#finish(outcome instanceof GrpcFailure ? outcome : supersededFailure(id));
         return;
       }
-      const fields = { ...at, id, attempt, why: why.slice(0, LOGGED_MAX) };
+      const trace = traceFields(this.#call.headers["traceparent"]);
+      const fields = { ...at, ...trace, id, attempt, why: why.slice(0, LOGGED_MAX) };
       this.#host.log.error("a durable call was given up and stored as a dead letter", fields);
       this.#host.events.deadCallStored(this.#call.collection.name, shard);
       this.#finish(result);

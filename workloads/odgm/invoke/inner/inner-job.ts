@@ -30,12 +30,16 @@ export interface InnerJob extends Job {
 }
 
 /**
- * Returns the credential and the principal for a call that a macro or a send makes. It reads the
- * current spec, because a class can become protected while a macro runs.
+ * Returns the credential, the principal and the trace for a call that a macro or a send makes. It
+ * reads the current spec, because a class can become protected while a macro runs.
  */
 export function callerHeaders(host: InnerHost, job: Job): DataCall["headers"] {
   const spec = host.specOf(job.spec.collection) ?? job.spec;
   const credential = host.routes.credentialOf?.(spec.collection);
-  const headers = credential === undefined ? {} : { [CALLER_HEADER]: credential };
+  const { traceparent } = job.call.headers;
+  const headers = {
+    ...(credential === undefined ? {} : { [CALLER_HEADER]: credential }),
+    ...(traceparent === undefined ? {} : { traceparent }),
+  };
   return withPrincipal(headers, principalIn(spec, job.call.headers));
 }

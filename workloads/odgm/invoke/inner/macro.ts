@@ -21,6 +21,7 @@ import {
 import { scanFields } from "#workloads/core/net/protobuf/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
+import { traceFields } from "#workloads/platform/tracing/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import { statusName } from "../../events/deliver.ts";
@@ -227,7 +228,8 @@ class MacroRun {
     const timeoutMs = Math.max(1, untilMs - this.#nowMs);
     const what = { cls, partition, object, fn, payload: utf8Encode(payload), id: key, timeoutMs };
     const options = { "content-type": "application/json" };
-    invoker.invoke({ ...what, options, headers: this.#headers(key) }, (outcome) => {
+    const spanName = `step ${call.step}`;
+    invoker.invoke({ ...what, options, headers: this.#headers(key), spanName }, (outcome) => {
       const isAgain = outcome.kind === "failed" && outcome.isTransient;
       const pauseMs = backoffMs(BACKOFF, retries);
       if (isAgain && this.#nowMs + pauseMs < untilMs) {
@@ -247,7 +249,8 @@ class MacroRun {
     const end = endOf(outcome);
     if (end.ok || !isProtected(spec) || !isSystemError(outcome)) return end;
     const fields = { collection: spec.collection, fn: fn.name, step, reason: end.message };
-    this.#host.log.warn("a step of a macro has failed", fields);
+    const trace = traceFields(this.#job.call.headers["traceparent"]);
+    this.#host.log.warn("a step of a macro has failed", { ...fields, ...trace });
     const code = outcome.kind === "failed" ? outcome.failure.code : "SYSTEM_ERROR";
     return { ok: false, message: `${code}: the log of the data pod has the details` };
   }

@@ -6,6 +6,7 @@ import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_p
 import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import { reasonRow } from "#api/workload/reasons.ts";
 import { ALARM_OPTION } from "#api/workload/write-limits.ts";
+import { traceFields } from "#workloads/platform/tracing/index.ts";
 
 import { statusName } from "../../events/deliver.ts";
 import type { CallEnded } from "../function-call.ts";
@@ -21,7 +22,8 @@ export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => voi
   const { clsId: cls, partitionId: partition, objectId, fnId: fn, payload, options } = job.request;
   const { [KEY_OPTION]: id = crypto.randomUUID(), ...others } = options;
   const invoker = routes.serves(cls, job.spec.collection) ? routes.local : routes.gateway;
-  const target = { cls, function: fn, object: objectId };
+  const trace = traceFields(job.call.headers["traceparent"]);
+  const target = { cls, function: fn, object: objectId, ...trace };
   if (invoker === undefined) {
     log.error("a sent call was dropped: no gateway is known", target);
     done(new Uint8Array(0), "decided");

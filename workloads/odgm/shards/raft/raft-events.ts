@@ -12,6 +12,7 @@ import type {
   OutboxCommand,
   OutboxMoment,
   OutboxWriter,
+  StoredEvent,
 } from "#workloads/core/grid/events/index.ts";
 import {
   decodeOutboxCommand,
@@ -40,6 +41,7 @@ import type {
 import { objectReader } from "../objects.ts";
 import type { OnEvents, ShardEvents } from "../shard-events.ts";
 import { damageReportingReader } from "./damage-reports.ts";
+import { EventTraces } from "./event-traces.ts";
 
 const OUTBOX_TAG = 32;
 const DEPTH_TAG = 33;
@@ -204,6 +206,8 @@ export class RaftEvents implements ShardEvents {
   private confirmedRules: string | undefined;
   /** The latest pending `rules` proposal. `ensureRules` sets it, and its outcome clears it. */
   private proposed: ProposedRules | undefined;
+  /** Created by `noteTrace` when the first traced write fires an event. */
+  private traces: EventTraces | undefined;
 
   constructor(
     group: EventsGroup,
@@ -299,7 +303,12 @@ export class RaftEvents implements ShardEvents {
   ): void {
     const { group } = this;
     this.releaseHeldWrites();
-    const propose = (): void => this.propose(command, depth, done);
+    const traced = (outcome: CommandOutcome): void => {
+      this.noteTrace(write, outcome);
+      done(outcome);
+    };
+    const propose = (): void =>
+      this.propose(command, depth, write.traceparent === undefined ? done : traced);
     if (group.level >= EVENTS_LEVEL || group.view().role !== "leader" || !this.mayFire(write)) {
       propose();
       return;
@@ -314,6 +323,19 @@ export class RaftEvents implements ShardEvents {
       stopTimer: this.timers.schedule(LEVEL_WAIT_MS, () => held.refuse("level")),
     };
     this.heldWrites.add(held);
+  }
+
+  /** Remembers the trace of a write for its events. Call it as soon as the outcome is known. */
+  noteTrace(write: ObjectWrite | undefined, outcome: CommandOutcome): void {
+    if (write?.traceparent === undefined || outcome.kind !== "applied") return;
+    const next = this.machine.outbox.idAfter(outcome.index);
+    if (next === undefined) return;
+    this.traces ??= new EventTraces();
+    this.traces.note(write.id, next, write.traceparent);
+  }
+
+  traceOf(stored: StoredEvent): string | undefined {
+    return this.traces?.find(stored);
   }
 
   /** Proposes the held writes in order, if the group has reached {@link EVENTS_LEVEL}. */

@@ -145,6 +145,7 @@ export class RaftShard implements Shard {
         }
         const data = encodeCommand({ kind: "invocation", ...ask });
         const onOutcome = (outcome: CommandOutcome): void => {
+          this.events.noteTrace(ask.effects?.writes[0], outcome);
           const decided = this.decided(outcome);
           if ("code" in decided) done(decided);
           else if (decided.kind === "invocation") done(decided.outcome);

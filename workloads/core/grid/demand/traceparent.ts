@@ -1,0 +1,26 @@
+// The W3C header traceparent: https://www.w3.org/TR/trace-context/#traceparent-header
+
+/** What a traceparent says. */
+export interface TraceParent {
+  readonly traceId: string;
+  readonly spanId: string;
+  readonly traceFlags: number;
+}
+
+/** The span id in a traceparent that a member has made up. It names no span and no decision. */
+export const NO_SPAN_ID = "00000000000000aa";
+
+const HEADER =
+  /^(?!ff)[\da-f]{2}-(?!0{32})([\da-f]{32})-(?!0{16})([\da-f]{16})-([\da-f]{2})(?:-|$)/;
+
+/** The span that the header names; undefined if it is absent, malformed or made up. */
+export function parseTraceParent(header: string | undefined): TraceParent | undefined {
+  const [, traceId, spanId, flags] = HEADER.exec(header ?? "") ?? [];
+  if (traceId === undefined || spanId === undefined || spanId === NO_SPAN_ID) return undefined;
+  return { traceId, spanId, traceFlags: Number.parseInt(flags ?? "", 16) };
+}
+
+/** The header for the children of this span. */
+export function renderTraceParent({ traceId, spanId, traceFlags }: TraceParent): string {
+  return `00-${traceId}-${spanId}-${traceFlags.toString(16).padStart(2, "0")}`;
+}
