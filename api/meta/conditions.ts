@@ -32,6 +32,9 @@ export const NFR_OBSERVED = "NfrObserved";
 /** ClassRuntime: what was measured meets what was required. */
 export const NFR_MET = "NfrMet";
 
+/** Only with `telemetry` in the spec: the pods are told a collector. */
+export const TELEMETRY_CONFIGURED = "TelemetryConfigured";
+
 /** OdgmCollection: every partition has all its replicas. */
 export const FULLY_REPLICATED = "FullyReplicated";
 /** OdgmCollection: partitions or slots are moving. */

@@ -80,6 +80,7 @@ export const REASONS = {
   KnativeIngress: "KnativeIngress",
   // Measurements.
   NoData: "NoData",
+  NoCollector: "NoCollector",
   Observed: "Observed",
   Met: "Met",
   NotMet: "NotMet",

@@ -106,12 +106,7 @@ export const ODGM_ENV_NOT_SERVED: Readonly<Record<string, string>> = {
   OPRC_ZENOH_DEFAULT_TIMEOUT: "callers set their timeout",
   OPRC_ZENOH_ADMINSPACE_ENABLED: "the admin space of the router shows its clients",
   OPRC_ZENOH_SHARE_SESSION: "was for upstream's own tests",
-  OTEL_EXPORTER_OTLP_ENDPOINT: "metrics are on /metrics; traces are propagated but not exported",
-  OTEL_SERVICE_NAME: "metrics are on /metrics; traces are propagated but not exported",
-  OTEL_TRACES_ENABLED: "metrics are on /metrics; traces are propagated but not exported",
-  OTEL_LOGS_ENABLED: "metrics are on /metrics; traces are propagated but not exported",
-  OTEL_TRACES_SAMPLER: "metrics are on /metrics; traces are propagated but not exported",
-  OTEL_TRACES_SAMPLER_ARG: "metrics are on /metrics; traces are propagated but not exported",
+  OTEL_LOGS_ENABLED: "logs go to standard error",
 };
 
 /** What the controller says about one StatefulSet; {@link renderOdgmEnv} turns it into env. */

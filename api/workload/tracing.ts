@@ -196,6 +196,13 @@ export function collectorOf(env: Env, isDefault: boolean): Collector | undefined
   return { endpoint, protocol: protocolOf(reader, endpoint), isDefault };
 }
 
+/** The field of a class's route by which gateways sample its calls, if the class sets a ratio. */
+export function samplingRatioOf(telemetry: Telemetry | undefined): { samplingRatio?: number } {
+  const { enabled, traces, samplingRatio } = telemetry ?? {};
+  if (samplingRatio === undefined || enabled === false || traces === false) return {};
+  return { samplingRatio: Number(samplingRatio) };
+}
+
 /** The variables of a function pod or data pod; none if telemetry is off or has no collector. */
 export function renderTracingEnv(
   telemetry: Telemetry | undefined,

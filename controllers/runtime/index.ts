@@ -134,6 +134,7 @@ export {
   requireImageBeside,
   versionOfImage,
 } from "./lifecycle/own-image.ts";
+export { exportSpans } from "./lifecycle/span-export.ts";
 export { runOperator } from "./lifecycle/run-operator.ts";
 export type { CommonOptions, OperatorParts } from "./lifecycle/run-operator.ts";
 export { applyUserIds, userIdsOption, withUserIds } from "./lifecycle/user-ids.ts";

@@ -2,6 +2,8 @@
 import { Command, InvalidArgumentError } from "commander";
 
 import { formatHostPort } from "#api/workload/gateway.ts";
+import type { TracingEnv } from "#api/workload/tracing.ts";
+import { parseTracingEnv } from "#api/workload/tracing.ts";
 import type {
   CommonOptions,
   Environment,
@@ -126,6 +128,9 @@ function parseUrl(text: string): string {
 }
 
 const HOUR_MS = 60 * 60 * 1000;
+
+/** What the OTEL_* variables say about the spans of this operator. */
+export const TRACING: TracingEnv = parseTracingEnv(process.env, "oaas-operator");
 
 /** Parses flags (without node and script). Ends the process with a message if they are wrong. */
 export function parseOptions(

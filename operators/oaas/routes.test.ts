@@ -15,7 +15,7 @@ import { initialSlots } from "#controllers/odgm-collection/plan/slots.ts";
 import { wantedAddresses } from "./addresses.ts";
 import { routingChanges } from "./grpc/routing-server.ts";
 import { classGeneration, routedClasses } from "./routed.ts";
-import { parseRoutesJson, routesJson, RouteTable, routingTable } from "./routes.ts";
+import { classRoute, parseRoutesJson, routesJson, RouteTable, routingTable } from "./routes.ts";
 
 const UID = "cluster";
 
@@ -66,6 +66,22 @@ const committed = (generation = 1n): CollectionSpec =>
     ],
     slots: initialSlots(2).map((slot) => ({ ...slot })),
   });
+
+it("gives gateways the sampling ratio of a class", () => {
+  const telemetry = { samplingRatio: "0.5" };
+  const routes = [
+    {
+      kind: "collection",
+      collection: collection("a", { telemetry }),
+      committed: committed(),
+      disabled: false,
+    },
+    { kind: "functions", runtime: runtime("shop.b", { telemetry }) },
+    { kind: "functions", runtime: runtime("shop.c") },
+  ] as const;
+  const ratios = routes.map((routed) => classRoute(routed, UID).samplingRatio);
+  expect(ratios).toEqual([0.5, 0.5, undefined]);
+});
 
 interface World {
   readonly runtimes?: readonly ClassRuntime[];

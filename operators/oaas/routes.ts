@@ -23,6 +23,7 @@ import {
 import { routeName } from "#api/workload/class-address.ts";
 import { collectionNames, podOwnerName } from "#api/workload/odgm-names.ts";
 import { ODGM_PORTS, ODGM_SLOTS } from "#api/workload/odgm.ts";
+import { samplingRatioOf } from "#api/workload/tracing.ts";
 import { bindingsOf, concurrencyOf, latencyGoalOf } from "#controllers/class-runtime/plan.ts";
 import { wakeTimeoutOf } from "#controllers/class-runtime/plan/sleep.ts";
 import { routedFunctions, routedProtocol } from "#controllers/odgm-collection/plan/functions.ts";
@@ -106,6 +107,7 @@ function collectionRoute(routed: RoutedCollection, clusterUid: string): ClsRouti
     package: committed.package,
     shardType: committed.shardType,
     codeRevision: routed.codeRevision ?? "",
+    ...samplingRatioOf(collection.spec.telemetry),
   });
 }
 
@@ -152,6 +154,7 @@ function functionsRoute(runtime: ClassRuntime): ClsRouting {
     functions,
     exactIds: exactIdsOf(spec.resolvedClass?.objectIds),
     package: packageOf(spec.class),
+    ...samplingRatioOf(spec.telemetry),
   });
 }
 

@@ -1,8 +1,8 @@
 // The rawstor operator: options from outside, signals, exit code.
-import { createJsonLogger, runOperator } from "#controllers/runtime/index.ts";
+import { createJsonLogger, exportSpans, runOperator } from "#controllers/runtime/index.ts";
 
 import { start } from "./controllers.ts";
-import { parseOptions } from "./options.ts";
+import { parseOptions, TRACING } from "./options.ts";
 
 const NAME = "rawstor-operator";
 const options = parseOptions(process.argv.slice(2));
@@ -14,4 +14,6 @@ for (const signal of ["SIGTERM", "SIGINT"] as const) {
     stop.abort();
   });
 }
+const flushSpans = await exportSpans(TRACING, log);
 process.exitCode = await runOperator({ name: NAME, options, log, signal: stop.signal, start });
+await flushSpans();

@@ -2,6 +2,8 @@
 import { Command, InvalidArgumentError } from "commander";
 
 import { DEFAULT_PRIORITY_CLASS } from "#controllers/ost-target/plan/plan.ts";
+import type { TracingEnv } from "#api/workload/tracing.ts";
+import { parseTracingEnv } from "#api/workload/tracing.ts";
 import type {
   CommonOptions,
   Environment,
@@ -126,6 +128,9 @@ function command(env: Environment): Command {
       parseUid,
     );
 }
+
+/** What the OTEL_* variables say about the spans of this operator. */
+export const TRACING: TracingEnv = parseTracingEnv(process.env, "rawstor-operator");
 
 /** Parses flags (without node and script). Ends the process with a message if they are wrong. */
 export function parseOptions(

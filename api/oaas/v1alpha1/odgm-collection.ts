@@ -186,10 +186,7 @@ export interface OdgmCollectionSpec extends CollectionShape {
    * @maxLength 512
    */
   readonly image?: string;
-  /**
-   * OpenTelemetry of the data pods. Not served yet: setting it stalls the object with reason
-   * Unsupported.
-   */
+  /** OpenTelemetry of the data pods; in a grid, only samplingRatio applies. */
   readonly telemetry?: Telemetry;
   /** Whether the data is kept when this object is deleted. Default Retain. */
   readonly deletionPolicy?: DeletionPolicy;

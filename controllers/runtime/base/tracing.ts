@@ -6,6 +6,7 @@
 import type { Attributes, Span, Tracer } from "@opentelemetry/api";
 import { context, propagation, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 
+import type { LogFields } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 
 const NAME = "oaas-operator/runtime";
@@ -48,6 +49,19 @@ export function traceHeaders(): Readonly<Record<string, string>> {
   const headers: Record<string, string> = {};
   propagation.inject(context.active(), headers);
   return headers;
+}
+
+/** Sets an attribute of the running span, if there is one. */
+export function annotateSpan(name: string, value: string | undefined): void {
+  if (value !== undefined) trace.getActiveSpan()?.setAttribute(name, value);
+}
+
+/** The ids of the running span, for a log line. Work that has outlived its span gets none. */
+export function spanFields(): LogFields {
+  const span = trace.getActiveSpan();
+  if (span?.isRecording() !== true) return NONE;
+  const { traceId, spanId } = span.spanContext();
+  return { trace_id: traceId, span_id: spanId };
 }
 
 const NONE: Readonly<Record<string, string>> = {};

@@ -5,6 +5,7 @@ import { assertNever, errorMessage } from "#api/base/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 
 import type { ApplyResult } from "../apply/apply-set.ts";
+import { annotateSpan } from "../base/tracing.ts";
 import { addFinalizer, hasFinalizer, removeFinalizer } from "../finalizers/finalizers.ts";
 import type { Live, ObjectKey } from "../kinds/kind.ts";
 import { keyText, parseKey } from "../kinds/kind.ts";
@@ -62,6 +63,7 @@ export class Driver {
       return { kind: "gone" };
     }
     this.#remember(key, live);
+    annotateSpan("oaas.correlation_id", correlationOf(live).correlationId);
     const deleting = live.metadata.deletionTimestamp !== undefined;
     // Its children go with it (garbage collection), and what we must undo is marked by a finalizer.
     if (deleting && !hasFinalizer(live, this.#steps.finalizer.name)) return { kind: "done" };

@@ -6,6 +6,8 @@ import type { DestinationStream, Logger as Pino } from "pino";
 import type { LogFields, Logger } from "#api/base/index.ts";
 import { errorReasons, lineFields } from "#api/base/index.ts";
 
+import { spanFields } from "../base/tracing.ts";
+
 /** Least severe level that is written. */
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
@@ -40,6 +42,7 @@ export function createJsonLogger(
     messageKey: "message",
     formatters: { level: (label: string) => ({ level: label }) },
     serializers: { cause: error, error },
+    mixin: () => ({ ...spanFields() }),
     redact: {
       paths: SECRET_FIELDS.flatMap((field) => [field, `*.${field}`]),
       censor: "[redacted]",

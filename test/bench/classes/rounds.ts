@@ -40,7 +40,7 @@ const LOADS: readonly Load[] = [
 const WARM_UP: Load = { method: "add", callers: 32, objects: 200 };
 
 /** One run of wrk. Throws if a call failed. */
-async function run(server: Server, load: Load, runSeconds: number): Promise<Run> {
+export async function runLoad(server: Server, load: Load, runSeconds: number): Promise<Run> {
   const { method, callers, objects } = load;
   const flags = ["-t1", `-c${callers}`, `-d${runSeconds}s`, "--timeout=30s"];
   const script = ["-s", join(import.meta.dirname, "load.lua"), server.url];
@@ -69,14 +69,14 @@ export async function measureRounds(
   reporter: Reporter,
 ): Promise<void> {
   say("warm-up");
-  for (const server of servers) await run(server, WARM_UP, warmUpSeconds);
+  for (const server of servers) await runLoad(server, WARM_UP, warmUpSeconds);
   for (const load of LOADS) {
     const runs = new Map(servers.map((server): [Server, Run[]] => [server, []]));
     for (let round = 0; round < rounds; round += 1) {
       say(`${JSON.stringify(load)}: round ${round + 1} of ${rounds}`);
       const first = round % servers.length;
       for (const server of [...servers.slice(first), ...servers.slice(0, first)]) {
-        runs.get(server)?.push(await run(server, load, seconds));
+        runs.get(server)?.push(await runLoad(server, load, seconds));
       }
     }
     report(load, runs, reporter);

@@ -55,16 +55,25 @@ export default class Counter extends OaaSObject {
 `;
 
 /** `oaas dev`: gateway and data service in one process, the class in another. */
-export const startOurs: Start = async (folder, started) => {
-  const manifest = JSON.stringify({ name: "bench", private: true, type: "module" });
-  await writeFiles(folder, { "package.json": manifest, "counter.ts": OUR_COUNTER });
-  const port = await freePort();
-  const base = "/api/class/bench.Counter/objects";
-  const server = new Server("ours", port, (id, method) => `${base}/${id}/invokes/${method}`);
-  started(server);
-  server.spawn([process.execPath, join(ROOT, "bin/oaas.mjs"), "dev", "--port", `${port}`], folder);
-  await server.waitFor(server.url + server.pathOf("o1", "read"));
-};
+export const startOurs: Start = (folder, started) => oursAt(ROOT, process.env)(folder, started);
+
+/** The same from the sources in `root`. */
+export const oursAt =
+  (root: string, env: NodeJS.ProcessEnv): Start =>
+  async (folder, started) => {
+    const manifest = JSON.stringify({ name: "bench", private: true, type: "module" });
+    await writeFiles(folder, { "package.json": manifest, "counter.ts": OUR_COUNTER });
+    const port = await freePort();
+    const base = "/api/class/bench.Counter/objects";
+    const server = new Server("ours", port, (id, method) => `${base}/${id}/invokes/${method}`);
+    started(server);
+    server.spawn(
+      [process.execPath, join(root, "bin/oaas.mjs"), "dev", "--port", `${port}`],
+      folder,
+      env,
+    );
+    await server.waitFor(server.url + server.pathOf("o1", "read"));
+  };
 
 const WORKER = `import { DurableObject } from "cloudflare:workers";
 

@@ -113,7 +113,9 @@ describe("a collector", () => {
     ]);
     const spans = collector.spans().filter(({ traceId }) => traceId === root.traceId);
     expect(spans.filter(({ parentSpanId }) => parentSpanId === "")).toEqual([root]);
-    expect(spans.filter(({ isError }) => isError)).toEqual([]);
+    // A new Raft group may refuse an attempt, and Mst refuses the one with an idempotency key.
+    const errors = new Set(spans.flatMap(({ attributes }) => attributes["error.type"] ?? []));
+    expect(["SHARD_NOT_READY", "UNSUPPORTED"]).toEqual(expect.arrayContaining([...errors]));
     expect(root.attributes).toMatchObject({ "oaas.class": "shop.Order", "oaas.object": "o1" });
 
     const look = await spanWhere(({ name }) => name === "method shop.Mail/look");
