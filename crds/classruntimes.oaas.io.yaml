@@ -299,8 +299,9 @@ spec:
                   type: object
                   properties:
                     budget:
-                      description: "Maximum total resource requests of all pods, over all environments. Not served yet:
-                        setting it stalls the object with reason Unsupported."
+                      description: Maximum total requests of the class's function pods and data pods. Goals and the
+                        operator's autoscalers stay within it, and a class whose fewest pods exceed
+                        it is refused. The shared pods of a grid are not counted.
                       type: object
                       properties:
                         cpu:
@@ -351,7 +352,8 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                     maxReplicas:
-                      description: Maximum pods of one function in one environment, and maximum replicas of data.
+                      description: Maximum pods of one function in one environment, and maximum replicas of data. Goals
+                        add no data pods beyond it, or beyond 10 if it is unset.
                       type: integer
                       format: int32
                       minimum: 1
@@ -377,16 +379,17 @@ spec:
                   type: object
                   properties:
                     cooldownSeconds:
-                      description: How long after a change nothing changes. Default 120 to scale down; scaling up waits
-                        until the effect of the change can be measured.
+                      description: How long after a change nothing changes. Default 0 to add function pods, else 120. A
+                        step also waits until the effect of the last one can be measured.
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 86400
                     dimensions:
-                      description: Settings that Enforce may change. Default FunctionReplicas. FunctionCpu,
-                        FunctionMemory, DataReplicas and Partitions are not served with mode
-                        Enforce; status only recommends them.
+                      description: Settings that Enforce may change. Default FunctionReplicas. FunctionCpu and
+                        FunctionMemory move requests between the spec's value and the limit.
+                        DataReplicas and Partitions only rise. Values raised in these four stay in
+                        every mode, until the spec asks for as much.
                       type: array
                       items:
                         description: Settings that enforcement may change.
@@ -414,8 +417,8 @@ spec:
                         - Observe
                         - Enforce
                     stabilitySeconds:
-                      description: How long a recommendation must stand before it is applied. Default 180 to scale down,
-                        30 to scale up.
+                      description: How long a recommendation must stand before it is applied. Default 30 to add function
+                        pods, else 180.
                       type: integer
                       format: int32
                       minimum: 0
@@ -2280,7 +2283,7 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                           throughputRps:
-                            description: Calls per second.
+                            description: Calls per second. In a deployment it also plans the partitions.
                             type: integer
                             format: int32
                             minimum: 0
@@ -2439,7 +2442,7 @@ spec:
                           maxItems: 16
                           x-kubernetes-list-type: atomic
                     throughputRps:
-                      description: Calls per second.
+                      description: Calls per second. In a deployment it also plans the partitions.
                       type: integer
                       format: int32
                       minimum: 0
@@ -3591,12 +3594,33 @@ spec:
                             type: string
                             pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                             maxLength: 128
+                          nodes:
+                            description: "Partitions: the data pods that hold them."
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                          previous:
+                            description: The value before this step.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                          reverted:
+                            description: This step took back a request with which pods did not start.
+                            type: boolean
                           target:
                             description: Pods, partitions or replicas; millicores; bytes.
                             type: integer
                             format: int64
                             minimum: 0
                             maximum: 9007199254740991
+                          throughputRps:
+                            description: "Partitions: calls per second that the class answered before this step."
+                            type: string
+                            pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                            minLength: 1
+                            maxLength: 25
                           time:
                             description: Since when.
                             type: string
@@ -3606,8 +3630,12 @@ spec:
                           - dimension
                           - name
                           - target
-                      maxItems: 128
+                      maxItems: 256
                       x-kubernetes-list-type: atomic
+                    budget:
+                      description: Requests of all pods beside constraints.budget.
+                      type: string
+                      maxLength: 512
                     memory:
                       description: Records that enforcement keeps for each function.
                       type: array
@@ -3800,6 +3828,69 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                    pending:
+                      description: Steps of requests, data replicas and partitions that wait for their turn.
+                      type: array
+                      items:
+                        description: One number that follows from measurements.
+                        type: object
+                        properties:
+                          basis:
+                            description: From which measurements.
+                            type: string
+                            maxLength: 512
+                          dimension:
+                            description: Subject of the value.
+                            type: string
+                            enum:
+                              - FunctionReplicas
+                              - FunctionCpu
+                              - FunctionMemory
+                              - DataReplicas
+                              - Partitions
+                          name:
+                            description: Function, or "collection" for the data.
+                            type: string
+                            pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                            maxLength: 128
+                          nodes:
+                            description: "Partitions: the data pods that hold them."
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                          previous:
+                            description: The value before this step.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                          reverted:
+                            description: This step took back a request with which pods did not start.
+                            type: boolean
+                          target:
+                            description: Pods, partitions or replicas; millicores; bytes.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                          throughputRps:
+                            description: "Partitions: calls per second that the class answered before this step."
+                            type: string
+                            pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                            minLength: 1
+                            maxLength: 25
+                          time:
+                            description: Since when.
+                            type: string
+                            format: date-time
+                            maxLength: 64
+                        required:
+                          - dimension
+                          - name
+                          - target
+                      maxItems: 256
+                      x-kubernetes-list-type: atomic
                     recommended:
                       description: Values that would meet the requirements.
                       type: array
@@ -3825,12 +3916,33 @@ spec:
                             type: string
                             pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                             maxLength: 128
+                          nodes:
+                            description: "Partitions: the data pods that hold them."
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                          previous:
+                            description: The value before this step.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                          reverted:
+                            description: This step took back a request with which pods did not start.
+                            type: boolean
                           target:
                             description: Pods, partitions or replicas; millicores; bytes.
                             type: integer
                             format: int64
                             minimum: 0
                             maximum: 9007199254740991
+                          throughputRps:
+                            description: "Partitions: calls per second that the class answered before this step."
+                            type: string
+                            pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                            minLength: 1
+                            maxLength: 25
                           time:
                             description: Since when.
                             type: string
@@ -3840,7 +3952,7 @@ spec:
                           - dimension
                           - name
                           - target
-                      maxItems: 128
+                      maxItems: 256
                       x-kubernetes-list-type: atomic
                     summary:
                       description: Measured value beside its goal, for the function that is furthest from its goals.

@@ -41,7 +41,8 @@ spec:
               type: object
               properties:
                 availability:
-                  description: "Share of time in which it is available. Default: the observed share."
+                  description: "Share of time in which one of its nodes is available. Default: goals use the observed
+                    share, and packages are planned with 0.99."
                   type: string
                   pattern: ^(0(\.[0-9]{1,9})?|1(\.0{1,9})?)$
                   minLength: 1
@@ -208,7 +209,7 @@ spec:
                     maxLength: 32
                   maxProperties: 16
                 availability:
-                  description: The availability that planning uses.
+                  description: "Availability of one node: declared, else observed, and assumed during the first day."
                   type: string
                   pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
                   minLength: 1
@@ -317,6 +318,52 @@ spec:
                   format: int32
                   minimum: 0
                   maximum: 2147483647
+                uptime:
+                  description: Sums from which the availability is observed. Absent if one is declared.
+                  type: object
+                  properties:
+                    downNodes:
+                      description: Those that were not ready.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    downSeconds:
+                      description: The part of it in which they were not ready.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    nodeSeconds:
+                      description: Observed time, summed over all nodes.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    nodes:
+                      description: Nodes at that time.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    seconds:
+                      description: Length of the observation.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    time:
+                      description: When the sums were last updated.
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                  required:
+                    - downNodes
+                    - downSeconds
+                    - nodeSeconds
+                    - nodes
+                    - seconds
+                    - time
               default:
                 observedGeneration: -1
       subresources:

@@ -1097,8 +1097,9 @@ spec:
                         type: object
                         properties:
                           budget:
-                            description: "Maximum total resource requests of all pods, over all environments. Not served yet:
-                              setting it stalls the object with reason Unsupported."
+                            description: Maximum total requests of the class's function pods and data pods. Goals and the
+                              operator's autoscalers stay within it, and a class whose fewest pods
+                              exceed it is refused. The shared pods of a grid are not counted.
                             type: object
                             properties:
                               cpu:
@@ -1149,7 +1150,8 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                           maxReplicas:
-                            description: Maximum pods of one function in one environment, and maximum replicas of data.
+                            description: Maximum pods of one function in one environment, and maximum replicas of data. Goals
+                              add no data pods beyond it, or beyond 10 if it is unset.
                             type: integer
                             format: int32
                             minimum: 1
@@ -1165,16 +1167,17 @@ spec:
                         type: object
                         properties:
                           cooldownSeconds:
-                            description: How long after a change nothing changes. Default 120 to scale down; scaling up waits
-                              until the effect of the change can be measured.
+                            description: How long after a change nothing changes. Default 0 to add function pods, else 120. A
+                              step also waits until the effect of the last one can be measured.
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 86400
                           dimensions:
-                            description: Settings that Enforce may change. Default FunctionReplicas. FunctionCpu,
-                              FunctionMemory, DataReplicas and Partitions are not served with mode
-                              Enforce; status only recommends them.
+                            description: Settings that Enforce may change. Default FunctionReplicas. FunctionCpu and
+                              FunctionMemory move requests between the spec's value and the limit.
+                              DataReplicas and Partitions only rise. Values raised in these four
+                              stay in every mode, until the spec asks for as much.
                             type: array
                             items:
                               description: Settings that enforcement may change.
@@ -1202,8 +1205,8 @@ spec:
                               - Observe
                               - Enforce
                           stabilitySeconds:
-                            description: How long a recommendation must stand before it is applied. Default 180 to scale down,
-                              30 to scale up.
+                            description: How long a recommendation must stand before it is applied. Default 30 to add function
+                              pods, else 180.
                             type: integer
                             format: int32
                             minimum: 0
@@ -1329,7 +1332,7 @@ spec:
                         x-kubernetes-list-map-keys:
                           - name
                       partitions:
-                        description: "Partitions of the data. Default: chosen by the operator."
+                        description: "Partitions of the data. Default: planned from requirements.throughputRps, else 1."
                         type: integer
                         format: int32
                         minimum: 1
@@ -1382,7 +1385,7 @@ spec:
                                 maxItems: 16
                                 x-kubernetes-list-type: atomic
                           throughputRps:
-                            description: Calls per second.
+                            description: Calls per second. In a deployment it also plans the partitions.
                             type: integer
                             format: int32
                             minimum: 0
@@ -3334,7 +3337,7 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                           throughputRps:
-                            description: Calls per second.
+                            description: Calls per second. In a deployment it also plans the partitions.
                             type: integer
                             format: int32
                             minimum: 0

@@ -90,6 +90,8 @@ export const ANNOTATIONS = {
   /** On the Deployment of a function that scales by calls: its fewest and most pods. */
   minReplicas: "oaas.io/min-replicas",
   maxReplicas: "oaas.io/max-replicas",
+  /** "true" on a ClassRuntime whose package has planned its partitions; they are then recorded. */
+  plannedPartitions: "oaas.io/planned-partitions",
   /** Source of a class, in the template of its pods: each revision keeps its own. */
   classSource: "oaas.io/class-source",
   /** On a part of a bundle: the bundle's digest. */

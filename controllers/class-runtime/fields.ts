@@ -14,7 +14,6 @@ import {
   unsupported,
   unsupportedFunctionValues,
   bindingProblems,
-  enforcementProblems,
   keyProblems,
 } from "#controllers/objects/index.ts";
 
@@ -31,6 +30,7 @@ export const CLASS_RUNTIME_SERVED: readonly string[] = [
   "collection.replicas",
   "collection.shardType",
   "collection.storage",
+  "constraints.budget",
   "constraints.hardLatencyMs",
   "constraints.jurisdiction",
   "constraints.maxConcurrency",
@@ -57,7 +57,6 @@ export const CLASS_RUNTIME_SERVED: readonly string[] = [
 export const CLASS_RUNTIME_UNSERVED: readonly string[] = [
   "collection.assignments",
   "collection.group",
-  "constraints.budget",
   "functions[].outputClass",
   "requirements.locality",
   "resolvedClass.functions[].outputClass",
@@ -69,7 +68,6 @@ export const CLASS_RUNTIME_UNSERVED: readonly string[] = [
 /** Values of served fields that are legal and not served yet. */
 export function unsupportedValues(spec: ClassRuntimeSpec): readonly Problem[] {
   const found: Problem[] = [];
-  found.push(...enforcementProblems(spec.enforcement, "spec.enforcement"));
   const shardType = spec.collection?.shardType ?? "Basic";
   const keys = spec.resolvedClass?.keys ?? [];
   found.push(...keyProblems(keys, "spec.resolvedClass", shardType));

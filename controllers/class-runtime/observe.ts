@@ -32,6 +32,7 @@ import type { ObservedRules, Sibling } from "./plan/observed.ts";
 import { sourceKey } from "./plan/source.ts";
 import type { GoalsPort, RulesPort } from "./port.ts";
 import { NOTHING_MEASURED, offlineRules } from "./port.ts";
+import { goalsRecordName } from "./render/goals-record.ts";
 import { FUNCTION_COMPONENT } from "./render/names.ts";
 import { CA_KEY } from "./render/trust.ts";
 
@@ -149,6 +150,7 @@ export function observe(
       environment: environment.kind === "found" ? environment.environment.spec : undefined,
     }),
     collection: reader.owned(COLLECTIONS, uid)[0],
+    ...observeGoals(runtime, reader),
     sources: observeSources(runtime, reader),
     bundles: observeBundles(runtime, reader, bundles),
     siblings: observeSiblings(runtime, reader),
@@ -156,9 +158,25 @@ export function observe(
   };
 }
 
+function observeGoals(
+  runtime: ClassRuntime,
+  reader: Reader,
+): Pick<ObservedRuntime, "grid" | "goalsRecord"> {
+  const { namespace = "" } = runtime.metadata;
+  const grid = runtime.spec.collection?.grid;
+  // The record is read by name, because it may have been retained by an earlier runtime.
+  const record = reader.get(KINDS.ConfigMap, { namespace, name: goalsRecordName(runtime) });
+  return {
+    grid: grid === undefined ? undefined : reader.get(COLLECTIONS, { namespace, name: grid }),
+    goalsRecord: record && (record.data ?? {}),
+  };
+}
+
 function observeRules(runtime: Live<ClassRuntime>, reader: Reader, port: RulesPort): ObservedRules {
   // An operator that has just started keeps the bundle that it wrote before.
-  const [written] = reader.owned(KINDS.ConfigMap, runtime.metadata.uid);
+  const written = reader
+    .owned(KINDS.ConfigMap, runtime.metadata.uid)
+    .find(({ data }) => data?.[CA_KEY] !== undefined);
   const caBundle = port.caBundle() ?? written?.data?.[CA_KEY];
   return { clusterUid: port.clusterUid, caBundle, gateways: port.gateways() };
 }

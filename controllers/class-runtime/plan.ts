@@ -13,6 +13,7 @@ import type {
   FunctionRequirements,
   FunctionSpec,
   MethodStatus,
+  NfrDecision,
 } from "#api/oaas/v1alpha1/index.ts";
 import {
   effectiveClassRuntime,
@@ -38,9 +39,15 @@ import { planBundles } from "./plan/bundle.ts";
 import { withKnative } from "./plan/knative.ts";
 import { methodsOf, withMethods } from "./plan/methods.ts";
 import type { FunctionPlan, ObservedEnvironment, ObservedRuntime } from "./plan/observed.ts";
+import { budgetProblems, withinBudget } from "./plan/goals/budget.ts";
 import type { ClassGoals } from "./plan/goals/class-goals.ts";
 import { goalsOf, isEnforced, planGoals } from "./plan/goals/class-goals.ts";
+import type { DataShape } from "./plan/goals/data.ts";
 import { readMemory } from "./plan/goals/memory.ts";
+import { DATA_NAME, entryOf, raisedOf } from "./plan/goals/raised.ts";
+import type { RaisePlan } from "./plan/goals/raises.ts";
+import { planRaises } from "./plan/goals/raises.ts";
+import { withRaisedRequests } from "./plan/goals/requests.ts";
 import { boundsOfScale, enforceScale, planScale, scaleProblems } from "./plan/scale.ts";
 import { withSleep } from "./plan/sleep.ts";
 import { missingSource, sourceProblems } from "./plan/source.ts";
@@ -61,8 +68,8 @@ export interface ClassRuntimeDefaults {
   readonly systemNamespace: string;
 }
 
-/** The data pods. */
-export interface CollectionPlan {
+/** The shape of the data, with what goals have raised. */
+export interface CollectionPlan extends DataShape {
   /** 0: the runtime is disabled, the data rests in its claims. */
   readonly nodes: number;
   readonly spread: "Hard" | "Soft";
@@ -86,6 +93,8 @@ export interface RuntimePlan {
   /** In whose network the objects are served, too. */
   readonly zenohRouters: readonly string[];
   readonly goals: ClassGoals;
+  /** Requests, data replicas and partitions under goals. */
+  readonly raises: RaisePlan;
   /**
    * Why the class's code cannot be rolled out. Unlike `halt`, it delays only the pods of that code,
    * so that a revoked key or a stricter rule never waits for it.
@@ -108,17 +117,27 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
   const template = choosePodTemplate(spec, environment);
   const setting = { template: choice.template, nodeSelector: environment.nodeSelector };
   const wanted = (spec.functions ?? []).map((fn) => planFunction(observed.runtime, fn, template));
-  const halt = haltOf(observed);
+  const placed = wanted.map((fn) => withKnative(observed, fn, setting, now));
+  const least = planCollection({ runtime: observed.runtime, collection: undefined }, template, []);
+  const halt = haltOf(
+    observed,
+    budgetProblems(spec, { functions: placed, nodes: least?.nodes ?? 0 }),
+  );
   const { wait, calls }: BundlePlan =
     halt === undefined ? planCode(observed, wanted) : { wait: undefined, calls: [] };
   const methods = methodsOf(observed.runtime, observed.pods);
   const names = namesOfFunctions(observed.runtime, methods);
-  const functions = wanted
+  const raised = raisedOf(observed);
+  const collection = planCollection(observed, template, raised);
+  const unraised = placed
     .map((fn) => (wait && fn.spec.provision?.code ? { ...fn, awaitsCode: true } : fn))
-    .map((fn) => withKnative(observed, fn, setting, now))
-    .map((fn) => withGoals(observed, fn))
+    .map((fn) => withGoals(observed, fn));
+  const sized = unraised.map((fn) => withRaisedRequests(fn, raised));
+  const functions = withinBudget(observed, { functions: sized, nodes: collection?.nodes ?? 0 })
     .map((fn) => planVersion(observed, fn, names.get(fn.spec.name) ?? [], now))
     .map((fn) => withSleep(observed, fn, halt !== undefined || fn.awaitsCode === true, now));
+  const goals = planGoals(observed, functions, names, now);
+  const isHalted = halt !== undefined || wait !== undefined;
   return {
     halt,
     template,
@@ -126,10 +145,18 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
     templateReason: choice.reason,
     functions,
     methods,
-    collection: planCollection(observed, template),
+    collection,
     nodeSelector: environment.nodeSelector,
     zenohRouters: environment.zenohRouters,
-    goals: planGoals(observed, functions, names, now),
+    goals,
+    raises: planRaises(observed, {
+      unraised,
+      functions,
+      data: collection,
+      goals,
+      isHalted,
+      nowMs: now.getTime(),
+    }),
     codeWait: wait,
     bundleCalls: calls,
   };
@@ -187,9 +214,9 @@ function environmentOf(observed: ObservedRuntime): Place {
 }
 
 /** Why nothing may be touched, the user's own faults first. */
-function haltOf(observed: ObservedRuntime): RuntimePlan["halt"] {
+function haltOf(observed: ObservedRuntime, overBudget: readonly Problem[]): RuntimePlan["halt"] {
   const { spec } = observed.runtime;
-  const refusal = refusalOf([...problemsOf(observed), ...unsupportedValues(spec)]);
+  const refusal = refusalOf([...problemsOf(observed), ...overBudget, ...unsupportedValues(spec)]);
   if (refusal !== undefined) return { kind: "refused", ...refusal };
   if (observed.claimedBy !== undefined) {
     return haltAt("refused", {
@@ -337,21 +364,29 @@ export function latencyGoalOf(
  * count, lowering it (which moves data) takes an explicit `collection.nodes`.
  */
 function planCollection(
-  observed: ObservedRuntime,
+  observed: Pick<ObservedRuntime, "runtime" | "collection">,
   template: ServedTemplate,
+  raised: readonly NfrDecision[],
 ): CollectionPlan | undefined {
   const { spec } = observed.runtime;
   const effective = effectiveClassRuntime(spec);
   if (effective.collection === undefined) return undefined;
-  const { partitions, replicas } = effective.collection;
+  const written = effective.collection;
+  const split = entryOf(raised, { name: DATA_NAME, dimension: "Partitions" });
+  const copied = entryOf(raised, { name: DATA_NAME, dimension: "DataReplicas" });
+  const raisedReplicas = written.shardType === "Basic" ? 0 : (copied?.target ?? 0);
+  const partitions = Math.max(written.partitions, split?.target ?? 0);
+  const replicas = Math.max(written.replicas, raisedReplicas);
   // A pod beyond partitions * replicas would hold nothing.
   const planned = Math.max(replicas, Math.min(dataNodes[template], partitions * replicas));
   // The stores also count while the class is disabled, and when retained data is used again.
   const { spec: before, status } = observed.collection ?? {};
-  const remembered = Math.max(before?.nodes ?? 0, status?.storeCount ?? 0);
+  const remembered = Math.max(before?.nodes ?? 0, status?.storeCount ?? 0, split?.nodes ?? 0);
   const nodes = spec.collection?.nodes ?? Math.max(planned, remembered);
   return {
-    nodes: effective.state === "Disabled" ? 0 : nodes,
+    partitions,
+    replicas,
+    nodes: effective.state === "Disabled" || nodes === 0 ? 0 : Math.max(nodes, raisedReplicas),
     spread: spec.collection?.placement?.spread ?? (template === "Dev" ? "Soft" : "Hard"),
   };
 }

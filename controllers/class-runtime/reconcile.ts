@@ -68,6 +68,8 @@ import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
 const CARRY_OUT_MS = 100;
 /** Delay before the pass that checks the result of a call, such as a rejected bundle. */
 const AFTER_CALL_MS = 1_000;
+/** Delay before a pending step is checked again; without Prometheus nothing else would. */
+const PENDING_MS = 15_000;
 
 const CHILDREN: readonly ChildKind[] = [
   { kind: KINDS.ConfigMap },
@@ -155,8 +157,12 @@ export function classRuntimeController(
 }
 
 function recheckMsOf(decided: RuntimePlan): number | undefined {
-  if (hasPendingScaling(decided) || hasPendingRollback(decided)) return CARRY_OUT_MS;
+  const { step, pending } = decided.raises;
+  if (step !== undefined || hasPendingScaling(decided) || hasPendingRollback(decided)) {
+    return CARRY_OUT_MS;
+  }
   if (decided.bundleCalls.length > 0) return AFTER_CALL_MS;
+  if (pending.length > 0) return PENDING_MS;
   return wakingRecheckMs(decided.functions) ?? drainRecheckMs(decided.functions);
 }
 

@@ -39,6 +39,8 @@ import { sourceOf } from "./plan/source.ts";
 import { codeParts, runnerEnv } from "./render/code.ts";
 import { functionPort } from "./render/container.ts";
 import { keptTemplate, partsWithPort, renderKnative, revisionTemplate } from "./render/knative.ts";
+import type { RecordChild } from "./render/goals-record.ts";
+import { renderGoalsRecord } from "./render/goals-record.ts";
 import {
   bundleCopyNames,
   collectionName,
@@ -98,13 +100,14 @@ export function renderChildren(
   observed: ObservedRuntime,
   plan: RuntimePlan,
   defaults: ClassRuntimeDefaults,
-): RenderedHalt | readonly (Rendered | BasedChild)[] {
+): RenderedHalt | readonly (Rendered | BasedChild | RecordChild)[] {
   const rendered = render(observed, plan, defaults);
   if ("refused" in rendered || "held" in rendered) return rendered;
-  return rendered.map((object) => {
+  const children = rendered.map((object) => {
     const basedOn = readBackFrom(observed, plan, object)?.metadata?.resourceVersion;
     return basedOn === undefined ? object : { object, basedOn };
   });
+  return [...renderGoalsRecord(observed, plan.raises), ...children];
 }
 
 function readBackFrom(
@@ -261,8 +264,8 @@ function shapeOf(runtime: ClassRuntime, plan: RuntimePlan, data: CollectionPlan)
   const effective = effectiveClassRuntime(spec).collection;
   const placement = spec.collection?.placement;
   return present({
-    partitions: effective?.partitions,
-    replicas: effective?.replicas,
+    partitions: data.partitions,
+    replicas: data.replicas,
     nodes: data.nodes,
     grid: spec.collection?.grid,
     shardType: effective?.shardType,

@@ -29,7 +29,8 @@ import { functionChildName } from "./render/names.ts";
 import { addressOf, elsewhere } from "./status/address.ts";
 import { codeRevisionOf } from "./status/code-revision.ts";
 import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
-import { goalsStatus } from "./status/goals.ts";
+import type { GoalsEvent } from "./status/goals.ts";
+import { goalsEvents, goalsStatus } from "./status/goals.ts";
 import { judgeKnativeService } from "./status/knative.ts";
 import { protectionStatus } from "./status/protection.ts";
 import { migrationCountsOf, withRemovedMigrations } from "./status/migrations.ts";
@@ -44,6 +45,7 @@ export type ClassRuntimeFields = Omit<ClassRuntimeStatus, "observedGeneration" |
 export interface ClassRuntimeStatusDraft {
   readonly fields: ClassRuntimeFields;
   readonly conditions: readonly ConditionDraft[];
+  readonly events: readonly GoalsEvent[];
 }
 
 /** How the pass went, as far as it matters here. */
@@ -105,6 +107,7 @@ export function computeStatus(
       ...goals.conditions,
       ...(rules === undefined ? [] : [rules.condition, ...rules.warnings]),
     ],
+    events: goalsEvents(observed, plan),
   };
 }
 

@@ -8,6 +8,7 @@ import type { EnvironmentStatus } from "#api/oaas/v1alpha1/index.ts";
 import { ASSUMED_AVAILABILITY, effectiveEnvironment } from "#api/oaas/v1alpha1/index.ts";
 import { sumQuantities } from "#controllers/objects/index.ts";
 
+import { availabilityOf, computeUptime } from "./status/availability.ts";
 import type { EnvironmentPlan, ObservedEnvironment, PlatformProgram } from "./plan.ts";
 
 /** Status fields besides conditions and observedGeneration. */
@@ -27,19 +28,27 @@ export function computeStatus(
   observed: ObservedEnvironment,
   plan: EnvironmentPlan,
   outcome: { readonly kind: "applied" | "refused" | "held" | "failed" | "finalizing" },
+  now = new Date(0),
 ): EnvironmentStatusDraft {
   const { spec, metadata, status } = observed.environment;
   const ready = observed.nodes.filter(isReady);
   const accepted =
     outcome.kind === "applied" ? (metadata.generation ?? 0) : status?.acceptedGeneration;
+  const uptime =
+    spec.availability === undefined
+      ? computeUptime(status?.uptime, observed.nodes, now)
+      : undefined;
+  const measured = uptime && availabilityOf(uptime);
+  const source = measured === undefined ? "Assumed" : "Observed";
   return {
     fields: {
       ...(accepted === undefined ? {} : { acceptedGeneration: accepted }),
       nodes: observed.nodes.length,
       readyNodes: ready.length,
       allocatable: allocatableOf(ready),
-      availability: spec.availability ?? ASSUMED_AVAILABILITY,
-      availabilitySource: spec.availability === undefined ? "Assumed" : "Declared",
+      availability: spec.availability ?? measured ?? ASSUMED_AVAILABILITY,
+      availabilitySource: spec.availability === undefined ? source : "Declared",
+      ...(uptime === undefined ? {} : { uptime }),
       operator: { version: plan.operatorVersion, ...operatorsReady(observed.platform) },
       defaultTemplate: effectiveEnvironment(spec).defaultTemplate,
       runtimes: observed.runtimes,

@@ -22,7 +22,6 @@ export type { ProbePace, ProbeTarget } from "./probes.ts";
 export {
   counted,
   describeProblems,
-  enforcementProblems,
   invalid,
   RAFT_PERSISTENT,
   timerProblems,

@@ -1,7 +1,6 @@
 // Faults in what a user wrote, found all at once and told with their paths.
 
 import type {
-  Enforcement,
   FunctionBinding,
   FunctionSpec,
   KeySpec,
@@ -198,18 +197,5 @@ export function timerProblems(
     if (schedule === undefined || parseSchedule(schedule) !== undefined) return [];
     const message = `"${schedule}" is never due: give minute, hour, day, month and weekday, in UTC`;
     return [invalid(`${path}.timers[${index}].schedule`, message)];
-  });
-}
-
-/** Dimensions that Enforce may name and that are only recommended. */
-export function enforcementProblems(
-  enforcement: Enforcement | undefined,
-  path: string,
-): readonly Problem[] {
-  if (enforcement?.mode !== "Enforce") return [];
-  return (enforcement.dimensions ?? []).flatMap((dimension, i) => {
-    if (dimension === "FunctionReplicas") return [];
-    const message = `${dimension} is recommended in status and not enforced; leave it out`;
-    return [unsupported(`${path}.dimensions[${i}]`, message)];
   });
 }

@@ -17,6 +17,7 @@ import {
   ODGM_PROBES,
   renderOdgmEnv,
 } from "#api/workload/odgm.ts";
+import { ODGM_REQUESTS } from "#api/workload/odgm-sizing.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 import {
   canonicalQuantity,
@@ -271,7 +272,7 @@ function renderNetworkPolicy(context: Context): CollectionChild {
 }
 
 const DEFAULT_RESOURCES: ResourceRequirements = {
-  requests: { cpu: "50m", memory: "128Mi" },
+  requests: ODGM_REQUESTS,
   limits: { memory: "512Mi" },
 };
 

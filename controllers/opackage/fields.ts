@@ -12,7 +12,6 @@ import {
   unsupported,
   unsupportedFunctionValues,
   bindingProblems,
-  enforcementProblems,
   keyProblems,
 } from "#controllers/objects/index.ts";
 
@@ -29,6 +28,7 @@ export const OPACKAGE_SERVED: readonly string[] = [
   "dependencies",
   "deployments[].availableEnvironments",
   "deployments[].class",
+  "deployments[].constraints.budget",
   "deployments[].constraints.hardLatencyMs",
   "deployments[].constraints.jurisdiction",
   "deployments[].constraints.maxConcurrency",
@@ -63,7 +63,6 @@ export const OPACKAGE_UNSERVED: readonly string[] = [
   "classes[].functions[].outputClass",
   "classes[].references",
   "deployments[].assignments",
-  "deployments[].constraints.budget",
   "deployments[].members[].allPartitions",
   "deployments[].members[].maxShards",
   "deployments[].telemetry",
@@ -85,10 +84,6 @@ export function unsupportedValues(spec: OPackageSpec): readonly Problem[] {
   });
   (spec.functions ?? []).forEach((fn, i) => {
     found.push(...unsupportedFunctionValues(fn, `spec.functions[${i}]`));
-  });
-  (spec.deployments ?? []).forEach((deployment, i) => {
-    const path = `spec.deployments[${i}].enforcement`;
-    found.push(...enforcementProblems(deployment.enforcement, path));
   });
   return found;
 }

@@ -95,6 +95,7 @@ function renderRuntime(
 ): RenderedRuntime {
   const { deployment } = plan;
   const correlationId = owner.metadata.annotations?.[ANNOTATIONS.correlationId];
+  const isPlanned = deployment.partitions === undefined && (plan.data?.partitions ?? 1) > 1;
   return {
     apiVersion: apiVersionOf(CLASS_RUNTIME),
     kind: CLASS_RUNTIME.kind,
@@ -109,8 +110,10 @@ function renderRuntime(
         [LABELS.class]: labelValue(plan.class),
         [LABELS.environment]: labelValue(target.place.name),
       },
-      annotations:
-        correlationId === undefined ? {} : { [ANNOTATIONS.correlationId]: correlationId },
+      annotations: present({
+        [ANNOTATIONS.correlationId]: correlationId,
+        [ANNOTATIONS.plannedPartitions]: isPlanned ? "true" : undefined,
+      }),
     }),
     spec: present({
       class: plan.class,

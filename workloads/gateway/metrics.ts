@@ -4,11 +4,13 @@ import type { Method } from "#api/gen/oaas-stream_pb.ts";
 import { MethodSchema } from "#api/gen/oaas-stream_pb.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { Ending } from "#workloads/platform/metrics/index.ts";
 import { Endings, LazyMap } from "#workloads/platform/metrics/index.ts";
 
 import type { CallWatch } from "./calls/options.ts";
 import { FunctionMetrics } from "./function-metrics.ts";
+import { PartitionMetrics } from "./partition-metrics.ts";
 import type { ClassRoute } from "./routing/class-route.ts";
 import type { CallSubject } from "./routing/resolve.ts";
 
@@ -42,6 +44,7 @@ export class GatewayMetrics {
   readonly #requests: LazyMap<string, LazyMap<string, Ending>>;
   readonly #grpc: LazyMap<string, Ending>;
   readonly #functions: FunctionMetrics;
+  readonly #partitions = new PartitionMetrics(this.registry, xxh3, Math.random);
   /** By namespace, class, function and method. */
   readonly #calls: LazyMap<string, LazyMap<string, LazyMap<string, LazyMap<Method, Ending>>>>;
 
@@ -106,6 +109,7 @@ export class GatewayMetrics {
     gauge("oaas_gateway_classes", "Classes in the routing table", sources.classes);
     gauge("oaas_gateway_links", "Links to members", sources.links);
     this.#functions.watch(sources.routes);
+    this.#partitions.watch(sources.routes);
   }
 
   /** One REST response. */
@@ -129,6 +133,7 @@ export class GatewayMetrics {
 
   /** One call begins, of this class if the table has it. */
   begin(call: CallSubject, route: ClassRoute | undefined): CallWatch {
+    if (route !== undefined) this.#partitions.count(route, call);
     const running = route && this.#functions.begin(route, call);
     return {
       answered: (fault, response, seconds) => {

@@ -418,17 +418,30 @@ export interface NfrStatus {
   /**
    * Values that would meet the requirements.
    *
-   * @maxItems 128
+   * @maxItems 256
    * @x-kubernetes-list-type atomic
    */
   readonly recommended?: readonly NfrDecision[];
   /**
    * Values in force.
    *
-   * @maxItems 128
+   * @maxItems 256
    * @x-kubernetes-list-type atomic
    */
   readonly applied?: readonly NfrDecision[];
+  /**
+   * Steps of requests, data replicas and partitions that wait for their turn.
+   *
+   * @maxItems 256
+   * @x-kubernetes-list-type atomic
+   */
+  readonly pending?: readonly NfrDecision[];
+  /**
+   * Requests of all pods beside constraints.budget.
+   *
+   * @maxLength 512
+   */
+  readonly budget?: string;
   /**
    * Measured value beside its goal, for the function that is furthest from its goals.
    *
@@ -497,6 +510,14 @@ export interface NfrDecision {
   readonly dimension: EnforcementDimension;
   /** Pods, partitions or replicas; millicores; bytes. */
   readonly target: Int64;
+  /** The value before this step. */
+  readonly previous?: Int64;
+  /** Partitions: the data pods that hold them. */
+  readonly nodes?: Int32;
+  /** Partitions: calls per second that the class answered before this step. */
+  readonly throughputRps?: DecimalString;
+  /** This step took back a request with which pods did not start. */
+  readonly reverted?: boolean;
   /**
    * From which measurements.
    *

@@ -5,11 +5,13 @@ import type {
   DnsLabel,
   DnsName,
   Int32,
+  Int64,
   KubeResource,
   LabelValue,
   Quantity,
   Ratio,
   StatusBase,
+  Time,
 } from "../../meta/index.ts";
 
 import type { PlaceName, Template } from "./requirements.ts";
@@ -119,7 +121,10 @@ export interface EnvironmentSpec {
   readonly zenohRouters?: readonly HostPort[];
   /** Template for classes that specify none. Default: by tier. */
   readonly defaultTemplate?: Template;
-  /** Share of time in which it is available. Default: the observed share. */
+  /**
+   * Share of time in which one of its nodes is available. Default: goals use the observed share,
+   * and packages are planned with 0.99.
+   */
   readonly availability?: Ratio;
   /** Nothing new is placed here; existing deployments stay. */
   readonly cordoned?: boolean;
@@ -205,16 +210,34 @@ export interface EnvironmentStatus extends StatusBase {
    * @maxProperties 16
    */
   readonly allocatable?: { readonly [resource: string]: Quantity };
-  /** The availability that planning uses. */
+  /** Availability of one node: declared, else observed, and assumed during the first day. */
   readonly availability?: DecimalString;
   /** Source of the availability figure. */
   readonly availabilitySource?: "Declared" | "Observed" | "Assumed";
+  /** Sums from which the availability is observed. Absent if one is declared. */
+  readonly uptime?: NodeUptime;
   /** The operator that works there. */
   readonly operator?: OperatorInfo;
   /** The template used for classes that specify none. */
   readonly defaultTemplate?: Template;
   /** ClassRuntimes placed here. */
   readonly runtimes?: Int32;
+}
+
+/** How long the nodes of an environment were ready. Sums fade out over about a month. */
+export interface NodeUptime {
+  /** When the sums were last updated. */
+  readonly time: Time;
+  /** Nodes at that time. */
+  readonly nodes: Int32;
+  /** Those that were not ready. */
+  readonly downNodes: Int32;
+  /** Length of the observation. */
+  readonly seconds: Int64;
+  /** Observed time, summed over all nodes. */
+  readonly nodeSeconds: Int64;
+  /** The part of it in which they were not ready. */
+  readonly downSeconds: Int64;
 }
 
 /** An operator. */

@@ -267,7 +267,7 @@ export interface OPackageDeployment {
    */
   readonly grid?: DnsLabel;
   /**
-   * Partitions of the data. Default: chosen by the operator.
+   * Partitions of the data. Default: planned from requirements.throughputRps, else 1.
    *
    * @minimum 1
    * @maximum 4096

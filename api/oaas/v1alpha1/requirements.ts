@@ -4,7 +4,7 @@ import type { Int32, NamedValue, Quantity, Ratio } from "../../meta/index.ts";
 
 /** Targets of a function. */
 export interface FunctionRequirements {
-  /** Calls per second. */
+  /** Calls per second. In a deployment it also plans the partitions. */
   readonly throughputRps?: Int32;
   /** 95th percentile of the time of a call. */
   readonly latencyMs?: Int32;
@@ -61,15 +61,17 @@ export type PlaceName = string;
 /** Limits of a deployment of a class. */
 export interface Constraints extends FunctionConstraints {
   /**
-   * Maximum pods of one function in one environment, and maximum replicas of data.
+   * Maximum pods of one function in one environment, and maximum replicas of data. Goals add no
+   * data pods beyond it, or beyond 10 if it is unset.
    *
    * @minimum 1
    * @maximum 1000
    */
   readonly maxReplicas?: Int32;
   /**
-   * Maximum total resource requests of all pods, over all environments. Not served yet: setting it
-   * stalls the object with reason Unsupported.
+   * Maximum total requests of the class's function pods and data pods. Goals and the operator's
+   * autoscalers stay within it, and a class whose fewest pods exceed it is refused. The shared pods
+   * of a grid are not counted.
    */
   readonly budget?: Budget;
   /**
@@ -96,23 +98,24 @@ export interface Enforcement {
   /** Disabled, Observe (recommend in status), Enforce (act). Default Observe. */
   readonly mode?: EnforcementMode;
   /**
-   * Settings that Enforce may change. Default FunctionReplicas. FunctionCpu, FunctionMemory,
-   * DataReplicas and Partitions are not served with mode Enforce; status only recommends them.
+   * Settings that Enforce may change. Default FunctionReplicas. FunctionCpu and FunctionMemory
+   * move requests between the spec's value and the limit. DataReplicas and Partitions only rise.
+   * Values raised in these four stay in every mode, until the spec asks for as much.
    *
    * @maxItems 5
    * @x-kubernetes-list-type set
    */
   readonly dimensions?: readonly EnforcementDimension[];
   /**
-   * How long a recommendation must stand before it is applied. Default 180 to scale down, 30 to
-   * scale up.
+   * How long a recommendation must stand before it is applied. Default 30 to add function pods,
+   * else 180.
    *
    * @maximum 86400
    */
   readonly stabilitySeconds?: Int32;
   /**
-   * How long after a change nothing changes. Default 120 to scale down; scaling up waits until the
-   * effect of the change can be measured.
+   * How long after a change nothing changes. Default 0 to add function pods, else 120. A step
+   * also waits until the effect of the last one can be measured.
    *
    * @maximum 86400
    */

@@ -101,6 +101,10 @@ export interface ObservedRuntime {
   /** Names of Deployments in the namespace that an autoscaler, ours or not, is pointed at. */
   readonly autoscaled: ReadonlySet<string>;
   readonly collection: OdgmCollection | undefined;
+  /** The OdgmCollection whose pods it shares. */
+  readonly grid?: OdgmCollection | undefined;
+  /** Data of the ConfigMap that records what goals have raised; undefined if there is none. */
+  readonly goalsRecord?: Readonly<Record<string, string>> | undefined;
   /** Sources of its code that lie in ConfigMaps, as {@link sourceKey} names them. */
   readonly sources?: ReadonlyMap<string, string>;
   readonly bundles?: ObservedBundles;

@@ -17,6 +17,7 @@ import {
   spreadOverNodes,
 } from "#controllers/objects/index.ts";
 
+import { AUTOSCALED_CPU, CODE_REQUESTS } from "../plan/goals/requests.ts";
 import type { ScalePlan } from "../plan/scale.ts";
 import type { ServedTemplate } from "../plan/template.ts";
 import {
@@ -67,12 +68,6 @@ export const TEMPLATES: Readonly<Record<ServedTemplate, TemplateFunction>> = {
   Edge: resilient,
   Cloud: resilient,
 };
-
-/** CPU that an autoscaled function requests if it says nothing: without one nothing is measured. */
-export const AUTOSCALED_CPU = "100m";
-
-/** Default requests of a pod that runs a class's code. Pods without requests are evicted first. */
-const CODE_REQUESTS = { cpu: "25m", memory: "96Mi" };
 
 /** A pod per node as far as possible, and never more than one evicted at once. */
 function resilient(workload: FunctionWorkload): readonly Rendered[] {

@@ -45,6 +45,7 @@ class World {
   nowMs = START;
   seen: Partial<ObservedRuntime>;
   replicas = 1;
+  readonly events: string[] = [];
 
   constructor(spec: Partial<ClassRuntimeSpec> = {}, seen: Partial<ObservedRuntime> = {}) {
     this.runtime = runtimeOf(spec);
@@ -58,7 +59,8 @@ class World {
     const objects = "length" in rendered ? rendered : [];
     const deployment = objects.find(({ kind }) => kind === "Deployment") as Deployment | undefined;
     this.replicas = deployment?.spec?.replicas ?? 0;
-    const { fields, conditions } = computeStatus(observed, decided, { kind: "applied" });
+    const { fields, conditions, events } = computeStatus(observed, decided, { kind: "applied" });
+    this.events.push(...events.map(({ message }) => message));
     const lastTransitionTime = "2026-01-01T00:00:00Z";
     this.runtime = {
       ...this.runtime,
@@ -204,6 +206,9 @@ describe("enforcement", () => {
     expect(world.replicas).toBe(1);
     expect(world.pass(measure(slow, world.nowMs)).hasPendingScaling).toBe(false);
     expect(world.replicas).toBe(2);
+    expect(world.events).toEqual([
+      expect.stringMatching(/^resize: FunctionReplicas from 1 to 2: p95 180 ms/),
+    ]);
   });
 
   it("moves the lower bound of an autoscaler, where it can see cpu", () => {

@@ -4,7 +4,12 @@
 
 import { conditions as types, REASONS } from "#api/meta/index.ts";
 import type { Condition, ConditionDraft } from "#api/meta/index.ts";
-import type { NfrDecision, NfrObservation, NfrStatus } from "#api/oaas/v1alpha1/index.ts";
+import type {
+  EnforcementDimension,
+  NfrDecision,
+  NfrObservation,
+  NfrStatus,
+} from "#api/oaas/v1alpha1/index.ts";
 import { compareText, nonEmpty, present } from "#controllers/objects/index.ts";
 
 import type { ObservedRuntime, RuntimePlan } from "../plan.ts";
@@ -12,6 +17,17 @@ import type { ClassGoals, Measurement } from "../plan/goals/class-goals.ts";
 import { hasGoals } from "../plan/goals/judge.ts";
 import type { Verdict } from "../plan/goals/judge.ts";
 import { decimal, formatTime, writeApplied, writeMemory } from "../plan/goals/memory.ts";
+import { entryOf } from "../plan/goals/raised.ts";
+import type { RaisePlan } from "../plan/goals/raises.ts";
+import { formatAmount } from "../plan/goals/requests.ts";
+
+/** The Event of one step. */
+export interface GoalsEvent {
+  readonly type: "Normal" | "Warning";
+  readonly reason: string;
+  readonly action: string;
+  readonly message: string;
+}
 
 /** What status says of goals. */
 export interface GoalsStatus {
@@ -28,10 +44,43 @@ const MESSAGE_MAX = 2_000;
 
 /** The status of the goals: measured and wanted values, and the state of their enforcement. */
 export function goalsStatus(observed: ObservedRuntime, plan: RuntimePlan): GoalsStatus {
-  const { goals } = plan;
+  const { goals, raises } = plan;
   const before = observed.runtime.status;
-  const next = { nfr: nfrOf(goals, before?.nfr), conditions: conditionsOf(observed, goals) };
+  const next = {
+    nfr: nfrOf(goals, raises, before?.nfr),
+    conditions: conditionsOf(observed, goals),
+  };
   return isStillTold(next, before, goals) ? lastTold(next, before) : next;
+}
+
+/** One Event for each step that this pass has decided on. */
+export function goalsEvents(
+  { runtime }: ObservedRuntime,
+  { goals, raises }: RuntimePlan,
+): readonly GoalsEvent[] {
+  const scaled = goals.functions.flatMap(
+    ({ name, decision, isEnforced }): readonly NfrDecision[] => {
+      if (!isEnforced || decision?.memory.changedMs !== raises.nowMs) return [];
+      const step = writeApplied(name, decision.memory, decision.why);
+      const previous = entryOf(runtime.status?.nfr?.applied, step)?.target;
+      return previous === step.target ? [] : [present({ ...step, previous })];
+    },
+  );
+  return [...scaled, ...raises.unreported].map((step) => {
+    const { name, dimension, previous, target, basis = "" } = step;
+    const from = previous === undefined ? "" : ` from ${formatTarget(dimension, previous)}`;
+    return {
+      type: step.reverted === true ? "Warning" : "Normal",
+      reason: REASONS.NfrApplied,
+      action: "Scale",
+      message: `${name}: ${dimension}${from} to ${formatTarget(dimension, target)}: ${basis}`,
+    };
+  });
+}
+
+function formatTarget(dimension: EnforcementDimension, target: number): string {
+  if (dimension === "FunctionCpu") return formatAmount("cpu", target);
+  return dimension === "FunctionMemory" ? formatAmount("memory", target) : String(target);
 }
 
 type Before = ObservedRuntime["runtime"]["status"];
@@ -52,6 +101,8 @@ function isStillTold(next: GoalsStatus, before: Before, { figures, functions }: 
   if (ageMs < 0 || ageMs >= (isWatched ? REFRESH_MS : REFRESH_IDLE_MS)) return false;
   return (
     textOf(next.nfr?.applied) === textOf(before?.nfr?.applied) &&
+    textOf(next.nfr?.pending) === textOf(before?.nfr?.pending) &&
+    next.nfr?.budget === before?.nfr?.budget &&
     textOf(next.nfr?.memory) === textOf(before?.nfr?.memory) &&
     textOf(namesOf(next.nfr)) === textOf(namesOf(before?.nfr)) &&
     next.conditions.every((draft) => {
@@ -78,7 +129,11 @@ function conditionBefore(before: Before, type: string): Condition | undefined {
   return before?.conditions?.find((condition) => condition.type === type);
 }
 
-function nfrOf(goals: ClassGoals, before: NfrStatus | undefined): NfrStatus | undefined {
+function nfrOf(
+  goals: ClassGoals,
+  raises: RaisePlan,
+  before: NfrStatus | undefined,
+): NfrStatus | undefined {
   const measured = [...goals.functions, ...(goals.data === undefined ? [] : [goals.data])];
   const enforced = goals.functions.filter((fn) => fn.isEnforced);
   const nfr = present({
@@ -88,10 +143,12 @@ function nfrOf(goals: ClassGoals, before: NfrStatus | undefined): NfrStatus | un
         ? nonEmpty(before?.observed)
         : nonEmpty(measured.flatMap((one) => observationOf(one, goals))),
     recommended:
-      goals.figures === undefined
+      goals.figures === undefined && goals.mode !== "Enforce"
         ? undefined
-        : nonEmpty(measured.flatMap((one) => recommendationsOf(one, goals, before))),
-    applied: nonEmpty(enforced.flatMap((one) => appliedOf(one, before))),
+        : nonEmpty(recommendationsOf(goals, raises, before)),
+    applied: nonEmpty([...enforced.flatMap((one) => appliedOf(one, before)), ...raises.raised]),
+    pending: nonEmpty(raises.pending),
+    budget: raises.budget,
     memory: nonEmpty(
       enforced.flatMap(({ name, decision }) =>
         decision === undefined ? [] : (writeMemory(name, decision.memory) ?? []),
@@ -123,32 +180,20 @@ function share(value: number): string {
 }
 
 function recommendationsOf(
-  { name, decision, recommendations, goals }: Measurement,
-  { figures }: ClassGoals,
+  { functions, figures }: ClassGoals,
+  { proposals, nowMs }: RaisePlan,
   before: NfrStatus | undefined,
 ): readonly NfrDecision[] {
-  const replicas =
-    decision === undefined || !hasGoals(goals)
-      ? []
-      : [
-          {
-            dimension: "FunctionReplicas" as const,
-            target: decision.wanted,
-            basis: decision.why,
-          },
-        ];
-  return [...replicas, ...recommendations].map((one) => {
-    const recorded = before?.recommended?.find(
-      (other) => other.name === name && other.dimension === one.dimension,
-    );
-    const isSame = recorded?.target === one.target && recorded.time !== undefined;
-    const time = isSame ? recorded.time : formatTime(figures?.atMs ?? 0);
-    return {
-      name,
-      ...one,
-      basis: one.basis.slice(0, 512),
-      ...(time === undefined ? {} : { time }),
-    };
+  const replicas = functions.flatMap(({ name, decision, goals }) => {
+    if (figures === undefined || decision === undefined || !hasGoals(goals)) return [];
+    const { wanted, why: basis } = decision;
+    return [{ name, dimension: "FunctionReplicas" as const, wanted, basis }];
+  });
+  return [...replicas, ...proposals].map(({ name, dimension, wanted: target, basis }) => {
+    const recorded = entryOf(before?.recommended, { name, dimension });
+    const since = recorded?.target === target ? recorded.time : undefined;
+    const time = since ?? formatTime(figures?.atMs ?? nowMs);
+    return { name, dimension, target, basis: basis.slice(0, 512), time };
   });
 }
 
@@ -160,7 +205,7 @@ function appliedOf(
   if (decision === undefined) return [];
   const why = decision.memory.changedMs === undefined ? "not changed by goals" : decision.why;
   const next = writeApplied(name, decision.memory, why.slice(0, 512));
-  const recorded = before?.applied?.find((one) => one.name === name);
+  const recorded = entryOf(before?.applied, next);
   return [recorded?.target === next.target && recorded.time === next.time ? recorded : next];
 }
 

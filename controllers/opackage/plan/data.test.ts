@@ -10,6 +10,7 @@ interface Given {
   readonly consistency?: Consistency;
   readonly availability?: number;
   readonly memory?: DataInput["memory"];
+  readonly more?: Partial<DataInput>;
 }
 
 function input(given: Given): DataInput {
@@ -20,6 +21,7 @@ function input(given: Given): DataInput {
     consistencyPath: "spec.classes[0].consistency",
     availability: given.availability ?? 0.99,
     memory: given.memory,
+    ...given.more,
   };
 }
 
@@ -118,14 +120,63 @@ describe("planData", () => {
       want: { partitions: 8 },
     },
     {
-      name: "a throughput, as long as nothing is measured",
-      given: { deployment: { requirements: { throughputRps: 5000 } } },
+      name: "a throughput plans the next power of two",
+      given: { deployment: { requirements: { throughputRps: 9000 } } },
       want: {
-        partitions: 1,
+        partitions: 4,
         why: expect.arrayContaining([
-          "partitions 1: the capacity of a partition for 5000 calls/s is not measured yet",
+          "partitions 4: requirements.throughputRps 9000 at a measured 4000 per partition",
         ]),
       },
+    },
+    {
+      name: "an unchanged throughput does not reshape existing data",
+      given: {
+        deployment: { requirements: { throughputRps: 9000 } },
+        memory: { partitions: 1 },
+        more: { plannedRps: 9000 },
+      },
+      want: {
+        partitions: 1,
+        why: expect.arrayContaining([expect.stringContaining("set partitions to 4")]),
+      },
+    },
+    {
+      name: "a raised throughput adds partitions to existing data",
+      given: {
+        deployment: { requirements: { throughputRps: 9001 } },
+        memory: { partitions: 1 },
+        more: { plannedRps: 9000 },
+      },
+      want: { partitions: 4 },
+    },
+    {
+      name: "a throughput takes no partitions away",
+      given: { deployment: { requirements: { throughputRps: 9000 } }, memory: { partitions: 7 } },
+      want: { partitions: 7 },
+    },
+    {
+      name: "a huge throughput plans a bounded number",
+      given: { deployment: { requirements: { throughputRps: 2_000_000_000 } } },
+      want: { partitions: 64 },
+    },
+    {
+      name: "a throughput plans no partitions that callers would have to choose",
+      given: { deployment: { requirements: { throughputRps: 9000 } }, more: { isExplicit: true } },
+      want: { partitions: 1 },
+    },
+    {
+      name: "an observed availability is reported and changes no shape",
+      given: {
+        deployment: { requirements: { availability: "0.99" } },
+        more: { observedAvailability: 0.9 },
+      },
+      want: { replicas: 1, shardType: "Basic", achieved: 0.9 },
+    },
+    {
+      name: "what goals have raised is reported and not planned",
+      given: { more: { applied: [{ name: "collection", dimension: "Partitions", target: 4 }] } },
+      want: { partitions: 1, running: { partitions: 4, replicas: 1 } },
     },
     {
       name: "planned replicas are remembered and never lowered",

@@ -5,16 +5,24 @@
 import type {
   CollectionShape,
   Consistency,
+  EnforcementDimension,
+  NfrDecision,
   OPackageDeployment,
   ShardType,
 } from "#api/oaas/v1alpha1/index.ts";
+import { DATA_REPLICAS_MAX, PARTITION_RPS } from "#api/workload/odgm-sizing.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { counted, invalid } from "#controllers/objects/index.ts";
 
-import { quorumAvailability, replicasForTarget, strongReplicas } from "./availability.ts";
+import {
+  nextPowerOfTwo,
+  quorumAvailability,
+  replicasForTarget,
+  strongReplicas,
+} from "./availability.ts";
 
-/** Most replicas of one partition. */
-export const DATA_REPLICAS_MAX = 9;
+/** Most partitions that a throughput plans by itself, because they can never be lowered. */
+const PLANNED_PARTITIONS_MAX = 64;
 
 /** Input of {@link planData}. */
 export interface DataInput {
@@ -28,6 +36,14 @@ export interface DataInput {
   readonly availability: number;
   /** Shape of the data that is there, if any. */
   readonly memory: CollectionShape | undefined;
+  /** The throughput with which that data was deployed. */
+  readonly plannedRps?: number | undefined;
+  /** What goals have set for that data. */
+  readonly applied?: readonly NfrDecision[] | undefined;
+  /** Observed availability of one place. It decides `achieved`, and no count. */
+  readonly observedAvailability?: number | undefined;
+  /** True if callers choose the partition of each object. */
+  readonly isExplicit?: boolean;
 }
 
 /** The planned shape, what it reaches, and why. */
@@ -35,7 +51,9 @@ export interface DataPlan {
   readonly partitions: number;
   readonly replicas: number;
   readonly shardType: ShardType;
-  /** Probability that a majority of the replicas is up. */
+  /** The counts in force: the planned ones, or more if goals have raised them. */
+  readonly running: { readonly partitions: number; readonly replicas: number };
+  /** Probability that a majority of the running replicas is up. */
   readonly achieved: number;
   readonly why: readonly string[];
   readonly problems: readonly Problem[];
@@ -54,8 +72,15 @@ export function planData(input: DataInput): DataPlan {
   const shard = shardTypeOf(input, wanted);
   const replicas = shard.value === "Basic" ? basicReplicas(input, wanted) : wanted;
   const partitions = partitionsOf(input);
+  const running = {
+    partitions: withRaised(input, "Partitions", partitions),
+    replicas: withRaised(input, "DataReplicas", replicas),
+  };
   const achieved = quorumAvailability(
-    Array.from({ length: replicas.value }, () => input.availability),
+    Array.from(
+      { length: running.replicas.value },
+      () => input.observedAvailability ?? input.availability,
+    ),
   );
   const target = targetOf(input.deployment);
   const missed =
@@ -63,16 +88,28 @@ export function planData(input: DataInput): DataPlan {
       ? []
       : [
           `requirements.availability ${target} is not reached: ` +
-            `${availabilityText(achieved)} with ${counted(replicas.value, "replica")}`,
+            `${availabilityText(achieved)} with ${counted(running.replicas.value, "replica")}`,
         ];
   return {
     partitions: partitions.value,
     replicas: replicas.value,
     shardType: shard.value,
+    running: { partitions: running.partitions.value, replicas: running.replicas.value },
     achieved,
-    why: [partitions.why, replicas.why, shard.why, ...missed],
+    why: [running.partitions.why, running.replicas.why, shard.why, ...missed],
     problems: problemsOf(input, replicas.value, shard),
   };
+}
+
+function withRaised(
+  { applied }: DataInput,
+  dimension: EnforcementDimension,
+  planned: Decision<number>,
+): Decision<number> {
+  const value = applied?.find((one) => one.dimension === dimension)?.target ?? 0;
+  if (value <= planned.value) return planned;
+  const name = dimension === "Partitions" ? "partitions" : "replicas";
+  return { ...planned, value, why: `${name} ${value}: raised for goals, although ${planned.why}` };
 }
 
 /** An availability as a decimal string of at most nine digits, rounded down: never flattering. */
@@ -194,11 +231,27 @@ function partitionsOf(input: DataInput): Decision<number> {
   }
   const there = memory?.partitions ?? 1;
   const asked = deployment.requirements?.throughputRps;
-  const why =
-    asked === undefined
-      ? `partitions ${there}: no requirement needs more`
-      : `partitions ${there}: the capacity of a partition for ${asked} calls/s is not measured yet`;
-  return { value: there, why, path: `${path}.requirements.throughputRps` };
+  const decide = (value: number, why: string): Decision<number> => ({
+    value,
+    why: `partitions ${value}: ${why}`,
+    path: `${path}.requirements.throughputRps`,
+  });
+  const needed = nextPowerOfTwo((asked ?? 0) / PARTITION_RPS);
+  if (asked === undefined || needed < there || needed === 1) {
+    return decide(there, "no requirement needs more");
+  }
+  const rate = `requirements.throughputRps ${asked} at a measured ${PARTITION_RPS} per partition`;
+  if (needed === there) return decide(there, rate);
+  if (input.isExplicit === true) {
+    return decide(there, `callers choose them; set partitions to ${needed} for ${rate}`);
+  }
+  // Only an edit moves existing objects; a new operator with another rate does not.
+  if (memory !== undefined && asked <= (input.plannedRps ?? 0)) {
+    return decide(there, `the current count; set partitions to ${needed} for ${rate}`);
+  }
+  if (needed <= PLANNED_PARTITIONS_MAX) return decide(needed, rate);
+  const most = Math.max(there, PLANNED_PARTITIONS_MAX);
+  return decide(most, `the most that is planned; set partitions to ${needed} for ${rate}`);
 }
 
 /** What has made the shard type Raft, in the words of the field that the user wrote. */

@@ -320,15 +320,20 @@ function dataOf(
   placed: PlacementPlan,
   existing: readonly ClassRuntime[],
 ): DataPlan {
-  const { consistency } = effectiveClass(resolution.resolved);
+  const { consistency, partitioning } = effectiveClass(resolution.resolved);
   const home = placed.placements[0];
+  const runtime = home?.existing ?? existing[0];
   return planData({
     deployment,
     path,
     consistency,
     consistencyPath: new Map(resolution.paths).get("consistency") ?? `${path}.class`,
     availability: Math.min(1, ...placed.placements.map((p) => p.place.availability)),
-    memory: (home?.existing ?? existing[0])?.spec.collection,
+    observedAvailability: home?.place.observedAvailability,
+    isExplicit: partitioning === "Explicit",
+    memory: runtime?.spec.collection,
+    plannedRps: runtime?.spec.requirements?.throughputRps,
+    applied: runtime?.status?.nfr?.applied,
   });
 }
 

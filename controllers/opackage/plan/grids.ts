@@ -227,7 +227,7 @@ function nodesOf(
 ): number {
   if (plans.every(({ disabled }) => disabled)) return 0;
   const counts = plans.map(({ data, runtimes }) => {
-    const { partitions = 1, replicas = 1 } = data ?? {};
+    const { partitions = 1, replicas = 1 } = data?.running ?? {};
     const own = runtimes[0]?.member?.template ?? template;
     const most = DATA_NODES[own === "Knative" ? template : own];
     return Math.max(replicas, Math.min(most, partitions * replicas));

@@ -62,9 +62,13 @@ export interface Place {
   readonly region: string | undefined;
   readonly zone: string | undefined;
   readonly cordoned: boolean;
+  /**
+   * The declared availability, else the assumed one. Plans use it, so that the same manifests
+   * always give the same place and shard type, and find their retained data.
+   */
   readonly availability: number;
-  /** Where the availability is from, for explanations. */
-  readonly availabilitySource: "declared" | "observed" | "assumed";
+  /** The observed availability, if none is declared. */
+  readonly observedAvailability?: number | undefined;
   /** It is another cluster. */
   readonly remote: boolean;
   /** It is there without an object. */
@@ -82,7 +86,6 @@ export function placesOf(observed: ObservedPackage): readonly Place[] {
     zone: undefined,
     cordoned: false,
     availability: Number(ASSUMED_AVAILABILITY),
-    availabilitySource: "assumed",
     remote: false,
     implied: true,
   };
@@ -99,9 +102,9 @@ function placeOf(environment: Environment): Place {
     region: spec.region,
     zone: spec.zone,
     cordoned: effectiveEnvironment(spec).cordoned,
-    availability: Number(declared ?? observed ?? ASSUMED_AVAILABILITY),
-    availabilitySource:
-      declared !== undefined ? "declared" : observed !== undefined ? "observed" : "assumed",
+    availability: Number(declared ?? ASSUMED_AVAILABILITY),
+    observedAvailability:
+      declared === undefined && observed !== undefined ? Number(observed) : undefined,
     remote: spec.kubeconfigSecretRef !== undefined,
     implied: false,
   };

@@ -12,7 +12,6 @@ function place(name: string, given: Partial<Place> = {}): Place {
     zone: undefined,
     cordoned: false,
     availability: 0.99,
-    availabilitySource: "assumed",
     remote: false,
     implied: false,
     ...given,

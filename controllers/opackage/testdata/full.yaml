@@ -220,6 +220,7 @@ spec:
         hardLatencyMs: 50000
         maxConcurrency: 50
         maxReplicas: 6
+        budget: { cpu: 500, memory: 500Gi, storage: 500Gi }
         jurisdiction: [eu]
       enforcement:
         mode: Enforce

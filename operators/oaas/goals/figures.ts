@@ -1,4 +1,4 @@
-// Queries the metrics of all classes from one Prometheus, with eight queries regardless of the
+// Queries the metrics of all classes from one Prometheus, with ten queries regardless of the
 // number of classes. A rate spans the last minute, or the last two samples if that minute has fewer
 // than two.
 
@@ -6,6 +6,7 @@ import type { PrometheusLabel } from "#api/oaas/v1alpha1/index.ts";
 import type {
   CallFigures,
   ClassFigures,
+  PartitionFigures,
   PodFigures,
 } from "#controllers/class-runtime/plan/goals/figures.ts";
 
@@ -13,7 +14,7 @@ import type { Query, Sample } from "./prometheus.ts";
 
 /**
  * The result of one round of queries. `calls` is keyed by namespace and class, then by binding;
- * `pods` by namespace, then by pod name.
+ * `partitions` likewise, then by partition; `pods` by namespace, then by pod name.
  */
 export interface Snapshot {
   readonly atMs: number;
@@ -21,6 +22,7 @@ export interface Snapshot {
   readonly scrapeMs: number | undefined;
   readonly calls: ReadonlyMap<string, ReadonlyMap<string, CallFigures>>;
   readonly pods: ReadonlyMap<string, ReadonlyMap<string, PodFigures>>;
+  readonly partitions: ReadonlyMap<string, ReadonlyMap<number, PartitionFigures>>;
 }
 
 /**
@@ -31,11 +33,21 @@ const rate = (series: string): string =>
   `(rate(${series}[1m]) or (irate(${series}[5m]) and ${series}))`;
 // Prometheus renames our label `namespace` to `exported_namespace` if the target has one too.
 const CALL_LABELS = "namespace, exported_namespace, class, function";
+const PARTITION_LABELS = "namespace, exported_namespace, class, partition";
 const POD_LABELS = "namespace, exported_namespace, pod";
 const OUR_CONTAINERS = 'container=~"function|odgm"';
 
 type Figure =
-  "calls" | "slow" | "latency" | "inFlight" | "recentCalls" | "scrape" | "cpu" | "memory";
+  | "calls"
+  | "slow"
+  | "latency"
+  | "inFlight"
+  | "recentCalls"
+  | "scrape"
+  | "cpu"
+  | "memory"
+  | "partitionCalls"
+  | "sameObjectCalls";
 type Answers = Readonly<Record<Figure, readonly Sample[]>>;
 
 function queriesOf(cluster: PrometheusLabel | undefined): Readonly<Record<Figure, string>> {
@@ -46,6 +58,8 @@ function queriesOf(cluster: PrometheusLabel | undefined): Readonly<Record<Figure
   const calls = series("oaas_function_calls_total");
   const cpu = series("container_cpu_usage_seconds_total", OUR_CONTAINERS);
   const memory = series("container_memory_working_set_bytes", OUR_CONTAINERS);
+  const byPartition = (name: string): string =>
+    `sum by (${PARTITION_LABELS}) ${rate(series(name))}`;
   return {
     calls: `sum by (${CALL_LABELS}, outcome) ${rate(calls)}`,
     slow: `sum by (${CALL_LABELS}) ${rate(series("oaas_function_over_goal_total"))}`,
@@ -58,6 +72,8 @@ function queriesOf(cluster: PrometheusLabel | undefined): Readonly<Record<Figure
     scrape: `max(idelta(${calls}[5m]) / (irate(${calls}[5m]) > 0))`,
     cpu: `1000 * sum by (${POD_LABELS}) ${rate(cpu)}`,
     memory: `sum by (${POD_LABELS}) (${memory})`,
+    partitionCalls: byPartition("oaas_partition_calls_total"),
+    sameObjectCalls: byPartition("oaas_partition_same_object_calls_total"),
   };
 }
 
@@ -79,7 +95,7 @@ export async function takeSnapshot(
   return snapshotOf(Object.fromEntries(samples) as Answers, atMs); // one entry per query
 }
 
-/** Groups the samples of all queries by class and binding, and by pod. */
+/** Groups the samples of all queries by class and binding, by partition, and by pod. */
 export function snapshotOf(answers: Answers, atMs: number): Snapshot {
   const calls = new Map<string, Map<string, CallFigures>>();
   const addCall = (sample: Sample, figures: CallFigures): void => {
@@ -97,13 +113,21 @@ export function snapshotOf(answers: Answers, atMs: number): Snapshot {
     merge(pods, namespaceOf(sample), sample.labels["pod"] ?? "", figures);
   for (const sample of answers.cpu) addPod(sample, { cpuMillicores: nonNegative(sample) });
   for (const sample of answers.memory) addPod(sample, { memoryBytes: nonNegative(sample) });
+  const partitions = new Map<string, Map<number, PartitionFigures>>();
+  const addPartition = (sample: Sample, figures: PartitionFigures): void => {
+    const { class: cls = "", partition } = sample.labels;
+    merge(partitions, classKey(namespaceOf(sample), cls), Number(partition), figures);
+  };
+  for (const sample of answers.partitionCalls) addPartition(sample, { rps: nonNegative(sample) });
+  for (const sample of answers.sameObjectCalls)
+    addPartition(sample, { sameObjectRps: nonNegative(sample) });
   const [scrapeMs] = answers.scrape.map((sample) => Math.round(nonNegative(sample) * 1000));
-  return { atMs, scrapeMs, calls, pods };
+  return { atMs, scrapeMs, calls, pods, partitions };
 }
 
 /** Extracts the metrics of one class. Its `calls` are empty if Prometheus has no series for it. */
 export function figuresOf(
-  { atMs, scrapeMs, calls, pods }: Snapshot,
+  { atMs, scrapeMs, calls, pods, partitions }: Snapshot,
   of: { readonly namespace: string; readonly class: string },
 ): ClassFigures {
   return {
@@ -111,6 +135,7 @@ export function figuresOf(
     scrapeMs,
     calls: calls.get(classKey(of.namespace, of.class)) ?? new Map(),
     pods: pods.get(of.namespace) ?? new Map(),
+    partitions: partitions.get(classKey(of.namespace, of.class)) ?? new Map(),
   };
 }
 
@@ -132,13 +157,13 @@ function nonNegative({ value }: Sample): number {
   return Math.max(0, value);
 }
 
-function merge<T extends object>(
-  all: Map<string, Map<string, T>>,
+function merge<K, T extends object>(
+  all: Map<string, Map<K, T>>,
   group: string,
-  name: string,
+  name: K,
   figures: T,
 ): void {
-  const found = all.get(group) ?? new Map<string, T>();
+  const found = all.get(group) ?? new Map<K, T>();
   all.set(group, found);
   found.set(name, { ...found.get(name), ...figures });
 }

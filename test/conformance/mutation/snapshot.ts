@@ -23,7 +23,7 @@ export interface Snapshot {
 const NOISE = new Set([
   ...["uid", "resourceVersion", "creationTimestamp", "generation", "managedFields"],
   ...["lastTransitionTime", "observedGeneration", "acceptedGeneration", "deletionTimestamp"],
-  ...["assignmentGeneration", "lastDueAt", ANNOTATIONS.appliedEdit],
+  ...["assignmentGeneration", "lastDueAt", "uptime", ANNOTATIONS.appliedEdit],
 ]);
 /** As the fake API server makes them. */
 const UID = /uid-\d+/g;

@@ -6,7 +6,7 @@ import type { ReplicaMemory } from "#controllers/class-runtime/plan/goals/replic
 import { decideReplicas } from "#controllers/class-runtime/plan/goals/replicas.ts";
 import { Dice } from "#controllers/runtime/testing/index.ts";
 
-import { simulate } from "./suite.ts";
+import { simulate, suite } from "./suite.ts";
 import { FunctionWorld } from "./world.ts";
 
 it("a seed replays exactly, and another one goes another way", async () => {
@@ -23,10 +23,9 @@ it("keeps bounds, does not oscillate, and meets goals that can be met", async ()
     [],
   );
   const faults = new Set(reports.flatMap((report) => Object.keys(report.faults)));
-  expect(faults).toContain("hot-object");
-  expect(faults).toContain("rare-scrapes");
+  expect(Object.keys(suite.faultsPerThousand).filter((fault) => !faults.has(fault))).toEqual([]);
   expect(reports.every(({ writes }) => writes > 0)).toBe(true);
-});
+}, 60_000);
 
 /** Whether a helpful second pod is taken back; callers reach it a minute after it is ready. */
 function isTakenBack(phaseSeconds: number, knowsLag: boolean): boolean {

@@ -8,6 +8,7 @@ import { decideReplicas } from "#controllers/class-runtime/plan/goals/replicas.t
 import { Dice } from "#controllers/runtime/testing/index.ts";
 
 import type { SeedOptions, SeedReport, Suite } from "../run/suite.ts";
+import { simulateDimensions } from "./dimensions.ts";
 import type { Faults, Shape } from "./world.ts";
 import { FunctionWorld } from "./world.ts";
 
@@ -56,7 +57,9 @@ export function simulate(options: SeedOptions): Promise<SeedReport> {
     const share = dice.int(2, 65) / 100;
     run.phase(isHot ? podRps * 1.5 : share * max * podRps, { isHot, isHonest: faults.wrong === 0 });
   }
-  const digest = sha256Hex(utf8Encode(run.lines.join("\n"))).slice(0, 16);
+  const others = simulateDimensions(dice.fork(), steps);
+  const trace = [...run.lines, ...others.lines];
+  const digest = sha256Hex(utf8Encode(trace.join("\n"))).slice(0, 16);
   const injected = {
     ...(isHot ? { "hot-object": 1 } : {}),
     ...(faults.scrapeSeconds === undefined ? {} : { "rare-scrapes": 1 }),
@@ -67,9 +70,9 @@ export function simulate(options: SeedOptions): Promise<SeedReport> {
   return Promise.resolve({
     seed,
     digest,
-    violations: run.violations,
-    trace: run.lines,
-    faults: injected,
+    violations: [...run.violations, ...others.violations],
+    trace,
+    faults: { ...injected, ...others.faults },
     writes: run.changes,
   });
 }
@@ -168,6 +171,16 @@ export const suite: Suite = {
     "wrong-samples": 250,
     "late-samples": 500,
     "rare-scrapes": 300,
+    "hot-data": 150,
+    "lost-status": 400,
+    "lost-record": 400,
+    rebuild: 400,
+    "enforce-off": 400,
+    "reverted-request": 30,
+    FunctionCpu: 300,
+    FunctionMemory: 300,
+    DataReplicas: 100,
+    Partitions: 200,
   },
   runSeed: simulate,
 };

@@ -1,5 +1,5 @@
 // Evaluates the goals of one class: a verdict and a pod count for each function, and
-// recommendations for the class's data. A new pod count is first written to status and applied by
+// verdicts for the class's data. A new pod count is first written to status and applied by
 // the next reconcile pass, so that an interrupted pass cannot scale without a record of it.
 
 import type { Deployment } from "kubernetes-types/apps/v1.js";
@@ -14,11 +14,7 @@ import type {
   FunctionSpec,
   OdgmCollection,
 } from "#api/oaas/v1alpha1/index.ts";
-import {
-  ASSUMED_AVAILABILITY,
-  effectiveEnforcement,
-  effectiveOdgmCollection,
-} from "#api/oaas/v1alpha1/index.ts";
+import { effectiveEnforcement, effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames, podOwnerName } from "#api/workload/odgm-names.ts";
 
 import { functionChildName } from "../../render/names.ts";
@@ -31,21 +27,23 @@ import { freshFigures, lagOf, sumCalls, sumPods } from "./figures.ts";
 import type { Goals, Verdict } from "./judge.ts";
 import { hasGoals, judgeGoals } from "./judge.ts";
 import { readMemory } from "./memory.ts";
-import type { Recommendation } from "./recommend.ts";
-import { recommendData, recommendRequests } from "./recommend.ts";
+import { DATA_NAME } from "./raised.ts";
 import type { Pace, PodState, ReplicaDecision } from "./replicas.ts";
 import { decideReplicas } from "./replicas.ts";
 
-/** The metrics, verdicts and recommendations of one function or of the class's data. */
+/** The metrics and verdicts of one function or of the class's data. */
 export interface Measurement {
   readonly name: string;
   readonly goals: Goals;
   /** The call metrics; undefined if there are no fresh ones. */
   readonly seen: CallFigures | undefined;
+  /** The sum over `readyPods` pods. */
   readonly usage: PodFigures;
+  readonly readyPods: number;
   /** One verdict per goal, the worst first; empty without call metrics. */
   readonly verdicts: readonly Verdict[];
-  readonly recommendations: readonly Recommendation[];
+  /** Absent for the data and for functions without a Deployment. */
+  readonly state?: PodState;
   /** The scaling decision; absent for the data and for functions without a Deployment. */
   readonly decision?: ReplicaDecision;
   /** True if the operator applies `decision`; otherwise it is only a recommendation. */
@@ -59,9 +57,6 @@ export interface ClassGoals {
   readonly functions: readonly Measurement[];
   readonly data: Measurement | undefined;
 }
-
-/** The name under which status lists the class's data beside its functions. */
-export const DATA_NAME = "collection";
 
 /** Combines the requirements of a function and of its class; the stricter value of each counts. */
 export function goalsOf(
@@ -152,7 +147,7 @@ function measureFunction(
   const followsGoals = isEnforced(runtime.spec, fn.spec);
   if (fn.scale === undefined) {
     const verdicts = seen === undefined ? [] : judgeGoals(goals, seen, 1);
-    return { name, goals, seen, usage: {}, verdicts, recommendations: [], isEnforced: false };
+    return { name, goals, seen, usage: {}, readyPods: 0, verdicts, isEnforced: false };
   }
   const deploymentName = functionChildName(runtime, "Deployment", name);
   const deployment = observed.deployments.get(deploymentName);
@@ -163,6 +158,7 @@ function measureFunction(
   const usage = figures === undefined ? {} : sumPods(readyNames(pods), figures.pods);
   const memory = followsGoals ? readMemory(runtime.status?.nfr, name) : { target: undefined };
   const bounds = fn.bounds ?? boundsOfScale(fn.scale, fn.spec, runtime.spec.constraints);
+  const state = fn.sleep?.state === "Asleep" ? ASLEEP : podState(observed, fn, deployment, pods);
   const decision = decideReplicas(
     { ...memory, target: memory.target ?? (followsGoals ? minOf(fn.scale) : count) },
     {
@@ -171,7 +167,7 @@ function measureFunction(
       seen,
       lagMs: lagOf(figures),
       pods: count,
-      state: fn.sleep?.state === "Asleep" ? ASLEEP : podState(observed, fn, deployment, pods),
+      state,
       ...bounds,
       ...pacesOf(runtime.spec.enforcement),
     },
@@ -182,7 +178,8 @@ function measureFunction(
     seen,
     usage,
     verdicts: seen === undefined ? [] : judgeGoals(goals, seen, count),
-    recommendations: recommendRequests(usage, readyNames(pods).length),
+    readyPods: readyNames(pods).length,
+    state,
     decision,
     isEnforced: followsGoals && !observed.foreignAutoscaled?.has(deploymentName),
   };
@@ -246,7 +243,7 @@ function readyNames(pods: readonly Pod[]): readonly string[] {
 }
 
 function measureData(
-  { runtime, collection, environment }: ObservedRuntime,
+  { runtime, collection }: ObservedRuntime,
   figures: ClassFigures | undefined,
 ): Measurement | undefined {
   if (collection === undefined) return undefined;
@@ -254,30 +251,21 @@ function measureData(
   const calls = figures?.calls.get("");
   // Gateways count late calls for functions only, so the data is judged by its p95 latency.
   const { slowRps: _slowRps, ...seen } = calls ?? {};
-  const { nodes, replicas, partitions, shardType } = effectiveOdgmCollection(collection.spec);
+  const { nodes } = effectiveOdgmCollection(collection.spec);
   const usage = figures === undefined ? {} : sumPods(dataPods(collection, nodes), figures.pods);
-  const declared =
-    environment.kind === "found" ? environment.environment.status?.availability : undefined;
   return {
     name: DATA_NAME,
     goals,
     seen: calls === undefined ? undefined : seen,
     usage,
     verdicts: calls === undefined ? [] : judgeGoals(goals, seen, nodes),
-    recommendations: recommendData({
-      nodes,
-      replicas,
-      partitions,
-      isReplicated: shardType !== "Basic",
-      availability: goals.availability,
-      nodeAvailability: Number(declared ?? ASSUMED_AVAILABILITY),
-      pods: usage,
-    }),
+    readyPods: nodes,
     isEnforced: false,
   };
 }
 
-function dataPods(collection: OdgmCollection, nodes: number): readonly string[] {
+/** Names of the pods that hold the collection. */
+export function dataPods(collection: OdgmCollection, nodes: number): readonly string[] {
   const { namespace = "" } = collection.metadata;
   const { statefulSet } = collectionNames(namespace, podOwnerName(collection));
   return Array.from({ length: nodes }, (_, ordinal) => `${statefulSet}-${ordinal}`);

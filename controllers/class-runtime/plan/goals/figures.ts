@@ -27,6 +27,14 @@ export interface PodFigures {
   readonly memoryBytes?: number;
 }
 
+/** The calls of one partition's objects in the last minute, estimated from a sample. */
+export interface PartitionFigures {
+  /** Calls per second. */
+  readonly rps?: number;
+  /** Of these, the calls whose object was also that of the previous sample. */
+  readonly sameObjectRps?: number;
+}
+
 /** The metrics of one class, as queried from Prometheus at `atMs`. */
 export interface ClassFigures {
   readonly atMs: number;
@@ -36,6 +44,8 @@ export interface ClassFigures {
   readonly calls: ReadonlyMap<string, CallFigures>;
   /** Resource usage by pod name. */
   readonly pods: ReadonlyMap<string, PodFigures>;
+  /** Calls by partition; a partition without recent calls may be missing. */
+  readonly partitions?: ReadonlyMap<number, PartitionFigures>;
 }
 
 /** The latest metrics of a class and the state of their source, as a reconcile pass reads them. */

@@ -1,0 +1,17 @@
+// What data pods request and serve, for the controllers that plan their number.
+
+/** Most replicas of one partition. */
+export const DATA_REPLICAS_MAX = 9;
+
+/** The requests of a data pod whose collection sets none. */
+export const ODGM_REQUESTS = { cpu: "50m", memory: "128Mi" } as const;
+
+/**
+ * Calls per second that one partition is planned to serve: just below the rates that were measured
+ * for one partition under read-modify-write load, on two cores that also ran the callers.
+ *
+ * - 4,554 calls of a writing method, Basic (docs/benchmarks/classes.md, 64 callers, 200 objects).
+ * - 4,417 operations with three Raft replicas (docs/benchmarks/odgm.md, YCSB F, 100 bytes).
+ * - 4,017 operations with three Mst replicas (the same table, 1,024 bytes).
+ */
+export const PARTITION_RPS = 4_000;

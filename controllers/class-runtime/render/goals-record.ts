@@ -1,0 +1,54 @@
+// The ConfigMap that records what goals have raised (plan/goals/raised.ts).
+
+import { childName, LABELS } from "#api/meta/index.ts";
+import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
+import type { Rendered } from "#controllers/objects/index.ts";
+import { configMap } from "#controllers/objects/index.ts";
+
+import type { RaisePlan } from "../plan/goals/raises.ts";
+import { encodeRecord } from "../plan/goals/raised.ts";
+import type { ObservedRuntime } from "../plan/observed.ts";
+import { nameOf, namespaceOf, runtimeLabels } from "./names.ts";
+
+/** The record as a child; see `PolicyChild` of the framework. */
+export interface RecordChild {
+  readonly object: Rendered;
+  readonly adopt: true;
+  readonly ownership?: "Label";
+  readonly prune?: "Keep";
+}
+
+/** Name of the record. */
+export function goalsRecordName(runtime: ClassRuntime): string {
+  return childName({
+    childKind: "ConfigMap",
+    namespace: namespaceOf(runtime),
+    parentKind: "ClassRuntime",
+    parentName: nameOf(runtime),
+    childKey: "goals",
+  });
+}
+
+/**
+ * The record, once anything has been raised. Under Retain it outlives the runtime and is never
+ * pruned, so it is also rendered when its last entry has ended.
+ */
+export function renderGoalsRecord(
+  { runtime, goalsRecord }: ObservedRuntime,
+  { raised }: RaisePlan,
+): readonly RecordChild[] {
+  if (raised.length === 0 && goalsRecord === undefined) return [];
+  const object = configMap({
+    name: goalsRecordName(runtime),
+    namespace: namespaceOf(runtime),
+    labels: { ...runtimeLabels(runtime), [LABELS.component]: "goals" },
+    data: encodeRecord(raised),
+  });
+  const isRetained = effectiveClassRuntime(runtime.spec).deletionPolicy === "Retain";
+  return [
+    isRetained
+      ? { object, adopt: true, ownership: "Label", prune: "Keep" }
+      : { object, adopt: true },
+  ];
+}
