@@ -1158,8 +1158,7 @@ spec:
                   description: Pauses reconciliation; pods keep running.
                   type: boolean
                 telemetry:
-                  description: "OpenTelemetry of the data pods. Not served yet: setting it stalls the object with
-                    reason Unsupported."
+                  description: OpenTelemetry of the data pods; in a grid, only samplingRatio applies.
                   type: object
                   properties:
                     enabled:

@@ -39,6 +39,7 @@ export const served: readonly string[] = [
   "shardType",
   "storage",
   "suspend",
+  "telemetry",
   "zenohRouters",
 ].toSorted();
 
@@ -48,5 +49,4 @@ export const unserved: readonly string[] = [
   "group",
   "resolvedClass.functions[].outputClass",
   "resolvedClass.references",
-  "telemetry",
 ];

@@ -13,6 +13,7 @@ import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS, LABELS, REASONS } from "#api/m
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_ADDRESS_SELECTOR } from "#api/workload/class-address.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
+import { withTelemetry } from "#controllers/objects/telemetry.ts";
 import type { AnyController, Finalizer, Live, Reader } from "#controllers/runtime/index.ts";
 import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
 
@@ -193,9 +194,18 @@ export function odgmCollectionController(
     act: async (calls, at) => {
       for (const call of calls) await make(call, at);
     },
-    computeStatus: computeSharedStatus,
+    computeStatus: statusWith(defaults),
     finalizer: ERASURE,
     requeueAfterMs: (_observed, { wakeAtMs }, now) =>
       wakeAtMs === undefined ? undefined : Math.max(0, wakeAtMs - now.getTime()),
   });
+}
+
+/** Adds TelemetryConfigured, except for a class of a grid, which has no pods of its own. */
+function statusWith({ collector }: CollectionDefaults): typeof computeSharedStatus {
+  return (observed, ...rest) => {
+    const { grid, telemetry } = observed.collection.spec;
+    const status = computeSharedStatus(observed, ...rest);
+    return grid === undefined ? withTelemetry(status, telemetry, collector) : status;
+  };
 }

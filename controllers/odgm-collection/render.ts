@@ -18,6 +18,8 @@ import {
   renderOdgmEnv,
 } from "#api/workload/odgm.ts";
 import { ODGM_REQUESTS } from "#api/workload/odgm-sizing.ts";
+import type { Collector } from "#api/workload/tracing.ts";
+import { renderTracingEnv } from "#api/workload/tracing.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 import {
   canonicalQuantity,
@@ -53,6 +55,8 @@ export interface CollectionDefaults {
   readonly imagePullSecrets?: readonly string[] | undefined;
   /** StorageClass of new collections that name none; the cluster's default if not given. */
   readonly storageClass?: string | undefined;
+  /** Where pods export their spans; undefined: nowhere. */
+  readonly collector?: Collector | undefined;
 }
 
 /** A child and how it is owned; the framework's type, spelled out because pure code has none. */
@@ -296,23 +300,29 @@ function resources({ observed, effective }: Context): Container["resources"] {
 function renderContainer(context: Context): Container {
   const { observed, defaults, clusterUid } = context;
   const { spec, metadata } = observed.collection;
+  const pod = { service: `${spec.collection}-data`, namespace: metadata.namespace };
+  const tracing = renderTracingEnv(spec.telemetry, defaults.collector, pod);
   const probePath = (path: string) =>
     ({ kind: "http", path, port: ODGM_PORT_NAMES.health }) as const;
   return container({
     name: "odgm",
     image: spec.image ?? defaults.image,
-    env: renderOdgmEnv({
-      collection: spec.collection,
-      gridOf: spec.gridOf,
-      adminIdentity: operatorIdentity(clusterUid, defaults.systemNamespace),
-      linkIdentities: [
-        collectionIdentity(clusterUid, metadata),
-        gatewayIdentity(clusterUid, defaults.systemNamespace),
-      ],
-      gateway: gatewayAddress(defaults.systemNamespace),
-      // Its keys have no room for a namespace.
-      zenohRouters: observed.isAddressElsewhere === true ? [] : (spec.zenohRouters ?? []),
-    }),
+    env: [
+      ...renderOdgmEnv({
+        collection: spec.collection,
+        gridOf: spec.gridOf,
+        adminIdentity: operatorIdentity(clusterUid, defaults.systemNamespace),
+        linkIdentities: [
+          collectionIdentity(clusterUid, metadata),
+          gatewayIdentity(clusterUid, defaults.systemNamespace),
+        ],
+        gateway: gatewayAddress(defaults.systemNamespace),
+        // Its keys have no room for a namespace.
+        zenohRouters: observed.isAddressElsewhere === true ? [] : (spec.zenohRouters ?? []),
+        ...present({ logLevel: spec.telemetry?.logLevel?.toLowerCase() }),
+      }),
+      ...Object.entries(tracing).map(([name, value]) => ({ name, value })),
+    ],
     ports: Object.entries(ODGM_PORTS).map(([name, containerPort]) => ({ name, containerPort })),
     resources: resources(context),
     volumeMounts: [

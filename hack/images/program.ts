@@ -33,6 +33,22 @@ const earlySigterm: Plugin = {
 };
 
 /**
+ * The OTLP exporter loads grpc-js in two ways that fail in a bundle: with a `require` of its own,
+ * which esbuild does not follow, and with `import()`, which gives no named exports of CommonJS.
+ */
+const otlpGrpc: Plugin = {
+  name: "otlp-grpc",
+  setup(build) {
+    build.onLoad({ filter: /otlp-grpc-exporter-base.*\.mjs$/ }, async ({ path }) => ({
+      contents: (await readFile(path, "utf8")).replaceAll(
+        /(?:__require|import)(?=\("@grpc\/grpc-js"\))/g,
+        "require",
+      ),
+    }));
+  },
+};
+
+/**
  * Options of esbuild: one entry point becomes `main.mjs` with chunks for what is imported lazily;
  * native packages stay outside. Entry point and `outdir` are the caller's.
  */
@@ -49,6 +65,6 @@ export const PROGRAM_OPTIONS = {
   legalComments: "eof",
   banner: { js: BANNER },
   inject: [EARLY_SIGTERM],
-  plugins: [earlySigterm],
+  plugins: [earlySigterm, otlpGrpc],
   external: [...NATIVE_PACKAGE_NAMES],
 } satisfies BuildOptions;

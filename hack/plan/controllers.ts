@@ -15,6 +15,7 @@ import { ostTargetController } from "#controllers/ost-target/reconcile.ts";
 import { rawstorVolumeController } from "#controllers/rawstor-volume/reconcile.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
 import { OAAS_SYSTEM_NAMESPACE, RAWSTOR_SYSTEM_NAMESPACE } from "#api/meta/index.ts";
+import type { Collector } from "#api/workload/tracing.ts";
 
 /** What the operators are told by flags. */
 export interface PlanSettings {
@@ -24,6 +25,7 @@ export interface PlanSettings {
   readonly clusterUid: string;
   readonly imagePullSecrets: readonly string[];
   readonly storageClass: string | undefined;
+  readonly collector?: Collector | undefined;
   readonly allowedPathPrefixes: readonly string[];
 }
 
@@ -33,6 +35,7 @@ const NOBODY = "a dry-run asks no member";
 export function allControllers(settings: PlanSettings): readonly AnyController[] {
   const { clusterUid, runnerImage, allowedPathPrefixes, imagePullSecrets, storageClass } = settings;
   const systemNamespace = OAAS_SYSTEM_NAMESPACE;
+  const { collector } = settings;
   const backups = { image: settings.odgmImage, clusterUid, imagePullSecrets };
   const runs = {
     start: () => Promise.reject(new Error(NOBODY)),
@@ -55,7 +58,7 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
       offlineRules(clusterUid),
     ),
     odgmCollectionController(
-      { image: settings.odgmImage, systemNamespace, imagePullSecrets, storageClass },
+      { image: settings.odgmImage, systemNamespace, imagePullSecrets, storageClass, collector },
       collectionPort(clusterUid),
     ),
     odgmBackupController(backups, runs),

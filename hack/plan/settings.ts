@@ -4,6 +4,7 @@
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 
 import { OAAS_SYSTEM_NAMESPACE, RAWSTOR_SYSTEM_NAMESPACE } from "#api/meta/index.ts";
+import { collectorOf } from "#api/workload/tracing.ts";
 import { imageBeside, KINDS } from "#controllers/runtime/index.ts";
 import type { LiveState } from "#controllers/runtime/plan/live-state.ts";
 
@@ -33,6 +34,8 @@ export async function readSettings(
   };
   const told = (flag: string): string | undefined =>
     args.find((arg) => arg.startsWith(`--${flag}=`))?.slice(flag.length + 3);
+  const env = containers.find(({ image = "" }) => image.includes(OAAS))?.env ?? [];
+  const variables = Object.fromEntries(env.map(({ name, value }) => [name, value]));
   return {
     clusterUid: cluster?.metadata.uid ?? "",
     odgmImage: flags.odgmImage ?? told("odgm-image") ?? beside(OAAS, "odgm") ?? DEFAULT_ODGM_IMAGE,
@@ -40,6 +43,7 @@ export async function readSettings(
     ostImage: flags.ostImage ?? told("ost-image") ?? beside(RAWSTOR, "ost") ?? DEFAULT_OST_IMAGE,
     imagePullSecrets: told("image-pull-secrets")?.split(",") ?? [],
     storageClass: told("storage-class"),
+    collector: collectorOf(variables, args.includes("--trace-all-classes")),
     allowedPathPrefixes: (told("allowed-path-prefixes") ?? DEFAULT_PREFIX).split(","),
   };
 }

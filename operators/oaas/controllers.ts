@@ -62,7 +62,7 @@ const OPERATOR_VERSION = "0.1.0";
 /** What the controllers need of the options, with images found. */
 export interface ControllerSettings extends Pick<
   OperatorOptions,
-  "namespace" | "runnerImage" | "imagePullSecrets" | "storageClass"
+  "namespace" | "runnerImage" | "imagePullSecrets" | "storageClass" | "collector"
 > {
   readonly odgmImage: string;
   readonly version: string;
@@ -240,6 +240,7 @@ export function controllersOf(
   },
 ): readonly AnyController[] {
   const { namespace: systemNamespace, imagePullSecrets, runnerImage, storageClass } = settings;
+  const { collector } = settings;
   const backups = { image: settings.odgmImage, clusterUid: settings.clusterUid, imagePullSecrets };
   return [
     environmentController({ operatorVersion: settings.version }),
@@ -252,7 +253,7 @@ export function controllersOf(
       settings.bundles,
     ),
     odgmCollectionController(
-      { image: settings.odgmImage, systemNamespace, imagePullSecrets, storageClass },
+      { image: settings.odgmImage, systemNamespace, imagePullSecrets, storageClass, collector },
       port,
     ),
     odgmBackupController(backups, runs(FIELD_MANAGERS.odgmBackup)),

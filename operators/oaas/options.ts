@@ -2,8 +2,8 @@
 import { Command, InvalidArgumentError } from "commander";
 
 import { formatHostPort } from "#api/workload/gateway.ts";
-import type { TracingEnv } from "#api/workload/tracing.ts";
-import { parseTracingEnv } from "#api/workload/tracing.ts";
+import type { Collector, TracingEnv } from "#api/workload/tracing.ts";
+import { collectorOf, parseTracingEnv } from "#api/workload/tracing.ts";
 import type {
   CommonOptions,
   Environment,
@@ -36,6 +36,8 @@ export interface OperatorOptions extends CommonOptions {
   readonly storageClass: string | undefined;
   /** Prometheus of environments that name none; undefined: nothing is measured there. */
   readonly prometheusUrl: string | undefined;
+  /** From the OTEL_* variables: where the pods of classes export their spans. */
+  readonly collector?: Collector | undefined;
   /** host:port of oprc.RoutingService. */
   readonly routingListen: string;
   readonly leafLifetimeMs: number;
@@ -51,6 +53,7 @@ interface Flags extends OperatorFlags {
   readonly imagePullSecrets: readonly string[];
   readonly storageClass?: string;
   readonly prometheusUrl?: string;
+  readonly traceAllClasses?: boolean;
   readonly routingListen: ListenAddress;
   readonly certificateLifetimeHours: number;
   readonly authorityLifetimeHours: number;
@@ -97,6 +100,10 @@ function command(env: Environment): Command {
       "--prometheus-url <url>",
       "Prometheus of Environments without prometheusUrl; default: none",
       parseUrl,
+    )
+    .option(
+      "--trace-all-classes",
+      "default of telemetry.enabled; needs OTEL_EXPORTER_OTLP_ENDPOINT",
     )
     .option("--routing-listen <host:port>", "routes, mTLS", parseListen, parseListen(":8083"))
     .option(
@@ -159,6 +166,7 @@ export function parseOptions(
       storageClass: flags.storageClass,
       userIds: flags.userIds,
       prometheusUrl: flags.prometheusUrl,
+      collector: collectorOf(env, flags.traceAllClasses === true),
       cluster: clusterConfigOf(flags, env),
       health: flags.healthListen,
       routingListen: formatHostPort(flags.routingListen),

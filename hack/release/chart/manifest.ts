@@ -18,6 +18,7 @@ export interface ContainerPart {
   readonly name: string;
   readonly image: string;
   readonly args?: readonly string[];
+  readonly env?: readonly unknown[];
   readonly imagePullPolicy?: string;
   readonly resources?: object | undefined;
   readonly ports?: readonly unknown[];

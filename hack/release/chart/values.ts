@@ -18,6 +18,7 @@ import {
   TOLERATIONS,
   value,
 } from "./schema.ts";
+import { tracingValues } from "./tracing.ts";
 import { KUBELET_DIR } from "./workload.ts";
 
 /** Where the images are. */
@@ -72,6 +73,7 @@ export function valuesOf(source: ImageSource, config: readonly Manifest[]): Grou
         "docs/runbooks/",
       ),
     }),
+    tracing: tracingValues(),
     global: value("Of a chart that has this one as a part; not used.", { type: "object" }, {}),
   });
 }

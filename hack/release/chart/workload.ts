@@ -3,6 +3,7 @@ import { assert } from "#api/base/index.ts";
 
 import type { ContainerPart, Workload } from "./manifest.ts";
 import type { TemplateText } from "./template-text.ts";
+import { withTracing } from "./tracing.ts";
 
 const OWN_IMAGE = /^oaas-operator\.local\/([\w-]+):dev$/;
 
@@ -39,6 +40,7 @@ const FLAGS: Readonly<Record<string, readonly (readonly [flag: string, value: st
 
 /** Flags without an argument, each with the condition under which it is given. */
 const SWITCHES: Readonly<Record<string, readonly (readonly [flag: string, value: string])[]>> = {
+  "oaas-operator": [["trace-all-classes", "($.Values.tracing).allClasses"]],
   gateway: [["cors-credentials", "($.Values.gateway.cors).credentials"]],
 };
 
@@ -70,7 +72,7 @@ export function markWorkload(
   assert(first !== undefined, "a pod has a container");
   const { resources, args = [], ...program } = first;
   const marked = {
-    ...withImage(text, program),
+    ...withTracing(text, workload.metadata.name, withImage(text, program)),
     args: markArgs(text, workload.metadata.name, args, values),
     ...(values.hasResources ? text.always("resources", `${at}.resources`) : { resources }),
   };

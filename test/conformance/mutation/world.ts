@@ -41,6 +41,9 @@ import { runPods } from "./kubelet.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { snapshotOf } from "./snapshot.ts";
 
+/** No pod runs here, so nothing is sent to it. */
+const COLLECTOR = { endpoint: "http://127.0.0.1:4317", protocol: "grpc", isDefault: true } as const;
+
 const ROUND_MS = 1_100;
 const ROUNDS_MAX = 60;
 const PAUSE_MS = 30_000;
@@ -316,7 +319,7 @@ export class MutationWorld {
       .add(opackageController())
       .add(
         odgmCollectionController(
-          { image: "example.com/odgm:1", systemNamespace: "oaas-system" },
+          { image: "example.com/odgm:1", systemNamespace: "oaas-system", collector: COLLECTOR },
           this.#members,
         ),
       )

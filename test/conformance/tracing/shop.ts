@@ -1,11 +1,13 @@
 // Three classes, one per shard type, each with a real data pod and a real runner, behind a real
 // gateway. Every program gets its own OTEL_* variables.
-import { join } from "node:path";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 
 import { Partitioning } from "#api/gen/oprc-route_pb.ts";
 import type { Macro } from "#api/oaas/v1alpha1/index.ts";
 import { renderFunctionEnv } from "#api/workload/function.ts";
 import { RUNNER_ENV } from "#api/workload/runner.ts";
+import { bundleProgram } from "#hack/images/app-layer.ts";
 import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { checkSource } from "#workloads/runner/check.ts";
@@ -71,6 +73,22 @@ export interface ShopOptions {
   readonly samplingRatios: Readonly<Record<string, number>>;
 }
 
+/** The gateway as its image has it, where only native packages can be found beside the bundle. */
+async function bundledGateway(): Promise<string> {
+  const root = join(import.meta.dirname, "..", "..", "..");
+  const source = { name: "gateway", folder: "workloads/gateway" };
+  const { files, nativePackages } = await bundleProgram(root, source);
+  const folder = scratch();
+  for (const file of files) {
+    if (file.kind === "file") writeFileSync(join(folder, basename(file.path)), file.data);
+  }
+  mkdirSync(join(folder, "node_modules"));
+  for (const name of nativePackages) {
+    symlinkSync(join(root, "node_modules", name), join(folder, "node_modules", name));
+  }
+  return join(folder, "main.mjs");
+}
+
 /** The running programs. */
 export class Shop {
   readonly data = new Map<string, OdgmProcess>();
@@ -91,7 +109,7 @@ export class Shop {
     const table = join(folder, "routes.json");
     await writeRoutes(table, routes);
     const args = ["--listen", gateway, "--insecure", "--routes", table];
-    this.gateway = await startGatewayProgram(args, given.gateway);
+    this.gateway = await startGatewayProgram(args, given.gateway, await bundledGateway());
     for (const cls of Object.keys(SHARD_TYPES)) {
       const serves = async (): Promise<boolean> => (await this.call(cls, "first", "add")).ok;
       await waitUntil(serves, { what: `${cls} to serve`, deadlineMs: 60_000, intervalMs: 50 });

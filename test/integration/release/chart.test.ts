@@ -229,6 +229,26 @@ describe("settings of pods and clusters", () => {
     expect(pod("rawstor-mds").spec).not.toHaveProperty("priorityClassName");
   });
 
+  it("name a collector to the gateway and the operators, whose spans no policy stops", async () => {
+    const endpoint = "http://collector.monitoring:4317";
+    const tracing = { endpoint, protocol: "grpc", samplingRatio: 0, allClasses: true };
+    const { text, pod, args } = await render({ tracing });
+    const collector = [
+      { name: "OTEL_EXPORTER_OTLP_ENDPOINT", value: endpoint },
+      { name: "OTEL_EXPORTER_OTLP_PROTOCOL", value: "grpc" },
+    ];
+    expect(pod("gateway").spec).toHaveProperty("containers.0.env", [
+      ...collector,
+      { name: "OTEL_TRACES_SAMPLER", value: "parentbased_traceidratio" },
+      { name: "OTEL_TRACES_SAMPLER_ARG", value: "0" },
+    ]);
+    for (const name of ["oaas-operator", "rawstor-operator"]) {
+      expect(pod(name).spec).toHaveProperty("containers.0.env", expect.arrayContaining(collector));
+    }
+    expect(args("oaas-operator")).toContain("--trace-all-classes");
+    expect(text).not.toMatch(/^\s*- Egress$/m);
+  });
+
   it("move every path of the driver to the kubelet's folder", async () => {
     const { pod } = await render({ csi: { enabled: true, kubeletDir: "/var/lib/k0s/kubelet/" } });
     for (const name of ["csi-node", "csi-keeper"]) {

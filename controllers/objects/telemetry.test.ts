@@ -1,0 +1,76 @@
+// What `telemetry` does to the children and the status of the three kinds that have it.
+
+import { describe, expect, it } from "@jest/globals";
+import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+
+import type { Telemetry } from "#api/oaas/v1alpha1/index.ts";
+import { ODGM_ENV } from "#api/workload/odgm.ts";
+import type { Collector } from "#api/workload/tracing.ts";
+import { parseTracingEnv, samplingRatioOf } from "#api/workload/tracing.ts";
+import { plan as planCollection } from "#controllers/odgm-collection/plan/plan.ts";
+import { render as renderCollection } from "#controllers/odgm-collection/render.ts";
+
+import { withTelemetry } from "./telemetry.ts";
+
+const COLLECTOR: Collector = { endpoint: "http://127.0.0.1:9", protocol: "grpc", isDefault: false };
+
+function dataPods(telemetry: Telemetry | undefined, collector: Collector | undefined) {
+  const observed = {
+    collection: {
+      apiVersion: "oaas.io/v1alpha1",
+      kind: "OdgmCollection",
+      metadata: { namespace: "shop", name: "cart", uid: "uid" },
+      spec: { collection: "shop.Cart", ...(telemetry && { telemetry }) },
+    },
+    pods: [],
+    claims: [],
+    identity: { identity: "uid", collection: "shop.Cart", members: new Map() },
+    trust: { clusterUid: "cluster", bundle: "b", issuer: "i" },
+    certificate: { renewAtMs: 1, bundle: "b", issuer: "i" },
+    members: new Map(),
+    targets: new Map(),
+  } as const;
+  const defaults = { image: "odgm", systemNamespace: "oaas-system", collector };
+  const children = renderCollection(observed, planCollection(observed, new Date(0)), defaults);
+  if ("refused" in children || "held" in children) throw new Error(JSON.stringify(children));
+  return children.map(({ object }) => object);
+}
+
+describe("data pods", () => {
+  it("stay as they are without telemetry, whether or not the operator has a collector", () => {
+    expect(dataPods(undefined, COLLECTOR)).toEqual(dataPods(undefined, undefined));
+  });
+
+  it("get the collector and the log level, and no policy restricts their egress", () => {
+    const objects = dataPods({ enabled: true, logLevel: "Debug" }, COLLECTOR);
+    const set = objects.find(({ kind }) => kind === "StatefulSet") as StatefulSet | undefined;
+    const variables = set?.spec?.template.spec?.containers[0]?.env ?? [];
+    const env = Object.fromEntries(variables.map(({ name, value }) => [name, value]));
+    expect(env[ODGM_ENV.log]).toBe("debug");
+    expect(parseTracingEnv(env, "odgm").config).toMatchObject({
+      url: COLLECTOR.endpoint,
+      resource: { "service.name": "shop.Cart-data" },
+    });
+    expect(objects.filter(({ kind }) => kind === "NetworkPolicy")).toMatchObject([
+      { spec: { policyTypes: ["Ingress"] } },
+    ]);
+  });
+});
+
+it.each<[Telemetry | undefined, Collector | undefined, readonly string[]]>([
+  [undefined, COLLECTOR, []],
+  [{ samplingRatio: "1" }, COLLECTOR, ["False Disabled"]],
+  [{ samplingRatio: "1" }, { ...COLLECTOR, isDefault: true }, ["True Available"]],
+  [{ enabled: true }, undefined, ["False NoCollector"]],
+])("the condition for %j with %j is %j", (telemetry, collector, wanted) => {
+  const { conditions } = withTelemetry({ conditions: [] }, telemetry, collector);
+  expect(conditions.map(({ status, reason }) => [status, reason].join(" "))).toEqual(wanted);
+});
+
+it.each<[Telemetry, number | undefined]>([
+  [{ samplingRatio: "0" }, 0],
+  [{ enabled: true }, undefined],
+  [{ enabled: false, samplingRatio: "1" }, undefined],
+])("gateways sample a class with %j at %j", (telemetry, ratio) => {
+  expect(samplingRatioOf(telemetry).samplingRatio).toBe(ratio);
+});

@@ -1,0 +1,32 @@
+// What the field `telemetry` comes to in status.
+import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions, REASONS } from "#api/meta/index.ts";
+import type { Telemetry } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveTelemetry } from "#api/oaas/v1alpha1/index.ts";
+import type { Collector } from "#api/workload/tracing.ts";
+import { OTEL_ENV } from "#api/workload/tracing.ts";
+
+/** The status with the condition TelemetryConfigured, if the spec has `telemetry`. */
+export function withTelemetry<Status extends { readonly conditions: readonly ConditionDraft[] }>(
+  status: Status,
+  telemetry: Telemetry | undefined,
+  collector: Collector | undefined,
+): Status {
+  if (telemetry === undefined) return status;
+  return { ...status, conditions: [...status.conditions, conditionOf(telemetry, collector)] };
+}
+
+function conditionOf(telemetry: Telemetry, collector: Collector | undefined): ConditionDraft {
+  const type = conditions.TELEMETRY_CONFIGURED;
+  if (!effectiveTelemetry(telemetry, collector?.isDefault === true).enabled) {
+    const message = "nothing is exported unless telemetry.enabled is true";
+    return { type, status: "False", reason: REASONS.Disabled, message };
+  }
+  if (collector === undefined) {
+    const fix = `set the chart's tracing.endpoint, or the operator's ${OTEL_ENV.endpoint}`;
+    const message = `nothing is exported, because the operator knows no collector: ${fix}`;
+    return { type, status: "False", reason: REASONS.NoCollector, message };
+  }
+  const message = "the pods are given the operator's collector";
+  return { type, status: "True", reason: REASONS.Available, message };
+}
