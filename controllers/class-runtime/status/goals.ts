@@ -181,7 +181,7 @@ function share(value: number): string {
 
 function recommendationsOf(
   { functions, figures }: ClassGoals,
-  { proposals, nowMs }: RaisePlan,
+  { proposals }: RaisePlan,
   before: NfrStatus | undefined,
 ): readonly NfrDecision[] {
   const replicas = functions.flatMap(({ name, decision, goals }) => {
@@ -192,8 +192,8 @@ function recommendationsOf(
   return [...replicas, ...proposals].map(({ name, dimension, wanted: target, basis }) => {
     const recorded = entryOf(before?.recommended, { name, dimension });
     const since = recorded?.target === target ? recorded.time : undefined;
-    const time = since ?? formatTime(figures?.atMs ?? nowMs);
-    return { name, dimension, target, basis: basis.slice(0, 512), time };
+    const time = figures && (since ?? formatTime(figures.atMs));
+    return present({ name, dimension, target, basis: basis.slice(0, 512), time });
   });
 }
 

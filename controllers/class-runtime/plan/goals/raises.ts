@@ -58,6 +58,7 @@ export interface RaisePlan extends StepChoice {
 
 /** An older step that status lacks was reported before the status was lost. */
 const RECENT_MS = 60_000;
+const NO_USAGE = "Prometheus has no usage of its ready pods";
 const NO_ROOM: ReadonlySet<string> = new Set([REASONS.Unschedulable, REASONS.QuotaExceeded]);
 
 /** Proposes a value for each dimension, and makes at most one step in an enforced one. */
@@ -114,6 +115,7 @@ function proposeRequests(
   const measured = input.goals.functions.find((one) => one.name === name);
   const unraised = input.unraised.find((one) => one.spec.name === name);
   if (fn.scale === undefined || measured === undefined || unraised === undefined) return [];
+  const { mode, dimensions } = effectiveEnforcement(observed.runtime.spec.enforcement);
   const { up, down } = pacesOf(observed.runtime.spec.enforcement);
   const { cpuMillicores: cpu, memoryBytes: memory } = measured.usage;
   return POD_RESOURCES.flatMap((resource) => {
@@ -133,7 +135,11 @@ function proposeRequests(
       last,
       noRoom: last === undefined ? undefined : lackOfRoom(observed, name),
     });
-    if (proposal === undefined) return [];
+    const dimension = REQUEST_DIMENSIONS[resource];
+    if (proposal === undefined) {
+      const unknown = { name, dimension, current: request, wanted: request, basis: NO_USAGE };
+      return mode === "Enforce" && dimensions.includes(dimension) ? [unknown] : [];
+    }
     // Pods that are rolled back or frozen keep their template, which a step would not change.
     const isPinned =
       (fn.rollback ?? fn.blockedRollback) !== undefined || fn.spec.state === "Frozen";
