@@ -2,7 +2,11 @@
 
 import { conditions as types } from "#api/meta/index.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { ASSUMED_AVAILABILITY, effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import {
+  ASSUMED_AVAILABILITY,
+  effectiveEnforcement,
+  effectiveOdgmCollection,
+} from "#api/oaas/v1alpha1/index.ts";
 import { counted } from "#controllers/objects/index.ts";
 
 import type { ObservedRuntime } from "../observed.ts";
@@ -47,7 +51,10 @@ export function proposeData(
           bounds: [...bounds, apart],
         });
   const { figures } = goals;
-  if (figures === undefined || partitioning !== "Hashed") return replicas ? [replicas] : [];
+  const idle = unmeasuredPartitions(observed, shape.partitions, partitioning === "Hashed");
+  if (figures === undefined || partitioning !== "Hashed") {
+    return [replicas, idle].filter((one) => one !== undefined);
+  }
   const usages = dataPods(collection, nodes).flatMap(
     (pod) => figures.pods.get(pod)?.cpuMillicores ?? [],
   );
@@ -64,7 +71,21 @@ export function proposeData(
     // With more pods than nodes, two replicas of a partition could share a node.
     bounds: shape.replicas > 1 ? [...bounds, apart] : bounds,
   });
-  return [replicas, partitions].filter((one) => one !== undefined);
+  return [replicas, partitions ?? idle].filter((one) => one !== undefined);
+}
+
+/** Why the partitions have no figures; undefined if the dimension is not enforced. */
+function unmeasuredPartitions(
+  { runtime }: ObservedRuntime,
+  current: number,
+  isHashed: boolean,
+): Proposal | undefined {
+  const { mode, dimensions } = effectiveEnforcement(runtime.spec.enforcement);
+  if (mode !== "Enforce" || !dimensions.includes("Partitions")) return undefined;
+  const basis = isHashed
+    ? "Prometheus has no calls of its partitions"
+    : "with partitioning Explicit, callers choose the partitions";
+  return { name: DATA_NAME, dimension: "Partitions", current, wanted: current, basis };
 }
 
 function missedGoal({ functions, data }: ClassGoals): string | undefined {

@@ -118,7 +118,7 @@ function proposeRequests(
   const { mode, dimensions } = effectiveEnforcement(observed.runtime.spec.enforcement);
   const { up, down } = pacesOf(observed.runtime.spec.enforcement);
   const { cpuMillicores: cpu, memoryBytes: memory } = measured.usage;
-  return POD_RESOURCES.flatMap((resource) => {
+  return POD_RESOURCES.flatMap((resource): readonly Proposal[] => {
     const total = resource === "cpu" ? cpu : memory;
     const { request, limit } = requestOf(fn, resource);
     const last = entryOf(input.before, { name, dimension: REQUEST_DIMENSIONS[resource] });
@@ -143,7 +143,7 @@ function proposeRequests(
     // Pods that are rolled back or frozen keep their template, which a step would not change.
     const isPinned =
       (fn.rollback ?? fn.blockedRollback) !== undefined || fn.spec.state === "Frozen";
-    return isPinned ? { ...proposal, step: undefined } : proposal;
+    return [isPinned ? { ...proposal, step: undefined } : proposal];
   });
 }
 
