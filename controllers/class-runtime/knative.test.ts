@@ -144,6 +144,9 @@ describe("as a Deployment", () => {
     ["the template is Edge, not Knative", {}, { templateHint: "Edge" }],
     ["do not allow tolerations", { tolerations: [{ key: "a" }] }, {}],
     ["do not allow the persistentVolumeClaim of volume v", { volumes: [claim] }, {}],
+    ["a liveness probe on another port", { probes: { liveness: { httpGet: { port: 81 } } } }, {}],
+    ["a liveness probe on another port", { probes: { liveness: { tcpSocket: { port: 81 } } } }, {}],
+    ["do not allow the port 9090", { probes: { readiness: { grpc: { port: 9090 } } } }, {}],
     ["do not allow the nodeSelector of the environment", {}, { environment: "edge" }],
   ])("status says why: %s", async (reason, knative, more) => {
     const kind = { apiVersion: "oaas.io/v1alpha1", kind: "Environment" };

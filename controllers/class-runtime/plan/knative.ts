@@ -10,6 +10,7 @@ import type {
   FunctionWorkloadKind,
   KnativeProvision,
 } from "#api/oaas/v1alpha1/index.ts";
+import type { Probe } from "#api/oaas/v1alpha1/pod-parts.ts";
 import { FUNCTION_PORTS } from "#api/workload/function.ts";
 import { present } from "#controllers/objects/index.ts";
 
@@ -160,11 +161,18 @@ function obstacleOf(
 
 function refusedParts(parts: KnativeProvision): readonly string[] {
   const { tolerations = [], volumes = [], env = [], concurrency = 0 } = parts;
+  const { liveness, readiness, startup } = parts.probes ?? {};
   const port = functionPort(parts);
   return [
     tolerations.length > 0 && "tolerations",
     concurrency > CONCURRENCY_MAX && `a concurrency above ${CONCURRENCY_MAX}`,
-    RESERVED_PORTS.includes(port) && `the port ${port}`,
+    // The function listens on the ports of its probes, too, in one pod with Knative's sidecar.
+    ...[port, ...[liveness, readiness, startup].flatMap((probe) => portOf(probe) ?? [])].map(
+      (one) => RESERVED_PORTS.includes(one) && `the port ${one}`,
+    ),
+    // Knative would accept it, but probe the function's port instead and so kill healthy pods.
+    ((liveness?.httpGet ?? liveness?.tcpSocket)?.port ?? port) !== port &&
+      "a liveness probe on another port",
     ...volumes.flatMap(({ name, mountPath, persistentVolumeClaim }) => [
       persistentVolumeClaim !== undefined && `the persistentVolumeClaim of volume ${name}`,
       RESERVED_PATH.test(mountPath) && `the mountPath of volume ${name}`,
@@ -177,4 +185,8 @@ function refusedParts(parts: KnativeProvision): readonly string[] {
         `the variable ${name}`,
     ]),
   ].filter((text) => text !== false);
+}
+
+function portOf(probe: Probe | undefined): number | undefined {
+  return (probe?.grpc ?? probe?.httpGet ?? probe?.tcpSocket)?.port;
 }

@@ -46,7 +46,8 @@ class Cluster {
 
   envOf(id: number, more: Env = {}): Env {
     const own = { ODGM_NODE_ID: String(id), ODGM_DATA_DIR: this.folderOf(id) };
-    return { ...this.#env, ...own, ODGM_LISTEN: "127.0.0.1:0", ...more };
+    const ports = { ODGM_LISTEN: "127.0.0.1:0", ODGM_HEALTH_LISTEN: "127.0.0.1:0" };
+    return { ...this.#env, ...own, ...ports, ...more };
   }
 
   async start(ids: readonly number[], more: Env = {}): Promise<void> {
@@ -80,6 +81,12 @@ class Cluster {
 
   async serve(...ids: readonly number[]): Promise<void> {
     for (const id of ids) await this.logs(id, /generation in force/);
+  }
+
+  /** The status and text of /readyz. */
+  async readiness(id: number): Promise<string> {
+    const answer = await fetch(`http://${this.node(id).at("health")}/readyz`);
+    return `${answer.status} ${await answer.text()}`;
   }
 
   /** Waits until the node has the object, for a replica that catches up. */
@@ -152,10 +159,12 @@ describe("fixed members", () => {
         code: "STORE_REFUSED",
         message: expect.stringMatching(/node 1 has .*3 partitions.* node 2 has .*4 partitions/),
       });
+      expect(await cluster.readiness(1)).toMatch(/^503 the configuration differs/);
 
       await cluster.kill(2);
       await cluster.start([2]);
       await cluster.serve(1, 2);
+      expect(await cluster.readiness(1)).toMatch(/^200 /);
       expect(cluster.node(2).log()).toMatch(/WARN .*two Raft replicas survive no loss/);
       for (const partition of [0, 1, 2]) {
         await cluster.client(1, "objects", partition).set("a", { k: `v${partition}` });

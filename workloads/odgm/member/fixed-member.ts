@@ -27,6 +27,7 @@ const SERVING_ROUND_MS = 1_000;
 const GREET_MS = 2_000;
 
 const RECORD_KEY = systemKey("fixed-member");
+const NOT_GREETED = "this member has not greeted the others yet";
 
 /** The reason with which calls are refused, and the level of the log line. */
 const REFUSALS = {
@@ -74,6 +75,8 @@ export class FixedMember {
   #stored: FixedMemberRecord | undefined;
   /** Set when the first generation is served; never reset. */
   #isServing = false;
+  /** See {@link FixedMember.problem}. Set by `#refuse`, reset by `#decide`. */
+  #problem: string | undefined = NOT_GREETED;
   /** The log lines of the last round, which are not repeated. */
   #reported: readonly string[] = [];
   #running: Promise<void> = Promise.resolve();
@@ -97,7 +100,12 @@ export class FixedMember {
       ...node,
       client: createGrpcClient(FixedMembers, member.peers.targetOf(node.address)),
     }));
-    member.withhold(refuse("NO_GENERATION", "this member has not greeted the others yet"));
+    member.withhold(refuse("NO_GENERATION", NOT_GREETED));
+  }
+
+  /** Why the member refuses all calls; undefined while it serves. */
+  get problem(): string | undefined {
+    return this.#problem;
   }
 
   /** Adds the service that answers other members. */
@@ -198,6 +206,7 @@ export class FixedMember {
       const { collections, nodes } = this.#options;
       await this.#member.serveFixed(collections.map((one) => fixedSpecOf(one, nodes, step.roster)));
       this.#isServing = true;
+      this.#problem = undefined;
     }
     this.#report("warn", "a member needs attention", step.warnings);
     return true;
@@ -221,6 +230,7 @@ export class FixedMember {
   #refuse({ kind, message }: Exclude<RosterStep, { kind: "member" }>): void {
     const { reason, level } = REFUSALS[kind];
     this.#member.withhold(refuse(reason, message));
+    this.#problem = message;
     this.#report(level, "not serving", [message]);
   }
 

@@ -107,7 +107,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
     routers.length === 0
       ? undefined
       : new ZenohServing({ routers, member, services: context, log });
-  const health = await startHealth(options, metrics, functions.use);
+  const health = await startHealth(options, metrics, functions.use, fixed?.member);
   const ports = portsOf(servers, health);
   log.info("serving", { role: config.role.kind, ...ports });
   return {

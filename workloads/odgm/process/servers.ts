@@ -127,6 +127,7 @@ export function startHealth(
   options: ServerOptions,
   metrics: OdgmMetrics,
   functionUse: UseReporter,
+  fixed: FixedMember | undefined,
 ) {
   const { healthListen } = options.config;
   if (healthListen === undefined) return undefined;
@@ -134,6 +135,7 @@ export function startHealth(
     listen: healthListen,
     registry: metrics.registry,
     functionUse,
+    ready: () => fixed?.problem,
     log: options.log,
   });
 }
