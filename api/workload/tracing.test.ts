@@ -62,6 +62,14 @@ describe("parseTracingEnv", () => {
 });
 
 describe("renderTracingEnv", () => {
+  it.each([
+    ["https://user:p@ss@127.0.0.1:4317/a@b", "https://127.0.0.1:4317/a@b"],
+    ["http://127.0.0.1:4318/a@b", "http://127.0.0.1:4318/a@b"],
+  ])("gives pods no credentials of the operator's endpoint %s", (endpoint, want) => {
+    const collector = collectorOf({ [ENDPOINT]: endpoint }, true);
+    expect(renderTracingEnv(undefined, collector, POD)[ENDPOINT]).toBe(want);
+  });
+
   it("renders nothing without a collector, or unless telemetry is enabled", () => {
     expect(renderTracingEnv({ enabled: true }, undefined, POD)).toEqual({});
     expect(renderTracingEnv({ samplingRatio: "1" }, COLLECTOR, POD)).toEqual({});

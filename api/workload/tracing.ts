@@ -62,6 +62,7 @@ export interface TracingEnv {
 type Env = Readonly<Record<string, string | undefined>>;
 
 const ENDPOINT = /^https?:\/\/[^\s/]+(\/\S*)?$/;
+const CREDENTIALS = /(?<=^https?:\/\/)[^/]*@/;
 const GRPC_PORT = /^https?:\/\/[^/]+:4317(\/|$)/;
 const SAMPLERS = ["always_on", "always_off", "traceidratio"].flatMap((name) => [
   name,
@@ -188,12 +189,16 @@ export interface Collector {
   readonly isDefault: boolean;
 }
 
-/** The collector in an operator's environment; undefined if it names none. */
+/**
+ * The collector in an operator's environment; undefined if it names none. A user and password in
+ * its URL are left out, because everyone who may read a pod of a class would see them.
+ */
 export function collectorOf(env: Env, isDefault: boolean): Collector | undefined {
   const reader = new Reader(env);
   const endpoint = reader.text(OTEL_ENV.endpoint);
   if (endpoint === undefined || !ENDPOINT.test(endpoint)) return undefined;
-  return { endpoint, protocol: protocolOf(reader, endpoint), isDefault };
+  const protocol = protocolOf(reader, endpoint);
+  return { endpoint: endpoint.replace(CREDENTIALS, ""), protocol, isDefault };
 }
 
 /** The field of a class's route by which gateways sample its calls, if the class sets a ratio. */

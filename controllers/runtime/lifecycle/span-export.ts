@@ -11,6 +11,8 @@ import type { TracingConfig, TracingEnv } from "#api/workload/tracing.ts";
 
 /** Longest wait for the last export. */
 const FLUSH_MS = 2_000;
+/** A user's correlation id may have 256 KiB, and collectors refuse a batch that is too large. */
+const TEXT_LENGTH_MAX = 1_024;
 
 /**
  * Registers the SDK for this process; call it once, before the operator runs. Returns a function
@@ -42,6 +44,7 @@ export async function exportSpans(
   const provider = new sdk.TracerProvider({
     resource: resources.defaultResource().merge(own),
     sampler: new sdk.ParentBasedSampler({ root }),
+    spanLimits: { attributeValueLengthLimit: TEXT_LENGTH_MAX },
     spanProcessors: [new sdk.BatchSpanProcessor({ exporter, ...config.batching })],
   });
   const dropped = (cause: unknown): void => log.warn("spans were dropped", { cause });

@@ -74,3 +74,23 @@ it("keeps one batch and one queue of short spans while the collector does not an
   expect(received.length).toBe(512 + 2048);
   expect([received[0]?.name.length, received[0]?.attributes["long"]?.length]).toEqual([256, 256]);
 }, 60_000);
+
+it.each([
+  { sampler: "always_off", ratio: 1, flags: undefined, want: "00" },
+  { sampler: "parentbased_always_off", ratio: 1, flags: undefined, want: "01" },
+  { sampler: "parentbased_always_on", ratio: 0, flags: "01", want: "01" },
+  { sampler: "traceidratio", ratio: 0, flags: "01", want: "00" },
+  { sampler: "traceidratio", ratio: undefined, flags: "00", want: "01" },
+])("samples by the process, the class and the caller: %j", async (given) => {
+  const { sampler, ratio, flags, want } = given;
+  const server = createServer((_request, response) => response.end());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const env = { OTEL_EXPORTER_OTLP_ENDPOINT: endpoint, OTEL_TRACES_SAMPLER: sampler };
+  const [flush] = await startTracing(env, "test", silentLogger);
+  const parent = flags && `00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-${flags}`;
+  const { traceparent } = startSpan({ name: "call", kind: "Server", parent, ratio });
+  await flush?.run();
+  server.close().closeAllConnections();
+  expect(traceparent.slice(-2)).toBe(want);
+});

@@ -31,7 +31,8 @@ it("exports reconciles with their correlation id and requests, and no other requ
   const world = widgetWorld();
   const { stop } = world.start();
   const { metadata, ...rest } = widget("w", { text: "a" });
-  const annotations = { "oaas.io/correlation-id": "order-17" };
+  const id = "order-17".padEnd(10_000, "x");
+  const annotations = { "oaas.io/correlation-id": id };
   world.server.userApply(WIDGET, { ...rest, metadata: { ...metadata, annotations } });
   await world.clock.advance(2_000);
   expect(world.server.read(WIDGET, inShop("w"))?.status?.text).toBe("a");
@@ -43,7 +44,7 @@ it("exports reconciles with their correlation id and requests, and no other requ
 
   const roots = spans.filter(({ parentSpanId, name }) => parentSpanId === "" && name !== "work");
   const seen = roots.map(({ name, attributes }) => `${name} ${attributes["oaas.correlation_id"]}`);
-  expect([...new Set(seen)]).toEqual(["reconcile widget order-17"]);
+  expect([...new Set(seen)]).toEqual([`reconcile widget ${id.slice(0, 1_024)}`]);
   expect(spans.some(({ parentSpanId }) => parentSpanId === roots[0]?.spanId)).toBe(true);
   const { traceId, spanId } = spans.find(({ name }) => name === "work") ?? {};
   expect(JSON.parse(lines.at(-1) ?? "")).toMatchObject({ trace_id: traceId, span_id: spanId });

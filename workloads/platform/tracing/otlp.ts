@@ -92,15 +92,17 @@ function begin(sdk: SdkTracer, start: SpanStart): OpenSpan {
 }
 
 function contextOf({ parent, ratio, kind }: SpanStart): Context {
+  const context = ratio === undefined ? ROOT_CONTEXT : ROOT_CONTEXT.setValue(RATIO, ratio);
   const span = parseTraceParent(parent);
-  if (span === undefined) return ROOT_CONTEXT.setValue(RATIO, ratio);
-  return trace.setSpanContext(ROOT_CONTEXT, { ...span, isRemote: kind === "Server" });
+  if (span === undefined) return context;
+  return trace.setSpanContext(context, { ...span, isRemote: kind === "Server" });
 }
 
+/** The ratio of a class replaces that of the process, but cannot undo the sampler always_off. */
 function samplerOf({ ratio, isParentBased }: TracingConfig): Sampler {
-  const root = new TraceIdRatioBasedSampler(ratio);
-  const usual: Sampler = isParentBased ? new ParentBasedSampler({ root }) : root;
-  return {
+  const usual: Sampler = new TraceIdRatioBasedSampler(ratio);
+  if (ratio === 0 && !isParentBased) return usual;
+  const root: Sampler = {
     shouldSample: (context, ...rest) => {
       const own = context.getValue(RATIO);
       const sampler: Sampler = typeof own === "number" ? new TraceIdRatioBasedSampler(own) : usual;
@@ -108,6 +110,7 @@ function samplerOf({ ratio, isParentBased }: TracingConfig): Sampler {
     },
     toString: () => usual.toString(),
   };
+  return isParentBased ? new ParentBasedSampler({ root }) : root;
 }
 
 /** Logs when exports begin to fail and when they succeed again, instead of once per batch. */

@@ -10,8 +10,9 @@ export interface TraceParent {
 /** The span id in a traceparent that a member has made up. It names no span and no decision. */
 export const NO_SPAN_ID = "00000000000000aa";
 
+/** Only versions after 00 may have further fields. */
 const HEADER =
-  /^(?!ff)[\da-f]{2}-(?!0{32})([\da-f]{32})-(?!0{16})([\da-f]{16})-([\da-f]{2})(?:-|$)/;
+  /^(?!ff|00.{54})[\da-f]{2}-(?!0{32})([\da-f]{32})-(?!0{16})([\da-f]{16})-([\da-f]{2})(?:-|$)/;
 
 /** The span that the header names; undefined if it is absent, malformed or made up. */
 export function parseTraceParent(header: string | undefined): TraceParent | undefined {

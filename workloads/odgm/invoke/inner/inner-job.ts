@@ -3,6 +3,7 @@ import type { Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { ObjectInvocationRequest } from "#api/gen/oprc-invoke_pb.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { parseTraceParent, renderTraceParent } from "#workloads/core/grid/demand/traceparent.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../../base/call.ts";
@@ -36,10 +37,11 @@ export interface InnerJob extends Job {
 export function callerHeaders(host: InnerHost, job: Job): DataCall["headers"] {
   const spec = host.specOf(job.spec.collection) ?? job.spec;
   const credential = host.routes.credentialOf?.(spec.collection);
-  const { traceparent } = job.call.headers;
+  // A function's library would drop tracestate, with the depth and locks, beside a malformed one.
+  const span = parseTraceParent(job.call.headers["traceparent"]);
   const headers = {
     ...(credential === undefined ? {} : { [CALLER_HEADER]: credential }),
-    ...(traceparent === undefined ? {} : { traceparent }),
+    ...(span === undefined ? {} : { traceparent: renderTraceParent(span) }),
   };
   return withPrincipal(headers, principalIn(spec, job.call.headers));
 }

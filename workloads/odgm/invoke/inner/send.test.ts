@@ -12,6 +12,7 @@ import { refuse } from "../../base/errors.ts";
 import { nodeTime } from "../../base/timers.ts";
 import { Invoker } from "../../events/invoker.ts";
 import type { InnerHost, InnerJob } from "./inner-job.ts";
+import { callerHeaders } from "./inner-job.ts";
 import { send } from "./send.ts";
 
 const job: InnerJob = {
@@ -48,6 +49,17 @@ it.each([
   const host = hostOf(({ headers }) => void said.push(headers[RETRIED_BY_HEADER]));
   send(host, { ...job, request: { ...job.request, options } }, () => undefined);
   expect(said).toEqual([want]);
+});
+
+const TRACE_PARENT = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+
+it.each([
+  [TRACE_PARENT, TRACE_PARENT],
+  ["00-0af7-b7ad-01", undefined],
+])("a send or a step passes the traceparent %s on as %s", (traceparent, want) => {
+  const call = { ...job.call, headers: { traceparent } };
+  const host = hostOf(() => undefined);
+  expect(callerHeaders(host, { ...job, call })["traceparent"]).toBe(want);
 });
 
 function hostOf(call: InnerHost["call"]): InnerHost {
