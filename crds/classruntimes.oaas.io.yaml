@@ -572,8 +572,8 @@ spec:
                         pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                         maxLength: 128
                       outputClass:
-                        description: "Class of the object that it creates. Not served yet: setting it stalls the object with
-                          reason Unsupported."
+                        description: Class in which its answer, a JSON object, becomes a new object. The caller gets the
+                          name of that object. The function must be bound to a class with data pods.
                         type: string
                         pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                         maxLength: 192
@@ -2347,9 +2347,10 @@ spec:
                         maximum: 3600000
                       type:
                         description: "Type of the function. Task: a workload of the user. Builtin: part of the data grid;
-                          its name, after the last dot if any, is new, get, update or delete. Macro:
-                          a flow of other functions. Logical: a contract that a subclass must bind.
-                          Default Task. Builtin and Macro need a class with data pods."
+                          its name, after the last dot if any, is new, get, update or delete, or in
+                          a Collection add, remove or list. Macro: a flow of other functions.
+                          Logical: a contract that a subclass must bind. Default Task. Builtin and
+                          Macro need a class with data pods."
                         type: string
                         enum:
                           - Task
@@ -2669,8 +2670,8 @@ spec:
                             pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                             maxLength: 128
                           outputClass:
-                            description: "Class of the object that it creates. Default: the function's. Not served yet: setting
-                              it stalls the object with reason Unsupported."
+                            description: "Class in which its answer, a JSON object, becomes a new object. The caller gets the
+                              name of that object. Default: the function's."
                             type: string
                             pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                             maxLength: 192
@@ -2767,27 +2768,29 @@ spec:
                         shards. Default true.
                       type: boolean
                     references:
-                      description: "References to objects of other classes. Not served yet: setting it stalls the object
-                        with reason Unsupported."
+                      description: Entries that name another object, as the JSON string "package.Class/partition/id", or
+                        hold null. Writes of another class are refused; the object need not exist.
+                        In a Collection, the reference "members" gives the class and access of the
+                        members.
                       type: array
                       items:
                         description: A reference to an object of another class.
                         type: object
                         properties:
                           access:
-                            description: "Functions that may follow it. Default Public: all callers."
+                            description: "Functions that may read and write it. Default Public: all callers."
                             type: string
                             enum:
                               - Public
                               - Internal
                               - Private
                           class:
-                            description: Class of the referenced object.
+                            description: Class of the referenced object. Its subclasses are allowed, too.
                             type: string
                             pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                             maxLength: 192
                           name:
-                            description: Name, unique in the class.
+                            description: Name of the entry, unique among the references and keys of the class.
                             type: string
                             pattern: ^[A-Za-z0-9._:-]+$
                             maxLength: 160
@@ -2798,6 +2801,53 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                    relatedClasses:
+                      description: The classes of its references and outputs, and their subclasses. An outputClass other
+                        than the class itself must be listed. The operator fills this list for the
+                        classes of a package.
+                      type: array
+                      items:
+                        description: Another class, as the data pods of this one know it.
+                        type: object
+                        properties:
+                          ancestors:
+                            description: Classes that it inherits from. References to them may name its objects.
+                            type: array
+                            items:
+                              description: '"Class", or "package.Class" for one of another package.'
+                              type: string
+                              pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
+                              maxLength: 192
+                            maxItems: 64
+                            x-kubernetes-list-type: atomic
+                          name:
+                            description: The other class.
+                            type: string
+                            pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
+                            maxLength: 192
+                          partitioning:
+                            description: Its partitioning. References to a Hashed class are stored with partition 0. Default
+                              Hashed.
+                            type: string
+                            enum:
+                              - Hashed
+                              - Explicit
+                          textKeys:
+                            description: Its keys of type String, which an answer fills with plain text instead of JSON.
+                            type: array
+                            items:
+                              description: Name of an entry of an object; case-sensitive.
+                              type: string
+                              pattern: ^[A-Za-z0-9._:-]+$
+                              maxLength: 160
+                            maxItems: 128
+                            x-kubernetes-list-type: atomic
+                        required:
+                          - name
+                      maxItems: 256
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
                     stalenessBoundSeconds:
                       description: Maximum staleness of a read; with BoundedStaleness only.
                       type: integer
@@ -2805,8 +2855,10 @@ spec:
                       minimum: 1
                       maximum: 86400
                     stateType:
-                      description: 'Normal: objects with state. Collection: objects that list others. Singleton: one
-                        object, with id "singleton". Default Normal. Collection is not served yet.'
+                      description: 'Normal: objects with state. Collection: each object is also a set of other objects,
+                        which are its entries "members/package.Class/partition/id". Singleton: one
+                        object, with id "singleton". Default Normal. Collection needs a class with
+                        data pods.'
                       type: string
                       enum:
                         - Normal

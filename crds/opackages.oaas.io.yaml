@@ -589,8 +589,8 @@ spec:
                               pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                               maxLength: 128
                             outputClass:
-                              description: "Class of the object that it creates. Default: the function's. Not served yet: setting
-                                it stalls the object with reason Unsupported."
+                              description: "Class in which its answer, a JSON object, becomes a new object. The caller gets the
+                                name of that object. Default: the function's."
                               type: string
                               pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                               maxLength: 192
@@ -697,27 +697,29 @@ spec:
                           Raft shards. Default true.
                         type: boolean
                       references:
-                        description: "References to objects of other classes. Not served yet: setting it stalls the object
-                          with reason Unsupported."
+                        description: Entries that name another object, as the JSON string "package.Class/partition/id", or
+                          hold null. Writes of another class are refused; the object need not exist.
+                          In a Collection, the reference "members" gives the class and access of the
+                          members.
                         type: array
                         items:
                           description: A reference to an object of another class.
                           type: object
                           properties:
                             access:
-                              description: "Functions that may follow it. Default Public: all callers."
+                              description: "Functions that may read and write it. Default Public: all callers."
                               type: string
                               enum:
                                 - Public
                                 - Internal
                                 - Private
                             class:
-                              description: Class of the referenced object.
+                              description: Class of the referenced object. Its subclasses are allowed, too.
                               type: string
                               pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                               maxLength: 192
                             name:
-                              description: Name, unique in the class.
+                              description: Name of the entry, unique among the references and keys of the class.
                               type: string
                               pattern: ^[A-Za-z0-9._:-]+$
                               maxLength: 160
@@ -741,9 +743,10 @@ spec:
                           - Enabled
                           - Disabled
                       stateType:
-                        description: 'Normal: objects with state. Collection: objects that list others. Singleton: one
-                          object, with id "singleton". Default Normal. Collection is not served
-                          yet.'
+                        description: 'Normal: objects with state. Collection: each object is also a set of other objects,
+                          which are its entries "members/package.Class/partition/id". Singleton: one
+                          object, with id "singleton". Default Normal. Collection needs a class with
+                          data pods.'
                         type: string
                         enum:
                           - Normal
@@ -1626,8 +1629,8 @@ spec:
                         pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                         maxLength: 128
                       outputClass:
-                        description: "Class of the object that it creates. Not served yet: setting it stalls the object with
-                          reason Unsupported."
+                        description: Class in which its answer, a JSON object, becomes a new object. The caller gets the
+                          name of that object. The function must be bound to a class with data pods.
                         type: string
                         pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                         maxLength: 192
@@ -3401,9 +3404,10 @@ spec:
                         maximum: 3600000
                       type:
                         description: "Type of the function. Task: a workload of the user. Builtin: part of the data grid;
-                          its name, after the last dot if any, is new, get, update or delete. Macro:
-                          a flow of other functions. Logical: a contract that a subclass must bind.
-                          Default Task. Builtin and Macro need a class with data pods."
+                          its name, after the last dot if any, is new, get, update or delete, or in
+                          a Collection add, remove or list. Macro: a flow of other functions.
+                          Logical: a contract that a subclass must bind. Default Task. Builtin and
+                          Macro need a class with data pods."
                         type: string
                         enum:
                           - Task

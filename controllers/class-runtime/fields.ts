@@ -9,13 +9,14 @@ import {
   RAFT_PERSISTENT,
   servedClassFields,
   servedFunctionFields,
-  stateTypeProblems,
   timerProblems,
   unsupported,
   unsupportedFunctionValues,
   bindingProblems,
   keyProblems,
 } from "#controllers/objects/index.ts";
+
+import { classModelProblems } from "./plan/class-model.ts";
 
 /** Served fields, relative to spec; an entry serves everything below it. */
 export const CLASS_RUNTIME_SERVED: readonly string[] = [
@@ -46,6 +47,7 @@ export const CLASS_RUNTIME_SERVED: readonly string[] = [
   "requirements.throughputRps",
   "resolvedClass.ancestors",
   "resolvedClass.callers",
+  "resolvedClass.relatedClasses",
   ...servedClassFields("resolvedClass"),
   "standbyFunctions",
   "state",
@@ -57,11 +59,8 @@ export const CLASS_RUNTIME_SERVED: readonly string[] = [
 export const CLASS_RUNTIME_UNSERVED: readonly string[] = [
   "collection.assignments",
   "collection.group",
-  "functions[].outputClass",
   "requirements.locality",
-  "resolvedClass.functions[].outputClass",
   "resolvedClass.hasTables",
-  "resolvedClass.references",
   "telemetry",
 ];
 
@@ -88,7 +87,7 @@ export function unsupportedValues(spec: ClassRuntimeSpec): readonly Problem[] {
   if (spec.resolvedClass?.persistent === false && shardType === "Raft") {
     found.push(unsupported("spec.resolvedClass.persistent", RAFT_PERSISTENT));
   }
-  found.push(...stateTypeProblems(spec.resolvedClass?.stateType, "spec.resolvedClass"));
+  found.push(...classModelProblems(spec));
   (spec.functions ?? []).forEach((fn, index) => {
     const path = `spec.functions[${index}]`;
     found.push(...unsupportedFunctionValues(fn, path));

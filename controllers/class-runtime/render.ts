@@ -251,10 +251,13 @@ function classWithFunctions(
   const byName = new Map((functions ?? []).map((fn) => [fn.name, fn]));
   const bindings = bindingsOf(runtime, plan.methods).map((binding) => {
     const target = byName.get(binding.function ?? binding.name);
-    return present({ ...binding, immutable: binding.immutable ?? target?.immutable });
+    const immutable = binding.immutable ?? target?.immutable;
+    const outputClass = binding.outputClass ?? target?.outputClass;
+    return present({ ...binding, immutable, outputClass });
   });
   const isSaid =
-    plan.methods.length > 0 || bindings.some(({ immutable }) => immutable !== undefined);
+    plan.methods.length > 0 ||
+    bindings.some((one) => (one.immutable ?? one.outputClass) !== undefined);
   return isSaid ? { ...resolvedClass, functions: bindings } : resolvedClass;
 }
 

@@ -3,6 +3,7 @@ export { networkPolicy, service } from "./network.ts";
 export type { NetworkPolicyInput, PeerInput, PortInput, ServiceInput } from "./network.ts";
 export { atOrigins, refusalAtOrigins, refusedFields, statusProblems } from "./field-origins.ts";
 export type { FieldOrigin, FieldRefusal } from "./field-origins.ts";
+export { classIdIn, NEEDS_COLLECTION, outputProblems, referenceProblems } from "./class-model.ts";
 export { lastWords, oneLine } from "./one-line.ts";
 export { lastingCrash, podTrouble, refusedPods } from "./pod-trouble.ts";
 export type { PodTrouble } from "./pod-trouble.ts";
@@ -26,7 +27,6 @@ export {
   RAFT_PERSISTENT,
   timerProblems,
   refusalOf,
-  stateTypeProblems,
   unsupported,
   unsupportedFunctionValues,
   bindingProblems,

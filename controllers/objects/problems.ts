@@ -6,7 +6,6 @@ import type {
   KeySpec,
   KeyType,
   ShardType,
-  StateType,
   Timer,
 } from "#api/oaas/v1alpha1/index.ts";
 import {
@@ -72,7 +71,8 @@ export function unsupportedFunctionValues(fn: FunctionSpec, path: string): reado
   const found: Problem[] = [];
   const { type, state } = effectiveFunction(fn);
   if (type === "Builtin" && builtinOf(fn.name) === undefined) {
-    const message = "data pods serve the Builtin functions new, get, update and delete";
+    const message =
+      "data pods serve the Builtin functions new, get, update, delete, add, remove, list";
     found.push(unsupported(`${path}.name`, message));
   }
   if (fn.macro !== undefined) {
@@ -136,13 +136,6 @@ export function keyProblems(
     if (key.default === undefined || entryValueOfJson(type, key.default) !== undefined) return [];
     return [invalid(`${field}.default`, defaultMessage(type, key.default))];
   });
-}
-
-/** What is wrong with the state type of the class at `path`. */
-export function stateTypeProblems(type: StateType | undefined, path: string): readonly Problem[] {
-  if (type !== "Collection") return [];
-  const message = "stateType Collection is not served yet; use Normal";
-  return [unsupported(`${path}.stateType`, message)];
 }
 
 /** Bindings that answer calls which name no function. */

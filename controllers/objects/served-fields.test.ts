@@ -263,6 +263,36 @@ function packageWithGrid(spec: OPackage["spec"]): OPackage["spec"] {
   return { ...spec, deployments };
 }
 
+// Nor do they name other classes, so that their goldens show a class without related ones.
+function withLinks<Class extends ClassBody>(cls: Class): Class {
+  const functions = (cls.functions ?? []).map((binding) =>
+    binding.name === "add" ? { ...binding, outputClass: "Cart" } : binding,
+  );
+  return { ...cls, functions, references: [{ name: "next", class: "Cart", access: "Internal" }] };
+}
+
+function linked<Spec extends Pick<OPackage["spec"], "functions">>(spec: Spec): Spec {
+  const functions = spec.functions?.map((fn) =>
+    fn.name === "price" ? { ...fn, outputClass: "Basket" } : fn,
+  );
+  return { ...spec, functions };
+}
+
+function runtimeWithLinks(spec: ClassRuntime["spec"]): ClassRuntime["spec"] {
+  const relatedClasses = [
+    { name: "Basket", ancestors: ["Cart"], partitioning: "Explicit" as const, textKeys: ["a"] },
+  ];
+  return linked({
+    ...spec,
+    resolvedClass: { ...withLinks(spec.resolvedClass ?? {}), relatedClasses },
+  });
+}
+
+function packageWithLinks(spec: OPackage["spec"]): OPackage["spec"] {
+  const classes = (spec.classes ?? []).map((cls) => (cls.name === "Cart" ? withLinks(cls) : cls));
+  return linked({ ...spec, classes });
+}
+
 const honoured = [
   {
     kind: "ClassRuntime",
@@ -272,7 +302,9 @@ const honoured = [
       runtimeInGrid(
         runtimeWithRules(
           withCallScaling(
-            withBundle(document<ClassRuntime>("class-runtime/testdata/full.yaml").spec),
+            withBundle(
+              runtimeWithLinks(document<ClassRuntime>("class-runtime/testdata/full.yaml").spec),
+            ),
           ),
         ),
       ),
@@ -319,7 +351,9 @@ const honoured = [
     spec: withIdleTime(
       packageWithGrid(
         packageWithRules(
-          packageWithCallScaling(document<OPackage>("opackage/testdata/full.yaml").spec),
+          packageWithCallScaling(
+            packageWithLinks(document<OPackage>("opackage/testdata/full.yaml").spec),
+          ),
         ),
       ),
     ),

@@ -130,6 +130,7 @@ function readyMember(ordinal: number): MemberSeen {
     status: create(MemberStatusSchema, {
       storeState: StoreState.READY,
       objectIds: "Folded",
+      servesReferences: true,
       identity: "u",
       incarnation: `i${ordinal}`,
       ordinal,

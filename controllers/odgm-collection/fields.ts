@@ -18,6 +18,7 @@ export const served: readonly string[] = [
   "resolvedClass.ancestors",
   "resolvedClass.callers",
   "resolvedClass.hasTables",
+  "resolvedClass.relatedClasses",
   ...servedClassFields("resolvedClass"),
   "resources",
   "routes[].activeGroup",
@@ -44,9 +45,4 @@ export const served: readonly string[] = [
 ].toSorted();
 
 /** Fields that the kind has and that are not served yet, as in the table above. */
-export const unserved: readonly string[] = [
-  "assignments",
-  "group",
-  "resolvedClass.functions[].outputClass",
-  "resolvedClass.references",
-];
+export const unserved: readonly string[] = ["assignments", "group"];

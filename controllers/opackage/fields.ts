@@ -8,7 +8,6 @@ import {
   RAFT_PERSISTENT,
   servedClassFields,
   servedFunctionFields,
-  stateTypeProblems,
   unsupported,
   unsupportedFunctionValues,
   bindingProblems,
@@ -60,13 +59,10 @@ export const OPACKAGE_SERVED: readonly string[] = [
 
 /** Fields that the kind has and that are not served yet, as in the table above. */
 export const OPACKAGE_UNSERVED: readonly string[] = [
-  "classes[].functions[].outputClass",
-  "classes[].references",
   "deployments[].assignments",
   "deployments[].members[].allPartitions",
   "deployments[].members[].maxShards",
   "deployments[].telemetry",
-  "functions[].outputClass",
   "functions[].provision.code",
 ];
 
@@ -75,7 +71,6 @@ export function unsupportedValues(spec: OPackageSpec): readonly Problem[] {
   const found: Problem[] = [];
   (spec.classes ?? []).forEach((cls, i) => {
     const path = `spec.classes[${i}]`;
-    found.push(...stateTypeProblems(cls.stateType, path));
     found.push(...keyProblems(cls.keys ?? [], path, undefined));
     found.push(...bindingProblems(cls.functions ?? [], path, undefined));
     if (cls.persistent === false && cls.consistency === "Strong") {

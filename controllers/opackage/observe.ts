@@ -17,6 +17,7 @@ import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind } from "#controllers/runtime/index.ts";
 
 import type { ObservedPackage } from "./plan/observed.ts";
+import { namesClasses } from "./plan/related.ts";
 
 /** OPackages. */
 export const PACKAGES = defineKind<OPackage>(OPACKAGE);
@@ -36,18 +37,26 @@ export function dependencyKeys(found: OPackage): readonly string[] {
   return (found.spec.dependencies ?? []).map(({ name }) => `${namespace}/${name}`);
 }
 
+/** Index over packages: those of a namespace that have references or outputs. */
+export const NAMING_INDEX = "names-classes";
+
+/** The keys of a package in {@link NAMING_INDEX}. */
+export function namingKeys({ metadata, spec }: OPackage): readonly string[] {
+  return namesClasses(spec) ? [metadata.namespace ?? ""] : [];
+}
+
 /** Reads a package and everything that its plan depends on; undefined if it is gone. */
 export function observe(key: ObjectKey, reader: Reader): ObservedPackage | undefined {
   const found = reader.get(PACKAGES, key);
   if (found === undefined) return undefined;
+  const others = [
+    ...dependenciesOf(found, reader),
+    ...dependentsOn(found.metadata, reader),
+    ...subclassPackages(found, reader),
+  ];
   return {
     package: found,
-    packages: new Map(
-      [...dependenciesOf(found, reader), ...dependentsOn(found.metadata, reader)].map((other) => [
-        other.metadata.name,
-        other,
-      ]),
-    ),
+    packages: new Map(others.map((other) => [other.metadata.name, other])),
     environments: new Map(
       reader.list(ENVIRONMENTS).map((environment) => [environment.metadata.name, environment]),
     ),
@@ -97,6 +106,20 @@ function dependenciesOf(start: Live<OPackage>, reader: Reader): readonly Live<OP
   return [...found.values()];
 }
 
+/**
+ * The other packages of the namespace, if this one has or inherits references or outputs. Any of
+ * them may declare a subclass of their classes.
+ */
+function subclassPackages(found: Live<OPackage>, reader: Reader): readonly Live<OPackage>[] {
+  if (!needsSubclasses(found, reader)) return [];
+  const { namespace = "", name } = found.metadata;
+  return reader.list(PACKAGES, { namespace }).filter(({ metadata }) => metadata.name !== name);
+}
+
+function needsSubclasses(found: Live<OPackage>, reader: Reader): boolean {
+  return [found, ...dependenciesOf(found, reader)].some(({ spec }) => namesClasses(spec));
+}
+
 /** Packages that name this one in their dependencies; itself not included. */
 function dependentsOn(
   target: { readonly namespace?: string; readonly name: string },
@@ -110,12 +133,16 @@ function dependentsOn(
 
 /**
  * Packages that another package's change concerns: those that depend on it, also over others (what
- * a class inherits may come from afar), and those that it depends on (they wait to go).
+ * a class inherits may come from afar), those that it depends on (they wait to go), and those whose
+ * references may allow its classes.
  */
 export function relatedPackages(changed: Live<OPackage>, reader: Reader): readonly ObjectKey[] {
   const { namespace = "", name: own } = changed.metadata;
   const related = new Set((changed.spec.dependencies ?? []).map((dependency) => dependency.name));
-  const frontier = [own];
+  // Only a package with dependencies can have subclasses of another one's classes.
+  const naming = related.size === 0 ? [] : namingPackages(namespace, reader);
+  for (const name of naming) related.add(name);
+  const frontier = [own, ...naming];
   const seen = new Set(frontier);
   for (let name = frontier.pop(); name !== undefined; name = frontier.pop()) {
     for (const { metadata } of dependentsOn({ namespace, name }, reader)) {
@@ -127,6 +154,11 @@ export function relatedPackages(changed: Live<OPackage>, reader: Reader): readon
   }
   related.delete(own);
   return [...related].map((name) => ({ namespace, name }));
+}
+
+function namingPackages(namespace: string, reader: Reader): readonly string[] {
+  const index = { name: NAMING_INDEX, value: namespace };
+  return reader.list(PACKAGES, { index }).map(({ metadata }) => metadata.name);
 }
 
 /** An environment concerns every package: any of them may be placed there. */

@@ -320,20 +320,40 @@ describe("edits", () => {
 
   it("a field that is not served is Stalled Unsupported with its path", async () => {
     await ready();
-    const references = [{ name: "owner", class: "base.User" }];
-    const classes = (quickstart.spec.classes ?? []).map((cls) => ({ ...cls, references }));
-    world.server.userApply(OPACKAGE, packageWith({ classes }));
+    const assignments = [{ primary: 1, owners: [1], shardIds: [1] }];
+    const deployments = (quickstart.spec.deployments ?? []).map((one) => ({ ...one, assignments }));
+    world.server.userApply(OPACKAGE, packageWith({ deployments }));
     await world.settled();
     const found = world.server.read(PACKAGES, key("quickstart"));
     expect(conditionOf(found, "Stalled")).toMatchObject({
       reason: "Unsupported",
-      message: "spec.classes[0].references: not served yet",
+      message: expect.stringMatching(/^spec.deployments\[0\].assignments: not served/),
     });
     expect(conditionOf(found, "Planned")).toMatchObject({
       status: "False",
       reason: "Unsupported",
     });
-    expect(world.server.readAll(RUNTIMES)[0]?.spec.resolvedClass).not.toHaveProperty("references");
+    expect(world.server.readAll(RUNTIMES)[0]?.spec.collection).not.toHaveProperty("assignments");
+  });
+
+  it("a reference allows a subclass as long as some package declares it", async () => {
+    const dependencies = [{ name: "people" }];
+    const alone = { functions: [], deployments: [] };
+    const references = [{ name: "owner", class: "people.Person" }];
+    const classes = (quickstart.spec.classes ?? []).map((cls) => ({ ...cls, references }));
+    const related = async (object: KubeObject) => {
+      world.server.userApply(OPACKAGE, object);
+      await world.settled();
+      const [collection] = world.server.readAll(COLLECTIONS);
+      return collection?.spec.resolvedClass?.relatedClasses?.map(({ name }) => name);
+    };
+    await related(packageWith({ ...alone, classes: [{ name: "Person" }] }, "people"));
+    expect(await related(packageWith({ classes, dependencies }))).toEqual(["people.Person"]);
+    const clerk = { name: "Clerk", parents: ["people.Person"] };
+    const staff = packageWith({ ...alone, classes: [clerk], dependencies }, "staff");
+    expect(await related(staff)).toEqual(["people.Person", "staff.Clerk"]);
+    const emptied = packageWith({ ...alone, classes: [] }, "staff");
+    expect(await related(emptied)).toEqual(["people.Person"]);
   });
 
   it.each([

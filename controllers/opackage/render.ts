@@ -125,7 +125,12 @@ function renderRuntime(
       environment: target.place.name,
       functions: nonEmpty(plan.functions.map((fn) => fn.spec)),
       requirements: requirementsOf(deployment.requirements),
-      resolvedClass: plan.resolution && deployedClass(owner.spec, plan.resolution),
+      resolvedClass:
+        plan.resolution &&
+        present({
+          ...deployedClass(owner.spec, plan.resolution),
+          relatedClasses: nonEmpty(plan.related),
+        }),
       standbyFunctions: nonEmpty(target.member?.standbyFunctions),
       state: plan.disabled ? ("Disabled" as const) : undefined,
       templateHint: target.member?.template,

@@ -16,8 +16,9 @@ export interface ClassBody {
    */
   readonly description?: string;
   /**
-   * Normal: objects with state. Collection: objects that list others. Singleton: one object, with
-   * id "singleton". Default Normal. Collection is not served yet.
+   * Normal: objects with state. Collection: each object is also a set of other objects, which are
+   * its entries "members/package.Class/partition/id". Singleton: one object, with id "singleton".
+   * Default Normal. Collection needs a class with data pods.
    */
   readonly stateType?: StateType;
   /** Guarantee for readers. Default None. */
@@ -63,8 +64,9 @@ export interface ClassBody {
    */
   readonly keys?: readonly KeySpec[];
   /**
-   * References to objects of other classes. Not served yet: setting it stalls the object with
-   * reason Unsupported.
+   * Entries that name another object, as the JSON string "package.Class/partition/id", or hold
+   * null. Writes of another class are refused; the object need not exist. In a Collection, the
+   * reference "members" gives the class and access of the members.
    *
    * @maxItems 64
    * @x-kubernetes-list-type map
@@ -198,12 +200,34 @@ export type Access = "Public" | "Internal" | "Private";
 
 /** A reference to an object of another class. */
 export interface ReferenceSpec {
-  /** Name, unique in the class. */
+  /** Name of the entry, unique among the references and keys of the class. */
   readonly name: KeyName;
-  /** Class of the referenced object. */
+  /** Class of the referenced object. Its subclasses are allowed, too. */
   readonly class: ClassRef;
-  /** Functions that may follow it. Default Public: all callers. */
+  /** Functions that may read and write it. Default Public: all callers. */
   readonly access?: Access;
+}
+
+/** Another class, as the data pods of this one know it. */
+export interface RelatedClass {
+  /** The other class. */
+  readonly name: ClassRef;
+  /**
+   * Classes that it inherits from. References to them may name its objects.
+   *
+   * @maxItems 64
+   * @x-kubernetes-list-type atomic
+   */
+  readonly ancestors?: readonly ClassRef[];
+  /** Its partitioning. References to a Hashed class are stored with partition 0. Default Hashed. */
+  readonly partitioning?: Partitioning;
+  /**
+   * Its keys of type String, which an answer fills with plain text instead of JSON.
+   *
+   * @maxItems 128
+   * @x-kubernetes-list-type atomic
+   */
+  readonly textKeys?: readonly KeyName[];
 }
 
 /**
@@ -232,8 +256,8 @@ export interface FunctionBinding {
   /** It does not change the object that it is called on. Default: the function's. */
   readonly immutable?: boolean;
   /**
-   * Class of the object that it creates. Default: the function's. Not served yet: setting it stalls
-   * the object with reason Unsupported.
+   * Class in which its answer, a JSON object, becomes a new object. The caller gets the name of
+   * that object. Default: the function's.
    */
   readonly outputClass?: ClassRef;
   /**
@@ -452,6 +476,15 @@ export interface ResolvedClass extends ClassBody {
    * @x-kubernetes-list-type atomic
    */
   readonly ancestors?: readonly ClassRef[];
+  /**
+   * The classes of its references and outputs, and their subclasses. An outputClass other than the
+   * class itself must be listed. The operator fills this list for the classes of a package.
+   *
+   * @maxItems 256
+   * @x-kubernetes-list-type map
+   * @x-kubernetes-list-map-keys ["name"]
+   */
+  readonly relatedClasses?: readonly RelatedClass[];
   /** Origins, API keys, rate limit and audit level of its package. */
   readonly callers?: CallerSettings;
   /**

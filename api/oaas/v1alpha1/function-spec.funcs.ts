@@ -45,6 +45,9 @@ const BUILTINS: Readonly<Partial<Record<string, BuiltinFunction>>> = {
   get: "Get",
   update: "Update",
   delete: "Delete",
+  add: "Add",
+  remove: "Remove",
+  list: "List",
 };
 
 /** What a function speaks, wherever it runs. */

@@ -54,9 +54,9 @@ export interface FunctionSpec {
   readonly name: FunctionName;
   /**
    * Type of the function. Task: a workload of the user. Builtin: part of the data grid; its name,
-   * after the last dot if any, is new, get, update or delete. Macro: a flow of other functions.
-   * Logical: a contract that a subclass must bind. Default Task. Builtin and Macro need a class
-   * with data pods.
+   * after the last dot if any, is new, get, update or delete, or in a Collection add, remove or
+   * list. Macro: a flow of other functions. Logical: a contract that a subclass must bind. Default
+   * Task. Builtin and Macro need a class with data pods.
    */
   readonly type?: FunctionType;
   /**
@@ -74,8 +74,8 @@ export interface FunctionSpec {
    */
   readonly variables?: readonly Variable[];
   /**
-   * Class of the object that it creates. Not served yet: setting it stalls the object with reason
-   * Unsupported.
+   * Class in which its answer, a JSON object, becomes a new object. The caller gets the name of
+   * that object. The function must be bound to a class with data pods.
    */
   readonly outputClass?: ClassRef;
   /** The function does not change the object that it is called on. */
@@ -114,7 +114,7 @@ export interface FunctionSpec {
 export type FunctionType = "Task" | "Builtin" | "Macro" | "Logical";
 
 /** Operation of the data pods on an object. */
-export type BuiltinFunction = "New" | "Get" | "Update" | "Delete";
+export type BuiltinFunction = "New" | "Get" | "Update" | "Delete" | "Add" | "Remove" | "List";
 
 /** Whether a function is served and changed. */
 export type FunctionState = "Enabled" | "Disabled" | "Frozen";

@@ -7,7 +7,7 @@ import type {
 } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveBinding, effectiveRoute } from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
-import { invalid, unsupported } from "#controllers/objects/index.ts";
+import { classIdIn, invalid, unsupported } from "#controllers/objects/index.ts";
 
 /** One function: its route, and what its binding says. */
 export interface RoutedFunction {
@@ -18,6 +18,8 @@ export interface RoutedFunction {
   readonly macro: string;
   /** What the members do themselves; empty: nothing. */
   readonly builtin: string;
+  /** Wire id of the class in which its answer becomes an object; empty: none. */
+  readonly outputClass: string;
   /** "Http"; empty for gRPC, as in generations without it. */
   readonly protocol: string;
   /** It never gets the credential of a protected class. */
@@ -55,6 +57,7 @@ export function routedProtocol(protocol: FunctionProtocol): string {
 
 /** Those with a route, in its order. */
 export function routedFunctions({
+  collection,
   routes,
   resolvedClass,
 }: OdgmCollectionSpec): readonly RoutedFunction[] {
@@ -68,14 +71,18 @@ export function routedFunctions({
     const macro = given.macro === undefined ? "" : JSON.stringify(given.macro);
     const builtin = given.builtin ?? "";
     const isInner = macro !== "" || builtin !== "";
+    const outputClass = binding.outputClass && classIdIn(collection, binding.outputClass);
+    // Members create the object. A repeated call would create another, so it is not immutable.
+    const creates = outputClass !== undefined;
     return {
       name,
       url: isInner ? "" : url,
       macro,
       builtin,
+      outputClass: outputClass ?? "",
       protocol: routedProtocol(route.protocol),
       external: given.external ?? false,
-      stateless: stateless && !isHeard && !standby && !isInner,
+      stateless: stateless && !isHeard && !standby && !isInner && !creates,
       durable: given.durable ?? false,
       standby,
       activeOrdinals: standby ? (given.activeGroup ?? []).map((number) => number - 1) : [],
@@ -84,7 +91,7 @@ export function routedFunctions({
       maxConcurrency: route.maxConcurrency,
       wakeTimeoutMs: given.wakeTimeoutMs ?? 0,
       access: binding.access,
-      immutable: binding.immutable,
+      immutable: binding.immutable && !creates,
       concurrency: binding.concurrency,
       defaultRoute: binding.defaultRoute,
       condition: binding.condition,

@@ -10,6 +10,7 @@ import { memberAddresses } from "#api/workload/odgm-names.ts";
 import type { FormattedMember, WantedCollection } from "./assignment.ts";
 import { nextGeneration } from "./assignment.ts";
 import type { CollectionCall } from "./calls.ts";
+import { heldClass } from "./class-model.ts";
 import type { ConversionPlan } from "./conversion.ts";
 import { routedFunctions } from "./functions.ts";
 import type { GroupSeen } from "./groups.ts";
@@ -43,10 +44,31 @@ export interface GenerationPlan {
   readonly calls: readonly CollectionCall[];
   readonly refusal?: { readonly reason: string; readonly path?: string; readonly message: string };
   readonly progress?: { readonly reason: string; readonly message: string };
+  /** The class waits for pods of a newer image. Unlike `progress`, this holds up no restart. */
+  readonly waiting?: { readonly reason: string; readonly message: string };
 }
 
 /** Brings the next generation to the meta group and the committed one to every member. */
 export function planGeneration(observed: Observed, input: GenerationInput): GenerationPlan {
+  const wanted = wantedCollection(observed, input);
+  const held = heldClass(observed, wanted, input.meta.committed);
+  if (held === undefined) return planWanted(observed, input, wanted);
+  const { definition, progress: waiting } = held;
+  const planned = planWanted(observed, input, { ...wanted, ...definition });
+  // A new collection has no earlier definition to serve meanwhile.
+  const isFirst = input.meta.committed === undefined && planned.calls.some(isProposal);
+  return isFirst ? { calls: [], waiting } : { ...planned, waiting };
+}
+
+function isProposal({ kind }: CollectionCall): boolean {
+  return kind === "propose";
+}
+
+function planWanted(
+  observed: Observed,
+  input: GenerationInput,
+  wanted: Omit<WantedCollection, "disabled">,
+): GenerationPlan {
   const { settled, inTrouble, meta } = input;
   // With zero nodes there is no member to call: changes are proposed after scaling up.
   if (effectiveOdgmCollection(observed.collection.spec).nodes === 0) return { calls: [] };
@@ -59,7 +81,7 @@ export function planGeneration(observed: Observed, input: GenerationInput): Gene
   if (committed === undefined && (!meta.isNew || !settled)) return { calls: [] };
   const { refusal: ofIds, ...ids } = planObjectIds(observed, input.record, committed, input.groups);
   if (ofIds !== undefined) return { calls: [], refusal: ofIds };
-  const next = nextGeneration(committed, { ...wantedCollection(observed, input), ...ids });
+  const next = nextGeneration(committed, { ...wanted, ...ids });
   if (next.kind === "refused") {
     const { path, message } = next;
     const refusal =

@@ -20,6 +20,7 @@ import {
 
 import type { CollectionCall } from "./calls.ts";
 import { durableProblems } from "./functions.ts";
+import { classModelProblems } from "./class-model.ts";
 import type { ConversionPlan } from "./conversion.ts";
 import { planConversion, unaskedConversionRefusal } from "./conversion.ts";
 import { planGeneration } from "./generation.ts";
@@ -137,7 +138,7 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
   const wakeAfterMs = isPolled(observed, calls) ? LOOK_AGAIN_MS : restarts.wakeAfterMs;
   const wakeAtMs = earliest(certificate.wakeAtMs, now, wakeAfterMs);
   // Disks that grow hold up nothing else.
-  const told = progress ?? growthProgress(observed, record);
+  const told = progress ?? generation.waiting ?? growthProgress(observed, record);
   return {
     ...stay,
     identity: members.record,
@@ -223,6 +224,8 @@ function unsupportedValue(observed: Observed): Refusal | undefined {
   if (binding !== undefined) return binding;
   const [durable] = durableProblems(observed.collection.spec);
   if (durable !== undefined) return durable;
+  const [ofModel] = classModelProblems(observed.collection.spec);
+  if (ofModel !== undefined) return ofModel;
   const [timer] = timerProblems(observed.collection.spec.resolvedClass?.timers, RESOLVED);
   if (timer !== undefined) return timer;
   return accessProblems(observed.collection.spec.resolvedClass)[0] ?? sizeRefusal(observed);

@@ -61,6 +61,18 @@ spec:
         defaultRoute: true
         allow: caller.id == "key:billing"
         condition: object.id != ''
+      - name: read
+        outputClass: Receipt
+    references:
+      - name: buyer
+        class: people.User
+        access: Internal
+    relatedClasses:
+      - name: people.Admin
+        ancestors: [people.User]
+        partitioning: Explicit
+      - name: shop.Receipt
+        textKeys: [note]
     keys:
       - name: state
         type: String

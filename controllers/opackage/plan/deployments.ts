@@ -6,6 +6,7 @@ import type {
   FunctionSpec,
   OPackageDeployment,
   OPackageSpec,
+  RelatedClass,
 } from "#api/oaas/v1alpha1/index.ts";
 import {
   effectiveClass,
@@ -15,7 +16,7 @@ import {
 } from "#api/oaas/v1alpha1/index.ts";
 import { childName, LABELS, labelValue } from "#api/meta/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
-import { defaultRoutes, invalid, unsupported } from "#controllers/objects/index.ts";
+import { defaultRoutes, invalid, present, unsupported } from "#controllers/objects/index.ts";
 
 import { codeFunctionName } from "./code.ts";
 import { planData } from "./data.ts";
@@ -26,6 +27,7 @@ import type { ObservedPackage } from "./observed.ts";
 import { knownPackages, packageName, placesOf } from "./observed.ts";
 import type { Placement, PlacementPlan } from "./placement.ts";
 import { placeDeployment, withinJurisdiction } from "./placement.ts";
+import { RELATED_CLASSES_MAX, relatedClassesOf } from "./related.ts";
 import { resolveClass } from "./resolve.ts";
 import type { Resolution } from "./resolve.ts";
 import { classReference, findFunction, scopeOf } from "./validate.ts";
@@ -50,6 +52,8 @@ export interface DeploymentPlan {
   readonly class: string;
   readonly resolution: Resolution | undefined;
   readonly functions: readonly DeployedFunction[];
+  /** The classes that it refers to or creates. */
+  readonly related: readonly RelatedClass[];
   readonly runtimes: readonly RuntimeTarget[];
   readonly data: DataPlan | undefined;
   /** The class or the whole package is switched off. */
@@ -116,6 +120,8 @@ function planDeployment(
   const code = declared && codeOf(packages, declared, own);
   const isBound = bound.some(({ spec }) => spec.name === code?.spec.name);
   const functions = code === undefined || isBound ? bound : [...bound, code];
+  const specs = functions.map(({ spec }) => spec);
+  const related = relatedClassesOf(packages, member.package, resolution?.resolved ?? {}, specs);
   const namespace = observed.package.metadata.namespace ?? "";
   const data = resolution && dataOf(deployment, path, resolution, placed, existing);
   return {
@@ -124,6 +130,7 @@ function planDeployment(
     class: wireClassId(member),
     resolution,
     functions,
+    related,
     runtimes: placed.placements.map((placement) => ({
       ...placement,
       name: runtimeName({ namespace, package: own }, deployment.name, placement.place.name),
@@ -137,6 +144,7 @@ function planDeployment(
       ...(declared === undefined ? [] : lineageProblems(packages, declared, path)),
       ...(resolution === undefined ? [] : resolvedProblems(resolution, path, declared)),
       ...functionProblems(packages, deployment, functions, resolution, path),
+      ...relatedProblems(related, path),
       ...environmentProblems(observed, deployment, placed, path),
       ...(data?.problems ?? []),
     ],
@@ -207,6 +215,12 @@ function resolvedProblems(
 
 const BINDINGS_MAX = 64;
 
+function relatedProblems({ length }: readonly RelatedClass[], path: string): readonly Problem[] {
+  if (length <= RELATED_CLASSES_MAX) return [];
+  const message = `its references and outputs allow ${length} classes, with their subclasses`;
+  return [invalid(`${path}.class`, `${message}; at most ${RELATED_CLASSES_MAX}`)];
+}
+
 function deployedFunctions(
   packages: ReadonlyMap<string, OPackageSpec>,
   resolution: Resolution,
@@ -217,7 +231,9 @@ function deployedFunctions(
     if (spec === undefined) return []; // told where it is bound
     const index = packages.get(member.package)?.functions?.indexOf(spec) ?? -1;
     const path = member.package === own ? `spec.functions[${index}]` : undefined;
-    return [{ spec: { ...spec, name: member.alias }, path }];
+    const outputClass =
+      spec.outputClass && wireClassId(parseClassRef(spec.outputClass, member.package));
+    return [{ spec: present({ ...spec, name: member.alias, outputClass }), path }];
   });
 }
 

@@ -315,7 +315,7 @@ describe("validation refuses", () => {
     const { halt } = plan(
       observe({
         spec: {
-          classes: [{ name: "A", stateType: "Collection", functions: [{ name: "f" }] }],
+          classes: [{ name: "A", keys: [{ name: "k", type: "File" }], functions: [{ name: "f" }] }],
           deployments: [{ name: "d", class: "Nope" }],
         },
       }),
@@ -326,7 +326,7 @@ describe("validation refuses", () => {
       message:
         "spec.classes[0].functions[0].name: there is no function f in spec.functions; " +
         "spec.deployments[0].class: there is no class p.Nope; " +
-        "spec.classes[0].stateType: stateType Collection is not served yet; use Normal",
+        "spec.classes[0].keys[0].type: files are not served yet",
     });
   });
 });
@@ -410,7 +410,6 @@ describe("values that are legal and not served yet", () => {
       path: "spec.deployments[0].environments",
     },
     { spec: deployed({}, { environments: ["far"] }), path: "spec.deployments[0].environments[0]" },
-    { spec: deployed({ stateType: "Collection" }), path: "spec.classes[0].stateType" },
     { spec: { functions: [{ name: "copy", type: "Builtin" }] }, path: "spec.functions[0].name" },
     {
       spec: { functions: [{ name: "f", ...image, state: "Frozen" }] },

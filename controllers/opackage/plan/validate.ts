@@ -9,11 +9,12 @@ import type {
 } from "#api/oaas/v1alpha1/index.ts";
 import { parseClassRef, parseFunctionRef, wireClassId } from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
-import { invalid } from "#controllers/objects/index.ts";
+import { invalid, referenceProblems } from "#controllers/objects/index.ts";
 
 import { declaredClass, lineageOf } from "./lineage.ts";
 import type { ObservedPackage } from "./observed.ts";
 import { knownPackages, packageName } from "./observed.ts";
+import { isSingleton } from "./related.ts";
 import { eventProblems } from "./targets.ts";
 
 /** Longest wire id of a class. */
@@ -44,6 +45,7 @@ export function validatePackage(observed: ObservedPackage): Validation {
     ...duplicates(spec.deployments, "spec.deployments"),
     ...dependencyProblems(scope, spec),
     ...(spec.classes ?? []).flatMap((cls, i) => classProblems(scope, cls, `spec.classes[${i}]`)),
+    ...outputProblems(scope, spec.functions, "spec.functions"),
     ...parentCycles(scope, spec),
   ];
   return { problems, missing: [...scope.missing].sort() };
@@ -98,6 +100,11 @@ function classProblems(scope: Scope, cls: OPackageClass, path: string): readonly
     ...duplicates(cls.references, `${path}.references`),
     ...duplicates(cls.triggers, `${path}.triggers`),
     ...duplicates(cls.timers, `${path}.timers`),
+    ...referenceProblems(cls, path),
+    ...(cls.references ?? []).flatMap((one, i) =>
+      classReference(scope, parseClassRef(one.class, scope.own), `${path}.references[${i}].class`),
+    ),
+    ...outputProblems(scope, cls.functions, `${path}.functions`),
   ];
   found.push(...eventProblems(scope, cls, path, (member, at) => classReference(scope, member, at)));
   const id = wireClassId({ package: scope.own, name: cls.name });
@@ -114,6 +121,22 @@ function classProblems(scope: Scope, cls: OPackageClass, path: string): readonly
     found.push(...functionReference(scope, member, `${path}.functions[${i}].${field}`));
   });
   return found;
+}
+
+/** The output class of each function or binding must exist and be able to get a new object. */
+function outputProblems(
+  scope: Scope,
+  items: readonly { readonly outputClass?: string }[] | undefined,
+  path: string,
+): readonly Problem[] {
+  return (items ?? []).flatMap(({ outputClass }, i) => {
+    if (outputClass === undefined) return [];
+    const field = `${path}[${i}].outputClass`;
+    if (!isSingleton(scope.packages, outputClass, scope.own)) {
+      return classReference(scope, parseClassRef(outputClass, scope.own), field);
+    }
+    return [invalid(field, `${outputClass} is a Singleton and gets no new objects; name another`)];
+  });
 }
 
 /** A class that is referred to must exist, in this package or in a declared dependency. */

@@ -149,6 +149,21 @@ const GUARDED = document("opackage/testdata/rules.yaml");
 const { allow, callers } =
   (document("odgm-collection/testdata/full.yaml").spec as OdgmCollectionSpec).resolvedClass ?? {};
 
+/** A function whose answers become objects, and a class that binds it and has a reference. */
+const MAKE = { name: "make", outputClass: "Note", provision: { staticUrl: "http://make:80" } };
+const LINKED = {
+  functions: [{ name: "make", outputClass: "Note" }],
+  references: [{ name: "next", class: "Note", access: "Internal" }],
+};
+const RELATED = {
+  ...LINKED,
+  relatedClasses: [
+    { name: "Draft", ancestors: ["Note"], partitioning: "Explicit", textKeys: ["title"] },
+    { name: "Note" },
+    { name: "Page" },
+  ],
+};
+
 const NOTES = { classes: undefined, collections: ["notes"] };
 /** What a backup says shows in the Job that it begins at once. */
 const ONCE = { ...NOTES, schedule: undefined, timeZone: undefined, suspend: undefined };
@@ -202,6 +217,11 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
       ...sample("sample-minimal", "OPackage"),
       spec: { functions: BUNDLE_FUNCTIONS },
     }),
+    base("linked", sample("sample-minimal", "OPackage"), {
+      classes: [{ name: "Note", ...LINKED }, { name: "Page" }],
+      functions: [MAKE],
+      deployments: [{ name: "note", class: "Note" }],
+    }),
     base("bank", GUARDED),
     base("quickstart", sample("quickstart", "OPackage")),
     base("listening", listening("entries")),
@@ -219,6 +239,15 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
       base(`basket-${index}`, sample("sample-minimal", "ClassRuntime"), { functions }),
     ),
     base("bundled", sample("sample-minimal", "ClassRuntime"), { functions: BUNDLE_FUNCTIONS }),
+    base("linked", sample("sample-minimal", "ClassRuntime"), {
+      functions: [MAKE],
+      resolvedClass: RELATED,
+    }),
+    // The output class of a function shows only if its binding names none.
+    base("making", sample("sample-minimal", "ClassRuntime"), {
+      functions: [MAKE],
+      resolvedClass: { ...RELATED, functions: [{ name: "make" }] },
+    }),
     base("guarded", sample("sample-minimal", "ClassRuntime"), {
       class: "bank.Account",
       functions: [{ name: "f", provision: { deployment: { image: "example.com/f:1" } } }],
@@ -235,6 +264,10 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
     // A function that stands by is not stateless.
     base("prices", document("odgm-collection/testdata/full.yaml"), {
       routes: [{ name: "prices", stateless: true, url: "http://prices.shop.svc:80" }],
+    }),
+    base("linked", sample("sample-minimal", "OdgmCollection"), {
+      resolvedClass: RELATED,
+      routes: [{ name: "make", url: "http://make:80" }],
     }),
     base("pages", document("odgm-collection/testdata/memory.yaml")),
     base("notes", sample("sample-minimal", "OdgmCollection")),

@@ -3,6 +3,7 @@
 type ByProperty<T> = Readonly<Record<string, Readonly<Record<string, T>>>>;
 
 const RULES = ['caller.id == "a"', 'caller.id == "b"'];
+const LINKED = ["Note", "Page"];
 
 /** Values that mean something, where any legal text would be the name of nothing. */
 export const VALUES: ByProperty<readonly unknown[]> = {
@@ -16,9 +17,11 @@ export const VALUES: ByProperty<readonly unknown[]> = {
     "classes[].functions[].allow": RULES,
     "classes[].functions[].condition": ['object.id != ""', 'object.id == ""'],
     "classes[].functions[].function": ["greet", "nowhere"],
+    "classes[].functions[].outputClass": LINKED,
     "classes[].keys[].default": ['"YQ=="', '"Yg=="'],
     "classes[].name": ["Priced", "Other"],
     "classes[].parents": [["base.Owned"], []],
+    "classes[].references[].class": LINKED,
     "classes[].timers[].target.class": ["Counter", "Log"],
     "classes[].timers[].target.function": ["echo", "random"],
     "classes[].triggers[].source.function": ["counter", "random"],
@@ -36,6 +39,7 @@ export const VALUES: ByProperty<readonly unknown[]> = {
     "deployments[].requirements.locality.zones": [["eu-1"], ["us-1"]],
     "classes[].storage.size": ["5Gi", "6Gi"],
     "functions[].macro.steps[].dependsOn": [[], ["nowhere"]],
+    "functions[].outputClass": LINKED,
   },
   ClassRuntime: {
     "collection.nodes": [4, 5],
@@ -44,10 +48,12 @@ export const VALUES: ByProperty<readonly unknown[]> = {
     disabledFunctions: [["audit"], ["plain"]],
     environment: ["edge-1", "edge-2"],
     "functions[].macro.steps[].dependsOn": [[], ["nowhere"]],
+    "functions[].outputClass": LINKED,
     "resolvedClass.allow.call": RULES,
     "resolvedClass.allow.read": RULES,
     "resolvedClass.allow.write": RULES,
     "resolvedClass.functions[].allow": RULES,
+    "resolvedClass.functions[].outputClass": LINKED,
     "resolvedClass.functions[].function": ["cart.add", "audit"],
     standbyFunctions: [["cart.add"], ["plain"]],
   },
@@ -57,6 +63,7 @@ export const VALUES: ByProperty<readonly unknown[]> = {
     "resolvedClass.allow.read": RULES,
     "resolvedClass.allow.write": RULES,
     "resolvedClass.functions[].allow": RULES,
+    "resolvedClass.functions[].outputClass": LINKED,
   },
   OdgmBackup: {
     classes: [["shop.notes"], ["shop.prices"]],

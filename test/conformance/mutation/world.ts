@@ -192,6 +192,7 @@ class Members implements CollectionPort {
         ordinal,
         objectIds: "Folded",
         isGrid: true,
+        servesReferences: true,
       });
     }
     const { identity, incarnation, spec, committed } = store;
@@ -208,6 +209,7 @@ class Members implements CollectionPort {
       incarnation,
       generation: spec?.generation ?? 0n,
       objectIds: objectIdsOf(spec?.objectIds),
+      servesReferences: true,
       // Only a grid reads this.
       isGrid: true,
       // Who is to go has handed over at once.

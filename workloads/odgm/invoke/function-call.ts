@@ -35,8 +35,15 @@ export interface CallingHost {
   readonly member: Member;
   readonly functions: FunctionPool;
   readonly data: RunnerHost["data"];
-  /** Runs those that no workload serves. */
-  readonly inner: { readonly call: (job: Job, done: CallEnded) => () => void };
+  /** Runs those that no workload serves, and stores the answers that become objects. */
+  readonly inner: {
+    readonly call: (job: Job, done: CallEnded) => () => void;
+    readonly withOutput: (
+      job: Job,
+      run: (ended: CallEnded) => () => void,
+      done: CallEnded,
+    ) => () => void;
+  };
   /** Hears of every call that has ended, before its caller does. */
   readonly events: Pick<Events, "recordEnd" | "endCommand" | "deadCallStored">;
   /** Undefined without certificates: then callers cannot be told apart. */
@@ -104,6 +111,11 @@ const BACKOFF_MS = 50;
 
 /** Calls the function; returns what cancels it. */
 export function callFunction(host: CallingHost, job: Job, done: CallEnded): () => void {
+  if (job.fn.outputClass === "") return callForAnswer(host, job, done);
+  return host.inner.withOutput(job, (ended) => callForAnswer(host, job, ended), done);
+}
+
+function callForAnswer(host: CallingHost, job: Job, done: CallEnded): () => void {
   if (!isTracing()) return callWithRetries(host, job, done);
   const { call, fn, spec, durable } = job;
   const span = startFunctionSpan(spec.collection, fn, call.headers, durable?.attempt);

@@ -15,6 +15,7 @@ import type { DeliveryRoutes } from "../events/deliver.ts";
 import { gatewayInvoker } from "../events/deliver.ts";
 import { Events } from "../events/events.ts";
 import type { Callers } from "../invoke/function-call.ts";
+import { gatewayDataOf } from "../invoke/inner/output.ts";
 import { InnerFunctions } from "../invoke/inner/inner-functions.ts";
 import { Member, STANDALONE_OWNER } from "../member/member.ts";
 import { Peers } from "../member/peers.ts";
@@ -90,8 +91,10 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   const parts = { member, metrics, functions, callers };
   const routes = routesOf(config, parts, () => context.calls);
   const events = startEvents(options, { ...parts, routes }, () => context.calls);
+  const gatewayData = gatewayDataOf(config);
   const inner = new InnerFunctions({
     routes,
+    gatewayData,
     log,
     time: nodeTime,
     collection: (cls) => member.collection(cls),
@@ -126,6 +129,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
       // Not before the links: while others take this member for there, publications are left to it.
       { name: "zenoh", run: () => zenoh?.close(DRAIN_MS) },
       { name: "functions", run: () => functions.close() },
+      { name: "gateway", run: () => gatewayData?.close() },
       { name: "peers", run: () => member.peers.close() },
       { name: "store", run: () => member.close() },
       { name: "health", run: () => health?.close() },

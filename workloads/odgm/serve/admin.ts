@@ -124,6 +124,7 @@ export function statusOf(member: Member, version: string): MemberStatus {
     wantedObjectIds: collection?.wantedObjectIds ?? "",
     enforcesRules: true,
     convertsBasic: true,
+    servesReferences: true,
     ...(member.committed === undefined ? {} : { committed: member.committed }),
     ...(member.metaStatus === undefined ? {} : { meta: member.metaStatus }),
   });

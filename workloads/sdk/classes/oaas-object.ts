@@ -2,6 +2,7 @@
 import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 
 import type { Caller } from "../caller.ts";
+import { OaaSError } from "./errors.ts";
 import type { Later, When } from "./later.ts";
 import { ObjectRef } from "./object-ref.ts";
 import { readFields, readKeys } from "./proxy-reads.ts";
@@ -166,6 +167,16 @@ export class ObjectProxy {
   async get(key: string): Promise<unknown> {
     const stored = await readKeys(this.#world, this.ref, [key]);
     return stored === undefined ? undefined : parseEntry(stored, key);
+  }
+
+  /** The object that a reference of this one names; undefined if it is unset, null or hidden. */
+  async follow(reference: string): Promise<ObjectProxy | undefined> {
+    const name = (await this.get(reference)) ?? undefined;
+    if (name === undefined) return undefined;
+    if (typeof name !== "string") {
+      throw new OaaSError(`entry ${reference} of ${this.ref.toString()} is not a reference`);
+    }
+    return new ObjectProxy(ObjectRef.parse(name), this.#world, this.#later);
   }
 
   async getRaw(key: string): Promise<Uint8Array | undefined> {

@@ -60,7 +60,10 @@ export function badSpec(shape: Shape, dice: Dice): Spec {
     default:
       return {
         ...spec,
-        classes: (spec.classes ?? []).map((one) => ({ ...one, stateType: "Collection" as const })),
+        classes: (spec.classes ?? []).map((one) => ({
+          ...one,
+          keys: [{ name: "f", type: "File" as const }],
+        })),
       };
   }
 }

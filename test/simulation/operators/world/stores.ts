@@ -106,6 +106,7 @@ export class MemberStore {
       shards,
       classes: isGrid ? classes : [],
       convertsBasic: true,
+      servesReferences: true,
       resigned,
       ...(committed === undefined ? {} : { committed: clone(CollectionSpecSchema, committed) }),
       ...(meta === undefined ? {} : { meta }),

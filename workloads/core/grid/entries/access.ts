@@ -3,6 +3,7 @@
 // entry also covers the rows of a table with that name, if the class or the object has tables.
 import type { Access } from "#api/oaas/v1alpha1/index.ts";
 import { SYSTEM_ENTRY } from "#api/workload/code.ts";
+import { MEMBERS } from "#api/workload/collections.ts";
 import { ROW_SEPARATOR } from "#api/workload/tables.ts";
 import { mayCall } from "#workloads/core/grid/demand/index.ts";
 import type { Entry, ObjectWrite } from "#workloads/core/grid/store/index.ts";
@@ -21,7 +22,8 @@ export function hiddenFrom(state: ClassState, caller: string | undefined): Hidde
   const hidden = [...state.access].filter(([, access]) => !mayCall(access, state.cls, caller));
   if (hidden.length === 0) return NOTHING_HIDDEN;
   // Rows are closed before the first one is stored, or a caller could plant some.
-  const rows = state.hasTables ? hidden : [];
+  const isCollection = state.members !== undefined;
+  const rows = hidden.filter(([key]) => state.hasTables || (isCollection && key === MEMBERS));
   return new Map([...hidden, ...rows.map(([key, access]) => [rowsName(key), access] as const)]);
 }
 

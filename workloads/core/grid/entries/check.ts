@@ -1,12 +1,16 @@
 // Whether a write keeps to what its class says. What depends on the object as it is goes with the
 // write as its terms: only where the write takes effect is known whether the object exists.
-import { utf8Decode } from "#api/base/index.ts";
+import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { KeyType } from "#api/oaas/v1alpha1/index.ts";
+import { MEMBER_PREFIX } from "#api/workload/collections.ts";
 import { ENTRY_WANTED, isEntryValue } from "#api/workload/entry-values.ts";
-import type { ObjectWrite, WriteTerms } from "#workloads/core/grid/store/index.ts";
+import type { Entry, ObjectWrite, WriteTerms } from "#workloads/core/grid/store/index.ts";
 import { scanFields } from "#workloads/core/net/protobuf/index.ts";
 
 import type { ClassState } from "./class-state.ts";
+import { valData } from "./class-state.ts";
+import { jsonOfEntry } from "./json.ts";
+import { notAName, parseName } from "./references.ts";
 
 type Mutation = Extract<ObjectWrite, { kind: "mutate" }>;
 
@@ -31,8 +35,46 @@ export function checkWrite(state: ClassState, write: ObjectWrite): CheckedWrite 
     return { kind: "invalid", message: `class ${state.cls}, entry "${deleted}": ${text}` };
   }
   const terms = termsOf(state, write);
-  if (terms === undefined) return { kind: "ok", write };
-  return { kind: "ok", write: { ...write, terms: { ...write.terms, ...terms } } };
+  const whole = terms === undefined ? write : { ...write, terms: { ...write.terms, ...terms } };
+  const hasNames = state.references.size > 0 || state.members !== undefined;
+  return hasNames ? checkNames(state, whole) : { kind: "ok", write: whole };
+}
+
+/** Checks references and members. The returned write has each reference in its stored form. */
+function checkNames(state: ClassState, write: Mutation): CheckedWrite {
+  const sets: Entry[] = [];
+  for (const entry of write.sets) {
+    const checked = memberProblem(state, entry.key) ?? checkReference(state, entry);
+    if (typeof checked === "string") {
+      return { kind: "invalid", message: `class ${state.cls}, entry "${entry.key}": ${checked}` };
+    }
+    sets.push(checked);
+  }
+  return { kind: "ok", write: { ...write, sets } };
+}
+
+/** A key is never rewritten, because its writer would not find the entry again. */
+function memberProblem({ members, related }: ClassState, key: string): string | undefined {
+  if (members === undefined || !key.startsWith(MEMBER_PREFIX)) return undefined;
+  const given = key.slice(MEMBER_PREFIX.length);
+  const name = parseName(related, members.cls, given);
+  if (name === undefined) return `the member ${notAName(members.cls)}`;
+  return name === given ? undefined : `name the member "${name}", which stays valid if it moves`;
+}
+
+/** The entry to store, or why it is refused. */
+function checkReference({ references, related }: ClassState, entry: Entry): Entry | string {
+  const wanted = references.get(entry.key);
+  if (wanted === undefined) return entry;
+  const came = misfit("Json", entry.value);
+  if (came !== undefined) return `${came} ${notAName(wanted)} as JSON, with the quotes`;
+  const { data } = partsOf(entry.value);
+  const given = jsonOfEntry("Json", data);
+  if (given === null) return entry;
+  const name = parseName(related, wanted, given);
+  if (name === undefined)
+    return `${JSON.stringify(given).slice(0, NAME_SHOWN)} ${notAName(wanted)}`;
+  return name === given ? entry : { ...entry, value: valData(utf8Encode(JSON.stringify(name))) };
 }
 
 function termsOf(state: ClassState, { sets, deletes }: Mutation): WriteTerms | undefined {
@@ -52,15 +94,22 @@ function termsOf(state: ClassState, { sets, deletes }: Mutation): WriteTerms | u
 
 const CRDT_MAP = 1;
 const SHOWN = 40;
+const NAME_SHOWN = 200;
 
-/** What came, in words, if it is not of the type. */
-function misfit(type: KeyType, value: Uint8Array): string | undefined {
+/** The fields of an encoded oprc.ValData. */
+function partsOf(value: Uint8Array): { readonly data: Uint8Array; readonly valueType: number } {
   let data: Uint8Array = new Uint8Array(0);
   let valueType = 0;
   scanFields(value, (number, varint, bytes) => {
     if (number === 1) data = bytes;
     else if (number === 2) valueType = varint;
   });
+  return { data, valueType };
+}
+
+/** What came, in words, if it is not of the type. */
+function misfit(type: KeyType, value: Uint8Array): string | undefined {
+  const { data, valueType } = partsOf(value);
   if (valueType === CRDT_MAP) return "a CRDT map";
   if (isEntryValue(type, data)) return undefined;
   const text = utf8Decode(data);

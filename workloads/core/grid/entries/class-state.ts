@@ -1,9 +1,19 @@
 import { assert } from "#api/base/index.ts";
-import type { Access, KeyType, StateType } from "#api/oaas/v1alpha1/index.ts";
+import type {
+  Access,
+  KeyType,
+  ReferenceSpec,
+  RelatedClass,
+  StateType,
+} from "#api/oaas/v1alpha1/index.ts";
+import { MEMBERS } from "#api/workload/collections.ts";
 import { entryValueOfJson } from "#api/workload/entry-values.ts";
 import type { Entry } from "#workloads/core/grid/store/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { compareText } from "#workloads/core/grid/store/index.ts";
+
+import type { RelatedClasses } from "./references.ts";
+import { qualified, relatedClassesOf } from "./references.ts";
 
 /** Id of the one object of a Singleton class. */
 export const SINGLETON_ID = "singleton";
@@ -30,6 +40,11 @@ export interface ClassState {
   readonly access: ReadonlyMap<string, Access>;
   /** Its code can have tables. */
   readonly hasTables: boolean;
+  /** The entries that are references, with the wire id of their class. */
+  readonly references: ReadonlyMap<string, string>;
+  /** Present in a Collection. Its members are of the class `cls`; undefined allows any class. */
+  readonly members: { readonly cls: string | undefined } | undefined;
+  readonly related: RelatedClasses;
 }
 
 /** What of the resolved class matters here; the operator writes it, a newer one may write more. */
@@ -37,6 +52,8 @@ interface ClassPart {
   readonly stateType?: StateType;
   readonly ttlSeconds?: number;
   readonly hasTables?: boolean;
+  readonly references?: readonly ReferenceSpec[];
+  readonly relatedClasses?: readonly RelatedClass[];
   readonly keys?: readonly {
     readonly name: string;
     readonly type?: KeyType;
@@ -55,7 +72,8 @@ export function classStateOf(cls: string, json: string): ClassState | undefined 
   if (json === "") return undefined;
   const parsed: unknown = JSON.parse(json);
   assert(typeof parsed === "object" && parsed !== null, "the operator sends a class");
-  const { keys = [], ttlSeconds, stateType, hasTables = false } = parsed as ClassPart;
+  const part = parsed as ClassPart;
+  const { keys = [], ttlSeconds, stateType, hasTables = false } = part;
   const isSingleton = stateType === "Singleton";
   const types = new Map<string, KeyType>();
   const required = new Set<string>();
@@ -71,9 +89,19 @@ export function classStateOf(cls: string, json: string): ClassState | undefined 
     if (data !== undefined) defaults.push({ key: name, value: valData(data) });
     if (key.ttlSeconds !== undefined) entryTtls.set(name, key.ttlSeconds * 1000);
   }
+  const references = new Map<string, string>();
+  for (const { name, class: target, access = "Public" } of part.references ?? []) {
+    if (access !== "Public") closed.set(name, access);
+    references.set(name, qualified(cls, target));
+  }
+  const members = stateType === "Collection" ? { cls: references.get(MEMBERS) } : undefined;
+  // In a Collection this reference is about the members. The entry itself may mark their table.
+  if (members !== undefined) references.delete(MEMBERS);
+  const related = relatedClassesOf(cls, part.relatedClasses ?? []);
+  const namesObjects = references.size + related.size > 0 || members !== undefined;
   const ttlMs = ttlSeconds === undefined ? undefined : ttlSeconds * 1000;
   const said = types.size + required.size + defaults.length + entryTtls.size + closed.size;
-  if (said === 0 && ttlMs === undefined && !isSingleton) return undefined;
+  if (said === 0 && ttlMs === undefined && !isSingleton && !namesObjects) return undefined;
   defaults.sort((a, b) => compareText(a.key, b.key));
   return {
     cls,
@@ -85,10 +113,13 @@ export function classStateOf(cls: string, json: string): ClassState | undefined 
     entryTtls,
     access: closed,
     hasTables,
+    references,
+    members,
+    related,
   };
 }
 
 /** An encoded oprc.ValData of bytes. */
-function valData(data: Uint8Array): Uint8Array {
+export function valData(data: Uint8Array): Uint8Array {
   return new WireWriter(data.byteLength + 8).bytes(1, data).finish();
 }

@@ -16,4 +16,6 @@ export type { ClassState } from "./class-state.ts";
 export { pageWithDefaults, withDefaults } from "./defaults.ts";
 export type { EntryPage } from "./defaults.ts";
 export { entryOfJson, jsonOfEntry } from "./json.ts";
+export { notAName, parseName } from "./references.ts";
+export type { RelatedClasses } from "./references.ts";
 export { parseTables } from "./tables.ts";

@@ -15,9 +15,18 @@ export function jsonResponse(value: unknown): Uint8Array {
 
 /** An answer that says why the function could not. */
 export function refusalResponse(message: string): Uint8Array {
+  return errorResponse(ResponseStatus.APP_ERROR, message);
+}
+
+/** An answer that reports a fault of the function or of the platform. */
+export function systemErrorResponse(message: string): Uint8Array {
+  return errorResponse(ResponseStatus.SYSTEM_ERROR, message);
+}
+
+function errorResponse(status: ResponseStatus, message: string): Uint8Array {
   const fields = {
     payload: utf8Encode(message),
-    status: ResponseStatus.APP_ERROR,
+    status,
     headers: { "content-type": "text/plain; charset=utf-8" },
   };
   return toBinary(InvocationResponseSchema, create(InvocationResponseSchema, fields));

@@ -1,11 +1,12 @@
-// The functions new, get, update and delete: JSON in place of the messages of the data service, for
-// callers and macros that know functions only.
+// The functions new, get, update and delete, and add, remove and list of a Collection: JSON in
+// place of the messages of the data service, for callers and macros that know functions only.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import type { DescMessage, MessageInitShape } from "@bufbuild/protobuf";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import {
   BatchSetValuesRequestSchema,
+  ListValuesRequestSchema,
   ObjectResponseSchema,
   SetObjectRequestSchema,
   SingleObjectRequestSchema,
@@ -23,6 +24,7 @@ import type { CallEnded } from "../function-call.ts";
 import { jsonResponse, parsePayload } from "./answer.ts";
 import { entryTypes } from "./entry-types.ts";
 import type { InnerHost, InnerJob } from "./inner-job.ts";
+import { addedEntries, memberKeys, memberPage, memberRange } from "./members.ts";
 
 /** Runs one. Throws the refusal. */
 export function runBuiltin(host: InnerHost, job: InnerJob, done: CallEnded): () => void {
@@ -48,12 +50,27 @@ export function runBuiltin(host: InnerHost, job: InnerJob, done: CallEnded): () 
     }
     case "Delete":
       return ask(host, job, [Method.DELETE, SingleObjectRequestSchema, place], () => null, done);
+    case "Add":
+    case "Remove": {
+      const { spec } = host.collection(request.clsId);
+      const asked =
+        fn.builtin === "Add"
+          ? { ...place, values: addedEntries(spec, request.payload) }
+          : { ...place, deleteKeys: memberKeys(spec, request.payload) };
+      const called = [Method.BATCH_SET_VALUES, BatchSetValuesRequestSchema, asked] as const;
+      return ask(host, job, called, () => null, done);
+    }
+    case "List": {
+      const asked = { ...place, ...memberRange(request.payload) };
+      const called = [Method.LIST_VALUES, ListValuesRequestSchema, asked] as const;
+      return ask(host, job, called, memberPage, done);
+    }
     default:
       return ask(
         host,
         job,
         [Method.GET, SingleObjectRequestSchema, place],
-        (response) => objectJson(host, request.clsId, response),
+        ([response = new Uint8Array(0)]) => objectJson(host, request.clsId, response),
         done,
       );
   }
@@ -98,12 +115,13 @@ function ask<T extends DescMessage>(
   { call }: InnerHost,
   { call: given, timeLimitMs }: InnerJob,
   [method, schema, fields]: readonly [Method, T, MessageInitShape<T>],
-  answer: (response: Uint8Array) => unknown,
+  answer: (responses: readonly Uint8Array[]) => unknown,
   done: CallEnded,
 ): () => void {
   const { headers } = given;
   const id = headers[INVOCATION_HEADER];
   const token = headers[EXCLUSIVE_HEADER];
+  const isRead = method === Method.GET || method === Method.LIST_VALUES;
   const cancel = call(
     {
       method,
@@ -113,11 +131,11 @@ function ask<T extends DescMessage>(
       isFromMember: false,
       isOwn: true,
       headers,
-      identity: id === undefined || method === Method.GET ? undefined : { kind: "key", key: id },
+      identity: id === undefined || isRead ? undefined : { kind: "key", key: id },
       token: token === undefined ? undefined : parseExclusiveToken(token),
     },
     {
-      ok: ([response]) => done(jsonResponse(answer(response ?? new Uint8Array(0))), "decided"),
+      ok: (responses) => done(jsonResponse(answer(responses)), "decided"),
       fail: (failure) => done(failure, isNotDone(failure.code) ? "undone" : "decided"),
     },
   );

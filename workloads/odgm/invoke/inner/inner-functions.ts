@@ -7,6 +7,7 @@ import type { CallEnded, Job } from "../function-call.ts";
 import { runBuiltin } from "./builtin.ts";
 import type { InnerHost } from "./inner-job.ts";
 import { runMacro } from "./macro.ts";
+import { OutputCall } from "./output.ts";
 import { send } from "./send.ts";
 
 /**
@@ -32,5 +33,10 @@ export class InnerFunctions {
       done(toFailure(cause), "decided");
       return () => undefined;
     }
+  }
+
+  /** Calls a function with an `outputClass` through `run`, and stores its answer as an object. */
+  withOutput(job: Job, run: (ended: CallEnded) => () => void, done: CallEnded): () => void {
+    return new OutputCall(this.#host, job, done).start(run);
   }
 }

@@ -1,10 +1,11 @@
 // What functions get that members carry out by themselves.
 import type { Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import type { DataService } from "#api/gen/oprc-data_pb.ts";
 import type { ObjectInvocationRequest } from "#api/gen/oprc-invoke_pb.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { parseTraceParent, renderTraceParent } from "#workloads/core/grid/demand/traceparent.ts";
-import type { Responder } from "#workloads/platform/index.ts";
+import type { GrpcClient, Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../../base/call.ts";
 import type { Time } from "../../base/timers.ts";
@@ -21,6 +22,8 @@ export interface InnerHost {
   /** Calls of this program. */
   readonly call: (call: DataCall, respond: Responder) => Cancel;
   readonly routes: DeliveryRoutes;
+  /** The data service of the gateway; undefined if no gateway address is configured. */
+  readonly gatewayData?: Pick<GrpcClient<typeof DataService>, "set"> | undefined;
   readonly time: Time;
   readonly log: Logger;
 }
