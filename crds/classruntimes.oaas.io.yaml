@@ -159,7 +159,8 @@ spec:
                       minimum: 0
                       maximum: 256
                     options:
-                      description: Further options of the data pods, such as those of upstream's collections.
+                      description: Further options of the data pods, such as those of upstream's collections. The
+                        condition SpecWarning lists those that are unknown or have no effect.
                       type: array
                       items:
                         description: A named value. Stands where upstream documents have a map of strings.
@@ -2332,8 +2333,9 @@ spec:
                             message: "idleSeconds applies to scaling to zero: set min to 0, or remove idleSeconds"
                             fieldPath: .idleSeconds
                       state:
-                        description: "Disabled: the function cannot be called. Frozen: it can be called, but is neither
-                          rolled out nor scaled. Default Enabled. Frozen is not served yet."
+                        description: "Disabled: the function cannot be called. Frozen: it can be called, and keeps the
+                          version and the number of its pods, at least one; edits of its container
+                          and scale wait until it is Enabled again. Default Enabled."
                         type: string
                         enum:
                           - Enabled
@@ -2358,10 +2360,10 @@ spec:
                           - Macro
                           - Logical
                       variables:
-                        description: Expected fields of the payload, for people and tools.
+                        description: "Arguments of a call: fields of its JSON payload, or options of the request."
                         type: array
                         items:
-                          description: A variable of a function's payload.
+                          description: An argument of a call.
                           type: object
                           properties:
                             description:
@@ -2374,7 +2376,8 @@ spec:
                               minLength: 1
                               maxLength: 128
                             required:
-                              description: Whether a call without it is refused.
+                              description: Whether a call is refused that has it neither in its payload nor among its options; the
+                                binding's defaultArgs count as options. Default false.
                               type: boolean
                           required:
                             - name
@@ -2927,7 +2930,8 @@ spec:
                                 pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                                 maxLength: 192
                               function:
-                                description: Binding that is called.
+                                description: Binding that is called. In another class of the package it must be Public or Internal,
+                                  in another package Public.
                                 type: string
                                 pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                                 maxLength: 128
@@ -3043,7 +3047,8 @@ spec:
                                 pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                                 maxLength: 192
                               function:
-                                description: Binding that is called.
+                                description: Binding that is called. In another class of the package it must be Public or Internal,
+                                  in another package Public.
                                 type: string
                                 pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                                 maxLength: 128

@@ -167,7 +167,8 @@ spec:
                   minimum: 0
                   maximum: 256
                 options:
-                  description: Further options of the data pods, such as those of upstream's collections.
+                  description: Further options of the data pods, such as those of upstream's collections. The
+                    condition SpecWarning lists those that are unknown or have no effect.
                   type: array
                   items:
                     description: A named value. Stands where upstream documents have a map of strings.
@@ -747,7 +748,8 @@ spec:
                                 pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                                 maxLength: 192
                               function:
-                                description: Binding that is called.
+                                description: Binding that is called. In another class of the package it must be Public or Internal,
+                                  in another package Public.
                                 type: string
                                 pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                                 maxLength: 128
@@ -863,7 +865,8 @@ spec:
                                 pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                                 maxLength: 192
                               function:
-                                description: Binding that is called.
+                                description: Binding that is called. In another class of the package it must be Public or Internal,
+                                  in another package Public.
                                 type: string
                                 pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                                 maxLength: 128
@@ -1139,6 +1142,17 @@ spec:
                         enum:
                           - Grpc
                           - Http
+                      requiredVariables:
+                        description: A call is refused unless it has each of these as a field of its JSON payload or as an
+                          option.
+                        type: array
+                        items:
+                          description: Name of an argument of a call.
+                          type: string
+                          minLength: 1
+                          maxLength: 128
+                        maxItems: 64
+                        x-kubernetes-list-type: set
                       standby:
                         description: Only the first available replica of a partition calls the function. Exclusive and
                           durable calls are still made by the leader. Default false.

@@ -815,7 +815,8 @@ spec:
                                   pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                                   maxLength: 192
                                 function:
-                                  description: Binding that is called.
+                                  description: Binding that is called. In another class of the package it must be Public or Internal,
+                                    in another package Public.
                                   type: string
                                   pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                                   maxLength: 128
@@ -931,7 +932,8 @@ spec:
                                   pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
                                   maxLength: 192
                                 function:
-                                  description: Binding that is called.
+                                  description: Binding that is called. In another class of the package it must be Public or Internal,
+                                    in another package Public.
                                   type: string
                                   pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                                   maxLength: 128
@@ -1244,8 +1246,8 @@ spec:
                           type: object
                           properties:
                             allPartitions:
-                              description: "It holds a replica of every partition. Not served yet: setting it stalls the object
-                                with reason Unsupported."
+                              description: Whether it must hold a replica of every partition, which the only member of a
+                                deployment always does. Default false.
                               type: boolean
                             disabledFunctions:
                               description: Functions that are not served there.
@@ -1271,8 +1273,9 @@ spec:
                               minimum: 1
                               maximum: 2147483647
                             maxShards:
-                              description: "Maximum number of partition replicas that it holds; -1: no limit. Default -1. Not
-                                served yet: setting it stalls the object with reason Unsupported."
+                              description: "Maximum number of partition replicas that it holds; -1: no limit. A deployment is
+                                refused if its only member cannot hold partitions times replicas.
+                                Default -1."
                               type: integer
                               format: int32
                               minimum: -1
@@ -1312,7 +1315,8 @@ spec:
                         minLength: 1
                         maxLength: 63
                       options:
-                        description: Further options of the data pods.
+                        description: Further options of the data pods. The condition SpecWarning lists those that are
+                          unknown or have no effect.
                         type: array
                         items:
                           description: A named value. Stands where upstream documents have a map of strings.
@@ -3389,8 +3393,9 @@ spec:
                             message: "idleSeconds applies to scaling to zero: set min to 0, or remove idleSeconds"
                             fieldPath: .idleSeconds
                       state:
-                        description: "Disabled: the function cannot be called. Frozen: it can be called, but is neither
-                          rolled out nor scaled. Default Enabled. Frozen is not served yet."
+                        description: "Disabled: the function cannot be called. Frozen: it can be called, and keeps the
+                          version and the number of its pods, at least one; edits of its container
+                          and scale wait until it is Enabled again. Default Enabled."
                         type: string
                         enum:
                           - Enabled
@@ -3415,10 +3420,10 @@ spec:
                           - Macro
                           - Logical
                       variables:
-                        description: Expected fields of the payload, for people and tools.
+                        description: "Arguments of a call: fields of its JSON payload, or options of the request."
                         type: array
                         items:
-                          description: A variable of a function's payload.
+                          description: An argument of a call.
                           type: object
                           properties:
                             description:
@@ -3431,7 +3436,8 @@ spec:
                               minLength: 1
                               maxLength: 128
                             required:
-                              description: Whether a call without it is refused.
+                              description: Whether a call is refused that has it neither in its payload nor among its options; the
+                                binding's defaultArgs count as options. Default false.
                               type: boolean
                           required:
                             - name

@@ -22,6 +22,8 @@ export const DEPLOYED = "Deployed";
 export const PROTECTED = "Protected";
 /** OPackage and ClassRuntime, only while true: valid rules may not do what their author expects. */
 export const RULES_WARNING = "RulesWarning";
+/** OPackage, ClassRuntime, OdgmCollection, only while true: an accepted setting has no effect. */
+export const SPEC_WARNING = "SpecWarning";
 
 /** ClassRuntime: every function has its pods. */
 export const FUNCTIONS_READY = "FunctionsReady";

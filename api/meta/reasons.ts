@@ -78,6 +78,9 @@ export const REASONS = {
   UnknownMethod: "UnknownMethod",
   ZenohNotServed: "ZenohNotServed",
   KnativeIngress: "KnativeIngress",
+  // Accepted settings without effect.
+  UnknownOption: "UnknownOption",
+  NoEffect: "NoEffect",
   // Measurements.
   NoData: "NoData",
   NoCollector: "NoCollector",

@@ -37,6 +37,7 @@ import { unsupportedValues } from "./fields.ts";
 import type { BundleCall, BundlePlan } from "./plan/bundle.ts";
 import { planBundles } from "./plan/bundle.ts";
 import { withKnative } from "./plan/knative.ts";
+import { withFreeze } from "./plan/freeze.ts";
 import { methodsOf, withMethods } from "./plan/methods.ts";
 import type { FunctionPlan, ObservedEnvironment, ObservedRuntime } from "./plan/observed.ts";
 import { budgetProblems, withinBudget } from "./plan/goals/budget.ts";
@@ -131,7 +132,8 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
   const collection = planCollection(observed, template, raised);
   const unraised = placed
     .map((fn) => (wait && fn.spec.provision?.code ? { ...fn, awaitsCode: true } : fn))
-    .map((fn) => withGoals(observed, fn));
+    .map((fn) => withGoals(observed, fn))
+    .map((fn) => withFreeze(observed, fn));
   const sized = unraised.map((fn) => withRaisedRequests(fn, raised));
   const functions = withinBudget(observed, { functions: sized, nodes: collection?.nodes ?? 0 })
     .map((fn) => planVersion(observed, fn, names.get(fn.spec.name) ?? [], now))

@@ -10,8 +10,8 @@ import type {
   ResolvedClass,
 } from "#api/oaas/v1alpha1/index.ts";
 import { builtinOf, effectiveBinding, effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
-import { apiVersionOf, LABELS, REASONS } from "#api/meta/index.ts";
-import { ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
+import { apiVersionOf, LABELS, labelValue, REASONS } from "#api/meta/index.ts";
+import { ODGM_COLLECTION, requiredVariablesOf } from "#api/oaas/v1alpha1/index.ts";
 import { callTimeoutOf } from "#api/workload/code.ts";
 import { renderFunctionEnv } from "#api/workload/function.ts";
 import { dataServiceAddress } from "#api/workload/odgm-names.ts";
@@ -112,7 +112,7 @@ export function renderChildren(
 
 function readBackFrom(
   { deployments, services, autoscaled, collection }: ObservedRuntime,
-  { codeWait }: RuntimePlan,
+  { codeWait, functions }: RuntimePlan,
   { kind, metadata: { name, labels } }: Rendered,
 ): { readonly metadata?: { readonly resourceVersion?: string } } | undefined {
   if (kind === ODGM_COLLECTION.kind) return collection;
@@ -120,7 +120,10 @@ function readBackFrom(
     return (kind === "Service" ? services : deployments)?.get(name);
   }
   const isScaled = autoscaled.has(name) || labels?.[LABELS.concurrency] !== undefined;
-  const isReadBack = isScaled || codeWait !== undefined;
+  const isFrozen = functions.some(
+    (fn) => fn.isFrozen === true && labels?.[LABELS.function] === labelValue(fn.spec.name),
+  );
+  const isReadBack = isScaled || isFrozen || codeWait !== undefined;
   return kind === "Deployment" && isReadBack ? deployments.get(name) : undefined;
 }
 
@@ -297,6 +300,7 @@ function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRo
     const { maxConcurrency } = target;
     const { asyncResultTtlSeconds } = target.spec;
     const latencyGoalMs = latencyGoalOf(target.spec, runtime.spec.requirements);
+    const requiredVariables = requiredVariablesOf(target.spec);
     return [
       {
         name: binding.name,
@@ -309,6 +313,7 @@ function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRo
         ...(target.standby ? { standby: true } : {}),
         ...(maxConcurrency === 0 ? {} : { maxConcurrency }),
         ...(latencyGoalMs === undefined ? {} : { latencyGoalMs }),
+        ...(requiredVariables.length === 0 ? {} : { requiredVariables }),
         ...(asyncResultTtlSeconds === undefined ? {} : { asyncResultTtlSeconds }),
       },
     ];

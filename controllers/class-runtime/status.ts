@@ -35,6 +35,7 @@ import { judgeKnativeService } from "./status/knative.ts";
 import { protectionStatus } from "./status/protection.ts";
 import { migrationCountsOf, withRemovedMigrations } from "./status/migrations.ts";
 import { asleepSummary, healthInSleep, sleepMessage } from "./status/sleep.ts";
+import { runtimeWarning } from "./status/warning.ts";
 import { judgeWorkload } from "./status/workload.ts";
 import type { WorkloadHealth } from "./status/workload.ts";
 
@@ -106,6 +107,7 @@ export function computeStatus(
       dataReady,
       ...goals.conditions,
       ...(rules === undefined ? [] : [rules.condition, ...rules.warnings]),
+      ...runtimeWarning(observed.runtime.spec),
     ],
     events: goalsEvents(observed, plan),
   };
@@ -172,11 +174,16 @@ function judgeFunction(observed: ObservedRuntime, fn: FunctionPlan): JudgedFunct
       url: fn.url,
       sleep: sleep?.state,
       ...workloadFields(knative),
-      message: health.trouble?.message ?? sleepMessage(sleep),
+      frozenProtocol: fn.isFrozen === true ? fn.protocol : undefined,
+      message: health.trouble?.message ?? sleepMessage(sleep) ?? frozenMessage(fn),
       canary: fn.canary?.record,
       rollback: fn.rollback?.record,
     }),
   };
+}
+
+function frozenMessage({ isFrozen }: FunctionPlan): string | undefined {
+  return isFrozen === true ? "frozen: its pods keep their version and their number" : undefined;
 }
 
 /** A rollout that waits on purpose says so. */

@@ -5,6 +5,7 @@ export { atOrigins, refusalAtOrigins, refusedFields, statusProblems } from "./fi
 export type { FieldOrigin, FieldRefusal } from "./field-origins.ts";
 export { classIdIn, NEEDS_COLLECTION, outputProblems, referenceProblems } from "./class-model.ts";
 export { lastWords, oneLine } from "./one-line.ts";
+export { optionWarnings, specWarning } from "./options.ts";
 export { lastingCrash, podTrouble, refusedPods } from "./pod-trouble.ts";
 export type { PodTrouble } from "./pod-trouble.ts";
 export { container, mergeEnv, podTemplate, pullPolicyOf } from "./pods.ts";

@@ -69,7 +69,7 @@ export function refusalOf(
 /** Values of the function at `path` that are legal and not served yet. */
 export function unsupportedFunctionValues(fn: FunctionSpec, path: string): readonly Problem[] {
   const found: Problem[] = [];
-  const { type, state } = effectiveFunction(fn);
+  const { type } = effectiveFunction(fn);
   if (type === "Builtin" && builtinOf(fn.name) === undefined) {
     const message =
       "data pods serve the Builtin functions new, get, update, delete, add, remove, list";
@@ -79,9 +79,6 @@ export function unsupportedFunctionValues(fn: FunctionSpec, path: string): reado
     const read = readFlow(fn.macro);
     const problems = read.kind === "invalid" ? read.problems : [];
     found.push(...problems.map((p) => invalid(`${path}.macro.${p.path}`, p.message)));
-  }
-  if (state === "Frozen") {
-    found.push(unsupported(`${path}.state`, "Frozen is not served yet; use Enabled or Disabled"));
   }
   const { concurrency, targetCpuUtilization } = fn.scale ?? fn.provision?.code?.scale ?? {};
   if (concurrency !== undefined && targetCpuUtilization !== undefined) {

@@ -32,6 +32,7 @@ export const served: readonly string[] = [
   "routes[].maxConcurrency",
   "routes[].name",
   "routes[].protocol",
+  "routes[].requiredVariables",
   "routes[].standby",
   "routes[].stateless",
   "routes[].timeoutMs",

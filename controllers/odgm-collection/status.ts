@@ -26,6 +26,7 @@ import { conversionConditions, conversionEvents, conversionFields } from "./stat
 import type { Summary } from "./status/partitions.ts";
 import { summarize } from "./status/partitions.ts";
 import { protectionConditions } from "./status/protection.ts";
+import { collectionWarning } from "./status/warning.ts";
 
 /** Everything in status but what the framework adds. */
 export type CollectionFields = Omit<OdgmCollectionStatus, "conditions" | "observedGeneration">;
@@ -231,6 +232,7 @@ function drafts(
     rebalancing(plan, summary),
     ...conversionConditions(observed, plan),
     ...protectionConditions(observed, plan),
+    ...collectionWarning(observed),
     ...(told === undefined
       ? []
       : [{ type, status: "True" as const, reason: told.reason, message: told.message }]),

@@ -36,9 +36,11 @@ export const OPACKAGE_SERVED: readonly string[] = [
   "deployments[].enforcement",
   "deployments[].environments",
   "deployments[].grid",
+  "deployments[].members[].allPartitions",
   "deployments[].members[].disabledFunctions",
   "deployments[].members[].environment",
   "deployments[].members[].id",
+  "deployments[].members[].maxShards",
   "deployments[].members[].standbyFunctions",
   "deployments[].members[].template",
   "deployments[].name",
@@ -60,8 +62,6 @@ export const OPACKAGE_SERVED: readonly string[] = [
 /** Fields that the kind has and that are not served yet, as in the table above. */
 export const OPACKAGE_UNSERVED: readonly string[] = [
   "deployments[].assignments",
-  "deployments[].members[].allPartitions",
-  "deployments[].members[].maxShards",
   "deployments[].telemetry",
   "functions[].provision.code",
 ];

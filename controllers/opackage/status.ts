@@ -30,6 +30,7 @@ import { runtimeOrigins } from "./plan/field-origins.ts";
 import { servedMigrationsOf } from "./status/migrations.ts";
 import { protectionOf } from "./status/protection.ts";
 import { asRunning, stalledCondition } from "./status/running.ts";
+import { packageWarning } from "./status/warning.ts";
 
 /** Status fields besides conditions and observedGeneration. */
 export type OPackageFields = Omit<OPackageStatus, "observedGeneration" | "conditions">;
@@ -92,6 +93,7 @@ export function computeStatus(
       planned,
       deployed,
       ...protection,
+      ...packageWarning(plan),
     ],
   };
 }

@@ -19,6 +19,7 @@ import {
   effectiveBinding,
   effectiveFunction,
   provisionProtocol,
+  requiredVariablesOf,
 } from "#api/oaas/v1alpha1/index.ts";
 import { routeName } from "#api/workload/class-address.ts";
 import { collectionNames, podOwnerName } from "#api/workload/odgm-names.ts";
@@ -78,6 +79,7 @@ function collectionRoute(routed: RoutedCollection, clusterUid: string): ClsRouti
       defaultRoute: fn.defaultRoute,
       condition: fn.condition,
       defaultArgs: fn.defaultArgs,
+      requiredVariables: [...fn.requiredVariables],
       maxConcurrency: fn.maxConcurrency,
       wakeTimeoutMs: fn.wakeTimeoutMs,
       latencyGoalMs: goals.get(fn.name) ?? 0,
@@ -126,11 +128,13 @@ function functionsRoute(runtime: ClassRuntime): ClsRouting {
     const url = urls.get(binding.function) ?? "";
     const hard = [spec.constraints, target?.constraints].map((limits) => limits?.hardLatencyMs);
     const timeout = target === undefined ? 0 : effectiveFunction(target).timeoutMs;
-    const good = status?.functions?.find(({ name }) => name === binding.function)?.rollback;
+    const { rollback: good, frozenProtocol } =
+      status?.functions?.find(({ name }) => name === binding.function) ?? {};
+    const protocol = frozenProtocol ?? good?.protocol ?? provisionProtocol(target?.provision);
     return create(FunctionRouteSchema, {
       name: binding.name,
       url,
-      protocol: routedProtocol(good?.protocol ?? provisionProtocol(target?.provision)),
+      protocol: routedProtocol(protocol),
       stateless: true,
       access: ACCESS[binding.access],
       disabled: url === "",
@@ -140,6 +144,7 @@ function functionsRoute(runtime: ClassRuntime): ClsRouting {
       defaultRoute: binding.defaultRoute,
       condition: binding.condition,
       defaultArgs: binding.defaultArgs,
+      requiredVariables: [...requiredVariablesOf(target)],
       maxConcurrency: concurrencyOf(target, spec.constraints),
       wakeTimeoutMs: target && sleeps.get(target.name) ? wakeTimeoutOf(target, runtime) : 0,
       latencyGoalMs: latencyGoalOf(target, spec.requirements) ?? 0,

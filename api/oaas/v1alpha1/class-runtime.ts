@@ -314,6 +314,8 @@ export interface FunctionStatus {
    * @maxLength 1024
    */
   readonly message?: string;
+  /** Set while it is Frozen: the protocol of the pods that it keeps. */
+  readonly frozenProtocol?: FunctionProtocol;
   /** It went back to its last good version; gone with the next edit. */
   readonly rollback?: FunctionRollback;
   /** Its calls are being compared with those before the last edit. */

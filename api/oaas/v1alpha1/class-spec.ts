@@ -360,7 +360,10 @@ export interface TriggerTarget {
    * @maxLength 160
    */
   readonly object?: string;
-  /** Binding that is called. */
+  /**
+   * Binding that is called. In another class of the package it must be Public or Internal, in
+   * another package Public.
+   */
   readonly function: BindingName;
   /**
    * Options of the request.

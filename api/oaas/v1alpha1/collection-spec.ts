@@ -43,7 +43,8 @@ export interface CollectionShape {
   /** How objects are assigned to partitions. Cannot be changed. Default Hashed. */
   readonly partitioning?: Partitioning;
   /**
-   * Further options of the data pods, such as those of upstream's collections.
+   * Further options of the data pods, such as those of upstream's collections. The condition
+   * SpecWarning lists those that are unknown or have no effect.
    *
    * @maxItems 64
    * @x-kubernetes-list-type map

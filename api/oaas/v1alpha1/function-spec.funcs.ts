@@ -95,5 +95,10 @@ export function functionScale(spec: FunctionSpec): Scale {
 /** Time without calls after which the function loses its pods; undefined: it keeps them. */
 export function idleSecondsOf(spec: FunctionSpec): number | undefined {
   const { min, idleSeconds = 300 } = functionScale(spec);
-  return min === 0 ? idleSeconds : undefined;
+  return min === 0 && spec.state !== "Frozen" ? idleSeconds : undefined;
+}
+
+/** Names of the variables without which a call is refused. */
+export function requiredVariablesOf(spec: FunctionSpec | undefined): readonly string[] {
+  return (spec?.variables ?? []).filter((one) => one.required === true).map(({ name }) => name);
 }

@@ -66,7 +66,7 @@ export interface FunctionSpec {
    */
   readonly description?: string;
   /**
-   * Expected fields of the payload, for people and tools.
+   * Arguments of a call: fields of its JSON payload, or options of the request.
    *
    * @maxItems 64
    * @x-kubernetes-list-type map
@@ -104,8 +104,9 @@ export interface FunctionSpec {
   /** Limits; narrow those of the deployment. */
   readonly constraints?: FunctionConstraints;
   /**
-   * Disabled: the function cannot be called. Frozen: it can be called, but is neither rolled out
-   * nor scaled. Default Enabled. Frozen is not served yet.
+   * Disabled: the function cannot be called. Frozen: it can be called, and keeps the version and
+   * the number of its pods, at least one; edits of its container and scale wait until it is Enabled
+   * again. Default Enabled.
    */
   readonly state?: FunctionState;
 }
@@ -119,22 +120,28 @@ export type BuiltinFunction = "New" | "Get" | "Update" | "Delete" | "Add" | "Rem
 /** Whether a function is served and changed. */
 export type FunctionState = "Enabled" | "Disabled" | "Frozen";
 
-/** A variable of a function's payload. */
+/**
+ * Name of an argument of a call.
+ *
+ * @minLength 1
+ * @maxLength 128
+ */
+export type VariableName = string;
+
+/** An argument of a call. */
 export interface Variable {
-  /**
-   * Name, unique in the list.
-   *
-   * @minLength 1
-   * @maxLength 128
-   */
-  readonly name: string;
+  /** Name, unique in the list. */
+  readonly name: VariableName;
   /**
    * Free text; not interpreted.
    *
    * @maxLength 1024
    */
   readonly description?: string;
-  /** Whether a call without it is refused. */
+  /**
+   * Whether a call is refused that has it neither in its payload nor among its options; the
+   * binding's defaultArgs count as options. Default false.
+   */
   readonly required?: boolean;
 }
 

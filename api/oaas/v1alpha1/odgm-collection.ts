@@ -13,7 +13,7 @@ import type {
 import type { BindingName, ObjectIds, ResolvedClass } from "./class-spec.ts";
 import type { CollectionShape } from "./collection-spec.ts";
 import type { HostPort } from "./environment.ts";
-import type { BuiltinFunction, Macro } from "./function-spec.ts";
+import type { BuiltinFunction, Macro, VariableName } from "./function-spec.ts";
 import type { FunctionProtocol } from "./pod-parts.ts";
 import type { DeletionPolicy, Telemetry } from "./requirements.ts";
 
@@ -248,6 +248,13 @@ export interface FunctionRoute {
    * @x-kubernetes-list-type set
    */
   readonly activeGroup?: readonly Int64[];
+  /**
+   * A call is refused unless it has each of these as a field of its JSON payload or as an option.
+   *
+   * @maxItems 64
+   * @x-kubernetes-list-type set
+   */
+  readonly requiredVariables?: readonly VariableName[];
   /** It is not served. Default false. */
   readonly disabled?: boolean;
   /**

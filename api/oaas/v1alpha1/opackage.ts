@@ -294,7 +294,8 @@ export interface OPackageDeployment {
    */
   readonly assignments?: readonly ShardAssignment[];
   /**
-   * Further options of the data pods.
+   * Further options of the data pods. The condition SpecWarning lists those that are unknown or
+   * have no effect.
    *
    * @maxItems 64
    * @x-kubernetes-list-type map
@@ -327,8 +328,8 @@ export interface DeploymentMember {
   /** Its environment. */
   readonly environment: DnsLabel;
   /**
-   * Maximum number of partition replicas that it holds; -1: no limit. Default -1. Not served yet:
-   * setting it stalls the object with reason Unsupported.
+   * Maximum number of partition replicas that it holds; -1: no limit. A deployment is refused if
+   * its only member cannot hold partitions times replicas. Default -1.
    *
    * @asType integer
    * @format int32
@@ -337,8 +338,8 @@ export interface DeploymentMember {
    */
   readonly maxShards?: number;
   /**
-   * It holds a replica of every partition. Not served yet: setting it stalls the object with reason
-   * Unsupported.
+   * Whether it must hold a replica of every partition, which the only member of a deployment always
+   * does. Default false.
    */
   readonly allPartitions?: boolean;
   /**

@@ -170,6 +170,8 @@ export interface FunctionPlan {
   readonly blockedRollback?: string | undefined;
   /** Its source or bundle cannot be used yet, so its Deployment keeps the pods that it has. */
   readonly awaitsCode?: boolean;
+  /** Its state is Frozen, so its Deployment keeps the template and the count that it has. */
+  readonly isFrozen?: boolean;
   /** Undefined: it does not scale to zero. */
   readonly sleep?: SleepPlan | undefined;
   /** Time for one call, within the hard limits. */

@@ -28,7 +28,7 @@ export function planVersion(
   bindings: readonly string[],
   now: Date,
 ): FunctionPlan {
-  if (fn.scale === undefined) return fn;
+  if (fn.scale === undefined || fn.isFrozen === true) return fn;
   const { spec, status } = observed.runtime;
   const before = status?.functions?.find(({ name }) => name === fn.spec.name);
   const versions = { ...collectVersions(observed, fn), recordedRollback: before?.rollback };

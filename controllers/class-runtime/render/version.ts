@@ -1,6 +1,6 @@
 // The objects of a function whose version is in doubt. A canary holds the rollout at its first pod;
 // after a rollback, pods, port, protocol and account are those of the last good version. While new
-// code is awaited, they stay as the Deployment has them.
+// code is awaited or the function is Frozen, they stay as the Deployment has them.
 
 import type { Deployment, DeploymentSpec } from "kubernetes-types/apps/v1.js";
 
@@ -25,6 +25,7 @@ export type Rollout = Partial<
 /** The fields that differ from what the spec asks for. `live` is the function's Deployment. */
 export function rolloutOf(fn: FunctionPlan, live: Deployment | undefined): Rollout {
   const { canary, rollback } = fn;
+  if (fn.isFrozen === true) return present({ template: live?.spec?.template });
   if (fn.awaitsCode === true && rollback?.template === undefined) {
     const { template, minReadySeconds, progressDeadlineSeconds } = live?.spec ?? {};
     return present({ template, minReadySeconds, progressDeadlineSeconds });

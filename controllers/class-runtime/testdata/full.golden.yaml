@@ -1566,6 +1566,8 @@ spec:
       standby: true
       maxConcurrency: 20
       latencyGoalMs: 40
+      requiredVariables:
+        - item
       asyncResultTtlSeconds: 600
     - name: price
       stateless: true

@@ -151,6 +151,7 @@ spec:
       durable: false
       standby: true
       activeGroup: [1]
+      requiredVariables: [item]
       asyncResultTtlSeconds: 600
       url: http://add.shop.svc:80
     - name: prices

@@ -30,6 +30,7 @@ import { placeDeployment, withinJurisdiction } from "./placement.ts";
 import { RELATED_CLASSES_MAX, relatedClassesOf } from "./related.ts";
 import { resolveClass } from "./resolve.ts";
 import type { Resolution } from "./resolve.ts";
+import { withShardLimit } from "./shards.ts";
 import { classReference, findFunction, scopeOf } from "./validate.ts";
 
 /** A function of a deployment under the name that its runtimes know it by. */
@@ -123,7 +124,8 @@ function planDeployment(
   const specs = functions.map(({ spec }) => spec);
   const related = relatedClassesOf(packages, member.package, resolution?.resolved ?? {}, specs);
   const namespace = observed.package.metadata.namespace ?? "";
-  const data = resolution && dataOf(deployment, path, resolution, placed, existing);
+  const planned = resolution && dataOf(deployment, path, resolution, placed, existing);
+  const data = planned && withShardLimit(planned, deployment, path);
   return {
     deployment,
     path,

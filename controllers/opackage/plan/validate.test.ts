@@ -411,10 +411,6 @@ describe("values that are legal and not served yet", () => {
     },
     { spec: deployed({}, { environments: ["far"] }), path: "spec.deployments[0].environments[0]" },
     { spec: { functions: [{ name: "copy", type: "Builtin" }] }, path: "spec.functions[0].name" },
-    {
-      spec: { functions: [{ name: "f", ...image, state: "Frozen" }] },
-      path: "spec.functions[0].state",
-    },
   ] as const)("$path", ({ spec, path }) => {
     const environments = [
       environmentOf("e"),

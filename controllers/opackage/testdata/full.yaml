@@ -203,6 +203,8 @@ spec:
       members:
         - id: 1
           environment: edge-1
+          maxShards: 64
+          allPartitions: true
           disabledFunctions: [describe-cart]
           standbyFunctions: [cart.add]
           template: Edge

@@ -41,6 +41,7 @@ const handlers = {
   narrow: held,
   said: (call: { readonly options: object }) => ({ payload: JSON.stringify(call.options) }),
   picky: (call: { readonly options: object }) => ({ payload: JSON.stringify(call.options) }),
+  strict: () => ({ payload: "" }),
   left: (call: { readonly remainingMs: number }) => ({ payload: String(call.remainingMs) }),
 };
 
@@ -66,6 +67,7 @@ beforeAll(async () => {
         { name: "narrow", ...stateless, maxConcurrency: 1 },
         { name: "left", ...stateless, timeoutMs: 90_000 },
         { name: "said", ...stateless, defaultArgs: { unit: "piece", currency: "eur" } },
+        { name: "strict", ...stateless, requiredVariables: ["item"] },
         { name: "picky", ...stateless, condition: "request.options.unit == 'box'" },
         { name: "away", stateless: true, url: "http://127.0.0.1:9" },
         { name: "broken", stateless: true, url: "ftp://somewhere" },
@@ -164,6 +166,12 @@ describe("stateless functions", () => {
     expect([none.status, await none.text()]).toEqual([409, expect.stringContaining("unit")]);
     const right = await invoke("picky", { headers: { "x-oprc-opt-unit": "box" } });
     expect([right.status, await right.json()]).toMatchObject([200, { unit: "box" }]);
+  });
+
+  it("are refused if they lack a required variable", async () => {
+    const lacking = await invoke("strict", { body: '{"other": 1}' });
+    expect([lacking.status, await lacking.text()]).toEqual([400, expect.stringContaining("item")]);
+    expect((await invoke("strict", { body: '{"item": 1}' })).status).toBe(200);
   });
 
   it("without a name are of the default function, if the class has one", async () => {

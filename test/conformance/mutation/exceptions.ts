@@ -32,6 +32,7 @@ export const VALUES: ByProperty<readonly unknown[]> = {
     "deployments[].class": ["Cart", "Priced"],
     "deployments[].environments": [["edge-1"], ["edge-2"]],
     "deployments[].members[].environment": ["edge-1", "edge-2"],
+    "deployments[].members[].maxShards": [64, 128],
     "deployments[].members[].disabledFunctions": [["describe-cart"], ["cart.add"]],
     "deployments[].members[].standbyFunctions": [["describe-cart"], ["cart.add"]],
     "deployments[].partitions": [8, 16],
@@ -94,6 +95,7 @@ export const SILENT: ByProperty<string> = {
   },
   OPackage: {
     author: FOR_PEOPLE,
+    "deployments[].members[].allPartitions": "true of the only member in any case",
     "deployments[].members[].id": "numbers members; data in several is not served yet",
     description: FOR_PEOPLE,
     tags: FOR_PEOPLE,
@@ -105,8 +107,6 @@ export const SILENT: ByProperty<string> = {
     "enforcement.stabilitySeconds": PACE,
     "functions[].description": FOR_PEOPLE,
     "functions[].variables[].description": FOR_PEOPLE,
-    "functions[].variables[].name": FOR_PEOPLE,
-    "functions[].variables[].required": FOR_PEOPLE,
   },
   OstTarget: {
     weight: "counts when volumes are placed",

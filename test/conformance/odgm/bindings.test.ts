@@ -28,6 +28,7 @@ beforeAll(async () => {
   held = await HeldFunction.start();
   const functions = [
     { name: "price", url, defaultArgs: { unit: "piece", currency: "eur" }, defaultRoute: true },
+    { name: "strict", url, defaultArgs: { unit: "box" }, requiredVariables: ["item", "unit"] },
     { name: "narrow", url: held.url, maxConcurrency: 2 },
     {
       name: "picky",
@@ -112,6 +113,26 @@ describe("a condition", () => {
     const call = client.invokeObj({ clsId: COLLECTION, fnId: "picky", ...request }, options);
     await expect(call).rejects.toMatchObject({ code: "CONDITION_FALSE" });
     expect(target.told.filter(({ fn }) => fn === "picky")).toEqual([]);
+  });
+});
+
+describe("required variables", () => {
+  const strict = (objectId: string, payload: string, headers = {}) =>
+    client.invokeObj(
+      { clsId: COLLECTION, fnId: "strict", objectId, payload: Buffer.from(payload) },
+      { ...options, headers },
+    );
+
+  it("may come from the payload and from the default arguments", async () => {
+    await strict("whole", '{"item": 1}');
+    expect((await told(({ object }) => object === "whole")).fn).toBe("strict");
+  });
+
+  it.each([{}, { prefer: "respond-async" }])("refuse a call without one: %j", async (headers) => {
+    await expect(strict("lacking", "{}", headers)).rejects.toMatchObject({
+      code: "INVALID_REQUEST",
+      message: expect.stringContaining('requires "item",'),
+    });
   });
 });
 

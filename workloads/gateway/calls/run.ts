@@ -16,6 +16,7 @@ import {
   GrpcCode,
   partitionField,
   refusedBy,
+  variablesProblem,
   withDefaultArgs,
 } from "#workloads/core/net/rest/index.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
@@ -182,6 +183,11 @@ export class CallRun {
   #callFunction({ partition, fn, namespace }: Extract<Destination, { kind: "function" }>): void {
     const method = this.#call.method === Method.INVOKE_OBJ ? "invokeObj" : "invokeFn";
     const request = withDefaultArgs(fn.defaultArgs, joined(this.#requestFor(partition)));
+    const missing = variablesProblem(fn.requiredVariables, request);
+    if (missing !== undefined) {
+      this.#fail({ code: GrpcCode.invalidArgument, reason: "INVALID_REQUEST", message: missing });
+      return;
+    }
     const message = refusedBy(fn.condition, request);
     if (message !== undefined) {
       this.#fail({ code: GrpcCode.failedPrecondition, reason: "CONDITION_FALSE", message });

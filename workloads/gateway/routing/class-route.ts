@@ -39,6 +39,8 @@ export interface FunctionTarget {
   readonly latencyGoalMs: number;
   /** Options that a caller may leave out; see `encodeDefaultArgs`. */
   readonly defaultArgs: Uint8Array;
+  /** Arguments without which a call is refused. */
+  readonly requiredVariables: readonly string[];
   /** What must be true of a call; undefined: nothing. */
   readonly condition: Condition | undefined;
   /** Changes with what can give the same object and request another result, such as the code. */
@@ -153,6 +155,7 @@ function indexFunction(fn: FunctionRoute, { codeRevision }: ClsRouting): Functio
     wakeTimeoutMs: fn.wakeTimeoutMs,
     latencyGoalMs: fn.latencyGoalMs,
     defaultArgs: encodeDefaultArgs(fn.defaultArgs),
+    requiredVariables: fn.requiredVariables,
     condition: conditionOf(fn.condition),
     revision: JSON.stringify([codeRevision, fn.url, fn.condition, fn.defaultArgs]),
   };

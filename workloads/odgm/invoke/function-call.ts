@@ -11,7 +11,12 @@ import { NO_PRINCIPAL_MESSAGE } from "#api/workload/principal.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
-import { encodeDefaultArgs, refusedBy, withDefaultArgs } from "#workloads/core/net/rest/index.ts";
+import {
+  encodeDefaultArgs,
+  refusedBy,
+  variablesProblem,
+  withDefaultArgs,
+} from "#workloads/core/net/rest/index.ts";
 import type {
   FunctionCall,
   FunctionDone,
@@ -259,15 +264,22 @@ const UNKNOWN: ReadonlySet<number> = new Set([
   status.CANCELLED,
 ]);
 
-/** Throws CONDITION_FALSE if the binding of the function does not let this call pass. */
+/**
+ * Throws INVALID_REQUEST if the call lacks a required variable, and CONDITION_FALSE if the binding
+ * of the function does not let it pass.
+ */
 export function refuseUnmet(fn: CollectionFunction, call: Pick<DataCall, "request">): void {
+  if (fn.condition === "" && fn.requiredVariables.length === 0) return;
+  const request = withDefaultArgs(defaultArgsOf(fn), call.request);
+  const missing = variablesProblem(fn.requiredVariables, request);
+  if (missing !== undefined) throw refuse("INVALID_REQUEST", missing);
   if (fn.condition === "") return;
   let condition = conditions.get(fn);
   if (condition === undefined) {
     condition = readCondition(fn.condition);
     conditions.set(fn, condition);
   }
-  const message = refusedBy(condition, withDefaultArgs(defaultArgsOf(fn), call.request));
+  const message = refusedBy(condition, request);
   if (message !== undefined) throw refuse("CONDITION_FALSE", message);
 }
 
@@ -297,8 +309,9 @@ const known = new WeakMap<CollectionSpec["options"], Partial<FunctionPoolLimits>
 function limitsOf(options: CollectionSpec["options"]): Partial<FunctionPoolLimits> | undefined {
   if (known.has(options)) return known.get(options);
   const limits = Object.entries(LIMIT_OPTIONS).flatMap(([name, limit]) => {
-    const value = options[name];
-    return value === undefined ? [] : [[limit, Number(value)] as const];
+    // The operator warns of a value that is no number.
+    const value = Number(options[name]);
+    return Number.isNaN(value) ? [] : [[limit, value] as const];
   });
   const made = limits.length === 0 ? undefined : Object.fromEntries(limits);
   known.set(options, made);

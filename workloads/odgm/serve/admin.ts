@@ -125,6 +125,7 @@ export function statusOf(member: Member, version: string): MemberStatus {
     enforcesRules: true,
     convertsBasic: true,
     servesReferences: true,
+    checksVariables: true,
     ...(member.committed === undefined ? {} : { committed: member.committed }),
     ...(member.metaStatus === undefined ? {} : { meta: member.metaStatus }),
   });

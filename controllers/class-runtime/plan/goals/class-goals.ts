@@ -79,7 +79,7 @@ export function goalsOf(
 export function isEnforced(spec: ClassRuntimeSpec, fn: FunctionSpec): boolean {
   const { mode, dimensions } = effectiveEnforcement(spec.enforcement);
   if (mode !== "Enforce" || !dimensions.includes("FunctionReplicas")) return false;
-  return hasGoals(goalsOf(fn, spec.requirements));
+  return fn.state !== "Frozen" && hasGoals(goalsOf(fn, spec.requirements));
 }
 
 /**

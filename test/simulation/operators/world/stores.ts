@@ -107,6 +107,7 @@ export class MemberStore {
       classes: isGrid ? classes : [],
       convertsBasic: true,
       servesReferences: true,
+      checksVariables: true,
       resigned,
       ...(committed === undefined ? {} : { committed: clone(CollectionSpecSchema, committed) }),
       ...(meta === undefined ? {} : { meta }),

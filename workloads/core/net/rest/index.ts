@@ -59,3 +59,4 @@ export {
 } from "./target.ts";
 export type { CallTarget } from "./target.ts";
 export { typedRequest, typedWrapping } from "./typed.ts";
+export { variablesProblem } from "./variables.ts";

@@ -1,0 +1,95 @@
+import { create } from "@bufbuild/protobuf";
+import { describe, expect, it } from "@jest/globals";
+
+import { MemberStatusSchema } from "#api/gen/oaas-admin_pb.ts";
+import type { OdgmCollectionSpec, OPackage, ShardType } from "#api/oaas/v1alpha1/index.ts";
+import { runtimeWarning } from "#controllers/class-runtime/status/warning.ts";
+import type { Observed } from "#controllers/odgm-collection/plan/observed.ts";
+import { collectionWarning } from "#controllers/odgm-collection/status/warning.ts";
+import { plan } from "#controllers/opackage/plan.ts";
+import { computeStatus } from "#controllers/opackage/status.ts";
+
+import { optionWarnings } from "./options.ts";
+
+describe("an option", () => {
+  it.each<[string, string, ShardType]>([
+    ["cas", "Local", "Mst"],
+    ["invoke_only_primary", "false", "Raft"],
+    ["leaseReads", "true", "Raft"],
+    ["mst_sync_interval", "500", "Mst"],
+    ["pool_max_lifetime", "1000", "Basic"],
+  ])("%s=%s acts on %s", (name, value, shardType) => {
+    expect(optionWarnings([{ name, value }], "o", shardType)).toEqual([]);
+  });
+
+  it.each<[string, string, ShardType | undefined, string]>([
+    ["mst_sync_intervall", "500", "Mst", "is unknown; did you mean mst_sync_interval?"],
+    ["lease_reads", "true", "Raft", "is unknown; did you mean leaseReads?"],
+    ["key", "value", "Raft", "is unknown; known are cas, invoke_only_primary, "],
+    ["mst_sync_interval", "500", "Raft", "has no effect: it is for shardType Mst, not Raft"],
+    ["leaseReads", "True", "Raft", "has no effect: its value must be true or false"],
+    ["pool_max_lifetime", "5s", "Basic", "has no effect: its value must be a number"],
+    ["raft_init_leader_only", "true", "Raft", "has no effect: the operator chooses"],
+    ["pool_max_lifetime", "1", undefined, "has no effect: the class has no data pods"],
+  ])("%s=%s on %s %s", (name, value, shardType, want) => {
+    const reason = want.startsWith("is unknown") ? "UnknownOption" : "NoEffect";
+    expect(optionWarnings([{ name, value }], "o", shardType)).toEqual([
+      { reason, path: "o[0]", message: expect.stringContaining(`${name} ${want}`) },
+    ]);
+  });
+});
+
+describe("SpecWarning", () => {
+  const options = [{ name: "cas", value: "Local" }];
+  const warning = (path: string) => ({
+    type: "SpecWarning",
+    status: "True",
+    reason: "NoEffect",
+    message: `${path}[0]: cas has no effect: it is for shardType Mst, not Basic`,
+  });
+
+  it.each([
+    [1, [warning("spec.deployments[0].options")]],
+    [2, []],
+  ])("of a package with %i replicas follows the planned shard type", (replicas, want) => {
+    const document: OPackage = {
+      apiVersion: "oaas.io/v1alpha1",
+      kind: "OPackage",
+      metadata: { name: "p", namespace: "ns" },
+      spec: {
+        classes: [{ name: "A" }],
+        deployments: [{ name: "a", class: "A", replicas, options }],
+      },
+    };
+    const seen = { package: document, packages: new Map(), environments: new Map(), runtimes: [] };
+    const planned = plan(seen);
+    const { conditions } = computeStatus(seen, planned, { kind: "applied" });
+    expect(planned.halt).toBeUndefined();
+    expect(conditions.filter(({ type }) => type === "SpecWarning")).toEqual(want);
+  });
+
+  it("of a runtime has its path", () => {
+    expect(runtimeWarning({ class: "p.A", collection: { options } })).toEqual([
+      warning("spec.collection.options"),
+    ]);
+  });
+
+  function ofCollection(spec: Partial<OdgmCollectionSpec>, checksVariables: boolean) {
+    const status = create(MemberStatusSchema, { checksVariables });
+    const members = new Map([[2, { kind: "known", status }]]);
+    const collection = { spec: { collection: "p.A", ...spec } };
+    return collectionWarning({ collection, members } as unknown as Observed);
+  }
+
+  it("of a collection has its path", () => {
+    expect(ofCollection({ options }, false)).toEqual([warning("spec.options")]);
+  });
+
+  it("names a member that ignores required variables", () => {
+    const routes = [{ name: "f", requiredVariables: ["item"] }];
+    expect(ofCollection({ routes }, true)).toEqual([]);
+    expect(ofCollection({ routes }, false)[0]?.message).toBe(
+      "spec.routes[0].requiredVariables: member 2 runs an image that does not check required variables",
+    );
+  });
+});

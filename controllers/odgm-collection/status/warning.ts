@@ -1,0 +1,27 @@
+// The condition SpecWarning of a collection.
+import type { ConditionDraft, FieldProblem } from "#api/meta/index.ts";
+import { REASONS } from "#api/meta/index.ts";
+import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { optionWarnings, specWarning } from "#controllers/objects/index.ts";
+
+import type { Observed } from "../plan/observed.ts";
+
+/** The condition, if the spec has options without effect or a rule that a member ignores. */
+export function collectionWarning(observed: Observed): readonly ConditionDraft[] {
+  const { spec } = observed.collection;
+  const { shardType } = effectiveOdgmCollection(spec);
+  return specWarning([
+    ...uncheckedVariables(observed),
+    ...optionWarnings(spec.options, "spec.options", shardType),
+  ]);
+}
+
+function uncheckedVariables({ collection, members }: Observed): readonly FieldProblem[] {
+  const { routes = [] } = collection.spec;
+  const at = routes.findIndex(({ requiredVariables = [] }) => requiredVariables.length > 0);
+  const [ordinal] =
+    [...members].find(([, seen]) => seen.kind === "known" && !seen.status.checksVariables) ?? [];
+  if (at < 0 || ordinal === undefined) return [];
+  const message = `member ${ordinal} runs an image that does not check required variables`;
+  return [{ reason: REASONS.NoEffect, path: `spec.routes[${at}].requiredVariables`, message }];
+}

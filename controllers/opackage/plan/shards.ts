@@ -1,0 +1,36 @@
+// The limit `members[].maxShards`. A deployment has one member, which holds every replica of every
+// partition, so the limit bounds their product.
+
+import type { OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveEnforcement, effectiveMembers } from "#api/oaas/v1alpha1/index.ts";
+import type { Problem } from "#controllers/objects/index.ts";
+import { counted, invalid } from "#controllers/objects/index.ts";
+
+import type { DataPlan } from "./data.ts";
+
+/** The plan with the check of the limit; the same plan if there is no limit. */
+export function withShardLimit(
+  data: DataPlan,
+  deployment: OPackageDeployment,
+  path: string,
+): DataPlan {
+  const [member, other] = effectiveMembers(deployment);
+  const limit = member?.maxShards;
+  if (limit === undefined || other !== undefined) return data;
+  const shards = data.partitions * data.replicas;
+  const field = `${path}.members[0].maxShards`;
+  const problems: Problem[] = [];
+  if (shards > limit) {
+    const replicas = counted(data.replicas, "replica");
+    const shape = `${counted(data.partitions, "partition")} of ${replicas}`;
+    problems.push(invalid(field, `the only member must hold ${shape}; set ${shards}, or -1`));
+  }
+  const { mode, dimensions } = effectiveEnforcement(deployment.enforcement);
+  const growing = dimensions.find((one) => one === "Partitions" || one === "DataReplicas");
+  if (mode === "Enforce" && growing !== undefined) {
+    const message = `enforcement of ${growing} would exceed it; set -1, and limit by constraints`;
+    problems.push(invalid(field, message));
+  }
+  const why = [...data.why, `shards ${shards}: maxShards allows ${limit}`];
+  return { ...data, why, problems: [...data.problems, ...problems] };
+}
