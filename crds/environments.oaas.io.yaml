@@ -59,14 +59,14 @@ spec:
                     - Cloud
                     - Knative
                 gatewayAddress:
-                  description: "host:port of its gateway, for callers elsewhere. Not served yet: setting it stalls the
-                    object with reason Unsupported."
+                  description: "host:port of its gateway, for callers elsewhere. Not served yet: calls are not
+                    forwarded between environments."
                   type: string
                   pattern: ^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?):[0-9]{1,5}$
                   maxLength: 260
                 kubeconfigSecretRef:
-                  description: "Another cluster: its credentials. Not served yet: setting it stalls the object with
-                    reason Unsupported."
+                  description: "Another cluster: its credentials. Not served yet: the operator deploys only to its own
+                    cluster."
                   type: object
                   properties:
                     key:
@@ -93,7 +93,7 @@ spec:
                   maxProperties: 16
                 peerAddress:
                   description: "host:port at which data pods and routers elsewhere reach its data pods. Not served
-                    yet: setting it stalls the object with reason Unsupported."
+                    yet: data pods replicate only within one environment."
                   type: string
                   pattern: ^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?):[0-9]{1,5}$
                   maxLength: 260
@@ -141,8 +141,8 @@ spec:
                   pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
                   maxLength: 63
                 remoteNamespace:
-                  description: "Namespace there for every package. Default: the package's own. Not served yet: setting
-                    it stalls the object with reason Unsupported."
+                  description: "Namespace there for every package. Default: the package's own. Not served yet: it is
+                    for environments in other clusters."
                   type: string
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1

@@ -42,8 +42,9 @@ spec:
               properties:
                 assignments:
                   description: "Members of each partition: one entry per partition, in their order. Default: the
-                    operator decides. Not served yet: setting it stalls the object with reason
-                    Unsupported."
+                    operator decides. Not served yet: it chooses among the members of a group in
+                    several environments; within one, the operator places replicas and moves them
+                    when pods come and go."
                   type: array
                   items:
                     description: Members of one partition.
@@ -117,8 +118,8 @@ spec:
                   minLength: 1
                   maxLength: 63
                 group:
-                  description: "Members in several environments. Default: this one alone. Not served yet: setting it
-                    stalls the object with reason Unsupported."
+                  description: "Members in several environments. Default: this one alone. Not served yet: data pods
+                    replicate only within one environment."
                   type: object
                   properties:
                     members:
@@ -438,7 +439,8 @@ spec:
                           concurrency:
                             description: "How calls on one object run. Shared: concurrently. Exclusive: one at a time.
                               Reentrant: like Exclusive, but a call may call its own object again.
-                              Default Shared. Exclusive and Reentrant are not served on Mst shards."
+                              Default Shared. Exclusive and Reentrant are not served on Mst shards:
+                              each replica there accepts writes, so none can lock an object."
                             type: string
                             enum:
                               - Exclusive
@@ -508,7 +510,7 @@ spec:
                     hasTables:
                       description: "Its code can have tables, so the `access` of a key also covers the rows with that
                         name. The operator sets it in the OdgmCollection. Not served in
-                        ClassRuntime: setting it stalls the object. Default false."
+                        ClassRuntime: the operator derives it from the class's code. Default false."
                       type: boolean
                     keys:
                       description: Declared entries of the state; undeclared ones are allowed.
@@ -548,7 +550,8 @@ spec:
                             description: "Type of the value; writes of another type are refused. A String is stored as plain
                               text; Integer, Double, Boolean and Json as JSON. Counter, Map and
                               CrdtMap merge and need Mst shards. Default Bytes: any value. File is
-                              not served yet."
+                              not served yet: data pods have no store for large objects, so keep a
+                              URL in a String."
                             type: string
                             enum:
                               - String
@@ -586,7 +589,7 @@ spec:
                     persistent:
                       description: Whether a write is synced to disk before it is acknowledged. If false, a power failure
                         can lose the latest writes, but a process crash cannot. Must be true on Raft
-                        shards. Default true.
+                        shards, whose votes and log must survive a power failure. Default true.
                       type: boolean
                     references:
                       description: Entries that name another object, as the JSON string "package.Class/partition/id", or
@@ -712,7 +715,7 @@ spec:
                           maxLength: 32
                     timers:
                       description: Functions that are called at certain times. Not available for a class without data
-                        pods.
+                        pods, which keep the schedule.
                       type: array
                       items:
                         description: A call at scheduled times or at an interval.
@@ -802,7 +805,7 @@ spec:
                         - name
                     triggers:
                       description: Functions that are called when an object changes or a function ends. Not available for
-                        a class without data pods.
+                        a class without data pods, which store the events.
                       type: array
                       items:
                         description: A function call that is started by a changed entry or a completed function.
@@ -1009,8 +1012,8 @@ spec:
                         type: boolean
                       durable:
                         description: Every call is stored before it starts, and retried until the function succeeds or
-                          reports an application error. Not available on Mst shards, or for a
-                          stateless or immutable function. Default false.
+                          reports an application error. Not available on Mst shards, which record no
+                          calls, or for a stateless or immutable function. Default false.
                         type: boolean
                       external:
                         description: The address is not a workload of the class. If the class has rules, the function is

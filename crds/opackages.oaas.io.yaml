@@ -536,7 +536,8 @@ spec:
                               description: "How calls on one object run. Shared: concurrently. Exclusive: one at a time.
                                 Reentrant: like Exclusive, but a call may call its own object again.
                                 Default Shared. Exclusive and Reentrant are not served on Mst
-                                shards."
+                                shards: each replica there accepts writes, so none can lock an
+                                object."
                               type: string
                               enum:
                                 - Exclusive
@@ -641,7 +642,8 @@ spec:
                               description: "Type of the value; writes of another type are refused. A String is stored as plain
                                 text; Integer, Double, Boolean and Json as JSON. Counter, Map and
                                 CrdtMap merge and need Mst shards. Default Bytes: any value. File is
-                                not served yet."
+                                not served yet: data pods have no store for large objects, so keep a
+                                URL in a String."
                               type: string
                               enum:
                                 - String
@@ -694,7 +696,8 @@ spec:
                       persistent:
                         description: Whether a write is synced to disk before it is acknowledged. If false, a power failure
                           can lose the latest writes, but a process crash cannot. Must be true on
-                          Raft shards. Default true.
+                          Raft shards, whose votes and log must survive a power failure. Default
+                          true.
                         type: boolean
                       references:
                         description: Entries that name another object, as the JSON string "package.Class/partition/id", or
@@ -779,7 +782,7 @@ spec:
                             maxLength: 32
                       timers:
                         description: Functions that are called at certain times. Not available for a class without data
-                          pods.
+                          pods, which keep the schedule.
                         type: array
                         items:
                           description: A call at scheduled times or at an interval.
@@ -869,7 +872,7 @@ spec:
                           - name
                       triggers:
                         description: Functions that are called when an object changes or a function ends. Not available for
-                          a class without data pods.
+                          a class without data pods, which store the events.
                         type: array
                         items:
                           description: A function call that is started by a changed entry or a completed function.
@@ -1040,7 +1043,8 @@ spec:
                     properties:
                       assignments:
                         description: "Members of each partition by id: one entry per partition, in their order. Not served
-                          yet: setting it stalls the object with reason Unsupported."
+                          yet: it chooses among several environments, and the only member of a
+                          deployment holds every partition."
                         type: array
                         items:
                           description: Members of one partition.
@@ -1218,7 +1222,7 @@ spec:
                             maximum: 86400
                       environments:
                         description: "Environments in which it runs. Default: chosen by the operator. More than one is not
-                          served yet."
+                          served yet: data pods replicate only within one environment."
                         type: array
                         items:
                           description: A DNS label (RFC 1123).
@@ -1238,8 +1242,8 @@ spec:
                         minLength: 1
                         maxLength: 63
                       members:
-                        description: Alternative to environments, with settings for each environment. More than one is not
-                          served yet.
+                        description: "Alternative to environments, with settings for each environment. More than one is not
+                          served yet: data pods replicate only within one environment."
                         type: array
                         items:
                           description: One environment of a deployment.
@@ -1367,8 +1371,8 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                           locality:
-                            description: "Where it is best placed; a preference, not a limit. Not served in ClassRuntime:
-                              setting it there stalls the object with reason Unsupported."
+                            description: "Where it is best placed; a preference, not a limit. Not served in ClassRuntime: it
+                              chooses an environment, and a ClassRuntime already names its own."
                             type: object
                             properties:
                               regions:
@@ -1644,7 +1648,8 @@ spec:
                         properties:
                           code:
                             description: "A class from its source: a Deployment that serves all its methods. Not served in
-                              OPackage: write `classes[].code` instead."
+                              OPackage: code belongs to a class, so write `classes[].code`, from
+                              which the operator fills in this field of the ClassRuntime."
                             type: object
                             properties:
                               bundle:

@@ -106,6 +106,9 @@ function addressProblem({ provision }: FunctionSpec): string | undefined {
   return "gRPC is called at http://host:port; a path or TLS needs provision.staticProtocol Http";
 }
 
+const FILE_UNSUPPORTED =
+  "File is not served yet: data pods have no store for large objects; keep a URL in a String";
+
 /** Entry types that replicas merge. */
 const MERGING: ReadonlySet<string> = new Set(["Counter", "Map", "CrdtMap"]);
 
@@ -125,7 +128,7 @@ export function keyProblems(
   return keys.flatMap((key, index) => {
     const field = `${path}.keys[${index}]`;
     const { type } = effectiveKey(key);
-    if (type === "File") return [unsupported(`${field}.type`, "files are not served yet")];
+    if (type === "File") return [unsupported(`${field}.type`, FILE_UNSUPPORTED)];
     if (MERGING.has(type) && shardType !== undefined && shardType !== "Mst") {
       const message = `type ${type} merges on Mst shards only; here use Integer, Json or Bytes`;
       return [unsupported(`${field}.type`, message)];

@@ -32,7 +32,8 @@ export interface ClassBody {
   readonly stalenessBoundSeconds?: Int32;
   /**
    * Whether a write is synced to disk before it is acknowledged. If false, a power failure can lose
-   * the latest writes, but a process crash cannot. Must be true on Raft shards. Default true.
+   * the latest writes, but a process crash cannot. Must be true on Raft shards, whose votes and log
+   * must survive a power failure. Default true.
    */
   readonly persistent?: boolean;
   /**
@@ -83,7 +84,7 @@ export interface ClassBody {
   readonly functions?: readonly FunctionBinding[];
   /**
    * Functions that are called when an object changes or a function ends. Not available for a class
-   * without data pods.
+   * without data pods, which store the events.
    *
    * @maxItems 64
    * @x-kubernetes-list-type map
@@ -91,7 +92,8 @@ export interface ClassBody {
    */
   readonly triggers?: readonly Trigger[];
   /**
-   * Functions that are called at certain times. Not available for a class without data pods.
+   * Functions that are called at certain times. Not available for a class without data pods, which
+   * keep the schedule.
    *
    * @maxItems 32
    * @x-kubernetes-list-type map
@@ -158,7 +160,8 @@ export interface KeySpec {
   /**
    * Type of the value; writes of another type are refused. A String is stored as plain text;
    * Integer, Double, Boolean and Json as JSON. Counter, Map and CrdtMap merge and need Mst shards.
-   * Default Bytes: any value. File is not served yet.
+   * Default Bytes: any value. File is not served yet: data pods have no store for large objects, so
+   * keep a URL in a String.
    */
   readonly type?: KeyType;
   /** Whether the entry must be set at creation and cannot be deleted alone. Default false. */
@@ -263,7 +266,7 @@ export interface FunctionBinding {
   /**
    * How calls on one object run. Shared: concurrently. Exclusive: one at a time. Reentrant: like
    * Exclusive, but a call may call its own object again. Default Shared. Exclusive and Reentrant
-   * are not served on Mst shards.
+   * are not served on Mst shards: each replica there accepts writes, so none can lock an object.
    */
   readonly concurrency?: Concurrency;
   /**
@@ -492,8 +495,8 @@ export interface ResolvedClass extends ClassBody {
   readonly callers?: CallerSettings;
   /**
    * Its code can have tables, so the `access` of a key also covers the rows with that name. The
-   * operator sets it in the OdgmCollection. Not served in ClassRuntime: setting it stalls the
-   * object. Default false.
+   * operator sets it in the OdgmCollection. Not served in ClassRuntime: the operator derives it
+   * from the class's code. Default false.
    */
   readonly hasTables?: boolean;
 }

@@ -57,15 +57,16 @@ export interface CollectionShape {
   readonly placement?: Placement;
   /**
    * Members of each partition: one entry per partition, in their order. Default: the operator
-   * decides. Not served yet: setting it stalls the object with reason Unsupported.
+   * decides. Not served yet: it chooses among the members of a group in several environments;
+   * within one, the operator places replicas and moves them when pods come and go.
    *
    * @maxItems 4096
    * @x-kubernetes-list-type atomic
    */
   readonly assignments?: readonly ShardAssignment[];
   /**
-   * Members in several environments. Default: this one alone. Not served yet: setting it stalls the
-   * object with reason Unsupported.
+   * Members in several environments. Default: this one alone. Not served yet: data pods replicate
+   * only within one environment.
    */
   readonly group?: ReplicationGroup;
 }

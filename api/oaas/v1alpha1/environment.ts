@@ -83,23 +83,22 @@ export interface EnvironmentSpec {
    */
   readonly nodeSelector?: { readonly [label: string]: LabelValue };
   /**
-   * Another cluster: its credentials. Not served yet: setting it stalls the object with reason
-   * Unsupported.
+   * Another cluster: its credentials. Not served yet: the operator deploys only to its own cluster.
    */
   readonly kubeconfigSecretRef?: KubeconfigSecretRef;
   /**
-   * Namespace there for every package. Default: the package's own. Not served yet: setting it
-   * stalls the object with reason Unsupported.
+   * Namespace there for every package. Default: the package's own. Not served yet: it is for
+   * environments in other clusters.
    */
   readonly remoteNamespace?: DnsLabel;
   /**
-   * host:port of its gateway, for callers elsewhere. Not served yet: setting it stalls the object
-   * with reason Unsupported.
+   * host:port of its gateway, for callers elsewhere. Not served yet: calls are not forwarded
+   * between environments.
    */
   readonly gatewayAddress?: HostPort;
   /**
-   * host:port at which data pods and routers elsewhere reach its data pods. Not served yet: setting
-   * it stalls the object with reason Unsupported.
+   * host:port at which data pods and routers elsewhere reach its data pods. Not served yet: data
+   * pods replicate only within one environment.
    */
   readonly peerAddress?: HostPort;
   /**

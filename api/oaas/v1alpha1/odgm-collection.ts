@@ -231,8 +231,8 @@ export interface FunctionRoute {
   readonly stateless?: boolean;
   /**
    * Every call is stored before it starts, and retried until the function succeeds or reports an
-   * application error. Not available on Mst shards, or for a stateless or immutable function.
-   * Default false.
+   * application error. Not available on Mst shards, which record no calls, or for a stateless or
+   * immutable function. Default false.
    */
   readonly durable?: boolean;
   /**

@@ -236,7 +236,7 @@ export interface OPackageDeployment {
   readonly class: ClassRef;
   /**
    * Environments in which it runs. Default: chosen by the operator. More than one is not served
-   * yet.
+   * yet: data pods replicate only within one environment.
    *
    * @minItems 1
    * @maxItems 32
@@ -245,7 +245,7 @@ export interface OPackageDeployment {
   readonly environments?: readonly DnsLabel[];
   /**
    * Alternative to environments, with settings for each environment. More than one is not served
-   * yet.
+   * yet: data pods replicate only within one environment.
    *
    * @minItems 1
    * @maxItems 32
@@ -286,8 +286,8 @@ export interface OPackageDeployment {
    */
   readonly shardType?: ShardType;
   /**
-   * Members of each partition by id: one entry per partition, in their order. Not served yet:
-   * setting it stalls the object with reason Unsupported.
+   * Members of each partition by id: one entry per partition, in their order. Not served yet: it
+   * chooses among several environments, and the only member of a deployment holds every partition.
    *
    * @maxItems 4096
    * @x-kubernetes-list-type atomic
