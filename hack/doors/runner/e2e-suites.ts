@@ -66,6 +66,11 @@ const OTHERS: readonly E2eSuite[] = [
     about: ["examples/shop", "examples/chat", "workloads/sdk/client", ...CLASSES, ...GRID],
   },
   { name: "class-suite", minutes: 1, about: CLASSES },
+  {
+    name: "model",
+    minutes: 1,
+    about: ["hack/convert", "controllers/opackage", "workloads/odgm/invoke"],
+  },
   { name: "oaas", minutes: 1, about: ["cli/cluster", "cli/calls", "bin"] },
   { name: "calls", minutes: 3, about: [GATEWAY, "workloads/odgm/invoke"] },
   { name: "code", minutes: 5, about: [...CLASSES, "controllers/class-runtime/render"] },
