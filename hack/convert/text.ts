@@ -1,12 +1,14 @@
 // The text of a file in whatever form editors save one: UTF-8 with or without a mark at its begin,
 // or UTF-16 with one ("Unicode" on Windows). Anything else is told by name.
 import { readFile } from "node:fs/promises";
+import { buffer } from "node:stream/consumers";
 
 /** Reads a document; `-` is standard input. Throws an Error whose message is for the user. */
 export async function readText(file: string): Promise<string> {
   let bytes: Uint8Array;
   try {
-    bytes = await readFile(file === "-" ? "/dev/stdin" : file);
+    // /dev/stdin cannot be opened if it is a socket, as in a child process of Node.
+    bytes = await (file === "-" ? buffer(process.stdin) : readFile(file));
   } catch (cause: unknown) {
     throw new Error(`${file}: ${reasonOf(cause)}`, { cause });
   }

@@ -2,6 +2,7 @@
 // Reads the cluster of a kubeconfig by GET and LIST, or with --offline nothing or a snapshot.
 
 import { readFile } from "node:fs/promises";
+import { buffer } from "node:stream/consumers";
 
 import { Command } from "commander";
 import { parseAllDocuments } from "yaml";
@@ -62,7 +63,7 @@ function command(): Command {
 async function readObjects(files: readonly string[]): Promise<readonly KubeObject[]> {
   const objects: KubeObject[] = [];
   for (const file of files) {
-    const text = await readFile(file === "-" ? "/dev/stdin" : file, "utf8");
+    const text = (await (file === "-" ? buffer(process.stdin) : readFile(file))).toString("utf8");
     for (const document of parseAllDocuments(text)) {
       const [error] = document.errors;
       if (error !== undefined) throw new Error(`${file}: ${error.message}`);
