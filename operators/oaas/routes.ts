@@ -79,7 +79,7 @@ function collectionRoute(routed: RoutedCollection, clusterUid: string): ClsRouti
       defaultRoute: fn.defaultRoute,
       condition: fn.condition,
       defaultArgs: fn.defaultArgs,
-      requiredVariables: [...fn.requiredVariables],
+      requiredVariables: fn.requiredVariables,
       maxConcurrency: fn.maxConcurrency,
       wakeTimeoutMs: fn.wakeTimeoutMs,
       latencyGoalMs: goals.get(fn.name) ?? 0,

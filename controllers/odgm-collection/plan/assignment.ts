@@ -273,10 +273,6 @@ function sortedFunctions(
     .sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0))
     .map(({ activeOrdinals, ...fn }) => {
       const active = members.filter(({ ordinal }) => activeOrdinals.includes(ordinal));
-      return create(CollectionFunctionSchema, {
-        ...fn,
-        activeGroup: active.map(({ id }) => id),
-        requiredVariables: [...fn.requiredVariables],
-      });
+      return create(CollectionFunctionSchema, { ...fn, activeGroup: active.map(({ id }) => id) });
     });
 }

@@ -47,7 +47,7 @@ export interface RoutedFunction {
   /** Options of the request that the caller left out. */
   readonly defaultArgs: Readonly<Record<string, string>>;
   /** Arguments without which a call is refused. */
-  readonly requiredVariables: readonly string[];
+  readonly requiredVariables: string[];
   /** 0 = the member's default. */
   readonly resultTtlSeconds: number;
 }
@@ -98,7 +98,7 @@ export function routedFunctions({
       defaultRoute: binding.defaultRoute,
       condition: binding.condition,
       defaultArgs: binding.defaultArgs,
-      requiredVariables: given.requiredVariables ?? [],
+      requiredVariables: [...(given.requiredVariables ?? [])],
       // Unset stays unset, so that members keep the generation that they have.
       resultTtlSeconds: given.asyncResultTtlSeconds ?? 0,
     };

@@ -326,7 +326,8 @@ describe("validation refuses", () => {
       message:
         "spec.classes[0].functions[0].name: there is no function f in spec.functions; " +
         "spec.deployments[0].class: there is no class p.Nope; " +
-        "spec.classes[0].keys[0].type: files are not served yet",
+        "spec.classes[0].keys[0].type: File is not served yet: " +
+        "data pods have no store for large objects; keep a URL in a String",
     });
   });
 });
