@@ -109,6 +109,21 @@ describe("with the template Knative", () => {
     });
   });
 
+  it("a Frozen function keeps its revision and protocol, and starts as a Deployment", async () => {
+    const frozen = (name: string) => {
+      const knative = { image: "f:2", protocol: "Http" } as const;
+      return { name, state: "Frozen", provision: { knative } } as const;
+    };
+    await deploy({}, { addons: ["Odgm"] });
+    const { spec } = service() ?? {};
+    await deploy({}, { addons: ["Odgm"], functions: [frozen("f"), frozen("g")] });
+    expect([service()?.spec, route()?.protocol]).toEqual([spec, undefined]);
+    expect(status()?.functions).toMatchObject([
+      { workload: "Knative", frozenProtocol: "Grpc" },
+      { workload: "Deployment", workloadReason: "the function is Frozen" },
+    ]);
+  });
+
   it("data pods keep the template that they would have without Knative", async () => {
     await deploy({}, { addons: ["Odgm"], collection: { partitions: 8 } });
     expect(server.readAll(COLLECTIONS)[0]?.spec.nodes).toBe(3);

@@ -153,14 +153,15 @@ function commonParts(
   };
 }
 
-/** A Knative Service that is being replaced keeps its template: it may not fit the new spec. */
+/** A Knative Service keeps its template while it is Frozen or being replaced. */
 function renderKnativeFunction(
   observed: ObservedRuntime,
   plan: RuntimePlan,
   fn: FunctionPlan,
 ): readonly Rendered[] {
   if (fn.knative?.hasService !== true) return [];
-  const parts = fn.knative.wanted === "Knative" ? fn.spec.provision?.knative : undefined;
+  const followsSpec = fn.knative.wanted === "Knative" && fn.isFrozen !== true;
+  const parts = followsSpec ? fn.spec.provision?.knative : undefined;
   const { maxReplicas } = observed.runtime.spec.constraints ?? {};
   const { timeoutMs } = fn;
   const workload = { ...commonParts(observed, plan, fn, parts), timeoutMs, maxReplicas };

@@ -182,7 +182,8 @@ function judgeFunction(observed: ObservedRuntime, fn: FunctionPlan): JudgedFunct
   };
 }
 
-function frozenMessage({ isFrozen }: FunctionPlan): string | undefined {
+function frozenMessage({ isFrozen, knative }: FunctionPlan): string | undefined {
+  if (knative?.serving === "Knative") return undefined;
   return isFrozen === true ? "frozen: its pods keep their version and their number" : undefined;
 }
 

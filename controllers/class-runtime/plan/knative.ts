@@ -34,6 +34,9 @@ export interface KnativeSetting {
 const DRAIN_MS = 60_000;
 const RECHECK_MS = 15_000;
 
+const CHOSEN = "the template is Knative, and the cluster serves its API";
+const KEPT = "the function is Frozen: it keeps its revision, which Knative still scales";
+
 // Limits of Knative Serving with its default settings.
 const TIMEOUT_MS_MAX = 600_000;
 const CONCURRENCY_MAX = 1_000;
@@ -49,18 +52,19 @@ export function withKnative(
   now: Date,
 ): FunctionPlan {
   const { runtime } = observed;
-  const { name, provision } = fn.spec;
+  const { name, provision, state } = fn.spec;
   const live = unlessDeleted(
     observed.knativeServices?.get(functionChildName(runtime, "KnativeService", name)),
   );
   if (fn.scale === undefined || (provision?.knative === undefined && live === undefined)) return fn;
-  const obstacle = obstacleOf(observed, fn, setting);
+  const before = runtime.status?.functions?.find((one) => one.name === name);
+  const isKept = state === "Frozen" && live !== undefined && before?.workload === "Knative";
+  const obstacle = isKept ? undefined : obstacleOf(observed, fn, setting);
   const [wanted, former] =
     obstacle === undefined
       ? (["Knative", "Deployment"] as const)
       : (["Deployment", "Knative"] as const);
   const seen = workloadsOf(observed, name, live);
-  const before = runtime.status?.functions?.find((one) => one.name === name);
   const hasMoved = seen[wanted].exists && before?.url === seen[wanted].url;
   const serving = !seen[former].exists || seen[wanted].isReady || hasMoved ? wanted : former;
   const isDraining = seen[former].exists && hasMoved;
@@ -70,10 +74,11 @@ export function withKnative(
   const drainStartTime = isDraining ? (before?.drainStartTime ?? started) : undefined;
   const drainedMs = drainStartTime === undefined ? 0 : now.getTime() - Date.parse(drainStartTime);
   const keepsFormer = seen[former].exists && drainedMs < DRAIN_MS + fn.timeoutMs;
-  const reason = obstacle ?? "the template is Knative, and the cluster serves its API";
+  const reason = obstacle ?? (isKept ? KEPT : CHOSEN);
   const hasService = wanted === "Knative" || keepsFormer;
   return {
     ...fn,
+    ...(isKept && { isFrozen: true, protocol: protocolOf(live) }),
     url: seen[serving].url,
     scale: wanted === "Deployment" || keepsFormer ? fn.scale : undefined,
     knative: { wanted, reason, serving, hasService, live, drainStartTime },
@@ -96,6 +101,10 @@ export function drainRecheckMs(functions: readonly FunctionPlan[]): number | und
   const isSwitching = ({ knative, scale }: FunctionPlan): boolean =>
     knative?.hasService === true && scale !== undefined && knative.serving === knative.wanted;
   return functions.some(isSwitching) ? RECHECK_MS : undefined;
+}
+
+function protocolOf({ spec }: KnativeService): FunctionPlan["protocol"] {
+  return spec?.template.spec?.containers[0]?.ports?.[0]?.name === "h2c" ? "Grpc" : "Http";
 }
 
 interface SeenWorkload {
@@ -151,6 +160,7 @@ function obstacleOf(
   if (knative === undefined) return "provision.knative is not set";
   if (hasKnativeApi !== true) return "the cluster does not serve the API serving.knative.dev/v1";
   if (template !== "Knative") return `the template is ${template}, not Knative`;
+  if (spec.state === "Frozen") return "the function is Frozen";
   const [refused] = [
     ...(Object.keys(nodeSelector).length > 0 ? ["the nodeSelector of the environment"] : []),
     ...(timeoutMs > TIMEOUT_MS_MAX ? [`a timeoutMs above ${TIMEOUT_MS_MAX}`] : []),

@@ -61,7 +61,12 @@ function membersLack({ collection }: ObservedRuntime, plan: RuntimePlan): string
 }
 
 /** Terminating pods count, because they answer until they exit. */
-function podsLack({ deployments, knativeServices, pods }: ObservedRuntime): string | undefined {
+function podsLack({
+  runtime,
+  deployments,
+  knativeServices,
+  pods,
+}: ObservedRuntime): string | undefined {
   const pod = pods.find(
     ({ spec, status }) =>
       !hasTrust(spec) && status?.phase !== "Failed" && status?.phase !== "Succeeded",
@@ -69,9 +74,12 @@ function podsLack({ deployments, knativeServices, pods }: ObservedRuntime): stri
   if (pod !== undefined) return `pod ${pod.metadata?.name ?? ""} does not verify its callers`;
   const old = [...deployments].find(([, { spec }]) => !hasTrust(spec?.template.spec));
   if (old !== undefined) return `the pods of Deployment ${old[0]} do not verify their callers`;
-  // Until a new revision is ready, a call may start a pod of the previous one.
+  // Until the first revision with rules is ready, a call may start a pod of the previous one.
+  const before = runtime.status?.conditions?.find(({ type }) => type === types.PROTECTED);
   const knative = [...(knativeServices ?? [])].find(
-    ([, one]) => !hasTrust(one.spec?.template.spec) || !judgeKnativeService(one, []).settled,
+    ([, one]) =>
+      !hasTrust(one.spec?.template.spec) ||
+      (before?.status !== "True" && !judgeKnativeService(one, []).settled),
   );
   return (
     knative && `Knative Service ${knative[0]} is not ready with a revision that verifies callers`
