@@ -90,7 +90,10 @@ export const ANNOTATIONS = {
   /** On the Deployment of a function that scales by calls: its fewest and most pods. */
   minReplicas: "oaas.io/min-replicas",
   maxReplicas: "oaas.io/max-replicas",
-  /** "true" on a ClassRuntime whose package has planned its partitions; they are then recorded. */
+  /**
+   * On a ClassRuntime. "true": its package has planned its partitions, which are then recorded.
+   * "false": the user has written them, which ends such a record.
+   */
   plannedPartitions: "oaas.io/planned-partitions",
   /** Source of a class, in the template of its pods: each revision keeps its own. */
   classSource: "oaas.io/class-source",

@@ -95,7 +95,7 @@ function renderRuntime(
 ): RenderedRuntime {
   const { deployment } = plan;
   const correlationId = owner.metadata.annotations?.[ANNOTATIONS.correlationId];
-  const isPlanned = deployment.partitions === undefined && (plan.data?.partitions ?? 1) > 1;
+  const planned = (plan.data?.partitions ?? 1) > 1 ? "true" : undefined;
   return {
     apiVersion: apiVersionOf(CLASS_RUNTIME),
     kind: CLASS_RUNTIME.kind,
@@ -112,7 +112,7 @@ function renderRuntime(
       },
       annotations: present({
         [ANNOTATIONS.correlationId]: correlationId,
-        [ANNOTATIONS.plannedPartitions]: isPlanned ? "true" : undefined,
+        [ANNOTATIONS.plannedPartitions]: deployment.partitions === undefined ? planned : "false",
       }),
     }),
     spec: present({

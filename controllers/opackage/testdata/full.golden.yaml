@@ -101,6 +101,7 @@ metadata:
     oaas.io/package: shop
   annotations:
     oaas.io/correlation-id: order-17
+    oaas.io/planned-partitions: "false"
 spec:
   class: shop.Cart
   collection:

@@ -32,6 +32,8 @@ metadata:
     oaas.io/class: shop.Cart
     oaas.io/environment: default
     oaas.io/package: shop
+  annotations:
+    oaas.io/planned-partitions: "false"
 spec:
   class: shop.Cart
   collection:

@@ -10,6 +10,8 @@ metadata:
     oaas.io/class: quickstart.Counter
     oaas.io/environment: default
     oaas.io/package: quickstart
+  annotations:
+    oaas.io/planned-partitions: "false"
 spec:
   class: quickstart.Counter
   collection:

@@ -3,6 +3,7 @@
 // reaches it. The record is a ConfigMap that is retained with the data, so that a ClassRuntime that
 // is created again finds it. `status.nfr.applied` is a second copy, and either restores the other.
 
+import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { EnforcementDimension, NfrDecision } from "#api/oaas/v1alpha1/index.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
 import { DATA_REPLICAS_MAX } from "#api/workload/odgm-sizing.ts";
@@ -44,14 +45,21 @@ export function newestEntries(entries: readonly NfrDecision[]): readonly NfrDeci
   return [...newest].toSorted(([a], [b]) => compareText(a, b)).map(([, one]) => one);
 }
 
-/** What is raised, by the record and by status. */
+/** What is raised, by the record and by status. Written partitions replace planned ones. */
 export function raisedOf({
   runtime,
   goalsRecord,
 }: Pick<ObservedRuntime, "runtime" | "goalsRecord">): readonly NfrDecision[] {
   const applied = runtime.status?.nfr?.applied ?? [];
   const copies = applied.filter(({ dimension }) => dimension !== "FunctionReplicas");
-  return newestEntries([...copies, ...parseRecord(goalsRecord)]);
+  const entries = newestEntries([...copies, ...parseRecord(goalsRecord)]);
+  const isWritten = runtime.metadata.annotations?.[ANNOTATIONS.plannedPartitions] === "false";
+  return isWritten ? entries.filter((entry) => !isPlannedPartitions(entry)) : entries;
+}
+
+/** An entry of the package's plan. A step of goals has the value before it. */
+function isPlannedPartitions({ dimension, previous }: NfrDecision): boolean {
+  return dimension === "Partitions" && previous === undefined;
 }
 
 /** The data of the record's ConfigMap. */

@@ -101,3 +101,25 @@ it("finds the planned partitions again after the throughput was lowered", async 
     expect(await put(world, { requirements: { throughputRps: 100 } })).toEqual([1, 1]);
   });
 }, 60_000);
+
+it("lets written partitions replace planned ones when the data begins anew", async () => {
+  await run(async (world) => {
+    const planned = { requirements: { throughputRps: 8_000 } };
+    await put(world, planned);
+    const [record] = all(world.sim.server, KINDS.ConfigMap).filter(
+      ({ data }) => data?.["raised.json"] !== undefined,
+    );
+    await put(world, { ...planned, deletionPolicy: "Delete" });
+    await deleteShop(world);
+    const { name = "", namespace = "", labels = {} } = record?.metadata ?? {};
+    // The user has deleted the retained data, and has overlooked the record.
+    const left = {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: { name, namespace, labels },
+      data: record?.data ?? {},
+    };
+    world.sim.server.userApply(KINDS.ConfigMap, left);
+    expect(await put(world, { ...planned, partitions: 1 })).toEqual([1]);
+  });
+}, 60_000);
