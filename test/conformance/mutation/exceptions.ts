@@ -107,6 +107,7 @@ export const SILENT: ByProperty<string> = {
     "enforcement.stabilitySeconds": PACE,
     "functions[].description": FOR_PEOPLE,
     "functions[].variables[].description": FOR_PEOPLE,
+    "functions[].variables[].name": "counts only if the variable is required",
   },
   OstTarget: {
     weight: "counts when volumes are placed",
