@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import type { Deployment } from "kubernetes-types/apps/v1.js";
+import type { Deployment, ReplicaSet } from "kubernetes-types/apps/v1.js";
 import type { Service } from "kubernetes-types/core/v1.js";
 
 import { LABELS } from "#api/meta/index.ts";
@@ -13,6 +13,7 @@ import { computeStatus } from "../status.ts";
 interface Live {
   readonly deployment: Deployment;
   readonly service: Service;
+  readonly replicaSets?: readonly ReplicaSet[];
 }
 
 function pass(fn: Omit<FunctionSpec, "name">, live?: Live, more: Partial<ClassRuntimeSpec> = {}) {
@@ -29,6 +30,7 @@ function pass(fn: Omit<FunctionSpec, "name">, live?: Live, more: Partial<ClassRu
     claimedBy: undefined,
     collection: undefined,
     pods: [],
+    replicaSets: live?.replicaSets ?? [],
     deployments: byName(live?.deployment),
     services: byName(live?.service),
     autoscaled: new Set(),
@@ -69,6 +71,27 @@ describe("a Frozen function", () => {
     expect(find("OdgmCollection")).toMatchObject({ spec: { routes: [{ protocol: "Http" }] } });
     expect(status?.frozenProtocol).toBe("Http");
     expect(basedOn).toEqual(["7"]);
+  });
+
+  it.each([
+    ["returns to the old version while a canary is held", 240, "i:1", "Http"],
+    ["finishes a rollout that is not held", 0, "i:2", "Grpc"],
+  ])("%s", (_, minReadySeconds, image, protocol) => {
+    const live = running(edited, 3);
+    Object.assign(live.deployment.spec ?? {}, { minReadySeconds });
+    Object.assign(live.deployment, { status: { replicas: 4, updatedReplicas: 1 } });
+    const replicaSets = [running(first, 3), live].map(({ deployment: { spec } }, at) => ({
+      metadata: {
+        name: `v${at}`,
+        labels: { [LABELS.function]: "f" },
+        annotations: { "deployment.kubernetes.io/revision": `${at + 1}` },
+      },
+      spec: { selector: {}, template: spec?.template ?? {} },
+      status: { replicas: 1, readyReplicas: 1 },
+    }));
+    const { deployment, status } = pass(frozen, { ...live, replicaSets });
+    expect(deployment.spec?.template.spec?.containers[0]?.image).toBe(image);
+    expect(status?.frozenProtocol).toBe(protocol);
   });
 
   it("gets the edit once it is Enabled", () => {

@@ -172,6 +172,8 @@ export interface FunctionPlan {
   readonly awaitsCode?: boolean;
   /** Its state is Frozen, so its Deployment keeps the template and the count that it has. */
   readonly isFrozen?: boolean;
+  /** Set if it was frozen while a canary was held: the template of the version before that. */
+  readonly frozenTemplate?: PodTemplateSpec | undefined;
   /** Undefined: it does not scale to zero. */
   readonly sleep?: SleepPlan | undefined;
   /** Time for one call, within the hard limits. */

@@ -108,7 +108,10 @@ export function planRollback(
  * True if a pod has reported more migrations than the pods of this ReplicaSet. A pod that is not
  * ready counts, because it may have served calls before it failed.
  */
-export function hasNewerMigrations({ pods, replicaSets }: Versions, name: string): boolean {
+export function hasNewerMigrations(
+  { pods, replicaSets }: Pick<Versions, "pods" | "replicaSets">,
+  name: string,
+): boolean {
   const replicaSet = replicaSets.find(({ metadata }) => metadata?.name === name);
   return migrationsOf(pods) > migrationsOf(podsOfVersion(replicaSet, pods));
 }

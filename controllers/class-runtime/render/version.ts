@@ -25,7 +25,7 @@ export type Rollout = Partial<
 /** The fields that differ from what the spec asks for. `live` is the function's Deployment. */
 export function rolloutOf(fn: FunctionPlan, live: Deployment | undefined): Rollout {
   const { canary, rollback } = fn;
-  if (fn.isFrozen === true) return present({ template: live?.spec?.template });
+  if (fn.isFrozen === true) return present({ template: fn.frozenTemplate ?? live?.spec?.template });
   if (fn.awaitsCode === true && rollback?.template === undefined) {
     const { template, minReadySeconds, progressDeadlineSeconds } = live?.spec ?? {};
     return present({ template, minReadySeconds, progressDeadlineSeconds });

@@ -19,8 +19,7 @@ export function jsonOfEntry(type: KeyType | undefined, data: Uint8Array): unknow
   }
 }
 
-/** The entry that holds a JSON value; undefined if it is none of the type. */
-export function entryOfJson(type: KeyType | undefined, value: unknown): Uint8Array | undefined {
-  const text = JSON.stringify(value);
+/** The entry that holds the value of a JSON text; undefined if it is none of the type. */
+export function entryOfJson(type: KeyType | undefined, text: string): Uint8Array | undefined {
   return type === undefined ? utf8Encode(text) : entryValueOfJson(type, text);
 }

@@ -1,11 +1,10 @@
 // The condition of a binding, asked about an encoded request of either method of invocation.
-import { fromBinary } from "@bufbuild/protobuf";
-
-import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import type { Condition } from "#api/workload/condition.ts";
 import { readCondition } from "#api/workload/condition.ts";
 
 import { invocationWithNumber } from "#workloads/core/grid/store/index.ts";
+
+import { parseInvocation } from "./invocation-request.ts";
 
 /** {@link readCondition}; undefined if the text is empty, as nearly always. */
 export function conditionOf(text: string): Condition | undefined {
@@ -21,12 +20,9 @@ export function refusedBy(
   request: Uint8Array,
 ): string | undefined {
   if (condition === undefined) return undefined;
-  // Requests without an object have the same fields but its id.
-  const {
-    fnId,
-    options,
-    objectId = "",
-  } = fromBinary(ObjectInvocationRequestSchema, invocationWithNumber(request));
+  const parsed = parseInvocation(invocationWithNumber(request));
+  if (typeof parsed === "string") return parsed;
+  const { fnId, options, objectId = "" } = parsed;
   const problem = condition({ request: { function: fnId, options }, object: { id: objectId } });
   return problem && `the condition of function "${fnId}" rejects this call: ${problem}`;
 }

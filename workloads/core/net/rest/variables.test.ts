@@ -4,6 +4,7 @@ import { expect, it } from "@jest/globals";
 import { utf8Encode } from "#api/base/index.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 
+import { refusedBy } from "./condition.ts";
 import { variablesProblem } from "./variables.ts";
 
 it.each<[string, Record<string, string>, string | undefined]>([
@@ -24,4 +25,10 @@ it.each<[string, Record<string, string>, string | undefined]>([
   const want =
     missing && `function "add" requires ${missing}, as a field of the JSON payload or as an option`;
   expect(variablesProblem(["item", "length"], request)).toBe(want);
+});
+
+it("a request with a truncated option is refused", () => {
+  const request = Uint8Array.of(0x2a, 2, 0x0a, 9);
+  expect(variablesProblem(["item"], request)).toMatch(/^the request is malformed/);
+  expect(refusedBy(() => undefined, request)).toMatch(/^the request is malformed/);
 });

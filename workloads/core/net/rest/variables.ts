@@ -1,8 +1,7 @@
 // The required variables of a function, checked on an encoded request of either invocation method.
-import { fromBinary } from "@bufbuild/protobuf";
-
 import { utf8Decode } from "#api/base/index.ts";
-import { InvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
+
+import { parseInvocation } from "./invocation-request.ts";
 
 /**
  * Why the call is refused; undefined if each name is an option of the request or a field of its
@@ -13,7 +12,9 @@ export function variablesProblem(
   request: Uint8Array,
 ): string | undefined {
   if (required.length === 0) return undefined;
-  const { fnId, options, payload } = fromBinary(InvocationRequestSchema, request);
+  const parsed = parseInvocation(request);
+  if (typeof parsed === "string") return parsed;
+  const { fnId, options, payload } = parsed;
   const others = required.filter((name) => !Object.hasOwn(options, name));
   if (others.length === 0) return undefined;
   const fields = fieldsOf(payload);

@@ -24,6 +24,7 @@ import type { CallEnded } from "../function-call.ts";
 import { jsonResponse, parsePayload } from "./answer.ts";
 import { entryTypes } from "./entry-types.ts";
 import type { InnerHost, InnerJob } from "./inner-job.ts";
+import { textsWithLongNumbers } from "./long-numbers.ts";
 import { addedEntries, memberKeys, memberPage, memberRange } from "./members.ts";
 
 /** Runs one. Throws the refusal. */
@@ -89,9 +90,10 @@ function entriesOf({ collection }: InnerHost, { request }: InnerJob) {
     throw refuse("INVALID_REQUEST", "the payload must be a JSON object: entries by name");
   }
   const types = entryTypes(collection(request.clsId).spec);
+  const exact = textsWithLongNumbers(request.payload);
   const entries = Object.entries(value).map(([key, entry]) => {
     const type = types.get(key);
-    const data = entryOfJson(type, entry);
+    const data = entryOfJson(type, exact.get(key) ?? JSON.stringify(entry));
     if (data !== undefined) return [key, { data }] as const;
     throw refuse(
       "INVALID_ENTRY",

@@ -4,7 +4,7 @@ import { hash, randomBytes } from "node:crypto";
 import { fromBinary } from "@bufbuild/protobuf";
 
 import { utf8Encode } from "#api/base/index.ts";
-import { InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
+import { InvocationRequestSchema, InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { SYSTEM_ENTRY, TYPE_NOTE } from "#api/workload/code.ts";
 import { parseName } from "#workloads/core/grid/entries/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
@@ -13,6 +13,7 @@ import { invocationFingerprint } from "../durable/results.ts";
 import type { Job } from "../function-call.ts";
 import { resultOf } from "./answer.ts";
 import { entryTypes, relatedClasses } from "./entry-types.ts";
+import { textsWithLongNumbers } from "./long-numbers.ts";
 
 const ID_BYTES = 16;
 
@@ -27,13 +28,15 @@ export type Output =
 
 /**
  * Every attempt of a recorded call gets the same id. It depends on the request, too, because an
- * idempotency key can be used for another request once its result has expired.
+ * idempotency key can be used for another request once its result has expired. With Explicit
+ * partitioning, each partition has its own keys and objects.
  */
-export function outputIdOf({ call }: Job): string {
+export function outputIdOf({ call }: Job, isExplicit: boolean): string {
   const id = call.headers[INVOCATION_HEADER];
   if (id === undefined) return randomBytes(ID_BYTES).toString("hex");
   const fingerprint = invocationFingerprint(call.method, call.request);
-  return hash("sha256", `${fingerprint} ${id}`).slice(0, 2 * ID_BYTES);
+  const partition = isExplicit ? fromBinary(InvocationRequestSchema, call.request).partitionId : 0;
+  return hash("sha256", `${fingerprint} ${partition} ${id}`).slice(0, 2 * ID_BYTES);
 }
 
 /** Reads a successful oprc.InvocationResponse. The output class checks the entries itself. */
@@ -49,9 +52,10 @@ export function parseOutput({ spec, fn }: Job, response: Uint8Array): Output {
   }
   const textKeys = textKeysOf(spec, fn.outputClass);
   const notes = resultOf(utf8Encode(headers[TYPE_NOTE] ?? ""));
+  const exact = textsWithLongNumbers(payload);
   const entries: [string, OutputEntries[string]][] = [];
   for (const [key, item] of Object.entries(value)) {
-    const text = textKeys.includes(key) ? item : JSON.stringify(item);
+    const text = textKeys.includes(key) ? item : (exact.get(key) ?? JSON.stringify(item));
     if (typeof text !== "string") {
       return { kind: "invalid", message: `entry "${key}" is a String and needs a JSON string` };
     }

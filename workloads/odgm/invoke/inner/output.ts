@@ -84,9 +84,10 @@ export class OutputCall {
     else if (output.kind === "invalid") this.#refuse(output.message);
     else {
       this.#endsAtMs = Math.max(this.#endsAtMs, this.#nowMs + WRITE_MS_MIN);
+      const isExplicit = this.#host.specOf(this.#job.spec.collection)?.partitioning === "Explicit";
       const request = create(SetObjectRequestSchema, {
         clsId: this.#job.fn.outputClass,
-        objectId: outputIdOf(this.#job),
+        objectId: outputIdOf(this.#job, isExplicit),
         object: { entries: output.entries },
         expectedObjectVersion: 0n,
       });
