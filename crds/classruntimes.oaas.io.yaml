@@ -3146,12 +3146,12 @@ spec:
                   description: Pauses reconciliation; pods keep running.
                   type: boolean
                 telemetry:
-                  description: "OpenTelemetry settings. Not served yet: setting it stalls the object with reason
-                    Unsupported."
+                  description: OpenTelemetry of the functions and data pods.
                   type: object
                   properties:
                     enabled:
-                      description: "Default: the operator's flag."
+                      description: "Whether the pods export to the operator's collector. Default: its
+                        --trace-all-classes."
                       type: boolean
                     logLevel:
                       description: Lowest log level of the data pods. Default Info.
@@ -3162,10 +3162,10 @@ spec:
                         - Warn
                         - Error
                     logs:
-                      description: Export logs. Default false.
+                      description: Whether a function's own SDK exports logs (OTEL_LOGS_EXPORTER). Default false.
                       type: boolean
                     metrics:
-                      description: Export metrics. Default true.
+                      description: Whether a function's own SDK exports metrics (OTEL_METRICS_EXPORTER). Default true.
                       type: boolean
                     resourceAttributes:
                       description: Further resource attributes.
@@ -3191,7 +3191,8 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     samplingRatio:
-                      description: Share of traces that are kept, decided at the root. Default "0.1".
+                      description: "Share of traces that are kept, decided at the root. Default: the gateway's, else
+                        \"0.1\"."
                       type: string
                       pattern: ^(0(\.[0-9]{1,9})?|1(\.0{1,9})?)$
                       minLength: 1

@@ -52,6 +52,7 @@ export const CLASS_RUNTIME_SERVED: readonly string[] = [
   "standbyFunctions",
   "state",
   "suspend",
+  "telemetry",
   "templateHint",
 ].toSorted();
 
@@ -61,7 +62,6 @@ export const CLASS_RUNTIME_UNSERVED: readonly string[] = [
   "collection.group",
   "requirements.locality",
   "resolvedClass.hasTables",
-  "telemetry",
 ];
 
 /** Values of served fields that are legal and not served yet. */

@@ -22,6 +22,7 @@ import {
   provisionProtocol,
 } from "#api/oaas/v1alpha1/index.ts";
 import { FUNCTION_PORTS } from "#api/workload/function.ts";
+import type { Collector } from "#api/workload/tracing.ts";
 import type { Halt, Problem } from "#controllers/objects/index.ts";
 import {
   accessProblems,
@@ -65,6 +66,8 @@ export interface ClassRuntimeDefaults {
   readonly runnerImage?: string | undefined;
   /** Names of Secrets for that image, in the runtime's namespace. */
   readonly imagePullSecrets?: readonly string[] | undefined;
+  /** Where pods export their spans; undefined: nowhere. */
+  readonly collector?: Collector | undefined;
   /** Namespace of the gateway, the only caller from outside of the runtime's namespace. */
   readonly systemNamespace: string;
 }

@@ -4,6 +4,7 @@ import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 import { ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_ADDRESS_SELECTOR } from "#api/workload/class-address.ts";
+import { withTelemetry } from "#controllers/objects/telemetry.ts";
 import { refusalAtOrigins } from "#controllers/objects/index.ts";
 import type {
   AnyController,
@@ -151,7 +152,10 @@ export function classRuntimeController(
     act: async (calls, _port, signal) => {
       for (const call of calls) await bundles.call(call, signal);
     },
-    computeStatus,
+    computeStatus: (observed, decided, outcome) => {
+      const status = computeStatus(observed, decided, outcome);
+      return withTelemetry(status, observed.runtime.spec.telemetry, defaults.collector);
+    },
     requeueAfterMs: (_observed, decided) => recheckMsOf(decided),
   });
 }

@@ -15,6 +15,7 @@ import { ODGM_COLLECTION, requiredVariablesOf } from "#api/oaas/v1alpha1/index.t
 import { callTimeoutOf } from "#api/workload/code.ts";
 import { renderFunctionEnv } from "#api/workload/function.ts";
 import { dataServiceAddress } from "#api/workload/odgm-names.ts";
+import { renderTracingEnv } from "#api/workload/tracing.ts";
 import type { Rendered, RenderedHalt, RenderResult } from "#controllers/objects/index.ts";
 import {
   haltAt,
@@ -78,7 +79,7 @@ export function render(
     // During a switch both workloads use one account.
     const isNew = ({ kind, metadata }: Rendered): boolean =>
       !own.some((one) => one.kind === kind && one.metadata.name === metadata.name);
-    return [...own, ...renderKnativeFunction(observed, plan, fn).filter(isNew)];
+    return [...own, ...renderKnativeFunction(observed, plan, fn, defaults).filter(isNew)];
   });
   const data =
     plan.collection === undefined ? [] : [renderCollection(observed, plan, plan.collection)];
@@ -133,23 +134,27 @@ function commonParts(
   plan: RuntimePlan,
   fn: FunctionPlan,
   parts: ContainerParts | undefined,
+  defaults: ClassRuntimeDefaults,
 ): Pick<FunctionWorkload, "namespace" | "nameOf" | "labels" | "annotations" | "env"> {
   return {
     namespace: namespaceOf(runtime),
     nameOf: (kind) => functionChildName(runtime, kind, fn.spec.name),
     labels: functionLabels(runtime, fn.spec.name),
     annotations: inheritedAnnotations(runtime),
-    env: renderFunctionEnv(
-      present({
-        port: parts === undefined ? 0 : functionPort(parts),
-        class: runtime.spec.class,
-        callTimeoutMs: fn.timeoutMs,
-        odgmService:
-          plan.collection === undefined
-            ? undefined
-            : dataServiceAddress(namespaceOf(runtime), dataPodsName(runtime)),
-      }),
-    ),
+    env: {
+      ...tracingEnv(runtime, fn, defaults),
+      ...renderFunctionEnv(
+        present({
+          port: parts === undefined ? 0 : functionPort(parts),
+          class: runtime.spec.class,
+          callTimeoutMs: fn.timeoutMs,
+          odgmService:
+            plan.collection === undefined
+              ? undefined
+              : dataServiceAddress(namespaceOf(runtime), dataPodsName(runtime)),
+        }),
+      ),
+    },
   };
 }
 
@@ -158,13 +163,14 @@ function renderKnativeFunction(
   observed: ObservedRuntime,
   plan: RuntimePlan,
   fn: FunctionPlan,
+  defaults: ClassRuntimeDefaults,
 ): readonly Rendered[] {
   if (fn.knative?.hasService !== true) return [];
   const followsSpec = fn.knative.wanted === "Knative" && fn.isFrozen !== true;
   const parts = followsSpec ? fn.spec.provision?.knative : undefined;
   const { maxReplicas } = observed.runtime.spec.constraints ?? {};
   const { timeoutMs } = fn;
-  const workload = { ...commonParts(observed, plan, fn, parts), timeoutMs, maxReplicas };
+  const workload = { ...commonParts(observed, plan, fn, parts, defaults), timeoutMs, maxReplicas };
   const template = parts ? revisionTemplate(workload, parts) : keptTemplate(fn.knative.live);
   return template === undefined ? [] : renderKnative(workload, template);
 }
@@ -188,7 +194,7 @@ function renderFunction(
   const source = sourceOf(code, observed.sources);
   const bundle = code?.bundle;
   const shardType = effectiveClassRuntime(runtime.spec).collection?.shardType;
-  const common = commonParts(observed, plan, fn, parts);
+  const common = commonParts(observed, plan, fn, parts, defaults);
   const objects = TEMPLATES[plan.template]({
     ...common,
     selector: functionSelector(runtime, fn.spec.name),
@@ -210,6 +216,17 @@ function renderFunction(
     onlyCollection: runtime.spec.resolvedClass?.allow && dataPodsName(runtime),
   });
   return objects.map((object) => withVersion(object, rollout));
+}
+
+/** The code of a class is one function, which exports under the name of the class. */
+function tracingEnv(
+  runtime: ClassRuntime,
+  { spec: fn }: FunctionPlan,
+  { collector }: ClassRuntimeDefaults,
+): Readonly<Record<string, string>> {
+  const { class: cls, telemetry } = runtime.spec;
+  const service = fn.provision?.code === undefined ? `${cls}/${fn.name}` : cls;
+  return renderTracingEnv(telemetry, collector, { service, namespace: namespaceOf(runtime) });
 }
 
 /** An OdgmCollection as it is applied: with spec, without status. */
@@ -240,6 +257,7 @@ function renderCollection(
       deletionPolicy: effectiveClassRuntime(spec).deletionPolicy,
       resolvedClass: classWithFunctions(runtime, plan, withTables(runtime.spec, sources)),
       routes: nonEmpty(routesOf(runtime, plan)),
+      telemetry: spec.telemetry,
       zenohRouters: nonEmpty(plan.zenohRouters),
     }),
   };

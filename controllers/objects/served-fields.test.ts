@@ -184,6 +184,7 @@ function runtimeEffect(spec: ClassRuntime["spec"]): string {
   const objects = renderRuntime(observed, decided, {
     systemNamespace: "oaas-system",
     runnerImage: "runner:1",
+    collector: { endpoint: "http://127.0.0.1:4317", protocol: "grpc", isDefault: false },
   });
   return JSON.stringify([objects, runtimeStatus(observed, decided, { kind: "applied" })]);
 }
@@ -293,6 +294,23 @@ function packageWithLinks(spec: OPackage["spec"]): OPackage["spec"] {
   return linked({ ...spec, classes });
 }
 
+// Nor do they export spans, so that their goldens show the pods of a class without telemetry.
+const TELEMETRY = {
+  enabled: true,
+  traces: false,
+  metrics: false,
+  logs: true,
+  samplingRatio: "0.5",
+  serviceName: "shop",
+  resourceAttributes: [{ name: "team", value: "a" }],
+  logLevel: "Debug",
+} as const;
+
+function packageWithTelemetry(spec: OPackage["spec"]): OPackage["spec"] {
+  const deployments = (spec.deployments ?? []).map((one) => ({ ...one, telemetry: TELEMETRY }));
+  return { ...spec, deployments };
+}
+
 const honoured = [
   {
     kind: "ClassRuntime",
@@ -303,7 +321,10 @@ const honoured = [
         runtimeWithRules(
           withCallScaling(
             withBundle(
-              runtimeWithLinks(document<ClassRuntime>("class-runtime/testdata/full.yaml").spec),
+              runtimeWithLinks({
+                ...document<ClassRuntime>("class-runtime/testdata/full.yaml").spec,
+                telemetry: TELEMETRY,
+              }),
             ),
           ),
         ),
@@ -350,7 +371,9 @@ const honoured = [
       packageWithGrid(
         packageWithRules(
           packageWithCallScaling(
-            packageWithLinks(document<OPackage>("opackage/testdata/full.yaml").spec),
+            packageWithLinks(
+              packageWithTelemetry(document<OPackage>("opackage/testdata/full.yaml").spec),
+            ),
           ),
         ),
       ),

@@ -1,14 +1,19 @@
 // What `telemetry` does to the children and the status of the three kinds that have it.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 
 import { describe, expect, it } from "@jest/globals";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import { parse } from "yaml";
 
-import type { Telemetry } from "#api/oaas/v1alpha1/index.ts";
+import type { OdgmCollection, OPackage, Telemetry } from "#api/oaas/v1alpha1/index.ts";
 import { ODGM_ENV } from "#api/workload/odgm.ts";
 import type { Collector } from "#api/workload/tracing.ts";
 import { parseTracingEnv, samplingRatioOf } from "#api/workload/tracing.ts";
 import { plan as planCollection } from "#controllers/odgm-collection/plan/plan.ts";
 import { render as renderCollection } from "#controllers/odgm-collection/render.ts";
+import { plan as planPackage } from "#controllers/opackage/plan.ts";
+import { render as renderPackage } from "#controllers/opackage/render.ts";
 
 import { withTelemetry } from "./telemetry.ts";
 
@@ -55,6 +60,31 @@ describe("data pods", () => {
       { spec: { policyTypes: ["Ingress"] } },
     ]);
   });
+});
+
+it.each<[Telemetry | undefined, Telemetry | undefined, Telemetry | undefined]>([
+  [undefined, undefined, undefined],
+  [{ logLevel: "Warn" }, { enabled: true, serviceName: "order" }, { enabled: true }],
+  [{ enabled: false }, undefined, undefined],
+  [{ enabled: false }, { enabled: false }, { enabled: false }],
+])("a grid of classes with %j and %j has %j, and the correlation id", (one, two, shared) => {
+  const path = join(import.meta.dirname, "..", "opackage", "testdata", "grid.yaml");
+  const { metadata, spec, ...rest } = parse(readFileSync(path, "utf8")) as OPackage;
+  const annotations = { "oaas.io/correlation-id": "order-17" };
+  const deployments = (spec.deployments ?? []).map((deployment, at) => {
+    const telemetry = [one, two][at];
+    return telemetry === undefined ? deployment : { ...deployment, telemetry };
+  });
+  const observed = {
+    package: { ...rest, metadata: { ...metadata, annotations }, spec: { ...spec, deployments } },
+    packages: new Map(),
+    environments: new Map(),
+    runtimes: [],
+  };
+  const children = renderPackage(observed, planPackage(observed));
+  if ("refused" in children || "held" in children) throw new Error(JSON.stringify(children));
+  const grid = children.find(({ kind }) => kind === "OdgmCollection") as OdgmCollection | undefined;
+  expect([grid?.spec.telemetry, grid?.metadata.annotations]).toEqual([shared, annotations]);
 });
 
 it.each<[Telemetry | undefined, Collector | undefined, readonly string[]]>([

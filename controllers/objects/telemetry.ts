@@ -19,12 +19,12 @@ export function withTelemetry<Status extends { readonly conditions: readonly Con
 function conditionOf(telemetry: Telemetry, collector: Collector | undefined): ConditionDraft {
   const type = conditions.TELEMETRY_CONFIGURED;
   if (!effectiveTelemetry(telemetry, collector?.isDefault === true).enabled) {
-    const message = "nothing is exported unless telemetry.enabled is true";
+    const message = "the pods export nothing unless telemetry.enabled is true";
     return { type, status: "False", reason: REASONS.Disabled, message };
   }
   if (collector === undefined) {
     const fix = `set the chart's tracing.endpoint, or the operator's ${OTEL_ENV.endpoint}`;
-    const message = `nothing is exported, because the operator knows no collector: ${fix}`;
+    const message = `the pods export nothing, because the operator knows no collector: ${fix}`;
     return { type, status: "False", reason: REASONS.NoCollector, message };
   }
   const message = "the pods are given the operator's collector";

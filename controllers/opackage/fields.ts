@@ -49,6 +49,7 @@ export const OPACKAGE_SERVED: readonly string[] = [
   "deployments[].replicas",
   "deployments[].requirements",
   "deployments[].shardType",
+  "deployments[].telemetry",
   "description",
   ...servedFunctionFields("functions[]"),
   "origins",
@@ -62,7 +63,6 @@ export const OPACKAGE_SERVED: readonly string[] = [
 /** Fields that the kind has and that are not served yet, as in the table above. */
 export const OPACKAGE_UNSERVED: readonly string[] = [
   "deployments[].assignments",
-  "deployments[].telemetry",
   "functions[].provision.code",
 ];
 

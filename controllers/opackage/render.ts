@@ -83,6 +83,9 @@ function renderGrid(
         [LABELS.package]: labelValue(metadata.name ?? ""),
         [LABELS.environment]: labelValue(environment),
       },
+      annotations: present({
+        [ANNOTATIONS.correlationId]: metadata.annotations?.[ANNOTATIONS.correlationId],
+      }),
     }),
     spec,
   };
@@ -133,6 +136,7 @@ function renderRuntime(
         }),
       standbyFunctions: nonEmpty(target.member?.standbyFunctions),
       state: plan.disabled ? ("Disabled" as const) : undefined,
+      telemetry: deployment.telemetry,
       templateHint: target.member?.template,
     }),
   };

@@ -28,6 +28,7 @@ import type { ObservedPackage } from "./plan/observed.ts";
 import { dependentsOf } from "./plan/observed.ts";
 import { runtimeOrigins } from "./plan/field-origins.ts";
 import { servedMigrationsOf } from "./status/migrations.ts";
+import { telemetryConditions } from "./status/telemetry.ts";
 import { protectionOf } from "./status/protection.ts";
 import { asRunning, stalledCondition } from "./status/running.ts";
 import { packageWarning } from "./status/warning.ts";
@@ -93,6 +94,7 @@ export function computeStatus(
       planned,
       deployed,
       ...protection,
+      ...telemetryConditions(observed),
       ...packageWarning(plan),
     ],
   };

@@ -53,7 +53,7 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
     }),
     opackageController(),
     classRuntimeController(
-      { systemNamespace, runnerImage, imagePullSecrets },
+      { systemNamespace, runnerImage, imagePullSecrets, collector },
       undefined,
       offlineRules(clusterUid),
     ),

@@ -247,7 +247,7 @@ export function controllersOf(
     issuerController(issuers),
     opackageController(),
     classRuntimeController(
-      { systemNamespace, runnerImage, imagePullSecrets },
+      { systemNamespace, runnerImage, imagePullSecrets, collector },
       goals,
       settings.rules,
       settings.bundles,

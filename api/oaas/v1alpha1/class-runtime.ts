@@ -168,9 +168,7 @@ export interface ClassRuntimeSpec {
   readonly constraints?: Constraints;
   /** Whether the operator acts on missed goals. */
   readonly enforcement?: Enforcement;
-  /**
-   * OpenTelemetry settings. Not served yet: setting it stalls the object with reason Unsupported.
-   */
+  /** OpenTelemetry of the functions and data pods. */
   readonly telemetry?: Telemetry;
   /** Whether the data is kept when this object is deleted. Default Retain. */
   readonly deletionPolicy?: DeletionPolicy;

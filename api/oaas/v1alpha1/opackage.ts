@@ -308,9 +308,7 @@ export interface OPackageDeployment {
   readonly constraints?: Constraints;
   /** Whether the operator acts on missed goals. */
   readonly enforcement?: Enforcement;
-  /**
-   * OpenTelemetry settings. Not served yet: setting it stalls the object with reason Unsupported.
-   */
+  /** OpenTelemetry of the functions and data pods. */
   readonly telemetry?: Telemetry;
   /** Whether the data is kept when the deployment is removed. Default Retain. */
   readonly deletionPolicy?: DeletionPolicy;

@@ -139,15 +139,15 @@ export type EnforcementDimension =
 
 /** OpenTelemetry in functions and data pods. */
 export interface Telemetry {
-  /** Default: the operator's flag. */
+  /** Whether the pods export to the operator's collector. Default: its --trace-all-classes. */
   readonly enabled?: boolean;
   /** Export traces. Default true. */
   readonly traces?: boolean;
-  /** Export metrics. Default true. */
+  /** Whether a function's own SDK exports metrics (OTEL_METRICS_EXPORTER). Default true. */
   readonly metrics?: boolean;
-  /** Export logs. Default false. */
+  /** Whether a function's own SDK exports logs (OTEL_LOGS_EXPORTER). Default false. */
   readonly logs?: boolean;
-  /** Share of traces that are kept, decided at the root. Default "0.1". */
+  /** Share of traces that are kept, decided at the root. Default: the gateway's, else "0.1". */
   readonly samplingRatio?: Ratio;
   /**
    * service.name. Default: class and function.

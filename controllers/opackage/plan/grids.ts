@@ -1,5 +1,6 @@
 // Deployments that share data pods (`deployments[].grid`): what they must agree on, and the shape
-// of the pods. Nothing in the pod template depends on the classes, so adding one restarts no pod.
+// of the pods. Only `telemetry` of a class reaches the pod template, so adding a class without it
+// restarts no pod.
 import type { Quantity } from "#api/meta/index.ts";
 import { childName, parseQuantity } from "#api/meta/index.ts";
 import type {
@@ -208,10 +209,23 @@ export function planGrids(
         spread: podTemplateOf(place) === "Dev" ? ("Soft" as const) : ("Hard" as const),
       }),
       storage: sharedStorage(deployments, existing),
+      telemetry: sharedTelemetry(deployments),
       zenohRouters: nonEmpty(place.zenohRouters),
     });
     return [{ name, environment, deployments, spec, existing }];
   });
+}
+
+/** That of the first deployment that wants traces most, without the name of its own service. */
+function sharedTelemetry(plans: readonly DeploymentPlan[]): OdgmCollectionSpec["telemetry"] {
+  const all = plans.map(({ deployment }) => deployment.telemetry);
+  const wanting = all.filter((one) => one?.enabled !== false && one?.traces !== false);
+  const chosen =
+    wanting.find((one) => one?.enabled === true) ??
+    (wanting.length > 0 ? wanting : all).find((one) => one !== undefined);
+  if (chosen === undefined) return undefined;
+  const { serviceName: _, ...shared } = chosen;
+  return shared;
 }
 
 function deletionPolicyOf(plans: readonly DeploymentPlan[]): DeletionPolicy {

@@ -336,7 +336,7 @@ export class MutationWorld {
           new Targets(this.#server),
         ),
       );
-    const code = { systemNamespace: "oaas-system", runnerImage: "runner:1" };
+    const code = { systemNamespace: "oaas-system", runnerImage: "runner:1", collector: COLLECTOR };
     const bundles = new KubeBundlePort(manager.client, digestAtOnce);
     manager.add(classRuntimeController(code, undefined, undefined, bundles));
     const backups = { image: "example.com/odgm:1", clusterUid: "cluster" };

@@ -1,0 +1,17 @@
+import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions, REASONS } from "#api/meta/index.ts";
+
+import type { ObservedPackage } from "../plan/observed.ts";
+
+/** TelemetryConfigured as the runtimes have it: a missing collector, else one that exports. */
+export function telemetryConditions({ runtimes }: ObservedPackage): readonly ConditionDraft[] {
+  const all = runtimes
+    .flatMap(({ status }) => status?.conditions ?? [])
+    .filter(({ type }) => type === conditions.TELEMETRY_CONFIGURED);
+  const told =
+    all.find(({ reason }) => reason === REASONS.NoCollector) ??
+    all.find(({ status }) => status === "True") ??
+    all[0];
+  if (told === undefined) return [];
+  return [{ type: told.type, status: told.status, reason: told.reason, message: told.message }];
+}
