@@ -89,6 +89,22 @@ describe.each([
   });
 });
 
+/** A reason follows the colon. That setting the field stalls the object is true of all of them. */
+const WITH_REASON = /not served( yet| (in|on|with) [^:.]+)?: (?!setting it)(\S+ ){4,}/i;
+
+describe.each(["opackages", "classruntimes", "odgmcollections", "environments"])("%s", (plural) => {
+  it("gives a reason for every field and value that it describes as not served", () => {
+    const withoutReason = readSpecFields(`${plural}.oaas.io`).flatMap(({ path, schema }) =>
+      (schema.description ?? "")
+        .split(". ")
+        .filter((sentence) => /Not served|not served (yet|in|on|with)\b/.test(sentence))
+        .filter((sentence) => !WITH_REASON.test(sentence))
+        .map((sentence) => `${path}: ${sentence}`),
+    );
+    expect(withoutReason).toEqual([]);
+  });
+});
+
 describe.each<[string, (spec: never) => readonly Problem[]]>([
   ["opackages.oaas.io", opackage.unsupportedValues],
   ["classruntimes.oaas.io", runtime.unsupportedValues],
