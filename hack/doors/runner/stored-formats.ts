@@ -26,6 +26,8 @@ export const STORED_FORMATS: readonly string[] = [
   ...inFolder("workloads/odgm", "raft/commands", "shards/raft/raft-commands"),
   ...inFolder("workloads/odgm", "convert/records", "raft/state-digest", "shards/raft/raft-records"),
   ...inFolder("workloads/odgm", "member/grid-classes", "member/fixed-member", "meta/fixed-layout"),
+  "workloads/odgm/meta/stored-trace.ts",
+  "controllers/class-runtime/plan/goals/raised.ts",
   "controllers/odgm-collection/plan/grid/entries.ts",
   ...inFolder("workloads/ost", "blocks", "intents", "layout", "superblock"),
   ...inFolder("workloads/ost/volumes", "dirty", "owner", "records", "sealed"),
