@@ -82,7 +82,11 @@ export const KV_MUTANTS: readonly Mutant[] = [
     file: ENGINE,
     find: "      this.#enqueue([], true, applied, reject);",
     replace: "      this.#enqueue([], false, applied, reject);",
-    killers: [SEEDS],
+    killers: [
+      inModel(
+        "an engine whose power fails keeps an unsynced commit whole or not at all, at every step of a checkpoint",
+      ),
+    ],
   },
   {
     id: "segment-removed-before-the-checkpoint",

@@ -161,6 +161,25 @@ describe("an engine whose power fails", () => {
     expect(lost).toBeGreaterThan(10);
   });
 
+  it("keeps an unsynced commit whole or not at all, at every step of a checkpoint", async () => {
+    const writes = Array.from({ length: 3 * LIMITS.putsMax }, (_, key) => {
+      return { key: keyOf(key), value: new Uint8Array(1), index: 1 };
+    });
+    const sizes = new Set<number>();
+    for (let round = 0; round < 200; round += 1) {
+      const backend = memoryBackend();
+      const { power } = backend.disk;
+      const engine = await open(backend);
+      await engine.commit(writes, { sync: false });
+      power.left = 1 + (round % 10);
+      await engine.checkpoint().catch((cause: unknown) => {
+        if (!power.isOff) throw cause;
+      });
+      sizes.add(read(await open(crashed(backend, seededRng(round)))).size);
+    }
+    expect(sizes).toEqual(new Set([0, writes.length]));
+  });
+
   it("is seen to lose commits on a disk that lies about its syncs", async () => {
     let lost = 0;
     for (let seed = 1; seed <= 10; seed += 1) {
