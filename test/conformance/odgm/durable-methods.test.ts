@@ -107,8 +107,7 @@ describe.each([
       const text = await (await fetch(`http://${odgm.at("health")}/metrics`)).text();
       return Number(new RegExp(`^${metric} (\\d+)$`, "m").exec(text)?.[1]);
     };
-    const commitsOf = async (fn: string, steps: readonly string[]): Promise<number> => {
-      const object = `cost-${fn}-${steps.length}`;
+    const measure = async (fn: string, steps: readonly string[], object: string) => {
       const before = await count();
       const called = shop.call(object, { fn, key: object, at });
       const attempt = await shop.fn.attempt(object, 1);
@@ -117,6 +116,14 @@ describe.each([
       attempt.answer();
       await called;
       return (await count()) - before;
+    };
+    // The metric also counts what the member's meta group commits meanwhile, which can only add.
+    const commitsOf = async (fn: string, steps: readonly string[]): Promise<number> => {
+      const counts: number[] = [];
+      for (const round of [1, 2, 3]) {
+        counts.push(await measure(fn, steps, `cost-${fn}-${steps.length}-${round}`));
+      }
+      return Math.min(...counts);
     };
     const keyed = await commitsOf("plain", []);
     expect(keyed).toBeGreaterThan(0);
