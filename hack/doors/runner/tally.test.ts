@@ -33,6 +33,15 @@ it("counts tests, skips with their reason, and a file that did not load as one f
   });
 });
 
+it("repeats the beginning of a test's error, without colours", () => {
+  const error = `Expected: \u001b[32m3\u001b[39m\n\nReceived: 4${"\n at frame".repeat(50)}`;
+  const assertionResults = [{ status: "failed", fullName: "sum", failureMessages: [error] }];
+  const report = { testResults: [{ name: "/repo/a.test.ts", status: "failed", assertionResults }] };
+  const lines = jest({ exitCode: 1, report }).failures[0]?.split("\n");
+  expect(lines?.slice(0, 3)).toEqual(["a.test.ts: sum", "      Expected: 3", "      Received: 4"]);
+  expect(lines).toHaveLength(9);
+});
+
 it.each([
   { name: "no report", exitCode: 0, report: undefined },
   { name: "not a report", exitCode: 0, report: {} },

@@ -1,5 +1,6 @@
 // Counting for `npm test`. Every test, static check, range of seeds and set of mutants is one. A
 // test file that did not run is one too, because only running it would count its tests.
+import { stripVTControlCharacters } from "node:util";
 
 /** Something that did not run. */
 export interface Skip {
@@ -11,7 +12,7 @@ export interface Skip {
 export interface Counts {
   readonly passed: number;
   readonly failed: number;
-  /** One line per failure: the file and full name of the test, or the name of the check. */
+  /** Per failure: the file and full name of the test with its error, or the name of the check. */
   readonly failures: readonly string[];
   readonly skips: readonly Skip[];
 }
@@ -28,12 +29,18 @@ interface JestReport {
   readonly testResults: readonly {
     readonly name: string;
     readonly status: string;
-    readonly assertionResults: readonly { readonly status: string; readonly fullName: string }[];
+    readonly assertionResults: readonly {
+      readonly status: string;
+      readonly fullName: string;
+      readonly failureMessages?: readonly string[];
+    }[];
   }[];
 }
 
 /** test/support/skip.ts puts the reason into the name. */
 const SKIP_REASON = /\[skipped: (.+?)\]/;
+/** How much of an error the summary repeats, for CI systems that keep only the end of a log. */
+const EXCERPT = { lines: 8, columns: 200 };
 
 /**
  * The counts of a Jest run from its `--json` output. A file that failed without a failed test (it
@@ -59,9 +66,9 @@ export function tallyJest(options: {
     const path = file.name.startsWith(root) ? file.name.slice(root.length + 1) : file.name;
     unreported.delete(path);
     const failedBefore = failures.length;
-    for (const { status, fullName } of file.assertionResults) {
+    for (const { status, fullName, failureMessages: [error = ""] = [] } of file.assertionResults) {
       if (status === "passed") passed += 1;
-      else if (status === "failed") failures.push(`${path}: ${fullName}`);
+      else if (status === "failed") failures.push(`${path}: ${fullName}${excerpt(error)}`);
       else skips.push({ name: path, reason: SKIP_REASON.exec(fullName)?.[1] ?? "no reason given" });
     }
     if (failures.length === failedBefore && file.status === "failed") {
@@ -86,6 +93,16 @@ export function closingLine(counts: readonly Counts[]): string {
   const skipped = sum(({ skips }) => skips.length);
   const [passed, failed] = [sum((one) => one.passed), sum((one) => one.failed)];
   return `${passed} passed, ${failed} failed, ${skipped} skipped`;
+}
+
+/** The first lines of an error, each on an indented line of its own. */
+function excerpt(error: string): string {
+  return stripVTControlCharacters(error)
+    .split("\n")
+    .filter((line) => line.trim() !== "")
+    .slice(0, EXCERPT.lines)
+    .map((line) => `\n      ${line.slice(0, EXCERPT.columns)}`)
+    .join("");
 }
 
 function parseReport(text: string | undefined): JestReport | undefined {
