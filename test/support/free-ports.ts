@@ -1,24 +1,51 @@
-// Ports of loopback that were free a moment ago, for programs that must be told theirs.
+// Ports of loopback for programs that must be told theirs. They lie below the kernel's ephemeral
+// range, so no other socket gets one by chance before the program listens, or while it restarts.
+import { randomInt } from "node:crypto";
 import { once } from "node:events";
+import type { ListenOptions, Server } from "node:net";
 import { createServer } from "node:net";
-import type { AddressInfo } from "node:net";
 
-/** All different: they are held until all are known. */
-export async function freePorts(count: number): Promise<readonly number[]> {
-  const servers = await Promise.all(
-    Array.from({ length: count }, async () => {
-      const server = createServer().listen(0, "127.0.0.1");
-      await once(server, "listening");
-      return server;
-    }),
-  );
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => once(server.close(), "close")));
-  return ports;
+/** Ends where the node ports of Kubernetes begin. */
+const RANGE = { first: 20_000, end: 30_000 };
+
+/** The first of `count` consecutive ports, reserved until this process ends. */
+export async function freePortRange(count: number): Promise<number> {
+  for (;;) {
+    const first = randomInt(RANGE.first, RANGE.end - count);
+    const ports = Array.from({ length: count }, (_, at) => first + at);
+    if ((await Promise.all(ports.map(reserve))).every(Boolean)) return first;
+  }
 }
 
-/** One of them. */
-export async function freePort(): Promise<number> {
-  const [port = 0] = await freePorts(1);
-  return port;
+/** So many different ports. */
+export function freePorts(count: number): Promise<readonly number[]> {
+  return Promise.all(Array.from({ length: count }, freePort));
+}
+
+/** One port. */
+export function freePort(): Promise<number> {
+  return freePortRange(1);
+}
+
+/** An abstract Unix socket named after the port keeps other test processes from choosing it. */
+async function reserve(port: number): Promise<boolean> {
+  const reservation = await listen({ path: `\0oaas-test-port-${port}` });
+  if (reservation === undefined) return false;
+  reservation.unref();
+  const probe = await listen({ port, host: "127.0.0.1" });
+  if (probe === undefined) return false;
+  await once(probe.close(), "close");
+  return true;
+}
+
+/** Undefined if the address is in use. */
+async function listen(address: ListenOptions): Promise<Server | undefined> {
+  const server = createServer().listen(address);
+  try {
+    await once(server, "listening");
+    return server;
+  } catch (cause: unknown) {
+    if ((cause as NodeJS.ErrnoException).code === "EADDRINUSE") return undefined;
+    throw cause;
+  }
 }

@@ -1,6 +1,4 @@
 // Members without an operator (ODGM_NODE_ID, ODGM_MEMBERS), as real processes on loopback.
-import { once } from "node:events";
-import { createServer } from "node:net";
 import { join } from "node:path";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
@@ -9,7 +7,7 @@ import { FixedMembers } from "#api/gen/oaas-members_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { createGrpcClient, openTlsFolder, silentLogger } from "#workloads/platform/index.ts";
 
-import { freePort, freePorts } from "../../support/free-ports.ts";
+import { freePortRange, freePorts } from "../../support/free-ports.ts";
 import { waitUntil } from "../../support/wait.ts";
 import { makeAuthority, writeLeaf } from "./certificates.ts";
 import { DataClient, failureOf } from "./data-client.ts";
@@ -116,18 +114,6 @@ async function membersAt(count: number): Promise<string> {
   return ports.map((port, at) => `${at + 1}=127.0.0.1:${port}`).join();
 }
 
-/** A free port whose successor is free, too. */
-function freePortPair(): Promise<number> {
-  const find = async (): Promise<number> => {
-    const port = await freePort();
-    const next = createServer().listen(port + 1, "127.0.0.1");
-    await once(next, "listening");
-    await once(next.close(), "close");
-    return port;
-  };
-  return waitUntil(find, { what: "two consecutive ports", deadlineMs: 10_000 });
-}
-
 /** Upstream's example of ODGM_COLLECTION, with its function at this origin. */
 function example(origin: string): string {
   return `[{
@@ -148,7 +134,7 @@ describe("fixed members", () => {
       clients.push(fn);
       const cluster = new Cluster({
         ODGM_MEMBERS: "1,2",
-        ODGM_LINK_BASE_PORT: String(await freePortPair()),
+        ODGM_LINK_BASE_PORT: String(await freePortRange(2)),
         ODGM_COLLECTION: example(fn.url),
       });
       const other = { ODGM_COLLECTION: example(fn.url).replace(`count": 3`, `count": 4`) };

@@ -1,8 +1,6 @@
 // Every metric that a rule, an alert or a dashboard of config/monitoring asks for is in what the real
 // programs answer: a gateway, members of a Raft and of an Mst class, a storage target, and both
 // operators on an API server.
-import { createServer } from "node:net";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
@@ -15,6 +13,7 @@ import type { OstProcess } from "#test/conformance/ost/ost-process.ts";
 import type { GatewayProgram } from "#test/conformance/gateway/support/process.ts";
 import { startGatewayProgram } from "#test/conformance/gateway/support/process.ts";
 import { explicitClass, writeRoutes } from "#test/conformance/gateway/support/routes.ts";
+import { freePort } from "#test/support/free-ports.ts";
 
 import { startPrometheus } from "#hack/cluster/index.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
@@ -34,14 +33,6 @@ let grids: readonly Grid[] = [];
 let operators: readonly Running[] = [];
 /** Where /metrics is, by program. */
 const pages = new Map<string, string>();
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", () => resolve()));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
 
 /** Members with one partition that all of them hold. */
 async function startGrid(shardType: "Raft" | "Mst", count: number): Promise<Grid> {
