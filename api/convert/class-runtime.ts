@@ -10,7 +10,7 @@ import type {
 
 import { convertFunction } from "./functions.ts";
 import { assignmentsOf, replication } from "./odgm-collection.ts";
-import { dnsLabel, namedValues, nonEmpty, present, requirements, telemetry } from "./parts.ts";
+import { dnsLabel, nonEmpty, optionsOf, present, requirements, telemetry } from "./parts.ts";
 import type { Field, Fields } from "./reader.ts";
 import { DIMENSIONS, ENFORCEMENT_MODES, TEMPLATES } from "./words.ts";
 
@@ -114,7 +114,7 @@ function collectionOf(fields: Fields, wireId: string | undefined): CollectionSha
     partitions: fields.get("partition_count")?.integer({ min: 1, max: 4096 }),
     ...replication(fields.get("shard_type"), fields.get("replica_count")),
     partitioning: "Explicit",
-    options: namedValues(fields.get("options")),
+    options: optionsOf(fields.get("options")),
     assignments: assignmentsOf(own),
   });
 }

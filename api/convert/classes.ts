@@ -8,6 +8,7 @@ import type {
   StateType,
   Storage,
 } from "../oaas/v1alpha1/index.ts";
+import { conditionProblem } from "../workload/condition.ts";
 
 import { classRef, namedValues, nonEmpty, outputClassOf, present } from "./parts.ts";
 import type { Field, Fields } from "./reader.ts";
@@ -155,7 +156,10 @@ function convertBinding(field: Field, context: PackageContext): FunctionBinding 
   const condition = fields.get("condition");
   const conditionText = condition?.text();
   if (conditionText !== undefined && conditionText !== "") {
-    condition?.warn("kept as written; conditions are CEL over request and object here");
+    const problem = conditionProblem(conditionText);
+    const language = "conditions are CEL over request and object here";
+    if (problem === undefined) condition?.warn(`kept as written; ${language}`);
+    else condition?.refuse(`${problem}; ${language}`);
   }
   const binding = present<Omit<FunctionBinding, "name">>({
     function: target === name ? undefined : target,

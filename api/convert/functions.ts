@@ -155,7 +155,7 @@ function flatProvision(field: Field, env: readonly EnvVar[]): Provisioned | unde
   const concurrency = fields.get("max_concurrency")?.integer(INT32);
   const max = fields.get("max_scale")?.integer({ min: 1, max: 1000 });
   const scale = present<Scale>({
-    min: fields.get("min_scale")?.integer({ min: 0, max: 1000 }),
+    min: minScaleOf(fields.get("min_scale"), max),
     max,
     concurrency: concurrency === 0 ? undefined : concurrency,
   });
@@ -181,11 +181,12 @@ function flatProvision(field: Field, env: readonly EnvVar[]): Provisioned | unde
 function knativeProvision(fields: Fields, config: readonly EnvVar[]): Provisioned | undefined {
   const image = fields.get("image");
   const env = mergedEnv(envOf(fields.get("env")), config, fields.field);
+  const maxScale = ifSet(fields.get("maxScale", "max_scale"))?.integer({ min: 0, max: 1000 });
   const knative = present<Omit<KnativeProvision, "image">>({
-    minScale: fields.get("minScale", "min_scale")?.integer({ min: 0, max: 1000 }),
-    maxScale: fields.get("maxScale", "max_scale")?.integer({ min: 0, max: 1000 }),
-    concurrency: fields.get("concurrency", "targetConcurrency")?.integer(INT32),
-    port: fields.get("port")?.integer(PORT),
+    minScale: minScaleOf(ifSet(fields.get("minScale", "min_scale")), maxScale),
+    maxScale,
+    concurrency: concurrencyOf(fields),
+    port: ifSet(fields.get("port"), ["-1", "0"])?.integer(PORT),
     env: nonEmpty(env),
     imagePullPolicy: fields.get("pullPolicy", "pull_policy")?.word(PULL_POLICIES),
     resources: javaResources(fields),
@@ -195,6 +196,29 @@ function knativeProvision(fields: Fields, config: readonly EnvVar[]): Provisione
   const text = image?.text();
   if (text === undefined) return fields.field.refuse("has no image");
   return { provision: { knative: { image: text, ...knative } }, scale: undefined };
+}
+
+/** Java writes -1 for a number of `knative` that is not set, and for the port also 0. */
+function ifSet(field: Field | undefined, unset: readonly string[] = ["-1"]): Field | undefined {
+  return field?.source.kind === "scalar" && unset.includes(field.source.text) ? undefined : field;
+}
+
+/** Java has a limit and a target of calls per pod. Here one number is both. */
+function concurrencyOf(fields: Fields): number | undefined {
+  const limit = ifSet(fields.get("concurrency"))?.integer(INT32);
+  const targetField = ifSet(fields.get("targetConcurrency"));
+  const target = targetField?.integer(INT32);
+  if (target === undefined || target === limit) return limit;
+  if (limit !== undefined) targetField?.warn("left out: concurrency decides when pods are added");
+  else targetField?.warn("becomes concurrency, beyond which Knative also queues calls");
+  return limit ?? target;
+}
+
+/** The fewest pods. A `max` of 0 is no limit. */
+function minScaleOf(field: Field | undefined, max = 0): number | undefined {
+  const min = field?.integer({ min: 0, max: 1000 });
+  if (min === undefined || max === 0 || min <= max) return min;
+  return field?.refuse(`${min} is above the maximum scale, ${max}`);
 }
 
 function dockerProvision(fields: Fields, config: readonly EnvVar[]): Provisioned | undefined {

@@ -9,7 +9,7 @@ import type {
 } from "../oaas/v1alpha1/index.ts";
 
 import { integers } from "./deployments.ts";
-import { INT64, namedValues, nonEmpty, present } from "./parts.ts";
+import { INT64, nonEmpty, optionsOf, present } from "./parts.ts";
 import type { Field } from "./reader.ts";
 import { SHARD_TYPES } from "./words.ts";
 
@@ -23,7 +23,7 @@ export function convertCollection(field: Field): OdgmCollection | undefined {
     partitions: fields.get("partition_count")?.integer({ min: 1, max: 4096 }),
     ...replication(fields.get("shard_type"), fields.get("replica_count")),
     partitioning: "Explicit",
-    options: namedValues(fields.get("options")),
+    options: optionsOf(fields.get("options")),
     assignments: assignmentsOf(fields.get("shard_assignments")),
   });
   const spec = present<Omit<OdgmCollectionSpec, "collection">>({

@@ -8,6 +8,7 @@ import type {
   Requirements,
   Telemetry,
 } from "../oaas/v1alpha1/index.ts";
+import { unknownOptionWarning } from "../workload/options.ts";
 
 import { withoutExponent } from "./numbers.ts";
 import type { Field, Fields } from "./reader.ts";
@@ -64,6 +65,15 @@ export function namedValues(field: Field | undefined): readonly NamedValue[] | u
       return value === undefined ? [] : [{ name, value }];
     }),
   );
+}
+
+/** The options of data pods. Unknown names are kept, with a warning. */
+export function optionsOf(field: Field | undefined): readonly NamedValue[] | undefined {
+  for (const [name, entry] of field?.source.kind === "map" ? field.entries() : []) {
+    const warning = unknownOptionWarning(name);
+    if (warning !== undefined) entry.warn(warning);
+  }
+  return namedValues(field);
 }
 
 /** CPU and memory under upstream's names. */

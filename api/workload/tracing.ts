@@ -204,8 +204,10 @@ export function collectorOf(env: Env, isDefault: boolean): Collector | undefined
 /** The field of a class's route by which gateways sample its calls, if the class sets a ratio. */
 export function samplingRatioOf(telemetry: Telemetry | undefined): { samplingRatio?: number } {
   const { enabled, traces, samplingRatio } = telemetry ?? {};
-  if (samplingRatio === undefined || enabled === false || traces === false) return {};
-  return { samplingRatio: Number(samplingRatio) };
+  if (samplingRatio === undefined) return {};
+  const ratio = Number(samplingRatio);
+  // 0 always counts: a class that switches tracing off must not get more spans by that.
+  return ratio > 0 && (enabled === false || traces === false) ? {} : { samplingRatio: ratio };
 }
 
 /** The variables of a function pod or data pod; none if telemetry is off or has no collector. */

@@ -15,7 +15,7 @@ import { ODGM_COLLECTION, requiredVariablesOf } from "#api/oaas/v1alpha1/index.t
 import { callTimeoutOf } from "#api/workload/code.ts";
 import { renderFunctionEnv } from "#api/workload/function.ts";
 import { dataServiceAddress } from "#api/workload/odgm-names.ts";
-import { renderTracingEnv } from "#api/workload/tracing.ts";
+import { OTEL_ENV, renderTracingEnv } from "#api/workload/tracing.ts";
 import type { Rendered, RenderedHalt, RenderResult } from "#controllers/objects/index.ts";
 import {
   haltAt,
@@ -142,7 +142,7 @@ function commonParts(
     labels: functionLabels(runtime, fn.spec.name),
     annotations: inheritedAnnotations(runtime),
     env: {
-      ...tracingEnv(runtime, fn, defaults),
+      ...tracingEnv(runtime, fn, parts, defaults),
       ...renderFunctionEnv(
         present({
           port: parts === undefined ? 0 : functionPort(parts),
@@ -218,15 +218,21 @@ function renderFunction(
   return objects.map((object) => withVersion(object, rollout));
 }
 
-/** The code of a class is one function, which exports under the name of the class. */
+/**
+ * The code of a class is one function, which exports under the name of the class. A function that
+ * names its own collector does not get the protocol of ours.
+ */
 function tracingEnv(
   runtime: ClassRuntime,
   { spec: fn }: FunctionPlan,
+  parts: ContainerParts | undefined,
   { collector }: ClassRuntimeDefaults,
 ): Readonly<Record<string, string>> {
   const { class: cls, telemetry } = runtime.spec;
   const service = fn.provision?.code === undefined ? `${cls}/${fn.name}` : cls;
-  return renderTracingEnv(telemetry, collector, { service, namespace: namespaceOf(runtime) });
+  const env = renderTracingEnv(telemetry, collector, { service, namespace: namespaceOf(runtime) });
+  const { [OTEL_ENV.protocol]: _, ...withoutProtocol } = env;
+  return parts?.env?.some(({ name }) => name === OTEL_ENV.endpoint) ? withoutProtocol : env;
 }
 
 /** An OdgmCollection as it is applied: with spec, without status. */

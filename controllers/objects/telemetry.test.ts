@@ -3,13 +3,20 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { describe, expect, it } from "@jest/globals";
-import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import { parse } from "yaml";
 
-import type { OdgmCollection, OPackage, Telemetry } from "#api/oaas/v1alpha1/index.ts";
+import type {
+  ClassRuntime,
+  OdgmCollection,
+  OPackage,
+  Telemetry,
+} from "#api/oaas/v1alpha1/index.ts";
 import { ODGM_ENV } from "#api/workload/odgm.ts";
 import type { Collector } from "#api/workload/tracing.ts";
 import { parseTracingEnv, samplingRatioOf } from "#api/workload/tracing.ts";
+import { plan as planRuntime } from "#controllers/class-runtime/plan.ts";
+import { render as renderRuntime } from "#controllers/class-runtime/render.ts";
 import { plan as planCollection } from "#controllers/odgm-collection/plan/plan.ts";
 import { render as renderCollection } from "#controllers/odgm-collection/render.ts";
 import { plan as planPackage } from "#controllers/opackage/plan.ts";
@@ -97,10 +104,54 @@ it.each<[Telemetry | undefined, Collector | undefined, readonly string[]]>([
   expect(conditions.map(({ status, reason }) => [status, reason].join(" "))).toEqual(wanted);
 });
 
+it("the condition of a class without telemetry says that the gateway may export its calls", () => {
+  expect(withTelemetry({ conditions: [] }, { enabled: false }, COLLECTOR).conditions).toMatchObject(
+    [{ message: expect.stringMatching(/gateway.*object ids for every class/) }],
+  );
+});
+
 it.each<[Telemetry, number | undefined]>([
   [{ samplingRatio: "0" }, 0],
+  [{ enabled: false, samplingRatio: "0" }, 0],
   [{ enabled: true }, undefined],
   [{ enabled: false, samplingRatio: "1" }, undefined],
 ])("gateways sample a class with %j at %j", (telemetry, ratio) => {
   expect(samplingRatioOf(telemetry).samplingRatio).toBe(ratio);
+});
+
+it.each([
+  [[], { url: COLLECTOR.endpoint, protocol: "grpc" }],
+  [
+    [{ name: "OTEL_EXPORTER_OTLP_ENDPOINT", value: "http://127.0.0.1:4318" }],
+    { url: "http://127.0.0.1:4318/v1/traces", protocol: "http/protobuf" },
+  ],
+])("a function with the variables %j exports to %j", (env, wanted) => {
+  const runtime: ClassRuntime = {
+    apiVersion: "oaas.io/v1alpha1",
+    kind: "ClassRuntime",
+    metadata: { namespace: "shop", name: "cart", uid: "uid" },
+    spec: {
+      class: "shop.Cart",
+      functions: [{ name: "f", provision: { deployment: { image: "f:1", env } } }],
+      telemetry: { enabled: true },
+    },
+  };
+  const observed = {
+    runtime,
+    environment: { kind: "implied" } as const,
+    claimedBy: undefined,
+    deployments: new Map(),
+    pods: [],
+    autoscaled: new Set<string>(),
+    collection: undefined,
+    sources: new Map(),
+    bundles: { parts: new Map(), copies: [], rejections: new Map() },
+  };
+  const defaults = { systemNamespace: "oaas-system", collector: COLLECTOR };
+  const children = renderRuntime(observed, planRuntime(observed), defaults);
+  if ("refused" in children || "held" in children) throw new Error(JSON.stringify(children));
+  const pods = children.find(({ kind }) => kind === "Deployment") as Deployment | undefined;
+  const variables = pods?.spec?.template.spec?.containers[0]?.env ?? [];
+  const given = Object.fromEntries(variables.map(({ name, value }) => [name, value]));
+  expect(parseTracingEnv(given, "f").config).toMatchObject(wanted);
 });

@@ -6,6 +6,10 @@ import { effectiveTelemetry } from "#api/oaas/v1alpha1/index.ts";
 import type { Collector } from "#api/workload/tracing.ts";
 import { OTEL_ENV } from "#api/workload/tracing.ts";
 
+/** Neither reads `telemetry.enabled` of a class, so every message says so. */
+const OTHER_EXPORTERS =
+  "a gateway or shared data pods that trace export spans with object ids for every class";
+
 /** The status with the condition TelemetryConfigured, if the spec has `telemetry`. */
 export function withTelemetry<Status extends { readonly conditions: readonly ConditionDraft[] }>(
   status: Status,
@@ -13,18 +17,20 @@ export function withTelemetry<Status extends { readonly conditions: readonly Con
   collector: Collector | undefined,
 ): Status {
   if (telemetry === undefined) return status;
-  return { ...status, conditions: [...status.conditions, conditionOf(telemetry, collector)] };
+  const condition = conditionOf(telemetry, collector);
+  const message = `${condition.message}; ${OTHER_EXPORTERS}`;
+  return { ...status, conditions: [...status.conditions, { ...condition, message }] };
 }
 
 function conditionOf(telemetry: Telemetry, collector: Collector | undefined): ConditionDraft {
   const type = conditions.TELEMETRY_CONFIGURED;
   if (!effectiveTelemetry(telemetry, collector?.isDefault === true).enabled) {
-    const message = "the pods export nothing unless telemetry.enabled is true";
+    const message = "the pods are given no collector unless telemetry.enabled is true";
     return { type, status: "False", reason: REASONS.Disabled, message };
   }
   if (collector === undefined) {
     const fix = `set the chart's tracing.endpoint, or the operator's ${OTEL_ENV.endpoint}`;
-    const message = `the pods export nothing, because the operator knows no collector: ${fix}`;
+    const message = `the operator knows no collector to give to the pods: ${fix}`;
     return { type, status: "False", reason: REASONS.NoCollector, message };
   }
   const message = "the pods are given the operator's collector";

@@ -118,7 +118,9 @@ function effect(spec: OdgmCollection["spec"]): string {
     ),
   };
   const decided = plan(observed, now);
-  const rendered = render(observed, decided, { image: "odgm:dev", systemNamespace: "oaas-system" });
+  const collector = { endpoint: "http://127.0.0.1:9", protocol: "grpc", isDefault: false } as const;
+  const defaults = { image: "odgm:dev", systemNamespace: "oaas-system", collector };
+  const rendered = render(observed, decided, defaults);
   const text = (_key: string, value: unknown): unknown =>
     typeof value === "bigint" ? value.toString() : value;
   return JSON.stringify([rendered, decided.calls], text);
@@ -161,9 +163,21 @@ function withoutEachLeaf(
   });
 }
 
+const TELEMETRY = {
+  enabled: true,
+  traces: false,
+  metrics: false,
+  logs: true,
+  samplingRatio: "0.5",
+  serviceName: "shop",
+  resourceAttributes: [{ name: "team", value: "a" }],
+  logLevel: "Debug",
+} as const;
+
 describe("every served field", () => {
-  const whole = effect(full.spec);
-  const changes = withoutEachLeaf(full.spec);
+  const fullSpec = { ...full.spec, telemetry: TELEMETRY };
+  const whole = effect(fullSpec);
+  const changes = withoutEachLeaf(fullSpec);
   /** A field that is required cannot be taken away without breaking something: that shows too. */
   const seen = (spec: OdgmCollection["spec"]): string => {
     try {

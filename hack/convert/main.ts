@@ -7,7 +7,7 @@ import { convert } from "#api/convert/index.ts";
 import type { Conversion, Note } from "#api/convert/index.ts";
 
 import { readText } from "./text.ts";
-import { unservedOf } from "./unserved.ts";
+import { invalidOf, unservedOf } from "./unserved.ts";
 
 const HELP = `npm run convert -- FILE...
 
@@ -29,8 +29,11 @@ async function main(args: readonly string[]): Promise<number> {
     const { objects, warnings, refusals } = convert(await readText(file));
     for (const note of warnings) tell(file, "warning", note);
     for (const note of refusals) tell(file, "refused", note);
-    for (const object of objects) tellUnserved(object);
-    failed ||= refusals.length > 0;
+    for (const object of objects) {
+      tellOfObject(object, "not served yet", unservedOf(object));
+      tellOfObject(object, "refused", invalidOf(object));
+    }
+    failed ||= refusals.length > 0 || objects.some((object) => invalidOf(object).length > 0);
     documents.push(...objects.map((object) => stringify(object, { version: "1.1" })));
   }
   if (failed) return 1;
@@ -43,14 +46,19 @@ function tell(file: string, what: string, note: Note): void {
   process.stderr.write(`${file}:${note.line}: ${what}: ${path}${note.message}\n`);
 }
 
-/** What is converted, but would leave the object Stalled. */
-function tellUnserved(object: Conversion["objects"][number]): void {
+/** Notes whose paths are those of the converted object. */
+function tellOfObject(
+  object: Conversion["objects"][number],
+  what: string,
+  lines: readonly string[],
+): void {
   const about = `${object.kind} ${object.metadata.name ?? ""}`;
-  for (const line of unservedOf(object))
-    process.stderr.write(`${about}: not served yet: ${line}\n`);
+  for (const line of lines) process.stderr.write(`${about}: ${what}: ${line}\n`);
 }
 
 try {
+  // npm runs scripts in the folder of package.json, and names the caller's folder in INIT_CWD.
+  process.chdir(process.env["INIT_CWD"] ?? process.cwd());
   process.exitCode = await main(process.argv.slice(2));
 } catch (cause: unknown) {
   process.stderr.write(`error: ${cause instanceof Error ? cause.message : String(cause)}\n`);

@@ -1,6 +1,8 @@
 // Templates of macros: paths into JSON, alone or inside of a text. A template that is one path has
 // the value itself, with its type; a text that is JSON, such as 3 or true, has that value, too.
 
+import { encodeExactJson, parseExactJson } from "../exact-json.ts";
+
 /** Names and indexes, from the root on. */
 export type JsonPath = readonly (string | number)[];
 
@@ -74,7 +76,7 @@ export function evaluate(template: Template, root: unknown): unknown {
 function fill(path: JsonPath, root: unknown): string {
   const value = follow(path, root);
   if (value === undefined) throw new Error(`${pathText(path)} is not there`);
-  return typeof value === "string" ? value : JSON.stringify(value);
+  return typeof value === "string" ? value : encodeExactJson(value);
 }
 
 function follow(path: JsonPath, root: unknown): unknown {
@@ -101,7 +103,7 @@ function parsePath(text: string): JsonPath | undefined {
 
 function valueOf(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return parseExactJson(text);
   } catch {
     return text;
   }

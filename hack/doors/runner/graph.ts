@@ -18,6 +18,7 @@ const PROGRAMS = [
 /** Files that start or bundle programs by a computed path, which the patterns cannot see. */
 export const COMPUTED_USES: Readonly<Record<string, readonly string[]>> = {
   "bin/start.mjs": ["cli/main.ts"],
+  "test/integration/doors/convert.test.ts": ["hack/convert/main.ts"],
   "test/integration/doors/workload.test.ts": ["hack/bootstrap.mjs", "hack/doors/workload.ts"],
   "test/guides/examples/project.ts": ["examples", "workloads/sdk/client"],
   "test/integration/images/push.test.ts": PROGRAMS,

@@ -23,6 +23,8 @@ import { clearAll, scratch } from "./odgm-process.ts";
 import { soon } from "./slot-bed.ts";
 
 const TYPES: readonly ShardType[] = ["Basic", "Raft", "Mst"];
+/** The first integer that JSON.parse rounds. */
+const LONG = "9007199254740993";
 const VAULT = "vault.Secret";
 const LOAN: ResolvedClass = {
   keys: [
@@ -71,7 +73,22 @@ function classesAt(url: string): readonly OdgmCollectionSpec[] {
       { name: "follow", macro: follow },
     ],
   };
-  const routes = [{ name: "get", builtin: "Get" as const }];
+  const args = [
+    { name: "given", value: "$.input.n" },
+    { name: "stored", value: "$.object.days" },
+    { name: "answered", value: "$.steps.read.result.days" },
+    { name: "literal", value: LONG },
+    { name: "reader", value: "no. {$.input.n}" },
+  ];
+  const steps = [
+    { name: "read", function: "get", target: "$.self" },
+    { name: "write", function: "update", target: "$.input.n", args },
+  ];
+  const routes = [
+    { name: "get", builtin: "Get" as const },
+    { name: "update", builtin: "Update" as const },
+    { name: "copy", macro: { steps } },
+  ];
   const loans = TYPES.map((shardType) => ({ collection: `shop.${shardType}`, shardType }));
   return [shelf, ...loans.map((loan) => ({ ...loan, resolvedClass: LOAN, routes }))];
 }
@@ -155,6 +172,20 @@ async function countOf(cls: string): Promise<number> {
 }
 
 const pathOf = (name: unknown): string => String(name).replace(/^shop\.(\w+)\/0\//, "$1/objects/");
+
+it("a macro and the Builtin get keep every digit of a 64-bit integer", async () => {
+  const post = async (path: string, body: string): Promise<string> => {
+    const url = `${gateway.url}/api/class/shop.Raft/objects/${path}`;
+    return await (await fetch(url, { method: "POST", body })).text();
+  };
+  await post("long/invokes/update", `{"reader":"a","days":${LONG}}`);
+  await post("long/invokes/copy", `{"n":${LONG}}`);
+  const copy = await post(`${LONG}/invokes/get`, "");
+  for (const key of ["given", "stored", "answered", "literal"]) {
+    expect(copy).toContain(`"${key}":${LONG}`);
+  }
+  expect(copy).toContain(`"reader":"no. ${LONG}"`);
+});
 
 describe("a reference", () => {
   const entry = "Shelf/objects/r/entries/last";

@@ -152,6 +152,7 @@ describe("fixed members", () => {
       await cluster.serve(1, 2);
       expect(await cluster.readiness(1)).toMatch(/^200 /);
       expect(cluster.node(2).log()).toMatch(/WARN .*two Raft replicas survive no loss/);
+      expect(cluster.node(2).log()).toMatch(/WARN .*mst_sync_interval has no effect/);
       for (const partition of [0, 1, 2]) {
         await cluster.client(1, "objects", partition).set("a", { k: `v${partition}` });
         const read = await cluster.client(2, "objects", partition).get("a");
@@ -165,6 +166,7 @@ describe("fixed members", () => {
       expect(Buffer.from(payload ?? []).toString()).toBe("done");
 
       expect(await stopOdgm(cluster.node(2))).toMatchObject({ code: 0 });
+      await cluster.logs(1, /member is unreachable member=node 2 \(store \w{8}\)/);
       await cluster.kill(1);
       const [changed, swapped] = await Promise.all([
         launch({ args: [], env: cluster.envOf(2, other) }).ended,

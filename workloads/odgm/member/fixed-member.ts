@@ -108,6 +108,12 @@ export class FixedMember {
     return this.#problem;
   }
 
+  /** The id of the node that has or had this store; undefined if the roster does not name it. */
+  nodeOf(incarnation: string): string | undefined {
+    const roster = rosterOf(this.#stored);
+    return this.#options.nodes.find((_, position) => roster[position]?.includes(incarnation))?.id;
+  }
+
   /** Adds the service that answers other members. */
   addService(services: GrpcServices): void {
     addService(services, FixedMembers, { greet: (request) => this.#greet(request) });

@@ -4,9 +4,11 @@ import { join } from "node:path";
 
 import { describe, expect, it } from "@jest/globals";
 
+import { silentLogger } from "#workloads/platform/log/index.ts";
+
 import { contentDigest } from "../meta/spec.ts";
 import { parseCommandLine } from "./options.ts";
-import { parseCollections } from "./standalone.ts";
+import { parseCollections, warnOfOptions } from "./standalone.ts";
 
 describe("the command line", () => {
   it("wins over the environment", () => {
@@ -97,6 +99,23 @@ describe("ODGM_COLLECTION", () => {
     expect(spec).toMatchObject({ shardType: "Raft", partitions: [{ founders: ["alone"] }] });
   });
 
+  it("takes every option, and warns of those without effect", () => {
+    const options = { cas: "Local", mst_sync_intervall: "5", leaseReads: "true" };
+    const specs = parseCollections(JSON.stringify([{ name: "a", shard_type: "mst", options }]));
+    const reasons: unknown[] = [];
+    for (const spec of specs) {
+      warnOfOptions(spec, {
+        ...silentLogger,
+        warn: (_, fields) => reasons.push(fields?.["reason"]),
+      });
+    }
+    expect(specs).toMatchObject([{ options }]);
+    expect(reasons).toEqual([
+      "mst_sync_intervall is unknown; did you mean mst_sync_interval?",
+      "leaseReads has no effect: it is for shardType Raft, not Mst",
+    ]);
+  });
+
   const refused: readonly { given: unknown; want: RegExp }[] = [
     { given: {}, want: /\$: must be a list/ },
     { given: ["a"], want: /\$\[0\]: must be an object/ },
@@ -109,7 +128,6 @@ describe("ODGM_COLLECTION", () => {
       given: [{ name: "a", shard_type: "paxos" }],
       want: /"paxos" is not supported in standalone mode/,
     },
-    { given: [{ name: "a", options: { nope: "1" } }], want: /options\.nope: unknown option/ },
     {
       given: [{ name: "a", partitions: 4 }],
       want: /\$\[0\]\.partitions: unknown field; did you mean partition_count\?/,

@@ -13,7 +13,7 @@ import type { Member } from "../member/member.ts";
 import type { FixedNode } from "../meta/fixed-layout.ts";
 import type { Owner } from "../storage/data-dir.ts";
 import { DataDirError } from "../storage/data-dir.ts";
-import { placeCollections, wantsReplicas } from "./standalone.ts";
+import { placeCollections, wantsReplicas, warnOfOptions } from "./standalone.ts";
 
 /** The members cannot be used as given; the message names the variable. */
 export class MembersError extends PlatformError {
@@ -98,6 +98,7 @@ export async function openFixedMember(
   }
   const collections = placeCollections(text, nodes);
   for (const { content, holders } of collections) {
+    warnOfOptions(content, log);
     if (content.shardType !== "Raft" || !holders.some(({ length }) => length === 2)) continue;
     log.warn("two Raft replicas survive no loss: both must run; use three", {
       collection: content.collection,

@@ -17,7 +17,9 @@ import { Events } from "../events/events.ts";
 import type { Callers } from "../invoke/function-call.ts";
 import { gatewayDataOf } from "../invoke/inner/output.ts";
 import { InnerFunctions } from "../invoke/inner/inner-functions.ts";
+import type { FixedMember } from "../member/fixed-member.ts";
 import { Member, STANDALONE_OWNER } from "../member/member.ts";
+import { withNodeNames } from "../member/node-names.ts";
 import { Peers } from "../member/peers.ts";
 import { ordinalOf } from "../meta/fixed-layout.ts";
 import { contentDigest, withGeneration } from "../meta/spec.ts";
@@ -37,7 +39,7 @@ import type { ShardLag } from "./metrics.ts";
 import { OdgmMetrics } from "./metrics.ts";
 import type { Servers } from "./servers.ts";
 import { closeServers, startHealth, startServers } from "./servers.ts";
-import { parseCollections } from "./standalone.ts";
+import { parseCollections, warnOfOptions } from "./standalone.ts";
 
 /** What the program needs from the process it runs in. */
 export interface OdgmOptions {
@@ -148,12 +150,14 @@ async function startMember(options: OdgmOptions) {
   const tls: MemberTls | undefined = await openTls(role, membership, log);
   const metrics = new OdgmMetrics("gridOf" in role || membership !== undefined);
   if (tls !== undefined) exposeExpiry(metrics.registry, tls.folder);
+  // Set once the store is open, because the roster is in it.
+  let fixedMember: FixedMember | undefined = undefined;
   const member = await Member.start({
     dataDir,
     ...ownerOf(role, membership),
     peers: new Peers({ tls: tls?.peers, log, namesStores: membership !== undefined }),
     metrics,
-    log,
+    log: membership ? withNodeNames(log, (text) => fixedMember?.nodeOf(text)) : log,
     storageLimit: config.storageLimit,
     storageCapacityBytes: config.storageCapacityBytes,
     events: config.events,
@@ -166,6 +170,7 @@ async function startMember(options: OdgmOptions) {
     member: await openFixedMember(member, membership, log),
     linkListen: membership.linkListen,
   };
+  fixedMember = fixed?.member;
   if (role.kind === "standalone" && !fixed) await prepareStandalone(member, role, log);
   return { member, metrics, tls, fixed };
 }
@@ -206,6 +211,7 @@ async function prepareStandalone(
     }
   }
   const wanted = role.collections === undefined ? undefined : parseCollections(role.collections);
+  for (const spec of wanted ?? []) warnOfOptions(spec, log);
   if (member.storeView.kind === "empty") {
     if (wanted === undefined && !role.format) {
       log.warn("the folder is empty: give --collections or --format");

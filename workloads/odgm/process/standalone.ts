@@ -1,5 +1,5 @@
 // ODGM_COLLECTION: upstream's JSON list of CreateCollectionRequest, as the collections of a program
-// without an operator. What cannot be honoured is refused by name.
+// without an operator. What cannot be honoured is refused by name, except for options.
 import { create } from "@bufbuild/protobuf";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
@@ -8,7 +8,9 @@ import {
   CollectionSpecSchema,
   PartitionAssignmentSchema,
 } from "#api/gen/oaas-admin_pb.ts";
+import type { Logger } from "#api/base/index.ts";
 import { nearestName, PlatformError } from "#api/base/index.ts";
+import { idleOptionWarning, unknownOptionWarning } from "#api/workload/options.ts";
 import { PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
 
 import type { FixedNode, PlacedCollection } from "../meta/fixed-layout.ts";
@@ -25,16 +27,6 @@ const SHARD_TYPES: ReadonlyMap<string, "Basic" | "Mst" | "Raft"> = new Map([
   ...["", "basic", "none", "single"].map((name) => [name, "Basic"] as const),
   ["mst", "Mst"],
   ["raft", "Raft"],
-]);
-/** Options that mean something here; values are texts, as upstream's. */
-const OPTIONS: ReadonlySet<string> = new Set([
-  "invoke_only_primary",
-  "offload_max_pool_size",
-  "pool_max_idle_lifetime",
-  "pool_max_lifetime",
-  "mst_sync_interval",
-  "raft_init_leader_only",
-  "raft_net_leader_only",
 ]);
 
 /** Fields of upstream's messages, and our `protocol`; null stands for an absent one. */
@@ -105,6 +97,16 @@ export function placeCollections(
       spreadReplicas({ partitions, replicas, members: nodes.length });
     return { content: { ...content, functions }, holders };
   });
+}
+
+/** Logs each option of the collection that is unknown or has no effect. */
+export function warnOfOptions(spec: CollectionSpec, log: Logger): void {
+  const shardType = SHARD_TYPES.get(spec.shardType.toLowerCase());
+  for (const [name, value] of Object.entries(spec.options)) {
+    const reason = unknownOptionWarning(name) ?? idleOptionWarning({ name, value }, shardType);
+    if (reason === undefined) continue;
+    log.warn("option without effect", { collection: spec.collection, reason });
+  }
 }
 
 function parseRequests(text: string): readonly CollectionRequest[] {
@@ -201,12 +203,8 @@ function positionOf(id: unknown, nodes: readonly FixedNode[], path: string): num
 }
 
 function parseOptions(value: unknown, path: string): Record<string, string> {
-  const options: Record<string, string> = {};
-  for (const [name, option] of Object.entries(asRecord(value ?? {}, path))) {
-    if (!OPTIONS.has(name)) throw unknownName(name, path, { what: "option", known: OPTIONS });
-    options[name] = asText(option, `${path}.${name}`);
-  }
-  return options;
+  const entries = Object.entries(asRecord(value ?? {}, path));
+  return Object.fromEntries(entries.map(([name, text]) => [name, asText(text, `${path}.${name}`)]));
 }
 
 function parseFunctions(value: unknown, path: string) {
@@ -256,19 +254,10 @@ function asRecord(
   }
   const unknown = known && Object.keys(value).find((name) => !known.includes(name));
   if (known !== undefined && unknown !== undefined) {
-    throw unknownName(unknown, path, { what: "field", known });
+    const hint = nearestName(unknown, known) ?? `one of ${known.join(", ")}`;
+    throw new CollectionsError(`${path}.${unknown}: unknown field; did you mean ${hint}?`);
   }
   return value as Readonly<Record<string, unknown>>;
-}
-
-function unknownName(
-  name: string,
-  path: string,
-  { what, known }: { readonly what: "field" | "option"; readonly known: Iterable<string> },
-): CollectionsError {
-  const nearest = nearestName(name, known);
-  const hint = nearest ?? `one of ${[...known].join(", ")}`;
-  return new CollectionsError(`${path}.${name}: unknown ${what}; did you mean ${hint}?`);
 }
 
 function asList(value: unknown, path: string): readonly unknown[] {

@@ -7,12 +7,16 @@ import type { KeyType } from "#api/oaas/v1alpha1/index.ts";
 import { entryValueOfJson } from "#api/workload/entry-values.ts";
 
 /** The JSON value of an entry: bytes that are no text are base64. */
-export function jsonOfEntry(type: KeyType | undefined, data: Uint8Array): unknown {
+export function jsonOfEntry(
+  type: KeyType | undefined,
+  data: Uint8Array,
+  parse: (text: string) => unknown = JSON.parse,
+): unknown {
   const text = type === "Bytes" ? undefined : utf8Decode(data);
   if (text === undefined) return base64Encode(data);
   if (type === "String") return text;
   try {
-    return JSON.parse(text);
+    return parse(text);
   } catch (cause: unknown) {
     if (cause instanceof SyntaxError) return text;
     throw cause;

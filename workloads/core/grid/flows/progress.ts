@@ -1,3 +1,4 @@
+import { encodeExactJson } from "#api/workload/exact-json.ts";
 import type { Flow, FlowStep } from "#api/workload/flow/index.ts";
 import { evaluate } from "#api/workload/flow/index.ts";
 import { backoffMs, errorMessage } from "#api/base/index.ts";
@@ -117,7 +118,7 @@ export class FlowProgress {
       const scope = this.#scope();
       const place = this.#placeOf(step, scope);
       const args = step.args.map(([key, template]) => [key, evaluate(template, scope)] as const);
-      const payload = args.length === 0 ? undefined : JSON.stringify(Object.fromEntries(args));
+      const payload = args.length === 0 ? undefined : encodeExactJson(Object.fromEntries(args));
       this.#attempts.set(name, 1);
       this.#running += 1;
       const key = this.#keyOf(name, 1);
@@ -149,15 +150,16 @@ export class FlowProgress {
     const { cls: own, partition } = this.#start;
     if (target === undefined) return { cls: own, partition, object: undefined };
     const value = evaluate(target, scope);
-    const parts =
-      typeof value === "string" || typeof value === "number" ? `${value}`.split("/") : [];
+    const isId =
+      typeof value === "string" || typeof value === "number" || typeof value === "bigint";
+    const parts = isId ? `${value}`.split("/") : [];
     const [first = "", number, ...rest] = parts;
     // Everything after the second slash is the id.
     const object = rest.length === 0 ? undefined : rest.join("/");
     if (parts.length === 1 && first !== "") return { cls: own, partition, object: first };
     const isNumber = /^\d{1,10}$/.test(number ?? "") && Number(number) <= PARTITION_MAX;
     if (first === "" || !isNumber || object === "") {
-      const given = JSON.stringify(value) ?? "nothing";
+      const given = value === undefined ? "nothing" : encodeExactJson(value);
       throw new Error(`target is ${given.slice(0, 200)}, not an id or Class/partition/id`);
     }
     const cls = first.includes(".") ? first : `${own.slice(0, own.lastIndexOf("."))}.${first}`;

@@ -3,12 +3,15 @@ import { create, toBinary } from "@bufbuild/protobuf";
 
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { encodeExactJson } from "#api/workload/exact-json.ts";
 
 import { refuse } from "../../base/errors.ts";
 
+type Parse = (text: string) => unknown;
+
 /** An answer with this value as JSON. */
 export function jsonResponse(value: unknown): Uint8Array {
-  const payload = utf8Encode(JSON.stringify(value ?? null));
+  const payload = utf8Encode(encodeExactJson(value));
   const headers = { "content-type": "application/json" };
   return toBinary(InvocationResponseSchema, create(InvocationResponseSchema, { payload, headers }));
 }
@@ -33,22 +36,25 @@ function errorResponse(status: ResponseStatus, message: string): Uint8Array {
 }
 
 /** A payload as JSON; nothing is undefined. Throws INVALID_REQUEST. */
-export function parsePayload(payload: Uint8Array): unknown {
+export function parsePayload(payload: Uint8Array, parse: Parse = JSON.parse): unknown {
   if (payload.byteLength === 0) return undefined;
-  const value = jsonOrText(payload);
+  const value = jsonOrText(payload, parse);
   if (value.isJson) return value.value;
   throw refuse("INVALID_REQUEST", "the payload is not JSON");
 }
 
 /** What a function has answered: JSON as its value, other text as text. */
-export function resultOf(payload: Uint8Array): unknown {
-  return payload.byteLength === 0 ? null : jsonOrText(payload).value;
+export function resultOf(payload: Uint8Array, parse: Parse = JSON.parse): unknown {
+  return payload.byteLength === 0 ? null : jsonOrText(payload, parse).value;
 }
 
-function jsonOrText(payload: Uint8Array): { readonly isJson: boolean; readonly value: unknown } {
+function jsonOrText(
+  payload: Uint8Array,
+  parse: Parse,
+): { readonly isJson: boolean; readonly value: unknown } {
   const text = utf8Decode(payload);
   try {
-    if (text !== undefined) return { isJson: true, value: JSON.parse(text) as unknown };
+    if (text !== undefined) return { isJson: true, value: parse(text) };
   } catch (cause: unknown) {
     if (!(cause instanceof SyntaxError)) throw cause;
   }

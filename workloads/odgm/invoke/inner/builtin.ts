@@ -12,6 +12,7 @@ import {
   SingleObjectRequestSchema,
   ValType,
 } from "#api/gen/oprc-data_pb.ts";
+import { parseExactJson } from "#api/workload/exact-json.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import { EXCLUSIVE_HEADER, parseExclusiveToken } from "#workloads/core/grid/demand/index.ts";
 import { entryOfJson, jsonOfEntry } from "#workloads/core/grid/entries/index.ts";
@@ -109,7 +110,7 @@ function objectJson({ collection }: InnerHost, cls: string, response: Uint8Array
   const entries = Object.entries(obj?.entries ?? {})
     // Of a document of the library only the library can tell.
     .filter(([, { type }]) => type === ValType.BYTE)
-    .map(([key, { data }]) => [key, jsonOfEntry(types.get(key), data)]);
+    .map(([key, { data }]) => [key, jsonOfEntry(types.get(key), data, parseExactJson)]);
   return Object.fromEntries(entries);
 }
 

@@ -7,6 +7,7 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { backoffMs, utf8Encode } from "#api/base/index.ts";
 import { InvocationRequestSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { Macro } from "#api/oaas/v1alpha1/index.ts";
+import { encodeExactJson, parseExactJson } from "#api/workload/exact-json.ts";
 import { readFlow } from "#api/workload/flow/index.ts";
 import { IDEMPOTENCY_KEY_BYTES_MAX } from "#workloads/core/grid/demand/index.ts";
 import { jsonOfEntry } from "#workloads/core/grid/entries/index.ts";
@@ -66,7 +67,7 @@ export function withRun(
   const read = readFlow(macro);
   const looks = read.kind === "ok" && read.flow.readsObject;
   const run: DurableRun = looks ? { macro, state: stateOf(collection, object()) } : { macro };
-  const options = encodeDefaultArgs({ [RUN_OPTION]: JSON.stringify(run) });
+  const options = encodeDefaultArgs({ [RUN_OPTION]: encodeExactJson(run) });
   if (options.byteLength > RUN_BYTES_MAX) {
     const text = `a macro run stores its flow and its input object: ${options.byteLength}`;
     throw refuse("INVALID_REQUEST", `${text} bytes, at most ${RUN_BYTES_MAX} are possible`);
@@ -98,7 +99,7 @@ function stateOf({ spec }: ServedCollection, object: StoredObject | undefined): 
       if (number === 1) data = bytes;
       else if (number === 2) isBytes = varint === 0;
     });
-    return isBytes ? [[key, jsonOfEntry(types.get(key), data)] as const] : [];
+    return isBytes ? [[key, jsonOfEntry(types.get(key), data, parseExactJson)] as const] : [];
   });
   return Object.fromEntries(entries);
 }
@@ -110,7 +111,7 @@ export function runMacro(host: InnerHost, job: InnerJob, done: CallEnded): () =>
   const run =
     durable === undefined
       ? { macro: JSON.parse(fn.macro) as Macro }
-      : (JSON.parse(durable) as DurableRun);
+      : (parseExactJson(durable) as DurableRun);
   const read = readFlow(run.macro);
   if (read.kind === "invalid") {
     const [problem] = read.problems;
@@ -125,7 +126,7 @@ export function runMacro(host: InnerHost, job: InnerJob, done: CallEnded): () =>
     cls: request.clsId,
     partition: request.partitionId,
     object: request.objectId === "" ? undefined : request.objectId,
-    input: parsePayload(request.payload),
+    input: parsePayload(request.payload, parseExactJson),
     state: "state" in run ? run.state : undefined,
   });
   return new MacroRun(host, job, progress, depth, done).start();
@@ -303,6 +304,6 @@ function endOf(outcome: OwnOutcome): StepEnd {
     return { ok: false, message: `${outcome.failure.code}: ${outcome.failure.message}` };
   }
   const { status: code, payload = new Uint8Array(0) } = outcome.response;
-  if (code === ResponseStatus.OKAY) return { ok: true, result: resultOf(payload) };
+  if (code === ResponseStatus.OKAY) return { ok: true, result: resultOf(payload, parseExactJson) };
   return { ok: false, message: `${statusName(code)}: ${Buffer.from(payload).toString()}` };
 }
