@@ -193,6 +193,21 @@ describe("what was seen beside what is wanted", () => {
   });
 });
 
+it("a class without functions shows the goal of its data, and renews it once a minute", () => {
+  const { apiVersion, metadata } = runtimeOf({});
+  const spec = { collection: "p.A" };
+  const collection = { apiVersion, kind: "OdgmCollection", metadata, spec } as const;
+  const world = new World({ addons: ["Odgm"], functions: [] }, { collection });
+  const summaryAt = (latencyMs: number): string | undefined => {
+    const calls = new Map([["", { okRps: 300, latencyMs }]]);
+    const figures = { atMs: world.nowMs, calls, pods: new Map() };
+    return world.pass({ source, problem: undefined, figures }).nfr?.summary;
+  };
+  expect(summaryAt(180)).toBe("collection: p95 180 ms, goal 100 ms");
+  world.nowMs += 60_000;
+  expect(summaryAt(250)).toBe("collection: p95 250 ms, goal 100 ms");
+});
+
 describe("enforcement", () => {
   const enforcement = { mode: "Enforce" } as const;
 

@@ -93,12 +93,12 @@ function lastTold(next: GoalsStatus, before: Before): GoalsStatus {
   return { nfr: before?.nfr, conditions };
 }
 
-function isStillTold(next: GoalsStatus, before: Before, { figures, functions }: ClassGoals) {
+function isStillTold(next: GoalsStatus, before: Before, goals: ClassGoals) {
+  const { figures } = goals;
   const [recorded] = before?.nfr?.observed ?? [];
   if (figures === undefined || recorded?.time === undefined) return false;
-  const isWatched = functions.some((fn) => hasGoals(fn.goals));
   const ageMs = figures.atMs - Date.parse(recorded.time);
-  if (ageMs < 0 || ageMs >= (isWatched ? REFRESH_MS : REFRESH_IDLE_MS)) return false;
+  if (ageMs < 0 || ageMs >= (isWatched(goals) ? REFRESH_MS : REFRESH_IDLE_MS)) return false;
   return (
     textOf(next.nfr?.applied) === textOf(before?.nfr?.applied) &&
     textOf(next.nfr?.pending) === textOf(before?.nfr?.pending) &&
@@ -110,6 +110,11 @@ function isStillTold(next: GoalsStatus, before: Before, { figures, functions }: 
       return condition?.status === draft.status && condition.reason === draft.reason;
     })
   );
+}
+
+/** True if a function or the data has a goal. */
+function isWatched({ functions, data }: ClassGoals): boolean {
+  return [...functions, data].some((one) => one !== undefined && hasGoals(one.goals));
 }
 
 /** The same text for the same value: the API server sorts keys. */
@@ -222,9 +227,7 @@ function worstOf({
 }
 
 function summaryOf(goals: ClassGoals): string | undefined {
-  if (goals.mode === "Disabled" || !goals.functions.some((fn) => hasGoals(fn.goals))) {
-    return undefined;
-  }
+  if (goals.mode === "Disabled" || !isWatched(goals)) return undefined;
   const worst = worstOf(goals);
   return worst === undefined ? "unknown" : `${worst.name}: ${worst.summary}`.slice(0, SUMMARY_MAX);
 }
@@ -239,14 +242,14 @@ function conditionsOf(observed: ObservedRuntime, goals: ClassGoals): readonly Co
   const seen = observedCondition(observed, goals);
   const isSeen = seen.status === "True";
   const measured = [...goals.functions, ...(goals.data === undefined ? [] : [goals.data])];
-  const isWatched = measured.some((one) => hasGoals(one.goals));
   const missed = measured.filter(({ verdicts }) => verdicts[0]?.kind === "Missed");
   const observedDraft = draft(types.NFR_OBSERVED, seen.status, seen.reason, seen.message);
   const met = (status: ConditionDraft["status"], reason: string, message: string) => [
     observedDraft,
     draft(types.NFR_MET, status, reason, message),
   ];
-  if (!isWatched) return met("Unknown", REASONS.NoData, "no goals: spec.requirements has none");
+  if (!isWatched(goals))
+    return met("Unknown", REASONS.NoData, "no goals: spec.requirements has none");
   if (!isSeen) return met("Unknown", seen.reason, seen.message);
   if (missed.length > 0) {
     return met("False", REASONS.NotMet, missed.map((one) => wordsOf(one)).join("; "));

@@ -102,11 +102,12 @@ export function proposePartitions(input: PartitionsInput): Proposal | undefined 
     basis: `${load}; ${why}`,
   });
   const isSaturated =
-    cpuMillicores === undefined
-      ? rps >= PARTITION_RPS
-      : cpuMillicores >= SATURATED_MILLICORES && rps >= PARTITION_RPS_MIN;
+    cpuMillicores === undefined ? rps >= PARTITION_RPS : cpuMillicores >= SATURATED_MILLICORES;
   if (!isSaturated) return stay("the data is not saturated");
   if (missed === undefined) return stay("no goal is missed");
+  if (rps < PARTITION_RPS_MIN) {
+    return stay(`fewer than ${PARTITION_RPS_MIN} calls/s are too few to rule out a hot object`);
+  }
   // Two calls meet at one object with the sum of the squared shares of all objects, so the root of
   // that probability bounds the share of the hottest object.
   const hotShare = Math.sqrt(Math.min(1, sameObjectRps / rps));

@@ -72,10 +72,9 @@ function judgeLatency(goalMs: number, seen: CallFigures): Verdict {
   const late = lateShare(goalMs, seen);
   if (late === undefined) return { kind: "Unknown", factor: 1, summary: `${p95}, ${goal}` };
   const isLate = late > LATE_SHARE;
-  const share = isLate
-    ? `, ${percent(late)} of calls late${describeFailures(failedRps, calls)}`
-    : "";
-  const summary = `${p95}, ${goal}${share}`;
+  // Without a count of slow calls, `late` only stands for a verdict and is no measurement.
+  const share = seen.slowRps === undefined ? "" : `, ${percent(late)} of calls late`;
+  const summary = `${p95}, ${goal}${isLate ? share + describeFailures(failedRps, calls) : ""}`;
   if (!isLate) return { kind: late <= EASY_SHARE ? "Easy" : "Met", factor: late, summary };
   // If failures made the calls late, the p95 may be within its goal; `1 + late` covers that case.
   return { kind: "Missed", factor: Math.max(1 + late, (latencyMs ?? 0) / goalMs), summary };

@@ -71,6 +71,7 @@ describe("a step of partitions", () => {
 
   it.each<[Partial<PartitionsInput>, string]>([
     [{ missed: undefined }, "no goal is missed"],
+    [{ figures: new Map([[0, { rps: 99, sameObjectRps: 1 }]]) }, "fewer than 100 calls/s"],
     [{ cpuMillicores: 400 }, "not saturated"],
     [{ cpuMillicores: undefined }, "not saturated"],
     [{ figures: new Map([[0, { rps: 3_000, sameObjectRps: 1_920 }]]) }, "up to 80 % go to one hot"],
