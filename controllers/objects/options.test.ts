@@ -29,7 +29,7 @@ describe("an option", () => {
     ["mst_sync_interval", "500", "Raft", "has no effect: it is for shardType Mst, not Raft"],
     ["leaseReads", "True", "Raft", "has no effect: its value must be true or false"],
     ["pool_max_lifetime", "5s", "Basic", "has no effect: its value must be a number"],
-    ["raft_init_leader_only", "true", "Raft", "has no effect: the operator chooses"],
+    ["raft_init_leader_only", "true", "Raft", "has no effect: the first members"],
     ["pool_max_lifetime", "1", undefined, "has no effect: the class has no data pods"],
   ])("%s=%s on %s %s", (name, value, shardType, want) => {
     const reason = want.startsWith("is unknown") ? "UnknownOption" : "NoEffect";
