@@ -1500,7 +1500,8 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 leadersBalanced:
-                  description: Whether the numbers of partitions that the pods lead differ by at most one.
+                  description: Whether the numbers of partitions that the pods lead differ by at most one. Of Basic
+                    and Mst partitions the primary counts, although every Mst replica takes writes.
                   type: boolean
                 nodeCount:
                   description: Data pods that exist.

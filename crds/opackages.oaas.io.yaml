@@ -3700,13 +3700,13 @@ spec:
                         minLength: 1
                         maxLength: 63
                       partitions:
-                        description: Partitions.
+                        description: Planned partitions. While an edit is refused, another number may run.
                         type: integer
                         format: int32
                         minimum: 0
                         maximum: 2147483647
                       replicas:
-                        description: Replicas of each partition.
+                        description: Planned replicas of each partition. While an edit is refused, another number may run.
                         type: integer
                         format: int32
                         minimum: 0

@@ -96,6 +96,7 @@ export const REASONS = {
   DataDeleted: "DataDeleted",
   Restored: "Restored",
   Converted: "Converted",
+  ReplicasLowered: "ReplicasLowered",
   AttachmentRevoked: "AttachmentRevoked",
   ForceDeleted: "ForceDeleted",
   NotForceDeleted: "NotForceDeleted",

@@ -25,6 +25,7 @@ import type { ConversionEvent } from "./status/conversion.ts";
 import { conversionConditions, conversionEvents, conversionFields } from "./status/conversion.ts";
 import type { Summary } from "./status/partitions.ts";
 import { summarize } from "./status/partitions.ts";
+import { retainedEvents } from "./status/retained.ts";
 import { protectionConditions } from "./status/protection.ts";
 import { collectionWarning } from "./status/warning.ts";
 
@@ -321,6 +322,6 @@ export function computeStatus(
       service: collectionNames(namespace, name).service,
     },
     conditions: drafts(observed, plan, { data, summary, isStuck }),
-    events: conversionEvents(observed, plan),
+    events: [...conversionEvents(observed, plan), ...retainedEvents(observed, plan)],
   };
 }

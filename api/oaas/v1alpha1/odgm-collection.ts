@@ -335,7 +335,10 @@ export interface OdgmCollectionStatus extends StatusBase {
    * @x-kubernetes-list-map-keys ["partition"]
    */
   readonly troubledPartitions?: readonly TroubledPartition[];
-  /** Whether the numbers of partitions that the pods lead differ by at most one. */
+  /**
+   * Whether the numbers of partitions that the pods lead differ by at most one. Of Basic and Mst
+   * partitions the primary counts, although every Mst replica takes writes.
+   */
   readonly leadersBalanced?: boolean;
   /** Generation of the assignment that the pods serve by. */
   readonly assignmentGeneration?: Int64;

@@ -458,9 +458,9 @@ export interface DeploymentStatus {
    * @maxLength 512
    */
   readonly address?: string;
-  /** Replicas of each partition. */
+  /** Planned replicas of each partition. While an edit is refused, another number may run. */
   readonly replicas?: Int32;
-  /** Partitions. */
+  /** Planned partitions. While an edit is refused, another number may run. */
   readonly partitions?: Int32;
   /** Replication protocol. */
   readonly shardType?: ShardType;

@@ -154,10 +154,14 @@ function refusal(
   if (current === undefined) return undefined;
   const had = current.partitions.length;
   if (wanted.partitions < had) {
+    // A spec that has lost its raised partitions may have lost its raised replicas, too.
+    const replicas = Math.min(...current.partitions.map(({ members }) => members.length));
+    const also =
+      wanted.replicas < replicas ? `, and replicas to ${replicas} to keep every copy` : "";
     return {
       kind: "refused",
       path: "partitions",
-      message: `${had} partitions hold data; set it to at least ${had}`,
+      message: `${had} partitions hold data; set it to at least ${had}${also}`,
     };
   }
   const isHashed = wanted.partitioning === "Hashed";

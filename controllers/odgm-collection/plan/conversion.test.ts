@@ -182,6 +182,24 @@ describe("the plan", () => {
   });
 });
 
+describe("retained data with three replicas", () => {
+  const shape = { shardType: "Mst", replicas: 3 } as const;
+  const retained = { committed: proposed({ spec: shape }), isRetained: true };
+  const fewer = { ...retained, spec: { ...shape, replicas: 1 } };
+
+  it("loses replicas to a spec with fewer only with a warning", () => {
+    expect(statusOf(fewer).events).toMatchObject([{ type: "Warning", reason: "ReplicasLowered" }]);
+    expect(statusOf({ ...fewer, isRetained: false }).events).toEqual([]);
+    expect(statusOf({ ...retained, spec: shape }).events).toEqual([]);
+  });
+
+  it("refuses too few partitions, names the replicas, and counts all partitions", () => {
+    const story = { ...fewer, spec: { ...fewer.spec, partitions: 1 } };
+    expect(planOf(story).refusal?.message).toMatch(/at least 2, and replicas to 3 /);
+    expect(statusOf(story).fields.partitions).toMatchObject({ total: 2 });
+  });
+});
+
 describe("retained Basic volumes", () => {
   const retained = { ...edited, isRetained: true };
 

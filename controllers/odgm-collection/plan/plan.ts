@@ -91,7 +91,7 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
   const meta = metaSeen(observed, stored);
   const { committed } = meta;
   const record = stored && withObjectIds(stored, (committed ?? stored).objectIds);
-  const groups = groupsSeen(observed, committed, effective.partitions);
+  const groups = groupsSeen(observed, committed, partitionsToSee(effective.partitions, committed));
   const nodes = record === undefined ? undefined : planNodes(observed, record, meta, groups);
   const unasked = unaskedConversionRefusal(observed, record, committed);
   const refusal = lost ?? nodes?.refusal ?? unasked;
@@ -152,6 +152,11 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
     ...(told === undefined ? {} : { progress: told }),
     ...(wakeAtMs === undefined ? {} : { wakeAtMs }),
   };
+}
+
+/** A spec with too few partitions is refused, and all that exist go on serving. */
+function partitionsToSee(wanted: number, committed: CollectionSpec | undefined): number {
+  return Math.max(wanted, committed?.partitions.length ?? 0);
 }
 
 /** No event that wakes a controller tells why pods are refused. */

@@ -117,7 +117,10 @@ describe("planData", () => {
     {
       name: "planned partitions are remembered and never lowered",
       given: { memory: { partitions: 8 } },
-      want: { partitions: 8 },
+      want: {
+        partitions: 8,
+        why: expect.arrayContaining(["partitions 8: the current count, which cannot be lowered"]),
+      },
     },
     {
       name: "a throughput plans the next power of two",
@@ -177,6 +180,11 @@ describe("planData", () => {
       name: "what goals have raised is reported and not planned",
       given: { more: { applied: [{ name: "collection", dimension: "Partitions", target: 4 }] } },
       want: { partitions: 1, running: { partitions: 4, replicas: 1 } },
+    },
+    {
+      name: "recorded partitions that no step has raised are told as kept",
+      given: { more: { applied: [{ name: "collection", dimension: "Partitions", target: 4 }] } },
+      want: { why: expect.arrayContaining([expect.stringMatching(/^partitions 4: kept with/)]) },
     },
     {
       name: "planned replicas are remembered and never lowered",

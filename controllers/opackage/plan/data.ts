@@ -106,10 +106,12 @@ function withRaised(
   dimension: EnforcementDimension,
   planned: Decision<number>,
 ): Decision<number> {
-  const value = applied?.find((one) => one.dimension === dimension)?.target ?? 0;
+  const { target: value = 0, previous } = applied?.find((one) => one.dimension === dimension) ?? {};
   if (value <= planned.value) return planned;
   const name = dimension === "Partitions" ? "partitions" : "replicas";
-  return { ...planned, value, why: `${name} ${value}: raised for goals, although ${planned.why}` };
+  // Only a step has a previous value. Other entries record what an earlier package has planned.
+  const cause = previous === undefined ? "kept with the retained data" : "raised for goals";
+  return { ...planned, value, why: `${name} ${value}: ${cause}, although ${planned.why}` };
 }
 
 /** An availability as a decimal string of at most nine digits, rounded down: never flattering. */
@@ -238,7 +240,10 @@ function partitionsOf(input: DataInput): Decision<number> {
   });
   const needed = nextPowerOfTwo((asked ?? 0) / PARTITION_RPS);
   if (asked === undefined || needed < there || needed === 1) {
-    return decide(there, "no requirement needs more");
+    return decide(
+      there,
+      there > 1 ? "the current count, which cannot be lowered" : "no requirement needs more",
+    );
   }
   const rate = `requirements.throughputRps ${asked} at a measured ${PARTITION_RPS} per partition`;
   if (needed === there) return decide(there, rate);

@@ -116,7 +116,7 @@ export function proposePartitions(input: PartitionsInput): Proposal | undefined 
   }
   if (servedBeforeRps !== undefined && servedRps < servedBeforeRps * GAIN_MIN) {
     return stay(
-      `the last step did not raise the ${formatFigure(servedBeforeRps)} calls/s before it`,
+      `no gain over the ${formatFigure(servedBeforeRps)} calls/s before the last step is measured`,
     );
   }
   const added = Math.max(1, Math.floor((partitions * input.deltaPercent) / 100));
@@ -125,12 +125,9 @@ export function proposePartitions(input: PartitionsInput): Proposal | undefined 
   const basis = `${missed}; ${load}`;
   if (target <= partitions) return { ...setting, wanted, basis: `${basis}; ${obstacle}` };
   const step = { target, nodes, throughputRps: decimal(servedRps) };
-  return {
-    ...setting,
-    wanted,
-    basis: `${basis}; ${counted(nodes, "data pod")} will share it`,
-    step,
-  };
+  const share = `${counted(nodes, "data pod")} will share it`;
+  const limit = target < wanted ? `; only ${target} partitions, as ${obstacle}` : "";
+  return { ...setting, wanted, basis: `${basis}; ${share}${limit}`, step };
 }
 
 /**

@@ -69,13 +69,20 @@ describe("a step of partitions", () => {
     expect(proposePartitions({ ...saturated, ...given })?.step).toMatchObject(step);
   });
 
+  it("that a bound cuts short names the bound", () => {
+    expect(proposePartitions({ ...saturated, partitions: 4, nodes: 4 })).toMatchObject({
+      wanted: 8,
+      basis: expect.stringMatching(/only 6 partitions, as six at most$/),
+    });
+  });
+
   it.each<[Partial<PartitionsInput>, string]>([
     [{ missed: undefined }, "no goal is missed"],
     [{ figures: new Map([[0, { rps: 99, sameObjectRps: 1 }]]) }, "fewer than 100 calls/s"],
     [{ cpuMillicores: 400 }, "not saturated"],
     [{ cpuMillicores: undefined }, "not saturated"],
     [{ figures: new Map([[0, { rps: 3_000, sameObjectRps: 1_920 }]]) }, "up to 80 % go to one hot"],
-    [{ servedBeforeRps: 2_900 }, "the last step did not raise the 2900 calls/s"],
+    [{ servedBeforeRps: 2_900 }, "no gain over the 2900 calls/s"],
     [{ partitions: 6, nodes: 6 }, "six at most"],
   ])("is not made, and status says why: %j", (given, why) => {
     const proposal = proposePartitions({ ...saturated, ...given });
