@@ -28,13 +28,17 @@ function saturated({ sim }: World): GoalsPort {
   return { ...NOTHING_MEASURED, measured };
 }
 
-async function run(script: (world: World) => Promise<void>): Promise<void> {
+/** A measured class with goals renews its status every minute, and never comes to rest. */
+async function run(
+  script: (world: World) => Promise<void>,
+  goalsOf: (world: World) => GoalsPort = () => NOTHING_MEASURED,
+): Promise<void> {
   const usual = oaasSimulation({ seed: 1, script });
   const { violations } = await simulate({
     ...usual,
     controllers: (host) => [
       ...usual.controllers(host).filter(({ spec }) => spec.name !== "class-runtime"),
-      classRuntimeController({ systemNamespace: SYSTEM_NAMESPACE }, saturated(host.world)),
+      classRuntimeController({ systemNamespace: SYSTEM_NAMESPACE }, goalsOf(host.world)),
     ],
   });
   expect(violations).toEqual([]);
@@ -90,7 +94,7 @@ it("keeps raised replicas and partitions until the spec takes them over", async 
     expect(await put(world, written)).toEqual([1, 1]);
     // Simulated members move no slots, so this collection would never settle.
     await deleteShop(world);
-  });
+  }, saturated);
 }, 60_000);
 
 it("finds the planned partitions again after the throughput was lowered", async () => {
