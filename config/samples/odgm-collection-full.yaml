@@ -69,6 +69,7 @@ spec:
       asyncResultTtlSeconds: 3600
       maxConcurrency: 64
       latencyGoalMs: 100
+      requiredVariables: [item]
       wakeTimeoutMs: 120000
       external: false
     - name: cancel
