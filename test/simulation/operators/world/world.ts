@@ -43,7 +43,8 @@ export class World {
       apiVersion: "oaas.io/v1alpha1",
       kind: "Environment",
       metadata: { name: "default" },
-      spec: { tier: "Cloud" },
+      // An observed availability is written every hour, also while everything else is at rest.
+      spec: { tier: "Cloud", availability: "0.99" },
     };
     server.userApply(ENVIRONMENTS, environment);
     const node = { apiVersion: "v1", kind: "Node", metadata: { name: "node-1" } };
