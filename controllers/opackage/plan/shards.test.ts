@@ -34,5 +34,7 @@ it.each([
 it("maxShards cannot be combined with goals that add shards", () => {
   const enforcement = { mode: "Enforce", dimensions: ["Partitions"] } as const;
   expect(problemsOf(-1, { enforcement })).toEqual([]);
-  expect(problemsOf(6, { enforcement })).toEqual([expect.stringContaining("of Partitions")]);
+  expect(problemsOf(6, { enforcement })).toEqual([
+    expect.stringContaining("Partitions in spec.deployments[0].enforcement.dimensions"),
+  ]);
 });

@@ -28,8 +28,8 @@ export function withShardLimit(
   const { mode, dimensions } = effectiveEnforcement(deployment.enforcement);
   const growing = dimensions.find((one) => one === "Partitions" || one === "DataReplicas");
   if (mode === "Enforce" && growing !== undefined) {
-    const message = `enforcement of ${growing} would exceed it; set -1, and limit by constraints`;
-    problems.push(invalid(field, message));
+    const cause = `${growing} in ${path}.enforcement.dimensions would exceed it`;
+    problems.push(invalid(field, `${cause}; set -1, and limit by constraints`));
   }
   const why = [...data.why, `shards ${shards}: maxShards allows ${limit}`];
   return { ...data, why, problems: [...data.problems, ...problems] };
