@@ -29,11 +29,13 @@ async function main(args: readonly string[]): Promise<number> {
     const { objects, warnings, refusals } = convert(await readText(file));
     for (const note of warnings) tell(file, "warning", note);
     for (const note of refusals) tell(file, "refused", note);
+    failed ||= refusals.length > 0;
     for (const object of objects) {
+      const invalid = invalidOf(object);
       tellOfObject(object, "not served yet", unservedOf(object));
-      tellOfObject(object, "refused", invalidOf(object));
+      tellOfObject(object, "refused", invalid);
+      failed ||= invalid.length > 0;
     }
-    failed ||= refusals.length > 0 || objects.some((object) => invalidOf(object).length > 0);
     documents.push(...objects.map((object) => stringify(object, { version: "1.1" })));
   }
   if (failed) return 1;
