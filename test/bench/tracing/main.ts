@@ -1,6 +1,8 @@
 // `npm run bench -- tracing`: what tracing costs in calls per CPU second. Two `oaas dev` serve the
-// same load at the same time, so that both see the same machine. JSON lines on stdout, progress on
-// stderr. Exit code 1 if tracing that is switched off costs 2 % or more.
+// same load at the same time, so that both see the same machine. Two processes with equal code
+// differ by a few percent for as long as they live, so each ratio comes from a new pair.
+// JSON lines on stdout, progress on stderr. Exit code 1 if tracing that is switched off costs 2 %
+// or more.
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -23,7 +25,8 @@ const USAGE = `npm run bench -- tracing [OPTIONS]
   --with REVISION     has tracing (the commit that added it)
   --without REVISION  has none (the parent of --with)
   --on RATIO          compares --with at this sampling ratio to --with switched off
-  --rounds N          runs of 4 seconds, after 16 seconds of warm-up (12)
+  --pairs N           pairs of servers, one after the other (12)
+  --rounds N          runs of 4 seconds per pair, after 16 seconds of warm-up (4)
 `;
 const LOAD = { method: "add", callers: 32, objects: 50 } as const;
 const CHEAP: Target = { text: "> 0.98x", ok: ({ ratio = 0 }) => ratio > 0.98 };
@@ -33,10 +36,13 @@ const { values } = parseArgs({
     with: { type: "string" },
     without: { type: "string" },
     on: { type: "string" },
-    rounds: { type: "string", default: "12" },
+    pairs: { type: "string", default: "12" },
+    rounds: { type: "string", default: "4" },
     help: { type: "boolean", default: false },
   },
 });
+
+type Start = ReturnType<typeof oursAt>;
 
 const say = (line: string): void => void process.stderr.write(`bench: ${line}\n`);
 
@@ -52,27 +58,45 @@ async function measure(servers: readonly Server[], seconds: number): Promise<rea
   return runs.map(({ cpuMicros }) => 1e6 / cpuMicros.reduce((sum, used) => sum + used, 0));
 }
 
-async function compare(servers: readonly Server[], reporter: Reporter): Promise<void> {
-  say("warm-up");
-  await measure(servers, 16);
-  const rounds: (readonly number[])[] = [];
-  while (rounds.length < Number(values.rounds)) {
-    say(`round ${rounds.length + 1} of ${values.rounds}`);
-    rounds.push(await measure(servers, 4));
+/** Starts the servers in this order, and returns the mean calls per CPU second of each. */
+async function measurePair(starts: readonly Start[]): Promise<readonly number[]> {
+  const servers: Server[] = [];
+  try {
+    for (const start of starts) await start(scratch(), (server) => servers.push(server));
+    await measure(servers, 16);
+    const rounds: (readonly number[])[] = [];
+    while (rounds.length < Number(values.rounds)) rounds.push(await measure(servers, 4));
+    return servers.map((_, at) => rounds.reduce((sum, r) => sum + (r[at] ?? 0), 0) / rounds.length);
+  } finally {
+    await Promise.all(servers.map((server) => server.stop()));
+  }
+}
+
+/** The two servers take turns at starting first. */
+async function compare(starts: readonly Start[], reporter: Reporter): Promise<void> {
+  const pairs: (readonly number[])[] = [];
+  while (pairs.length < Number(values.pairs)) {
+    const isSwapped = pairs.length % 2 === 1;
+    const rates = await measurePair(isSwapped ? starts.toReversed() : starts);
+    pairs.push(isSwapped ? rates.toReversed() : rates);
+    const figures = pairs.at(-1)?.map(Math.round).join(" against ") ?? "";
+    say(`pair ${pairs.length} of ${values.pairs}: ${figures} calls per CPU second`);
   }
   const { on } = values;
   reporter.tell({
     bench: "calls.perCpuSecond",
     of: on === undefined ? { tracing: "off", against: "absent" } : { tracing: on, against: "off" },
-    value: median(rounds.map(([subject = 0]) => subject)),
+    value: median(pairs.map(([subject = 0]) => subject)),
     unit: "calls per CPU second",
-    ratios: rounds.map(([subject = 0, reference = 0]) => subject / reference),
+    ratios: pairs.map(([subject = 0, reference = 0]) => subject / reference),
     target: on === undefined ? CHEAP : undefined,
   });
 }
 
 async function run(): Promise<void> {
-  if (!/^[1-9]\d*$/.test(values.rounds)) throw new Error("--rounds: not a positive integer");
+  for (const name of ["pairs", "rounds"] as const) {
+    if (!/^[1-9]\d*$/.test(values[name])) throw new Error(`--${name}: not a positive integer`);
+  }
   await ensureHostPrograms(hostRunner, say, [WRK]);
   const subject = values.with ?? (await firstCommit());
   const reference = values.on === undefined ? (values.without ?? `${subject}^`) : subject;
@@ -93,12 +117,9 @@ async function run(): Promise<void> {
   ];
   const versions = { subject, reference, node: process.versions.node };
   const reporter = new Reporter({ name: "tracing", write: (text) => console.log(text), versions });
-  const servers: Server[] = [];
   try {
-    for (const start of starts) await start(scratch(), (server) => servers.push(server));
-    await compare(servers, reporter);
+    await compare(starts, reporter);
   } finally {
-    await Promise.all(servers.map((server) => server.stop()));
     sink.close().closeAllConnections();
     await clearAll();
   }

@@ -1,6 +1,6 @@
-// How fast a mounted volume is, beside what a pod would use without it: a file and a plain loop device
-// on the same disk, in turns with volumes of one and of two copies. As root, with fio:
-//   npm run bench -- volume [--seconds 2] [--rounds 5] [--data DIR]
+// How fast mounted volumes are, in turns with a file, a plain loop device and a mirror by QEMU on the
+// same disk. As root, with fio:
+//   npm run bench -- volume [--seconds 2] [--rounds 5] [--data DIR] [--only qemu,twoCopies]
 // One JSON line per load: operations per second, medians of all rounds, and medians of the ratios
 // within a round. Client, targets and load share the cores, so a ratio says what a volume costs on
 // one machine, not what a network of them can do.
@@ -13,6 +13,9 @@ import { parseArgs, promisify } from "node:util";
 
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { ensureHostPrograms } from "#hack/doors/host-packages.ts";
+
+import type { Defer } from "./qemu.ts";
+import { QEMU_PROGRAMS, startQemuMirror } from "./qemu.ts";
 
 const SIZE_MIB = 128;
 const SIZE_BYTES = SIZE_MIB << 20;
@@ -43,9 +46,27 @@ const LOADS: readonly Load[] = [
 
 /** What is loaded, past the cache of this machine, which would hide what is behind it. */
 interface Place {
-  readonly name: "file" | "loop" | "oneCopy" | "twoCopies";
+  readonly name: PlaceName;
   readonly path: string;
 }
+
+/** How each device is made in a folder; the result is its path. */
+const PLACES = {
+  file: (folder) => sparseFile(join(folder, "file")),
+  loop: startLoop,
+  qemu: (folder, defer) => startQemuMirror(folder, SIZE_BYTES, defer),
+  oneCopy: (folder, defer) => startVolume(join(folder, "one"), ["1"], defer),
+  twoCopies: (folder, defer) => startVolume(join(folder, "two"), ["2"], defer),
+} satisfies Record<string, (folder: string, defer: Defer) => Promise<string>>;
+type PlaceName = keyof typeof PLACES;
+
+const RATIOS: Readonly<Record<string, readonly [PlaceName, PlaceName]>> = {
+  oneCopyToFile: ["oneCopy", "file"],
+  oneCopyToLoop: ["oneCopy", "loop"],
+  twoCopiesToLoop: ["twoCopies", "loop"],
+  twoCopiesToOne: ["twoCopies", "oneCopy"],
+  twoCopiesToQemu: ["twoCopies", "qemu"],
+};
 
 /** Operations per second. */
 async function measure({ path, name }: Place, load: Load, seconds: string): Promise<number> {
@@ -68,25 +89,36 @@ async function measure({ path, name }: Place, load: Load, seconds: string): Prom
   return job.read.iops + job.write.iops;
 }
 
-/** A volume in a process of its own, until `end`. */
-async function startVolume(folder: string, copies: number) {
-  const serve = join(import.meta.dirname, "serve.ts");
-  const args = [serve, join(folder, `copies-${copies}`), String(copies), String(SIZE_BYTES)];
+async function sparseFile(path: string): Promise<string> {
+  await writeFile(path, "");
+  await truncate(path, SIZE_BYTES);
+  return path;
+}
+
+async function startLoop(folder: string, defer: Defer): Promise<string> {
+  const backing = await sparseFile(join(folder, "loop"));
+  const loop = (await run("losetup", ["--find", "--show", backing])).stdout.trim();
+  defer(() => promisify(execFile)("losetup", ["--detach", loop]));
+  return loop;
+}
+
+/** A volume in a process of its own. `kind` are the last arguments of serve.ts. */
+async function startVolume(folder: string, kind: readonly string[], defer: Defer): Promise<string> {
+  const args = [join(import.meta.dirname, "serve.ts"), folder, String(SIZE_BYTES), ...kind];
   // In a group of its own: the terminal interrupts this process only.
   const child: ChildProcess = spawn(process.execPath, args, {
     stdio: ["pipe", "pipe", "inherit"],
     detached: true,
   });
   const closed = new Promise((resolve) => child.once("close", resolve));
-  const path = await new Promise<string>((resolve, reject) => {
+  defer(() => {
+    child.stdin?.end();
+    return closed;
+  });
+  return await new Promise<string>((resolve, reject) => {
     child.stdout?.once("data", (chunk: Buffer) => resolve(chunk.toString().trim()));
     child.once("exit", (code) => reject(new Error(`serve.ts ended with ${String(code)}`)));
   });
-  const end = async (): Promise<void> => {
-    child.stdin?.end();
-    await closed;
-  };
-  return { path, end };
 }
 
 function median(values: readonly number[]): number {
@@ -99,19 +131,18 @@ async function compare(places: readonly Place[], load: Load, rounds: number, sec
     const order = round % 2 === 0 ? places : places.toReversed();
     for (const place of order) all.get(place.name)?.push(await measure(place, load, seconds));
   }
-  const ratio = (a: Place["name"], b: Place["name"]): number => {
+  const ratio = (a: PlaceName, b: PlaceName): number => {
     const [over, under] = [all.get(a) ?? [], all.get(b) ?? []];
     return Number(median(over.map((value, at) => value / (under[at] ?? 0))).toPrecision(2));
   };
   const iops = Object.fromEntries(
     [...all].map(([name, values]) => [name, Math.round(median(values))]),
   );
-  const ratios = {
-    oneCopyToFile: ratio("oneCopy", "file"),
-    oneCopyToLoop: ratio("oneCopy", "loop"),
-    twoCopiesToLoop: ratio("twoCopies", "loop"),
-    twoCopiesToOne: ratio("twoCopies", "oneCopy"),
-  };
+  const ratios = Object.fromEntries(
+    Object.entries(RATIOS)
+      .filter(([, [a, b]]) => all.has(a) && all.has(b))
+      .map(([name, [a, b]]) => [name, ratio(a, b)]),
+  );
   console.log(JSON.stringify({ bench: "volume", ...load, iops, ratios }));
 }
 
@@ -120,33 +151,23 @@ const { values } = parseArgs({
     seconds: { type: "string", default: "2" },
     rounds: { type: "string", default: "5" },
     data: { type: "string" },
+    only: { type: "string", default: Object.keys(PLACES).join() },
   },
+});
+const names = values.only.split(",").map((name) => {
+  if (name in PLACES) return name as PlaceName;
+  throw new Error(`--only: ${name} is not one of ${Object.keys(PLACES).join(", ")}`);
 });
 await ensureHostPrograms(hostRunner, console.error, [
   { program: "fio", package: "fio", purpose: "makes the load" },
+  ...(names.includes("qemu") ? QEMU_PROGRAMS : []),
 ]);
 const folder = await mkdtemp(join(values.data ?? tmpdir(), "volume-bench-"));
 const ends: (() => Promise<unknown>)[] = [];
 try {
-  const file = join(folder, "file");
-  const backing = join(folder, "loop");
-  for (const path of [file, backing]) {
-    await writeFile(path, "");
-    await truncate(path, SIZE_BYTES);
-  }
-  const loop = (await run("losetup", ["--find", "--show", backing])).stdout.trim();
-  ends.push(() => promisify(execFile)("losetup", ["--detach", loop]));
-  const places: Place[] = [
-    { name: "file", path: file },
-    { name: "loop", path: loop },
-  ];
-  for (const [name, copies] of [
-    ["oneCopy", 1],
-    ["twoCopies", 2],
-  ] as const) {
-    const { path, end } = await startVolume(folder, copies);
-    ends.push(end);
-    places.push({ name, path });
+  const places: Place[] = [];
+  for (const name of names) {
+    places.push({ name, path: await PLACES[name](folder, (end) => ends.push(end)) });
   }
   // Full of data: a hole is read and first written at another speed.
   for (const { name, path } of places) {
