@@ -108,6 +108,23 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - target
+                encryption:
+                  description: "Clients encrypt the data. Set when the map is created. Default: they do not."
+                  type: object
+                  properties:
+                    cipher:
+                      description: Cipher of the data.
+                      type: string
+                      enum:
+                        - Aes256Xts
+                    wrappedKey:
+                      description: "The data key, encrypted with the user's passphrase. Of a chunked volume, only the
+                        first stripe has it. Default: no client has opened the volume yet."
+                      type: string
+                      minLength: 1
+                      maxLength: 512
+                  required:
+                    - cipher
                 epoch:
                   description: "Rises with every new lease and every change of a copy's state. 0: its objects are
                     being made."
@@ -115,6 +132,18 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                export:
+                  description: "Who may open the volume to export it. Default: nobody."
+                  type: object
+                  properties:
+                    account:
+                      description: ServiceAccount in the volume's namespace whose pods mds admits to this volume only.
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                  required:
+                    - account
                 growToBytes:
                   description: "Desired size while the volume grows. Default: none."
                   type: integer
@@ -178,6 +207,22 @@ spec:
                     - copies
                     - failureDomain
                     - minCopies
+                qos:
+                  description: "Limits of the client. Default: none."
+                  type: object
+                  properties:
+                    bytesPerSecond:
+                      description: "Bytes per second. Default: no limit."
+                      type: integer
+                      format: int64
+                      minimum: 1
+                      maximum: 9007199254740991
+                    iops:
+                      description: "Operations per second. Default: no limit."
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 2147483647
                 revocation:
                   description: "The last attachment that the operator ended, until its node attaches again. Default:
                     none."

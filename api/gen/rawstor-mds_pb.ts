@@ -15,7 +15,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file rawstor-mds.proto.
  */
 export const file_rawstor_mds: GenFile = /*@__PURE__*/
-  fileDesc("ChFyYXdzdG9yLW1kcy5wcm90bxIKcmF3c3Rvci52MSIlChBHZXRWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCSLAAgoJVm9sdW1lTWFwEhEKCXZvbHVtZV9pZBgBIAEoCRISCgpzaXplX2J5dGVzGAIgASgEEhUKDWdyb3dfdG9fYnl0ZXMYAyABKAQSDQoFZXBvY2gYBCABKAQSIAoGY29waWVzGAUgAygLMhAucmF3c3Rvci52MS5Db3B5EiAKBWxlYXNlGAYgASgLMhEucmF3c3Rvci52MS5MZWFzZRIVCg13YW50ZWRfY29waWVzGAcgASgNEhIKCm1pbl9jb3BpZXMYCCABKA0SFgoOZmFpbHVyZV9kb21haW4YCSABKAkSCwoDa2V5GAogASgMEiYKBW93bmVyGAsgASgLMhcucmF3c3Rvci52MS5Wb2x1bWVPd25lchIqCgphdHRhY2htZW50GAwgASgLMhYucmF3c3Rvci52MS5BdHRhY2htZW50IkgKCkF0dGFjaG1lbnQSDAoEbm9kZRgBIAEoCRILCgNwb2QYAiABKAkSDgoGbnVtYmVyGAMgASgEEg8KB2ZhaWx1cmUYBCABKAkiJgoWTGlzdEF0dGFjaG1lbnRzUmVxdWVzdBIMCgRub2RlGAEgASgJIrABChdMaXN0QXR0YWNobWVudHNSZXNwb25zZRJJCgthdHRhY2htZW50cxgBIAMoCzI0LnJhd3N0b3IudjEuTGlzdEF0dGFjaG1lbnRzUmVzcG9uc2UuQXR0YWNobWVudHNFbnRyeRpKChBBdHRhY2htZW50c0VudHJ5EgsKA2tleRgBIAEoCRIlCgV2YWx1ZRgCIAEoCzIWLnJhd3N0b3IudjEuQXR0YWNobWVudDoCOAEiOwoLVm9sdW1lT3duZXISEQoJbmFtZXNwYWNlGAEgASgJEgwKBG5hbWUYAiABKAkSCwoDdWlkGAMgASgJIm0KBENvcHkSDgoGdGFyZ2V0GAEgASgJEg8KB2FkZHJlc3MYAiABKAkSJAoFc3RhdGUYAyABKA4yFS5yYXdzdG9yLnYxLkNvcHlTdGF0ZRIQCghyZXRpcmluZxgEIAEoCBIMCgRub2RlGAUgASgJIkgKBUxlYXNlEg4KBmhvbGRlchgBIAEoCRIMCgRub2RlGAIgASgJEg0KBWVwb2NoGAMgASgEEhIKCmJhY2tncm91bmQYBCABKAgiSgoPR2V0UmFuZ2VSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIOCgZvZmZzZXQYAiABKAQSFAoMbGVuZ3RoX2J5dGVzGAMgASgEIjwKCFJhbmdlTWFwEg0KBWVwb2NoGAEgASgEEiEKBmNodW5rcxgCIAMoCzIRLnJhd3N0b3IudjEuQ2h1bmsiYgoFQ2h1bmsSDgoGb2Zmc2V0GAEgASgEEhQKDGxlbmd0aF9ieXRlcxgCIAEoBBIRCglvYmplY3RfaWQYAyABKAkSIAoGY29waWVzGAQgAygLMhAucmF3c3Rvci52MS5Db3B5IrQBChFPcGVuVm9sdW1lUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSDgoGaG9sZGVyGAIgASgJEgwKBG5vZGUYAyABKAkSEgoKYmFja2dyb3VuZBgEIAEoCBISCgpzZWVuX2Vwb2NoGAUgASgEEioKBWJlZ2luGAYgASgLMhkucmF3c3Rvci52MS5OZXdBdHRhY2htZW50SAASEAoGcmVzdW1lGAcgASgESABCCAoGYXR0YWNoIhwKDU5ld0F0dGFjaG1lbnQSCwoDcG9kGAEgASgJIvQCChNDaGFuZ2VWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIOCgZob2xkZXIYAiABKAkSJwoFY2xvc2UYAyABKAsyFi5yYXdzdG9yLnYxLkNsb3NlTGVhc2VIABITCglsZWF2ZV9vdXQYBCABKAlIABIOCgRqb2luGAUgASgJSAASEAoGc3luY2VkGAYgASgJSAASGAoOZ3Jvd25fdG9fYnl0ZXMYByABKARIABInCgVyZW5ldxgIIAEoCzIWLnJhd3N0b3IudjEuUmVuZXdFcG9jaEgAEicKB2NvcnJlY3QYCSABKAsyFC5yYXdzdG9yLnYxLk5ld2VyTWFwSAASKAoGZGV0YWNoGAsgASgLMhYucmF3c3Rvci52MS5BdHRhY2htZW50SAASJgoEZmFpbBgMIAEoCzIWLnJhd3N0b3IudjEuQXR0YWNobWVudEgAEhIKCnNlZW5fZXBvY2gYCiABKARCCAoGY2hhbmdlIgwKCkNsb3NlTGVhc2UiDAoKUmVuZXdFcG9jaCJPCghOZXdlck1hcBINCgVlcG9jaBgBIAEoBBISCgpzaXplX2J5dGVzGAIgASgEEiAKBmNvcGllcxgDIAMoCzIQLnJhd3N0b3IudjEuQ29weSJwChFSZXBvcnRXb3JrUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSDgoGaG9sZGVyGAIgASgJEhMKC3RvdGFsX2J5dGVzGAMgASgEEhIKCmRvbmVfYnl0ZXMYBCABKAQSDwoHdHJvdWJsZRgFIAEoCSIUChJSZXBvcnRXb3JrUmVzcG9uc2UiLAoSTGlzdFRhcmdldHNSZXF1ZXN0EhYKDmZyZWVfYnl0ZXNfbWluGAEgASgEIjoKE0xpc3RUYXJnZXRzUmVzcG9uc2USIwoHdGFyZ2V0cxgBIAMoCzISLnJhd3N0b3IudjEuVGFyZ2V0Iq4BCgZUYXJnZXQSDAoEbmFtZRgBIAEoCRIPCgdhZGRyZXNzGAIgASgJEgwKBG5vZGUYAyABKAkSDAoEcmFjaxgEIAEoCRIMCgR6b25lGAUgASgJEhMKC3RvdGFsX2J5dGVzGAYgASgEEhIKCmZyZWVfYnl0ZXMYByABKAQSDgoGd2VpZ2h0GAggASgNEg0KBXJlYWR5GAkgASgIEhMKC21haW50ZW5hbmNlGAogASgJKmsKCUNvcHlTdGF0ZRIaChZDT1BZX1NUQVRFX1VOU1BFQ0lGSUVEEAASFgoSQ09QWV9TVEFURV9DVVJSRU5UEAESFgoSQ09QWV9TVEFURV9TWU5DSU5HEAISEgoOQ09QWV9TVEFURV9PVVQQAzLRBAoDTWRzEkAKCUdldFZvbHVtZRIcLnJhd3N0b3IudjEuR2V0Vm9sdW1lUmVxdWVzdBoVLnJhd3N0b3IudjEuVm9sdW1lTWFwEkQKC1dhdGNoVm9sdW1lEhwucmF3c3Rvci52MS5HZXRWb2x1bWVSZXF1ZXN0GhUucmF3c3Rvci52MS5Wb2x1bWVNYXAwARI9CghHZXRSYW5nZRIbLnJhd3N0b3IudjEuR2V0UmFuZ2VSZXF1ZXN0GhQucmF3c3Rvci52MS5SYW5nZU1hcBJCCgpPcGVuVm9sdW1lEh0ucmF3c3Rvci52MS5PcGVuVm9sdW1lUmVxdWVzdBoVLnJhd3N0b3IudjEuVm9sdW1lTWFwEkYKDENoYW5nZVZvbHVtZRIfLnJhd3N0b3IudjEuQ2hhbmdlVm9sdW1lUmVxdWVzdBoVLnJhd3N0b3IudjEuVm9sdW1lTWFwEloKD0xpc3RBdHRhY2htZW50cxIiLnJhd3N0b3IudjEuTGlzdEF0dGFjaG1lbnRzUmVxdWVzdBojLnJhd3N0b3IudjEuTGlzdEF0dGFjaG1lbnRzUmVzcG9uc2USSwoKUmVwb3J0V29yaxIdLnJhd3N0b3IudjEuUmVwb3J0V29ya1JlcXVlc3QaHi5yYXdzdG9yLnYxLlJlcG9ydFdvcmtSZXNwb25zZRJOCgtMaXN0VGFyZ2V0cxIeLnJhd3N0b3IudjEuTGlzdFRhcmdldHNSZXF1ZXN0Gh8ucmF3c3Rvci52MS5MaXN0VGFyZ2V0c1Jlc3BvbnNlYgZwcm90bzM");
+  fileDesc("ChFyYXdzdG9yLW1kcy5wcm90bxIKcmF3c3Rvci52MSIlChBHZXRWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCSKcAwoJVm9sdW1lTWFwEhEKCXZvbHVtZV9pZBgBIAEoCRISCgpzaXplX2J5dGVzGAIgASgEEhUKDWdyb3dfdG9fYnl0ZXMYAyABKAQSDQoFZXBvY2gYBCABKAQSIAoGY29waWVzGAUgAygLMhAucmF3c3Rvci52MS5Db3B5EiAKBWxlYXNlGAYgASgLMhEucmF3c3Rvci52MS5MZWFzZRIVCg13YW50ZWRfY29waWVzGAcgASgNEhIKCm1pbl9jb3BpZXMYCCABKA0SFgoOZmFpbHVyZV9kb21haW4YCSABKAkSCwoDa2V5GAogASgMEiYKBW93bmVyGAsgASgLMhcucmF3c3Rvci52MS5Wb2x1bWVPd25lchIqCgphdHRhY2htZW50GAwgASgLMhYucmF3c3Rvci52MS5BdHRhY2htZW50EioKCmVuY3J5cHRpb24YHiABKAsyFi5yYXdzdG9yLnYxLkVuY3J5cHRpb24SEAoIaW9wc19tYXgYHyABKA0SHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYICABKAQiIQoKRW5jcnlwdGlvbhITCgt3cmFwcGVkX2tleRgBIAEoCSJICgpBdHRhY2htZW50EgwKBG5vZGUYASABKAkSCwoDcG9kGAIgASgJEg4KBm51bWJlchgDIAEoBBIPCgdmYWlsdXJlGAQgASgJIiYKFkxpc3RBdHRhY2htZW50c1JlcXVlc3QSDAoEbm9kZRgBIAEoCSKwAQoXTGlzdEF0dGFjaG1lbnRzUmVzcG9uc2USSQoLYXR0YWNobWVudHMYASADKAsyNC5yYXdzdG9yLnYxLkxpc3RBdHRhY2htZW50c1Jlc3BvbnNlLkF0dGFjaG1lbnRzRW50cnkaSgoQQXR0YWNobWVudHNFbnRyeRILCgNrZXkYASABKAkSJQoFdmFsdWUYAiABKAsyFi5yYXdzdG9yLnYxLkF0dGFjaG1lbnQ6AjgBIjsKC1ZvbHVtZU93bmVyEhEKCW5hbWVzcGFjZRgBIAEoCRIMCgRuYW1lGAIgASgJEgsKA3VpZBgDIAEoCSJtCgRDb3B5Eg4KBnRhcmdldBgBIAEoCRIPCgdhZGRyZXNzGAIgASgJEiQKBXN0YXRlGAMgASgOMhUucmF3c3Rvci52MS5Db3B5U3RhdGUSEAoIcmV0aXJpbmcYBCABKAgSDAoEbm9kZRgFIAEoCSJICgVMZWFzZRIOCgZob2xkZXIYASABKAkSDAoEbm9kZRgCIAEoCRINCgVlcG9jaBgDIAEoBBISCgpiYWNrZ3JvdW5kGAQgASgIIkoKD0dldFJhbmdlUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSDgoGb2Zmc2V0GAIgASgEEhQKDGxlbmd0aF9ieXRlcxgDIAEoBCI8CghSYW5nZU1hcBINCgVlcG9jaBgBIAEoBBIhCgZjaHVua3MYAiADKAsyES5yYXdzdG9yLnYxLkNodW5rImIKBUNodW5rEg4KBm9mZnNldBgBIAEoBBIUCgxsZW5ndGhfYnl0ZXMYAiABKAQSEQoJb2JqZWN0X2lkGAMgASgJEiAKBmNvcGllcxgEIAMoCzIQLnJhd3N0b3IudjEuQ29weSK0AQoRT3BlblZvbHVtZVJlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEg4KBmhvbGRlchgCIAEoCRIMCgRub2RlGAMgASgJEhIKCmJhY2tncm91bmQYBCABKAgSEgoKc2Vlbl9lcG9jaBgFIAEoBBIqCgViZWdpbhgGIAEoCzIZLnJhd3N0b3IudjEuTmV3QXR0YWNobWVudEgAEhAKBnJlc3VtZRgHIAEoBEgAQggKBmF0dGFjaCIcCg1OZXdBdHRhY2htZW50EgsKA3BvZBgBIAEoCSKLAwoTQ2hhbmdlVm9sdW1lUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSDgoGaG9sZGVyGAIgASgJEicKBWNsb3NlGAMgASgLMhYucmF3c3Rvci52MS5DbG9zZUxlYXNlSAASEwoJbGVhdmVfb3V0GAQgASgJSAASDgoEam9pbhgFIAEoCUgAEhAKBnN5bmNlZBgGIAEoCUgAEhgKDmdyb3duX3RvX2J5dGVzGAcgASgESAASJwoFcmVuZXcYCCABKAsyFi5yYXdzdG9yLnYxLlJlbmV3RXBvY2hIABInCgdjb3JyZWN0GAkgASgLMhQucmF3c3Rvci52MS5OZXdlck1hcEgAEigKBmRldGFjaBgLIAEoCzIWLnJhd3N0b3IudjEuQXR0YWNobWVudEgAEiYKBGZhaWwYDCABKAsyFi5yYXdzdG9yLnYxLkF0dGFjaG1lbnRIABIVCgt3cmFwcGVkX2tleRgeIAEoCUgAEhIKCnNlZW5fZXBvY2gYCiABKARCCAoGY2hhbmdlIgwKCkNsb3NlTGVhc2UiDAoKUmVuZXdFcG9jaCJPCghOZXdlck1hcBINCgVlcG9jaBgBIAEoBBISCgpzaXplX2J5dGVzGAIgASgEEiAKBmNvcGllcxgDIAMoCzIQLnJhd3N0b3IudjEuQ29weSJwChFSZXBvcnRXb3JrUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSDgoGaG9sZGVyGAIgASgJEhMKC3RvdGFsX2J5dGVzGAMgASgEEhIKCmRvbmVfYnl0ZXMYBCABKAQSDwoHdHJvdWJsZRgFIAEoCSIUChJSZXBvcnRXb3JrUmVzcG9uc2UiLAoSTGlzdFRhcmdldHNSZXF1ZXN0EhYKDmZyZWVfYnl0ZXNfbWluGAEgASgEIjoKE0xpc3RUYXJnZXRzUmVzcG9uc2USIwoHdGFyZ2V0cxgBIAMoCzISLnJhd3N0b3IudjEuVGFyZ2V0Iq4BCgZUYXJnZXQSDAoEbmFtZRgBIAEoCRIPCgdhZGRyZXNzGAIgASgJEgwKBG5vZGUYAyABKAkSDAoEcmFjaxgEIAEoCRIMCgR6b25lGAUgASgJEhMKC3RvdGFsX2J5dGVzGAYgASgEEhIKCmZyZWVfYnl0ZXMYByABKAQSDgoGd2VpZ2h0GAggASgNEg0KBXJlYWR5GAkgASgIEhMKC21haW50ZW5hbmNlGAogASgJKmsKCUNvcHlTdGF0ZRIaChZDT1BZX1NUQVRFX1VOU1BFQ0lGSUVEEAASFgoSQ09QWV9TVEFURV9DVVJSRU5UEAESFgoSQ09QWV9TVEFURV9TWU5DSU5HEAISEgoOQ09QWV9TVEFURV9PVVQQAzLRBAoDTWRzEkAKCUdldFZvbHVtZRIcLnJhd3N0b3IudjEuR2V0Vm9sdW1lUmVxdWVzdBoVLnJhd3N0b3IudjEuVm9sdW1lTWFwEkQKC1dhdGNoVm9sdW1lEhwucmF3c3Rvci52MS5HZXRWb2x1bWVSZXF1ZXN0GhUucmF3c3Rvci52MS5Wb2x1bWVNYXAwARI9CghHZXRSYW5nZRIbLnJhd3N0b3IudjEuR2V0UmFuZ2VSZXF1ZXN0GhQucmF3c3Rvci52MS5SYW5nZU1hcBJCCgpPcGVuVm9sdW1lEh0ucmF3c3Rvci52MS5PcGVuVm9sdW1lUmVxdWVzdBoVLnJhd3N0b3IudjEuVm9sdW1lTWFwEkYKDENoYW5nZVZvbHVtZRIfLnJhd3N0b3IudjEuQ2hhbmdlVm9sdW1lUmVxdWVzdBoVLnJhd3N0b3IudjEuVm9sdW1lTWFwEloKD0xpc3RBdHRhY2htZW50cxIiLnJhd3N0b3IudjEuTGlzdEF0dGFjaG1lbnRzUmVxdWVzdBojLnJhd3N0b3IudjEuTGlzdEF0dGFjaG1lbnRzUmVzcG9uc2USSwoKUmVwb3J0V29yaxIdLnJhd3N0b3IudjEuUmVwb3J0V29ya1JlcXVlc3QaHi5yYXdzdG9yLnYxLlJlcG9ydFdvcmtSZXNwb25zZRJOCgtMaXN0VGFyZ2V0cxIeLnJhd3N0b3IudjEuTGlzdFRhcmdldHNSZXF1ZXN0Gh8ucmF3c3Rvci52MS5MaXN0VGFyZ2V0c1Jlc3BvbnNlYgZwcm90bzM");
 
 /**
  * @generated from message rawstor.v1.GetVolumeRequest
@@ -115,6 +115,25 @@ export type VolumeMap = Message<"rawstor.v1.VolumeMap"> & {
    * @generated from field: rawstor.v1.Attachment attachment = 12;
    */
   attachment?: Attachment | undefined;
+
+  /**
+   * Unset: the data is not encrypted.
+   *
+   * @generated from field: rawstor.v1.Encryption encryption = 30;
+   */
+  encryption?: Encryption | undefined;
+
+  /**
+   * Limits that the client applies to itself; 0: none.
+   *
+   * @generated from field: uint32 iops_max = 31;
+   */
+  iopsMax: number;
+
+  /**
+   * @generated from field: uint64 bytes_per_second_max = 32;
+   */
+  bytesPerSecondMax: bigint;
 };
 
 /**
@@ -123,6 +142,27 @@ export type VolumeMap = Message<"rawstor.v1.VolumeMap"> & {
  */
 export const VolumeMapSchema: GenMessage<VolumeMap> = /*@__PURE__*/
   messageDesc(file_rawstor_mds, 1);
+
+/**
+ * The client encrypts the data with AES-256-XTS in blocks of 4 KiB.
+ *
+ * @generated from message rawstor.v1.Encryption
+ */
+export type Encryption = Message<"rawstor.v1.Encryption"> & {
+  /**
+   * The data key, encrypted with the user's passphrase; empty: the first client stores one.
+   *
+   * @generated from field: string wrapped_key = 1;
+   */
+  wrappedKey: string;
+};
+
+/**
+ * Describes the message rawstor.v1.Encryption.
+ * Use `create(EncryptionSchema)` to create a new message.
+ */
+export const EncryptionSchema: GenMessage<Encryption> = /*@__PURE__*/
+  messageDesc(file_rawstor_mds, 2);
 
 /**
  * The use of a volume by one node. It outlives the lease.
@@ -162,7 +202,7 @@ export type Attachment = Message<"rawstor.v1.Attachment"> & {
  * Use `create(AttachmentSchema)` to create a new message.
  */
 export const AttachmentSchema: GenMessage<Attachment> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 2);
+  messageDesc(file_rawstor_mds, 3);
 
 /**
  * @generated from message rawstor.v1.ListAttachmentsRequest
@@ -179,7 +219,7 @@ export type ListAttachmentsRequest = Message<"rawstor.v1.ListAttachmentsRequest"
  * Use `create(ListAttachmentsRequestSchema)` to create a new message.
  */
 export const ListAttachmentsRequestSchema: GenMessage<ListAttachmentsRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 3);
+  messageDesc(file_rawstor_mds, 4);
 
 /**
  * @generated from message rawstor.v1.ListAttachmentsResponse
@@ -198,7 +238,7 @@ export type ListAttachmentsResponse = Message<"rawstor.v1.ListAttachmentsRespons
  * Use `create(ListAttachmentsResponseSchema)` to create a new message.
  */
 export const ListAttachmentsResponseSchema: GenMessage<ListAttachmentsResponse> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 4);
+  messageDesc(file_rawstor_mds, 5);
 
 /**
  * The RawstorVolume that a map belongs to.
@@ -227,7 +267,7 @@ export type VolumeOwner = Message<"rawstor.v1.VolumeOwner"> & {
  * Use `create(VolumeOwnerSchema)` to create a new message.
  */
 export const VolumeOwnerSchema: GenMessage<VolumeOwner> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 5);
+  messageDesc(file_rawstor_mds, 6);
 
 /**
  * @generated from message rawstor.v1.Copy
@@ -272,7 +312,7 @@ export type Copy = Message<"rawstor.v1.Copy"> & {
  * Use `create(CopySchema)` to create a new message.
  */
 export const CopySchema: GenMessage<Copy> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 6);
+  messageDesc(file_rawstor_mds, 7);
 
 /**
  * @generated from message rawstor.v1.Lease
@@ -308,7 +348,7 @@ export type Lease = Message<"rawstor.v1.Lease"> & {
  * Use `create(LeaseSchema)` to create a new message.
  */
 export const LeaseSchema: GenMessage<Lease> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 7);
+  messageDesc(file_rawstor_mds, 8);
 
 /**
  * @generated from message rawstor.v1.GetRangeRequest
@@ -337,7 +377,7 @@ export type GetRangeRequest = Message<"rawstor.v1.GetRangeRequest"> & {
  * Use `create(GetRangeRequestSchema)` to create a new message.
  */
 export const GetRangeRequestSchema: GenMessage<GetRangeRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 8);
+  messageDesc(file_rawstor_mds, 9);
 
 /**
  * @generated from message rawstor.v1.RangeMap
@@ -359,7 +399,7 @@ export type RangeMap = Message<"rawstor.v1.RangeMap"> & {
  * Use `create(RangeMapSchema)` to create a new message.
  */
 export const RangeMapSchema: GenMessage<RangeMap> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 9);
+  messageDesc(file_rawstor_mds, 10);
 
 /**
  * @generated from message rawstor.v1.Chunk
@@ -393,7 +433,7 @@ export type Chunk = Message<"rawstor.v1.Chunk"> & {
  * Use `create(ChunkSchema)` to create a new message.
  */
 export const ChunkSchema: GenMessage<Chunk> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 10);
+  messageDesc(file_rawstor_mds, 11);
 
 /**
  * @generated from message rawstor.v1.OpenVolumeRequest
@@ -455,7 +495,7 @@ export type OpenVolumeRequest = Message<"rawstor.v1.OpenVolumeRequest"> & {
  * Use `create(OpenVolumeRequestSchema)` to create a new message.
  */
 export const OpenVolumeRequestSchema: GenMessage<OpenVolumeRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 11);
+  messageDesc(file_rawstor_mds, 12);
 
 /**
  * @generated from message rawstor.v1.NewAttachment
@@ -474,7 +514,7 @@ export type NewAttachment = Message<"rawstor.v1.NewAttachment"> & {
  * Use `create(NewAttachmentSchema)` to create a new message.
  */
 export const NewAttachmentSchema: GenMessage<NewAttachment> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 12);
+  messageDesc(file_rawstor_mds, 13);
 
 /**
  * @generated from message rawstor.v1.ChangeVolumeRequest
@@ -565,6 +605,14 @@ export type ChangeVolumeRequest = Message<"rawstor.v1.ChangeVolumeRequest"> & {
      */
     value: Attachment;
     case: "fail";
+  } | {
+    /**
+     * Stores the data key of an encrypted volume, unless it has one.
+     *
+     * @generated from field: string wrapped_key = 30;
+     */
+    value: string;
+    case: "wrappedKey";
   } | { case: undefined; value?: undefined };
 
   /**
@@ -581,7 +629,7 @@ export type ChangeVolumeRequest = Message<"rawstor.v1.ChangeVolumeRequest"> & {
  * Use `create(ChangeVolumeRequestSchema)` to create a new message.
  */
 export const ChangeVolumeRequestSchema: GenMessage<ChangeVolumeRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 13);
+  messageDesc(file_rawstor_mds, 14);
 
 /**
  * @generated from message rawstor.v1.CloseLease
@@ -594,7 +642,7 @@ export type CloseLease = Message<"rawstor.v1.CloseLease"> & {
  * Use `create(CloseLeaseSchema)` to create a new message.
  */
 export const CloseLeaseSchema: GenMessage<CloseLease> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 14);
+  messageDesc(file_rawstor_mds, 15);
 
 /**
  * @generated from message rawstor.v1.RenewEpoch
@@ -607,7 +655,7 @@ export type RenewEpoch = Message<"rawstor.v1.RenewEpoch"> & {
  * Use `create(RenewEpochSchema)` to create a new message.
  */
 export const RenewEpochSchema: GenMessage<RenewEpoch> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 15);
+  messageDesc(file_rawstor_mds, 16);
 
 /**
  * What a target stored with an epoch. Of its copies, target and state count.
@@ -636,7 +684,7 @@ export type NewerMap = Message<"rawstor.v1.NewerMap"> & {
  * Use `create(NewerMapSchema)` to create a new message.
  */
 export const NewerMapSchema: GenMessage<NewerMap> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 16);
+  messageDesc(file_rawstor_mds, 17);
 
 /**
  * @generated from message rawstor.v1.ReportWorkRequest
@@ -675,7 +723,7 @@ export type ReportWorkRequest = Message<"rawstor.v1.ReportWorkRequest"> & {
  * Use `create(ReportWorkRequestSchema)` to create a new message.
  */
 export const ReportWorkRequestSchema: GenMessage<ReportWorkRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 17);
+  messageDesc(file_rawstor_mds, 18);
 
 /**
  * @generated from message rawstor.v1.ReportWorkResponse
@@ -688,7 +736,7 @@ export type ReportWorkResponse = Message<"rawstor.v1.ReportWorkResponse"> & {
  * Use `create(ReportWorkResponseSchema)` to create a new message.
  */
 export const ReportWorkResponseSchema: GenMessage<ReportWorkResponse> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 18);
+  messageDesc(file_rawstor_mds, 19);
 
 /**
  * @generated from message rawstor.v1.ListTargetsRequest
@@ -707,7 +755,7 @@ export type ListTargetsRequest = Message<"rawstor.v1.ListTargetsRequest"> & {
  * Use `create(ListTargetsRequestSchema)` to create a new message.
  */
 export const ListTargetsRequestSchema: GenMessage<ListTargetsRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 19);
+  messageDesc(file_rawstor_mds, 20);
 
 /**
  * @generated from message rawstor.v1.ListTargetsResponse
@@ -724,7 +772,7 @@ export type ListTargetsResponse = Message<"rawstor.v1.ListTargetsResponse"> & {
  * Use `create(ListTargetsResponseSchema)` to create a new message.
  */
 export const ListTargetsResponseSchema: GenMessage<ListTargetsResponse> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 20);
+  messageDesc(file_rawstor_mds, 21);
 
 /**
  * @generated from message rawstor.v1.Target
@@ -790,7 +838,7 @@ export type Target = Message<"rawstor.v1.Target"> & {
  * Use `create(TargetSchema)` to create a new message.
  */
 export const TargetSchema: GenMessage<Target> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 21);
+  messageDesc(file_rawstor_mds, 22);
 
 /**
  * @generated from enum rawstor.v1.CopyState

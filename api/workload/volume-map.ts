@@ -9,6 +9,8 @@ import type {
   MapVolume,
   RawstorMapSpec,
 } from "../rawstor/v1alpha1/index.ts";
+import type { AccessChange, KeyChange } from "./volume-access.ts";
+import { changeAccess, withKey } from "./volume-access.ts";
 import type { AttachmentChange, AttachRequest } from "./volume-attachment.ts";
 import { attachmentOf, changeAttachment, refuseClient, withClient } from "./volume-attachment.ts";
 
@@ -31,6 +33,7 @@ export type MakingChange =
 
 /** By the operator and by mds: what shall be, and what has gone. */
 export type WantedChange =
+  | AccessChange
   | { readonly kind: "own"; readonly volume: MapVolume }
   /** The RawstorVolume goes; the data stays, on targets that match its selector. */
   | {
@@ -66,6 +69,7 @@ export type HolderChange = LeaseChange & {
 };
 
 type LeaseChange =
+  | KeyChange
   /**
    * Takes the lease, also from another client, which is fenced off by the new epoch. With
    * `isBackground` only if no client uses the volume; never from another node's attachment.
@@ -171,6 +175,7 @@ export function changeMap(spec: RawstorMapSpec, change: MapChange): MapOutcome {
     case "synced":
     case "grown":
     case "renew":
+    case "key":
     case "correct":
       return changeHeld(spec, change);
     case "detach":
@@ -195,6 +200,9 @@ function changeWanted(spec: RawstorMapSpec, change: WantedChange): MapOutcome {
       if (volume?.uid !== uid) return same;
       return changed(selector === undefined ? rest : { ...rest, selector });
     }
+    case "qos":
+    case "export":
+      return sameUnless(changeAccess(spec, change));
     case "policy":
       return unlessEqual(spec, { policy: change.policy });
     case "grow":
@@ -253,6 +261,8 @@ function changeHeld(spec: RawstorMapSpec, change: HolderChange): MapOutcome {
       const next = { ...rest, sizeBytes: change.sizeBytes };
       return changed(isDone ? next : { ...next, growToBytes });
     }
+    case "key":
+      return sameUnless(withKey(spec, change.wrappedKey));
     case "renew":
       return nextEpoch(changed(spec));
     case "correct":
@@ -264,6 +274,10 @@ const same: MapOutcome = { kind: "same" };
 
 function changed(spec: RawstorMapSpec): MapOutcome {
   return { kind: "changed", spec };
+}
+
+function sameUnless(next: RawstorMapSpec | undefined): MapOutcome {
+  return next === undefined ? same : changed(next);
 }
 
 function refused(reason: MapRefusal, message: string): MapOutcome {

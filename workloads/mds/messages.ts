@@ -69,6 +69,11 @@ export function mapMessage(
         }),
     ...(volume === undefined ? {} : { owner: volume }),
     ...(attachment === undefined ? {} : { attachment: attachmentMessage(attachment) }),
+    ...(spec.encryption === undefined
+      ? {}
+      : { encryption: { wrappedKey: spec.encryption.wrappedKey ?? "" } }),
+    iopsMax: spec.qos?.iops ?? 0,
+    bytesPerSecondMax: BigInt(spec.qos?.bytesPerSecond ?? 0),
     wantedCopies: policy.copies,
     minCopies: policy.minCopies,
     failureDomain: policy.failureDomain,
@@ -151,6 +156,8 @@ function bareChangeOf({
       return { kind: "synced", holder, target: change.value };
     case "grownToBytes":
       return { kind: "grown", holder, sizeBytes: Number(change.value) };
+    case "wrappedKey":
+      return { kind: "key", holder, wrappedKey: change.value };
     case "renew":
       return { kind: "renew", holder };
     case "correct": {

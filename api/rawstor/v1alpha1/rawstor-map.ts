@@ -11,6 +11,7 @@ import type {
   StatusBase,
 } from "../../meta/index.ts";
 
+import type { MapEncryption, MapExport, MapQos } from "./map-access.ts";
 import type { FailureDomain } from "./policy.ts";
 
 /**
@@ -71,6 +72,12 @@ export interface RawstorMapSpec {
   readonly volume?: MapVolume;
   /** Targets that retained data may use: the selector of its last RawstorVolume. Default: all. */
   readonly selector?: LabelSelector;
+  /** Clients encrypt the data. Set when the map is created. Default: they do not. */
+  readonly encryption?: MapEncryption;
+  /** Limits of the client. Default: none. */
+  readonly qos?: MapQos;
+  /** Who may open the volume to export it. Default: nobody. */
+  readonly export?: MapExport;
 }
 
 /** How many copies there shall be, and where. */

@@ -22,6 +22,7 @@ import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/ind
 import type { DialTarget } from "#workloads/platform/http2/index.ts";
 import { createGrpcClient, GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 
+import { accessIn } from "./access-messages.ts";
 import type { ChangeAnswer, MapService, VolumeView } from "./ports.ts";
 
 const TIMEOUT_MS = 5_000;
@@ -220,6 +221,8 @@ function messageOf(change: Exclude<HolderChange | NodeChange, { kind: "open" }>)
       return { case: "synced", value: change.target } as const;
     case "grown":
       return { case: "grownToBytes", value: BigInt(change.sizeBytes) } as const;
+    case "key":
+      return { case: "wrappedKey", value: change.wrappedKey } as const;
     case "renew":
       return { case: "renew", value: {} } as const;
     case "correct": {
@@ -252,6 +255,7 @@ function viewOf(map: VolumeMap): VolumeView {
       sizeBytes: Number(map.sizeBytes),
       ...(growToBytes === 0n ? {} : { growToBytes: Number(growToBytes) }),
       epoch: Number(map.epoch),
+      ...accessIn(map),
       // The service sends what the schema of RawstorMap allows.
       policy: { copies, minCopies, failureDomain: map.failureDomain as FailureDomain },
       copies: map.copies.map(({ target, address, state, retiring }) => {

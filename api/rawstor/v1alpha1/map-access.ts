@@ -1,0 +1,39 @@
+// The parts of a RawstorMap that say how clients use the volume: encryption, limits and export.
+
+import type { DnsName, Int32, Int64 } from "../../meta/index.ts";
+
+/** Encryption of a volume by its client. */
+export interface MapEncryption {
+  /** Cipher of the data. */
+  readonly cipher: "Aes256Xts";
+  /**
+   * The data key, encrypted with the user's passphrase. Of a chunked volume, only the first stripe
+   * has it. Default: no client has opened the volume yet.
+   *
+   * @minLength 1
+   * @maxLength 512
+   */
+  readonly wrappedKey?: string;
+}
+
+/** Limits that the client applies to its own requests. */
+export interface MapQos {
+  /**
+   * Operations per second. Default: no limit.
+   *
+   * @minimum 1
+   */
+  readonly iops?: Int32;
+  /**
+   * Bytes per second. Default: no limit.
+   *
+   * @minimum 1
+   */
+  readonly bytesPerSecond?: Int64;
+}
+
+/** The NBD export of a volume. */
+export interface MapExport {
+  /** ServiceAccount in the volume's namespace whose pods mds admits to this volume only. */
+  readonly account: DnsName;
+}

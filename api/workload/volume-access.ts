@@ -1,0 +1,51 @@
+// Changes of a RawstorMap that concern how clients use the volume: its data key, its limits and its
+// export. `changeMap` of volume-map.ts applies them.
+import type {
+  MapEncryption,
+  MapExport,
+  MapQos,
+  RawstorMapSpec,
+} from "../rawstor/v1alpha1/index.ts";
+
+/** The encryption of a new volume, whose first client adds the key. */
+export const NEW_ENCRYPTION: MapEncryption = { cipher: "Aes256Xts" };
+
+/** By the operator. An absent value removes the field. */
+export type AccessChange =
+  | { readonly kind: "qos"; readonly qos?: MapQos }
+  | { readonly kind: "export"; readonly export?: MapExport };
+
+/** By the holder of the lease, before its first write. */
+export interface KeyChange {
+  readonly kind: "key";
+  readonly holder: string;
+  readonly wrappedKey: string;
+}
+
+/** The map after `change`; undefined if it stays as it is. */
+export function changeAccess(
+  spec: RawstorMapSpec,
+  change: AccessChange,
+): RawstorMapSpec | undefined {
+  if (change.kind === "qos") {
+    const { qos: before, ...rest } = spec;
+    const { qos } = change;
+    if (before?.iops === qos?.iops && before?.bytesPerSecond === qos?.bytesPerSecond) {
+      return undefined;
+    }
+    return qos === undefined ? rest : { ...rest, qos };
+  }
+  const { export: before, ...rest } = spec;
+  if (before?.account === change.export?.account) return undefined;
+  return change.export === undefined ? rest : { ...rest, export: change.export };
+}
+
+/**
+ * The map with this data key and a new epoch, with which the targets store the key. Undefined if
+ * the map has a key already: a key is never replaced, because the data depends on it.
+ */
+export function withKey(spec: RawstorMapSpec, wrappedKey: string): RawstorMapSpec | undefined {
+  if (spec.encryption?.wrappedKey !== undefined) return undefined;
+  const encryption = { cipher: NEW_ENCRYPTION.cipher, wrappedKey };
+  return { ...spec, epoch: spec.epoch + 1, encryption };
+}
