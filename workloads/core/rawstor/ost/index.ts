@@ -78,7 +78,21 @@ export {
   VolumeResponseDecoder,
 } from "./volumes/frames.ts";
 export type { VolumeCommand, VolumeRequest, VolumeResponse } from "./volumes/frames.ts";
-export { CHECKSUM_BLOCK_BYTES, CHECKSUMS_RANGE_BYTES_MAX, REGION_BYTES } from "./volumes/port.ts";
+export { GRAIN_BYTES, LAYER_NAME_PATTERN, LAYERS_MAX } from "./volumes/layer-port.ts";
+export type {
+  LayerIdentity,
+  LayerInfo,
+  LayerState,
+  NewLayer,
+  TargetLayer,
+  TargetLayers,
+} from "./volumes/layer-port.ts";
+export {
+  CHECKSUM_BLOCK_BYTES,
+  CHECKSUMS_RANGE_BYTES_MAX,
+  FEATURE_LAYERS,
+  REGION_BYTES,
+} from "./volumes/port.ts";
 export type {
   FillToken,
   Incarnation,

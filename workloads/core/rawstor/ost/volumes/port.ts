@@ -3,6 +3,7 @@
 import type { Brand } from "#api/base/index.ts";
 
 import type { ObjectId } from "../protocol.ts";
+import type { LayerInfo, TargetLayers } from "./layer-port.ts";
 
 /** Id of a volume: a UUID, as that of an object. */
 export type VolumeId = ObjectId;
@@ -26,7 +27,12 @@ export interface TargetHello {
   readonly cluster: string;
   readonly target: string;
   readonly incarnation: Incarnation;
+  /** What the target serves beyond the first version of the protocol. Older targets name none. */
+  readonly features?: readonly string[];
 }
+
+/** The entry of {@link TargetHello.features} of a target that serves layers. */
+export const FEATURE_LAYERS = "layers";
 
 /** The volume's map as JSON; the target stores it with the epoch and never looks inside. */
 export type VolumeMapDocument = Readonly<Record<string, unknown>>;
@@ -36,7 +42,12 @@ export interface VolumeRecord {
   readonly volume: VolumeId;
   readonly epoch: number;
   readonly map: VolumeMapDocument;
-  readonly objects: readonly { readonly id: ObjectId; readonly sizeBytes: number }[];
+  readonly objects: readonly {
+    readonly id: ObjectId;
+    readonly sizeBytes: number;
+    /** Oldest first. Absent if the object has none. */
+    readonly layers?: readonly LayerInfo[];
+  }[];
 }
 
 /** Room on a target. */
@@ -68,6 +79,8 @@ export interface VolumeTarget {
   readonly stop?: "announced" | "flushed" | undefined;
   /** Sent with every call; `install` raises it. */
   readonly epoch: number;
+  /** Undefined if the target does not name {@link FEATURE_LAYERS}. */
+  readonly layers?: TargetLayers | undefined;
   /** Durable on the target, and older epochs fenced, when it resolves. */
   install(epoch: number, map: VolumeMapDocument): Promise<void>;
   /** Undefined if the target knows nothing of the volume. */
@@ -77,7 +90,7 @@ export interface VolumeTarget {
   allocate(id: ObjectId, sizeBytes: number): Promise<void>;
   /** Grows an object, durably; harmless to repeat. */
   resize(id: ObjectId, sizeBytes: number): Promise<void>;
-  /** Removes an object, durably. */
+  /** Removes an object and its layers, durably. */
   release(id: ObjectId): Promise<"released" | "missing">;
   /** Undefined if there is no such object. */
   open(id: ObjectId): Promise<TargetObject | undefined>;
