@@ -39,7 +39,8 @@ spec:
               type: object
               properties:
                 attachment:
-                  description: "The node that uses the volume; no other node may open it. Default: none."
+                  description: "The node that uses the volume; no other node may open it. In a stripe other than
+                    stripe 0, the last attachment that opened it. Default: none."
                   type: object
                   properties:
                     failure:
@@ -311,11 +312,43 @@ spec:
                         maxLength: 63
                       maxProperties: 16
                 sizeBytes:
-                  description: Size that clients see.
+                  description: Size that clients see; of a stripe, its share of that.
                   type: integer
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                stripe:
+                  description: "Its place in a striped volume. Default: it is a whole volume."
+                  type: object
+                  properties:
+                    chunkBytes:
+                      description: Size of a chunk.
+                      type: integer
+                      format: int64
+                      minimum: 4096
+                      maximum: 9007199254740991
+                    count:
+                      description: Number of stripes of the volume.
+                      type: integer
+                      format: int32
+                      minimum: 2
+                      maximum: 32
+                    index:
+                      description: Number of this stripe, from 0.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 31
+                    volumeId:
+                      description: Id of the volume, which is also the name of the map of stripe 0.
+                      type: string
+                      minLength: 1
+                      maxLength: 36
+                  required:
+                    - chunkBytes
+                    - count
+                    - index
+                    - volumeId
                 volume:
                   description: "The RawstorVolume that it belongs to. Default: none, its data is retained."
                   type: object
@@ -444,6 +477,10 @@ spec:
         - name: Volume
           type: string
           jsonPath: .spec.volume.name
+        - name: Stripe
+          type: integer
+          priority: 1
+          jsonPath: .spec.stripe.index
         - name: Bytes
           type: integer
           jsonPath: .spec.sizeBytes

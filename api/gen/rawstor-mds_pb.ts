@@ -15,7 +15,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file rawstor-mds.proto.
  */
 export const file_rawstor_mds: GenFile = /*@__PURE__*/
-  fileDesc("ChFyYXdzdG9yLW1kcy5wcm90bxIKcmF3c3Rvci52MSIlChBHZXRWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCSKcAwoJVm9sdW1lTWFwEhEKCXZvbHVtZV9pZBgBIAEoCRISCgpzaXplX2J5dGVzGAIgASgEEhUKDWdyb3dfdG9fYnl0ZXMYAyABKAQSDQoFZXBvY2gYBCABKAQSIAoGY29waWVzGAUgAygLMhAucmF3c3Rvci52MS5Db3B5EiAKBWxlYXNlGAYgASgLMhEucmF3c3Rvci52MS5MZWFzZRIVCg13YW50ZWRfY29waWVzGAcgASgNEhIKCm1pbl9jb3BpZXMYCCABKA0SFgoOZmFpbHVyZV9kb21haW4YCSABKAkSCwoDa2V5GAogASgMEiYKBW93bmVyGAsgASgLMhcucmF3c3Rvci52MS5Wb2x1bWVPd25lchIqCgphdHRhY2htZW50GAwgASgLMhYucmF3c3Rvci52MS5BdHRhY2htZW50EioKCmVuY3J5cHRpb24YHiABKAsyFi5yYXdzdG9yLnYxLkVuY3J5cHRpb24SEAoIaW9wc19tYXgYHyABKA0SHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYICABKAQiIQoKRW5jcnlwdGlvbhITCgt3cmFwcGVkX2tleRgBIAEoCSJICgpBdHRhY2htZW50EgwKBG5vZGUYASABKAkSCwoDcG9kGAIgASgJEg4KBm51bWJlchgDIAEoBBIPCgdmYWlsdXJlGAQgASgJIiYKFkxpc3RBdHRhY2htZW50c1JlcXVlc3QSDAoEbm9kZRgBIAEoCSKwAQoXTGlzdEF0dGFjaG1lbnRzUmVzcG9uc2USSQoLYXR0YWNobWVudHMYASADKAsyNC5yYXdzdG9yLnYxLkxpc3RBdHRhY2htZW50c1Jlc3BvbnNlLkF0dGFjaG1lbnRzRW50cnkaSgoQQXR0YWNobWVudHNFbnRyeRILCgNrZXkYASABKAkSJQoFdmFsdWUYAiABKAsyFi5yYXdzdG9yLnYxLkF0dGFjaG1lbnQ6AjgBIjsKC1ZvbHVtZU93bmVyEhEKCW5hbWVzcGFjZRgBIAEoCRIMCgRuYW1lGAIgASgJEgsKA3VpZBgDIAEoCSJtCgRDb3B5Eg4KBnRhcmdldBgBIAEoCRIPCgdhZGRyZXNzGAIgASgJEiQKBXN0YXRlGAMgASgOMhUucmF3c3Rvci52MS5Db3B5U3RhdGUSEAoIcmV0aXJpbmcYBCABKAgSDAoEbm9kZRgFIAEoCSJICgVMZWFzZRIOCgZob2xkZXIYASABKAkSDAoEbm9kZRgCIAEoCRINCgVlcG9jaBgDIAEoBBISCgpiYWNrZ3JvdW5kGAQgASgIIkoKD0dldFJhbmdlUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSDgoGb2Zmc2V0GAIgASgEEhQKDGxlbmd0aF9ieXRlcxgDIAEoBCI8CghSYW5nZU1hcBINCgVlcG9jaBgBIAEoBBIhCgZjaHVua3MYAiADKAsyES5yYXdzdG9yLnYxLkNodW5rImIKBUNodW5rEg4KBm9mZnNldBgBIAEoBBIUCgxsZW5ndGhfYnl0ZXMYAiABKAQSEQoJb2JqZWN0X2lkGAMgASgJEiAKBmNvcGllcxgEIAMoCzIQLnJhd3N0b3IudjEuQ29weSK0AQoRT3BlblZvbHVtZVJlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEg4KBmhvbGRlchgCIAEoCRIMCgRub2RlGAMgASgJEhIKCmJhY2tncm91bmQYBCABKAgSEgoKc2Vlbl9lcG9jaBgFIAEoBBIqCgViZWdpbhgGIAEoCzIZLnJhd3N0b3IudjEuTmV3QXR0YWNobWVudEgAEhAKBnJlc3VtZRgHIAEoBEgAQggKBmF0dGFjaCIcCg1OZXdBdHRhY2htZW50EgsKA3BvZBgBIAEoCSKLAwoTQ2hhbmdlVm9sdW1lUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSDgoGaG9sZGVyGAIgASgJEicKBWNsb3NlGAMgASgLMhYucmF3c3Rvci52MS5DbG9zZUxlYXNlSAASEwoJbGVhdmVfb3V0GAQgASgJSAASDgoEam9pbhgFIAEoCUgAEhAKBnN5bmNlZBgGIAEoCUgAEhgKDmdyb3duX3RvX2J5dGVzGAcgASgESAASJwoFcmVuZXcYCCABKAsyFi5yYXdzdG9yLnYxLlJlbmV3RXBvY2hIABInCgdjb3JyZWN0GAkgASgLMhQucmF3c3Rvci52MS5OZXdlck1hcEgAEigKBmRldGFjaBgLIAEoCzIWLnJhd3N0b3IudjEuQXR0YWNobWVudEgAEiYKBGZhaWwYDCABKAsyFi5yYXdzdG9yLnYxLkF0dGFjaG1lbnRIABIVCgt3cmFwcGVkX2tleRgeIAEoCUgAEhIKCnNlZW5fZXBvY2gYCiABKARCCAoGY2hhbmdlIgwKCkNsb3NlTGVhc2UiDAoKUmVuZXdFcG9jaCJPCghOZXdlck1hcBINCgVlcG9jaBgBIAEoBBISCgpzaXplX2J5dGVzGAIgASgEEiAKBmNvcGllcxgDIAMoCzIQLnJhd3N0b3IudjEuQ29weSJwChFSZXBvcnRXb3JrUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSDgoGaG9sZGVyGAIgASgJEhMKC3RvdGFsX2J5dGVzGAMgASgEEhIKCmRvbmVfYnl0ZXMYBCABKAQSDwoHdHJvdWJsZRgFIAEoCSIUChJSZXBvcnRXb3JrUmVzcG9uc2UiLAoSTGlzdFRhcmdldHNSZXF1ZXN0EhYKDmZyZWVfYnl0ZXNfbWluGAEgASgEIjoKE0xpc3RUYXJnZXRzUmVzcG9uc2USIwoHdGFyZ2V0cxgBIAMoCzISLnJhd3N0b3IudjEuVGFyZ2V0Iq4BCgZUYXJnZXQSDAoEbmFtZRgBIAEoCRIPCgdhZGRyZXNzGAIgASgJEgwKBG5vZGUYAyABKAkSDAoEcmFjaxgEIAEoCRIMCgR6b25lGAUgASgJEhMKC3RvdGFsX2J5dGVzGAYgASgEEhIKCmZyZWVfYnl0ZXMYByABKAQSDgoGd2VpZ2h0GAggASgNEg0KBXJlYWR5GAkgASgIEhMKC21haW50ZW5hbmNlGAogASgJKmsKCUNvcHlTdGF0ZRIaChZDT1BZX1NUQVRFX1VOU1BFQ0lGSUVEEAASFgoSQ09QWV9TVEFURV9DVVJSRU5UEAESFgoSQ09QWV9TVEFURV9TWU5DSU5HEAISEgoOQ09QWV9TVEFURV9PVVQQAzLRBAoDTWRzEkAKCUdldFZvbHVtZRIcLnJhd3N0b3IudjEuR2V0Vm9sdW1lUmVxdWVzdBoVLnJhd3N0b3IudjEuVm9sdW1lTWFwEkQKC1dhdGNoVm9sdW1lEhwucmF3c3Rvci52MS5HZXRWb2x1bWVSZXF1ZXN0GhUucmF3c3Rvci52MS5Wb2x1bWVNYXAwARI9CghHZXRSYW5nZRIbLnJhd3N0b3IudjEuR2V0UmFuZ2VSZXF1ZXN0GhQucmF3c3Rvci52MS5SYW5nZU1hcBJCCgpPcGVuVm9sdW1lEh0ucmF3c3Rvci52MS5PcGVuVm9sdW1lUmVxdWVzdBoVLnJhd3N0b3IudjEuVm9sdW1lTWFwEkYKDENoYW5nZVZvbHVtZRIfLnJhd3N0b3IudjEuQ2hhbmdlVm9sdW1lUmVxdWVzdBoVLnJhd3N0b3IudjEuVm9sdW1lTWFwEloKD0xpc3RBdHRhY2htZW50cxIiLnJhd3N0b3IudjEuTGlzdEF0dGFjaG1lbnRzUmVxdWVzdBojLnJhd3N0b3IudjEuTGlzdEF0dGFjaG1lbnRzUmVzcG9uc2USSwoKUmVwb3J0V29yaxIdLnJhd3N0b3IudjEuUmVwb3J0V29ya1JlcXVlc3QaHi5yYXdzdG9yLnYxLlJlcG9ydFdvcmtSZXNwb25zZRJOCgtMaXN0VGFyZ2V0cxIeLnJhd3N0b3IudjEuTGlzdFRhcmdldHNSZXF1ZXN0Gh8ucmF3c3Rvci52MS5MaXN0VGFyZ2V0c1Jlc3BvbnNlYgZwcm90bzM");
+  fileDesc("ChFyYXdzdG9yLW1kcy5wcm90bxIKcmF3c3Rvci52MSIlChBHZXRWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCSLAAwoJVm9sdW1lTWFwEhEKCXZvbHVtZV9pZBgBIAEoCRISCgpzaXplX2J5dGVzGAIgASgEEhUKDWdyb3dfdG9fYnl0ZXMYAyABKAQSDQoFZXBvY2gYBCABKAQSIAoGY29waWVzGAUgAygLMhAucmF3c3Rvci52MS5Db3B5EiAKBWxlYXNlGAYgASgLMhEucmF3c3Rvci52MS5MZWFzZRIVCg13YW50ZWRfY29waWVzGAcgASgNEhIKCm1pbl9jb3BpZXMYCCABKA0SFgoOZmFpbHVyZV9kb21haW4YCSABKAkSCwoDa2V5GAogASgMEiYKBW93bmVyGAsgASgLMhcucmF3c3Rvci52MS5Wb2x1bWVPd25lchIqCgphdHRhY2htZW50GAwgASgLMhYucmF3c3Rvci52MS5BdHRhY2htZW50EiIKBnN0cmlwZRgoIAEoCzISLnJhd3N0b3IudjEuU3RyaXBlEioKCmVuY3J5cHRpb24YHiABKAsyFi5yYXdzdG9yLnYxLkVuY3J5cHRpb24SEAoIaW9wc19tYXgYHyABKA0SHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYICABKAQiIQoKRW5jcnlwdGlvbhITCgt3cmFwcGVkX2tleRgBIAEoCSJOCgZTdHJpcGUSEQoJdm9sdW1lX2lkGAEgASgJEg0KBWluZGV4GAIgASgNEg0KBWNvdW50GAMgASgNEhMKC2NodW5rX2J5dGVzGAQgASgEIkgKCkF0dGFjaG1lbnQSDAoEbm9kZRgBIAEoCRILCgNwb2QYAiABKAkSDgoGbnVtYmVyGAMgASgEEg8KB2ZhaWx1cmUYBCABKAkiJgoWTGlzdEF0dGFjaG1lbnRzUmVxdWVzdBIMCgRub2RlGAEgASgJIrABChdMaXN0QXR0YWNobWVudHNSZXNwb25zZRJJCgthdHRhY2htZW50cxgBIAMoCzI0LnJhd3N0b3IudjEuTGlzdEF0dGFjaG1lbnRzUmVzcG9uc2UuQXR0YWNobWVudHNFbnRyeRpKChBBdHRhY2htZW50c0VudHJ5EgsKA2tleRgBIAEoCRIlCgV2YWx1ZRgCIAEoCzIWLnJhd3N0b3IudjEuQXR0YWNobWVudDoCOAEiOwoLVm9sdW1lT3duZXISEQoJbmFtZXNwYWNlGAEgASgJEgwKBG5hbWUYAiABKAkSCwoDdWlkGAMgASgJIm0KBENvcHkSDgoGdGFyZ2V0GAEgASgJEg8KB2FkZHJlc3MYAiABKAkSJAoFc3RhdGUYAyABKA4yFS5yYXdzdG9yLnYxLkNvcHlTdGF0ZRIQCghyZXRpcmluZxgEIAEoCBIMCgRub2RlGAUgASgJIkgKBUxlYXNlEg4KBmhvbGRlchgBIAEoCRIMCgRub2RlGAIgASgJEg0KBWVwb2NoGAMgASgEEhIKCmJhY2tncm91bmQYBCABKAgiSgoPR2V0UmFuZ2VSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIOCgZvZmZzZXQYAiABKAQSFAoMbGVuZ3RoX2J5dGVzGAMgASgEIjwKCFJhbmdlTWFwEg0KBWVwb2NoGAEgASgEEiEKBmNodW5rcxgCIAMoCzIRLnJhd3N0b3IudjEuQ2h1bmsiYgoFQ2h1bmsSDgoGb2Zmc2V0GAEgASgEEhQKDGxlbmd0aF9ieXRlcxgCIAEoBBIRCglvYmplY3RfaWQYAyABKAkSIAoGY29waWVzGAQgAygLMhAucmF3c3Rvci52MS5Db3B5IsYBChFPcGVuVm9sdW1lUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSDgoGaG9sZGVyGAIgASgJEgwKBG5vZGUYAyABKAkSEgoKYmFja2dyb3VuZBgEIAEoCBISCgpzZWVuX2Vwb2NoGAUgASgEEioKBWJlZ2luGAYgASgLMhkucmF3c3Rvci52MS5OZXdBdHRhY2htZW50SAASEAoGcmVzdW1lGAcgASgESAASEAoGZm9sbG93GCggASgESABCCAoGYXR0YWNoIhwKDU5ld0F0dGFjaG1lbnQSCwoDcG9kGAEgASgJIosDChNDaGFuZ2VWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIOCgZob2xkZXIYAiABKAkSJwoFY2xvc2UYAyABKAsyFi5yYXdzdG9yLnYxLkNsb3NlTGVhc2VIABITCglsZWF2ZV9vdXQYBCABKAlIABIOCgRqb2luGAUgASgJSAASEAoGc3luY2VkGAYgASgJSAASGAoOZ3Jvd25fdG9fYnl0ZXMYByABKARIABInCgVyZW5ldxgIIAEoCzIWLnJhd3N0b3IudjEuUmVuZXdFcG9jaEgAEicKB2NvcnJlY3QYCSABKAsyFC5yYXdzdG9yLnYxLk5ld2VyTWFwSAASKAoGZGV0YWNoGAsgASgLMhYucmF3c3Rvci52MS5BdHRhY2htZW50SAASJgoEZmFpbBgMIAEoCzIWLnJhd3N0b3IudjEuQXR0YWNobWVudEgAEhUKC3dyYXBwZWRfa2V5GB4gASgJSAASEgoKc2Vlbl9lcG9jaBgKIAEoBEIICgZjaGFuZ2UiDAoKQ2xvc2VMZWFzZSIMCgpSZW5ld0Vwb2NoIk8KCE5ld2VyTWFwEg0KBWVwb2NoGAEgASgEEhIKCnNpemVfYnl0ZXMYAiABKAQSIAoGY29waWVzGAMgAygLMhAucmF3c3Rvci52MS5Db3B5InAKEVJlcG9ydFdvcmtSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIOCgZob2xkZXIYAiABKAkSEwoLdG90YWxfYnl0ZXMYAyABKAQSEgoKZG9uZV9ieXRlcxgEIAEoBBIPCgd0cm91YmxlGAUgASgJIhQKElJlcG9ydFdvcmtSZXNwb25zZSIsChJMaXN0VGFyZ2V0c1JlcXVlc3QSFgoOZnJlZV9ieXRlc19taW4YASABKAQiOgoTTGlzdFRhcmdldHNSZXNwb25zZRIjCgd0YXJnZXRzGAEgAygLMhIucmF3c3Rvci52MS5UYXJnZXQirgEKBlRhcmdldBIMCgRuYW1lGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSDAoEbm9kZRgDIAEoCRIMCgRyYWNrGAQgASgJEgwKBHpvbmUYBSABKAkSEwoLdG90YWxfYnl0ZXMYBiABKAQSEgoKZnJlZV9ieXRlcxgHIAEoBBIOCgZ3ZWlnaHQYCCABKA0SDQoFcmVhZHkYCSABKAgSEwoLbWFpbnRlbmFuY2UYCiABKAkqawoJQ29weVN0YXRlEhoKFkNPUFlfU1RBVEVfVU5TUEVDSUZJRUQQABIWChJDT1BZX1NUQVRFX0NVUlJFTlQQARIWChJDT1BZX1NUQVRFX1NZTkNJTkcQAhISCg5DT1BZX1NUQVRFX09VVBADMtEECgNNZHMSQAoJR2V0Vm9sdW1lEhwucmF3c3Rvci52MS5HZXRWb2x1bWVSZXF1ZXN0GhUucmF3c3Rvci52MS5Wb2x1bWVNYXASRAoLV2F0Y2hWb2x1bWUSHC5yYXdzdG9yLnYxLkdldFZvbHVtZVJlcXVlc3QaFS5yYXdzdG9yLnYxLlZvbHVtZU1hcDABEj0KCEdldFJhbmdlEhsucmF3c3Rvci52MS5HZXRSYW5nZVJlcXVlc3QaFC5yYXdzdG9yLnYxLlJhbmdlTWFwEkIKCk9wZW5Wb2x1bWUSHS5yYXdzdG9yLnYxLk9wZW5Wb2x1bWVSZXF1ZXN0GhUucmF3c3Rvci52MS5Wb2x1bWVNYXASRgoMQ2hhbmdlVm9sdW1lEh8ucmF3c3Rvci52MS5DaGFuZ2VWb2x1bWVSZXF1ZXN0GhUucmF3c3Rvci52MS5Wb2x1bWVNYXASWgoPTGlzdEF0dGFjaG1lbnRzEiIucmF3c3Rvci52MS5MaXN0QXR0YWNobWVudHNSZXF1ZXN0GiMucmF3c3Rvci52MS5MaXN0QXR0YWNobWVudHNSZXNwb25zZRJLCgpSZXBvcnRXb3JrEh0ucmF3c3Rvci52MS5SZXBvcnRXb3JrUmVxdWVzdBoeLnJhd3N0b3IudjEuUmVwb3J0V29ya1Jlc3BvbnNlEk4KC0xpc3RUYXJnZXRzEh4ucmF3c3Rvci52MS5MaXN0VGFyZ2V0c1JlcXVlc3QaHy5yYXdzdG9yLnYxLkxpc3RUYXJnZXRzUmVzcG9uc2ViBnByb3RvMw");
 
 /**
  * @generated from message rawstor.v1.GetVolumeRequest
@@ -117,6 +117,13 @@ export type VolumeMap = Message<"rawstor.v1.VolumeMap"> & {
   attachment?: Attachment | undefined;
 
   /**
+   * Unset: the map is a whole volume.
+   *
+   * @generated from field: rawstor.v1.Stripe stripe = 40;
+   */
+  stripe?: Stripe | undefined;
+
+  /**
    * Unset: the data is not encrypted.
    *
    * @generated from field: rawstor.v1.Encryption encryption = 30;
@@ -165,6 +172,43 @@ export const EncryptionSchema: GenMessage<Encryption> = /*@__PURE__*/
   messageDesc(file_rawstor_mds, 2);
 
 /**
+ * One stripe of a volume: chunk i lies in stripe i modulo count. api/workload/volume-stripes.ts
+ * derives the ids of the stripes. A client opens stripe 0 first, and the others with `follow`.
+ *
+ * @generated from message rawstor.v1.Stripe
+ */
+export type Stripe = Message<"rawstor.v1.Stripe"> & {
+  /**
+   * Id of the volume and of stripe 0.
+   *
+   * @generated from field: string volume_id = 1;
+   */
+  volumeId: string;
+
+  /**
+   * @generated from field: uint32 index = 2;
+   */
+  index: number;
+
+  /**
+   * @generated from field: uint32 count = 3;
+   */
+  count: number;
+
+  /**
+   * @generated from field: uint64 chunk_bytes = 4;
+   */
+  chunkBytes: bigint;
+};
+
+/**
+ * Describes the message rawstor.v1.Stripe.
+ * Use `create(StripeSchema)` to create a new message.
+ */
+export const StripeSchema: GenMessage<Stripe> = /*@__PURE__*/
+  messageDesc(file_rawstor_mds, 3);
+
+/**
  * The use of a volume by one node. It outlives the lease.
  *
  * @generated from message rawstor.v1.Attachment
@@ -202,7 +246,7 @@ export type Attachment = Message<"rawstor.v1.Attachment"> & {
  * Use `create(AttachmentSchema)` to create a new message.
  */
 export const AttachmentSchema: GenMessage<Attachment> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 3);
+  messageDesc(file_rawstor_mds, 4);
 
 /**
  * @generated from message rawstor.v1.ListAttachmentsRequest
@@ -219,7 +263,7 @@ export type ListAttachmentsRequest = Message<"rawstor.v1.ListAttachmentsRequest"
  * Use `create(ListAttachmentsRequestSchema)` to create a new message.
  */
 export const ListAttachmentsRequestSchema: GenMessage<ListAttachmentsRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 4);
+  messageDesc(file_rawstor_mds, 5);
 
 /**
  * @generated from message rawstor.v1.ListAttachmentsResponse
@@ -238,7 +282,7 @@ export type ListAttachmentsResponse = Message<"rawstor.v1.ListAttachmentsRespons
  * Use `create(ListAttachmentsResponseSchema)` to create a new message.
  */
 export const ListAttachmentsResponseSchema: GenMessage<ListAttachmentsResponse> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 5);
+  messageDesc(file_rawstor_mds, 6);
 
 /**
  * The RawstorVolume that a map belongs to.
@@ -267,7 +311,7 @@ export type VolumeOwner = Message<"rawstor.v1.VolumeOwner"> & {
  * Use `create(VolumeOwnerSchema)` to create a new message.
  */
 export const VolumeOwnerSchema: GenMessage<VolumeOwner> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 6);
+  messageDesc(file_rawstor_mds, 7);
 
 /**
  * @generated from message rawstor.v1.Copy
@@ -312,7 +356,7 @@ export type Copy = Message<"rawstor.v1.Copy"> & {
  * Use `create(CopySchema)` to create a new message.
  */
 export const CopySchema: GenMessage<Copy> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 7);
+  messageDesc(file_rawstor_mds, 8);
 
 /**
  * @generated from message rawstor.v1.Lease
@@ -348,7 +392,7 @@ export type Lease = Message<"rawstor.v1.Lease"> & {
  * Use `create(LeaseSchema)` to create a new message.
  */
 export const LeaseSchema: GenMessage<Lease> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 8);
+  messageDesc(file_rawstor_mds, 9);
 
 /**
  * @generated from message rawstor.v1.GetRangeRequest
@@ -377,7 +421,7 @@ export type GetRangeRequest = Message<"rawstor.v1.GetRangeRequest"> & {
  * Use `create(GetRangeRequestSchema)` to create a new message.
  */
 export const GetRangeRequestSchema: GenMessage<GetRangeRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 9);
+  messageDesc(file_rawstor_mds, 10);
 
 /**
  * @generated from message rawstor.v1.RangeMap
@@ -399,7 +443,7 @@ export type RangeMap = Message<"rawstor.v1.RangeMap"> & {
  * Use `create(RangeMapSchema)` to create a new message.
  */
 export const RangeMapSchema: GenMessage<RangeMap> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 10);
+  messageDesc(file_rawstor_mds, 11);
 
 /**
  * @generated from message rawstor.v1.Chunk
@@ -433,7 +477,7 @@ export type Chunk = Message<"rawstor.v1.Chunk"> & {
  * Use `create(ChunkSchema)` to create a new message.
  */
 export const ChunkSchema: GenMessage<Chunk> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 11);
+  messageDesc(file_rawstor_mds, 12);
 
 /**
  * @generated from message rawstor.v1.OpenVolumeRequest
@@ -487,6 +531,14 @@ export type OpenVolumeRequest = Message<"rawstor.v1.OpenVolumeRequest"> & {
      */
     value: bigint;
     case: "resume";
+  } | {
+    /**
+     * Opens a later stripe with the number of the attachment, or the epoch of the lease, of stripe 0.
+     *
+     * @generated from field: uint64 follow = 40;
+     */
+    value: bigint;
+    case: "follow";
   } | { case: undefined; value?: undefined };
 };
 
@@ -495,7 +547,7 @@ export type OpenVolumeRequest = Message<"rawstor.v1.OpenVolumeRequest"> & {
  * Use `create(OpenVolumeRequestSchema)` to create a new message.
  */
 export const OpenVolumeRequestSchema: GenMessage<OpenVolumeRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 12);
+  messageDesc(file_rawstor_mds, 13);
 
 /**
  * @generated from message rawstor.v1.NewAttachment
@@ -514,7 +566,7 @@ export type NewAttachment = Message<"rawstor.v1.NewAttachment"> & {
  * Use `create(NewAttachmentSchema)` to create a new message.
  */
 export const NewAttachmentSchema: GenMessage<NewAttachment> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 13);
+  messageDesc(file_rawstor_mds, 14);
 
 /**
  * @generated from message rawstor.v1.ChangeVolumeRequest
@@ -629,7 +681,7 @@ export type ChangeVolumeRequest = Message<"rawstor.v1.ChangeVolumeRequest"> & {
  * Use `create(ChangeVolumeRequestSchema)` to create a new message.
  */
 export const ChangeVolumeRequestSchema: GenMessage<ChangeVolumeRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 14);
+  messageDesc(file_rawstor_mds, 15);
 
 /**
  * @generated from message rawstor.v1.CloseLease
@@ -642,7 +694,7 @@ export type CloseLease = Message<"rawstor.v1.CloseLease"> & {
  * Use `create(CloseLeaseSchema)` to create a new message.
  */
 export const CloseLeaseSchema: GenMessage<CloseLease> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 15);
+  messageDesc(file_rawstor_mds, 16);
 
 /**
  * @generated from message rawstor.v1.RenewEpoch
@@ -655,7 +707,7 @@ export type RenewEpoch = Message<"rawstor.v1.RenewEpoch"> & {
  * Use `create(RenewEpochSchema)` to create a new message.
  */
 export const RenewEpochSchema: GenMessage<RenewEpoch> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 16);
+  messageDesc(file_rawstor_mds, 17);
 
 /**
  * What a target stored with an epoch. Of its copies, target and state count.
@@ -684,7 +736,7 @@ export type NewerMap = Message<"rawstor.v1.NewerMap"> & {
  * Use `create(NewerMapSchema)` to create a new message.
  */
 export const NewerMapSchema: GenMessage<NewerMap> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 17);
+  messageDesc(file_rawstor_mds, 18);
 
 /**
  * @generated from message rawstor.v1.ReportWorkRequest
@@ -723,7 +775,7 @@ export type ReportWorkRequest = Message<"rawstor.v1.ReportWorkRequest"> & {
  * Use `create(ReportWorkRequestSchema)` to create a new message.
  */
 export const ReportWorkRequestSchema: GenMessage<ReportWorkRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 18);
+  messageDesc(file_rawstor_mds, 19);
 
 /**
  * @generated from message rawstor.v1.ReportWorkResponse
@@ -736,7 +788,7 @@ export type ReportWorkResponse = Message<"rawstor.v1.ReportWorkResponse"> & {
  * Use `create(ReportWorkResponseSchema)` to create a new message.
  */
 export const ReportWorkResponseSchema: GenMessage<ReportWorkResponse> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 19);
+  messageDesc(file_rawstor_mds, 20);
 
 /**
  * @generated from message rawstor.v1.ListTargetsRequest
@@ -755,7 +807,7 @@ export type ListTargetsRequest = Message<"rawstor.v1.ListTargetsRequest"> & {
  * Use `create(ListTargetsRequestSchema)` to create a new message.
  */
 export const ListTargetsRequestSchema: GenMessage<ListTargetsRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 20);
+  messageDesc(file_rawstor_mds, 21);
 
 /**
  * @generated from message rawstor.v1.ListTargetsResponse
@@ -772,7 +824,7 @@ export type ListTargetsResponse = Message<"rawstor.v1.ListTargetsResponse"> & {
  * Use `create(ListTargetsResponseSchema)` to create a new message.
  */
 export const ListTargetsResponseSchema: GenMessage<ListTargetsResponse> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 21);
+  messageDesc(file_rawstor_mds, 22);
 
 /**
  * @generated from message rawstor.v1.Target
@@ -838,7 +890,7 @@ export type Target = Message<"rawstor.v1.Target"> & {
  * Use `create(TargetSchema)` to create a new message.
  */
 export const TargetSchema: GenMessage<Target> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 22);
+  messageDesc(file_rawstor_mds, 23);
 
 /**
  * @generated from enum rawstor.v1.CopyState

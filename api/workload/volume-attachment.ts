@@ -2,6 +2,9 @@
 // the node's driver does not free the volume, and ends only by a detach or a revocation
 // (docs/design/handover.md). `changeMap` of volume-map.ts applies these changes.
 import type { MapAttachment, RawstorMapSpec } from "../rawstor/v1alpha1/index.ts";
+import type { RevokeStripe } from "./stripe-attachment.ts";
+import { refuseStripeClient, revokeStripe, withStripeClient } from "./stripe-attachment.ts";
+import { isLaterStripe } from "./volume-stripes.ts";
 
 /** Longest text of a failure that a map stores. */
 export const FAILURE_LENGTH_MAX = 1024;
@@ -19,6 +22,7 @@ export type NodeChange =
 /** Each does nothing if the attachment or revocation that it names has gone. */
 export type AttachmentChange =
   | NodeChange
+  | RevokeStripe
   /** By the operator: takes the volume from its node, raises the epoch and ends the lease. */
   | ({ readonly kind: "revoke" } & AttachmentId)
   /** By mds: every current copy has the epoch of the revocation, or a newer one. */
@@ -29,7 +33,9 @@ export type AttachRequest =
   /** Begins an attachment. It replaces an earlier one of the same node and pod. */
   | { readonly kind: "new"; readonly pod?: string }
   /** Continues an attachment. No `number`: it began under a release without attachments. */
-  | { readonly kind: "resume"; readonly number?: number };
+  | { readonly kind: "resume"; readonly number?: number }
+  /** Opens a later stripe under the attachment of stripe 0 that has this number. */
+  | { readonly kind: "follow"; readonly number: number };
 
 /** Why a client may not open a volume. */
 export interface AttachRefusal {
@@ -39,9 +45,12 @@ export interface AttachRefusal {
 
 /**
  * The node that uses the volume. The lease of a client that does not attach, such as an older
- * driver, counts as an attachment whose number is the lease's epoch.
+ * driver, counts as an attachment whose number is the lease's epoch. Of a striped volume, only
+ * stripe 0 has one.
  */
-export function attachmentOf({ attachment, lease }: RawstorMapSpec): MapAttachment | undefined {
+export function attachmentOf(spec: RawstorMapSpec): MapAttachment | undefined {
+  const { attachment, lease } = spec;
+  if (isLaterStripe(spec)) return undefined;
   if (lease === undefined || lease.background === true) return attachment;
   // An older mds grants leases without regard to the attachment, whose node is then fenced off.
   return attachment?.node === lease.node ? attachment : { node: lease.node, number: lease.epoch };
@@ -52,7 +61,9 @@ export function refuseClient(
   spec: RawstorMapSpec,
   client: { readonly holder: string; readonly node: string; readonly attach?: AttachRequest },
 ): AttachRefusal | undefined {
+  if (isLaterStripe(spec)) return refuseStripeClient(spec, client);
   const { holder, node, attach } = client;
+  if (attach?.kind === "follow") return { reason: "Attached", message: "it is no later stripe" };
   const { revocation } = spec;
   const present = attachmentOf(spec);
   const revoked = { reason: "Fenced", message: `the volume was taken from node ${node}` } as const;
@@ -82,6 +93,7 @@ export function withClient(
   node: string,
   attach: AttachRequest | undefined,
 ): RawstorMapSpec {
+  if (isLaterStripe(spec)) return withStripeClient(spec, node, attach);
   const { attachment, revocation, ...rest } = spec;
   const isBack = revocation?.node === node;
   const base = revocation === undefined || isBack ? rest : { ...rest, revocation };
@@ -96,6 +108,7 @@ export function changeAttachment(
   spec: RawstorMapSpec,
   change: AttachmentChange,
 ): RawstorMapSpec | undefined {
+  if (change.kind === "revoke-stripe") return revokeStripe(spec, change);
   if (change.kind === "fenced") {
     const { revocation } = spec;
     if (revocation?.epoch !== change.epoch || revocation.fenced === true) return undefined;

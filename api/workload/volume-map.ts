@@ -13,6 +13,7 @@ import type { AccessChange, KeyChange } from "./volume-access.ts";
 import { changeAccess, withKey } from "./volume-access.ts";
 import type { AttachmentChange, AttachRequest } from "./volume-attachment.ts";
 import { attachmentOf, changeAttachment, refuseClient, withClient } from "./volume-attachment.ts";
+import { isLaterStripe } from "./volume-stripes.ts";
 
 /** Finalizer of a RawstorMap: mds releases the objects on all targets, then takes it off. */
 export const MAP_FINALIZER = "rawstor.io/objects";
@@ -132,7 +133,7 @@ export type MapOutcome =
 
 /** The map of a new volume, whose objects are to be made. */
 export function newMap(
-  wanted: Pick<RawstorMapSpec, "sizeBytes" | "policy" | "volume"> & {
+  wanted: Pick<RawstorMapSpec, "sizeBytes" | "stripe" | "policy" | "volume"> & {
     readonly copies: readonly CopyPlace[];
   },
 ): RawstorMapSpec {
@@ -181,6 +182,7 @@ export function changeMap(spec: RawstorMapSpec, change: MapChange): MapOutcome {
     case "detach":
     case "fail":
     case "revoke":
+    case "revoke-stripe":
     case "fenced": {
       const next = changeAttachment(spec, change);
       return next === undefined ? same : changed(next);
@@ -243,7 +245,8 @@ function changeHeld(spec: RawstorMapSpec, change: HolderChange): MapOutcome {
   switch (change.kind) {
     case "close": {
       const { lease: _, attachment, ...rest } = spec;
-      const isValid = attachment !== undefined && attachment === attachmentOf(spec);
+      const isValid =
+        attachment !== undefined && (isLaterStripe(spec) || attachment === attachmentOf(spec));
       return changed(isValid ? { ...rest, attachment } : rest);
     }
     case "leave-out":

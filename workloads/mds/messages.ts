@@ -50,7 +50,7 @@ export function mapMessage(
   spec: RawstorMapSpec,
   nodeOf: NodeOf,
 ): MessageInitShape<typeof VolumeMapSchema> {
-  const { lease, policy, volume, attachment } = spec;
+  const { lease, policy, volume, attachment, stripe } = spec;
   return {
     volumeId,
     sizeBytes: BigInt(spec.sizeBytes),
@@ -74,6 +74,9 @@ export function mapMessage(
       : { encryption: { wrappedKey: spec.encryption.wrappedKey ?? "" } }),
     iopsMax: spec.qos?.iops ?? 0,
     bytesPerSecondMax: BigInt(spec.qos?.bytesPerSecond ?? 0),
+    ...(stripe === undefined
+      ? {}
+      : { stripe: { ...stripe, chunkBytes: BigInt(stripe.chunkBytes) } }),
     wantedCopies: policy.copies,
     minCopies: policy.minCopies,
     failureDomain: policy.failureDomain,
@@ -118,6 +121,8 @@ function attachOf({ attach }: OpenVolumeRequest): AttachRequest | undefined {
   switch (attach.case) {
     case "begin":
       return attach.value.pod === "" ? { kind: "new" } : { kind: "new", pod: attach.value.pod };
+    case "follow":
+      return { kind: "follow", number: Number(attach.value) };
     case "resume":
       return { kind: "resume", ...(attach.value === 0n ? {} : { number: Number(attach.value) }) };
     case undefined:

@@ -12,6 +12,7 @@ import type {
 } from "../../meta/index.ts";
 
 import type { MapEncryption, MapExport, MapQos } from "./map-access.ts";
+import type { MapStripe } from "./map-stripe.ts";
 import type { FailureDomain } from "./policy.ts";
 
 /**
@@ -28,6 +29,7 @@ import type { FailureDomain } from "./policy.ts";
  * @printcolumns [
  *   {name: "Namespace", type: "string", jsonPath: ".spec.volume.namespace"},
  *   {name: "Volume", type: "string", jsonPath: ".spec.volume.name"},
+ *   {name: "Stripe", type: "integer", jsonPath: ".spec.stripe.index", priority: 1},
  *   {name: "Bytes", type: "integer", jsonPath: ".spec.sizeBytes"},
  *   {name: "Epoch", type: "integer", jsonPath: ".spec.epoch"},
  *   {name: "Target", type: "string", jsonPath: ".spec.copies[0].target"},
@@ -43,8 +45,10 @@ export interface RawstorMap extends KubeResource<RawstorMapSpec, RawstorMapStatu
 
 /** Size, copies and user of a volume. */
 export interface RawstorMapSpec {
-  /** Size that clients see. */
+  /** Size that clients see; of a stripe, its share of that. */
   readonly sizeBytes: Int64;
+  /** Its place in a striped volume. Default: it is a whole volume. */
+  readonly stripe?: MapStripe;
   /** Desired size while the volume grows. Default: none. */
   readonly growToBytes?: Int64;
   /** Number of copies, and where they may be. */
@@ -64,7 +68,10 @@ export interface RawstorMapSpec {
   readonly copies: readonly MapCopy[];
   /** The client that may write. Default: none. */
   readonly lease?: MapLease;
-  /** The node that uses the volume; no other node may open it. Default: none. */
+  /**
+   * The node that uses the volume; no other node may open it. In a stripe other than stripe 0, the
+   * last attachment that opened it. Default: none.
+   */
   readonly attachment?: MapAttachment;
   /** The last attachment that the operator ended, until its node attaches again. Default: none. */
   readonly revocation?: MapRevocation;

@@ -1,6 +1,7 @@
 // Acquires a volume's lease from mds, which makes this client the only writer and starts a new
 // epoch. If the client asks for it, the same request attaches the volume to the client's node.
 import type { MapRefusal } from "#api/workload/volume-map.ts";
+import { isLaterStripe } from "#api/workload/volume-stripes.ts";
 
 import type { RawstorErrorCode } from "../errors.ts";
 import { RawstorError } from "../errors.ts";
@@ -52,10 +53,12 @@ export async function takeLease(
  */
 async function requestLease(options: MembershipOptions): Promise<ChangeAnswer> {
   const { maps, holder, node, isBackground, attach } = options;
-  const { lease, epoch = 0 } = (await maps.get())?.spec ?? {};
+  const spec = (await maps.get())?.spec;
+  const { lease, epoch = 0 } = spec ?? {};
   // Refuse a volume that another node is using. An older mds does not check attachments and would
-  // hand over the lease.
+  // hand over the lease. For a later stripe, the attachment of stripe 0 has decided already.
   if (
+    !isLaterStripe(spec ?? {}) &&
     attach !== undefined &&
     lease !== undefined &&
     lease.background !== true &&

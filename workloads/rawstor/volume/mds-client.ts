@@ -15,6 +15,7 @@ import type {
   FailureDomain,
   MapAttachment,
   MapWork,
+  RawstorMapSpec,
 } from "#api/rawstor/v1alpha1/index.ts";
 import type { AttachRequest, NodeChange } from "#api/workload/volume-attachment.ts";
 import type { HolderChange, MapRefusal } from "#api/workload/volume-map.ts";
@@ -184,7 +185,7 @@ function connectTo({ address, tls }: MdsClientOptions): GrpcClient<typeof Mds> {
 function attachMessage(attach: AttachRequest | undefined) {
   if (attach === undefined) return { case: undefined } as const;
   if (attach.kind === "new") return { case: "begin", value: { pod: attach.pod ?? "" } } as const;
-  return { case: "resume", value: BigInt(attach.number ?? 0) } as const;
+  return { case: attach.kind, value: BigInt(attach.number ?? 0) } as const;
 }
 
 function attachmentIn({ node, pod, number, failure }: Attachment): MapAttachment {
@@ -194,6 +195,12 @@ function attachmentIn({ node, pod, number, failure }: Attachment): MapAttachment
     number: Number(number),
     ...(failure === "" ? {} : { failure }),
   };
+}
+
+function stripeIn({ stripe }: VolumeMap): Pick<RawstorMapSpec, "stripe"> {
+  if (stripe === undefined) return {};
+  const { volumeId, index, count, chunkBytes } = stripe;
+  return { stripe: { volumeId, index, count, chunkBytes: Number(chunkBytes) } };
 }
 
 type ChangeMessage = NonNullable<
@@ -256,6 +263,7 @@ function viewOf(map: VolumeMap): VolumeView {
       ...(growToBytes === 0n ? {} : { growToBytes: Number(growToBytes) }),
       epoch: Number(map.epoch),
       ...accessIn(map),
+      ...stripeIn(map),
       // The service sends what the schema of RawstorMap allows.
       policy: { copies, minCopies, failureDomain: map.failureDomain as FailureDomain },
       copies: map.copies.map(({ target, address, state, retiring }) => {

@@ -44,6 +44,7 @@ export interface MembershipOptions {
  */
 export interface StoredMap {
   readonly sizeBytes: number;
+  readonly stripe?: RawstorMapSpec["stripe"];
   readonly policy: RawstorMapSpec["policy"];
   readonly copies: readonly Pick<MapCopy, "target" | "state">[];
   readonly volume?: RawstorMapSpec["volume"];
@@ -379,6 +380,7 @@ export class Membership {
       policy,
       copies: copies.map(({ target, state }) => ({ target, state })),
       ...(volume === undefined ? {} : { volume }),
+      ...(this.spec.stripe === undefined ? {} : { stripe: this.spec.stripe }),
       ...(attachment === undefined ? {} : { attachment }),
       incarnations,
     };

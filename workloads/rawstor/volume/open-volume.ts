@@ -2,17 +2,19 @@
 import { randomUUID } from "node:crypto";
 
 import type { AttachRequest } from "#api/workload/volume-attachment.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { RemoteDevice } from "../block-device.ts";
 import type { TargetAddress } from "../connection.ts";
 import { RawstorError } from "../errors.ts";
+import { openStripes } from "../stripes/open-stripes.ts";
 import { systemTime } from "../system-time.ts";
 import { connectVolumeTarget } from "../volume-target.ts";
 import { MdsClient } from "./mds-client.ts";
 import { dialMds } from "./mds-dial.ts";
 import type { Connect } from "./ports.ts";
-import { openRedundantVolume } from "./redundant-volume.ts";
+import type { RedundantVolumeOptions } from "./redundant-volume.ts";
 
 /** Which volume, and for which client. */
 export interface OpenVolumeOptions {
@@ -35,7 +37,7 @@ export interface OpenVolumeOptions {
    * `timeoutMs` if that is given, else to Infinity.
    */
   readonly requestTimeoutMs?: number;
-  /** Bytes per second that copies are filled with; 100 MB if not given. */
+  /** Bytes per second that the copies of each stripe are filled with; 100 MB if not given. */
   readonly rebuildBytesPerSecond?: number;
   /**
    * Attaches the volume to the node, so that no other node can open it until
@@ -65,35 +67,59 @@ const TIMEOUTS = { connectMs: 2_000, requestMs: 5_000 };
  * attachment to resume has ended, RAWSTOR_IN_DOUBT if its unflushed writes may be lost.
  */
 export async function openVolume(options: OpenVolumeOptions): Promise<OpenedVolume> {
-  const { mds, volumeId, node, timeoutMs = 60_000 } = options;
-  const volume = parseObjectId(volumeId);
-  if (volume === undefined) {
-    throw new RawstorError("RAWSTOR_REFUSED", `volumeId: ${volumeId} is no UUID`);
-  }
+  const volumeId = objectIdOf(options.volumeId);
+  const dial = await dialMds(options.mds, options.tlsFolder);
   const holder = randomUUID();
-  const dial = await dialMds(mds, options.tlsFolder);
-  const about = { volumeId: volume, holder, onClose: () => dial.close() };
-  const maps = new MdsClient({ ...dial.target, ...about, ...tokenOf(options) });
+  // The map services of all stripes share the certificates, which the last one closes.
+  const users = new Set<MdsClient>();
+  const mapsOf = (id: string): MdsClient => {
+    const onClose = (): void => {
+      if (users.delete(maps) && users.size === 0) dial.close();
+    };
+    const about = { volumeId: id, holder, onClose };
+    const maps: MdsClient = new MdsClient({ ...dial.target, ...about, ...tokenOf(options) });
+    users.add(maps);
+    return maps;
+  };
+  const first = mapsOf(volumeId);
   try {
-    if (options.isResumed === true) await assertNotTaken(maps, node);
-    return await openRedundantVolume({
-      maps,
-      connect: connectWith(() => maps.key),
-      time: systemTime,
-      volume,
-      holder,
-      node,
-      isBackground: false,
-      ...(options.attach === undefined ? {} : { attach: options.attach }),
-      retryForMs: RETRY_FOR_MS,
-      timeoutMs,
-      requestTimeoutMs: options.requestTimeoutMs ?? options.timeoutMs ?? Infinity,
-      rebuildBytesPerSecond: options.rebuildBytesPerSecond ?? 100_000_000,
+    if (options.isResumed === true) await assertNotTaken(first, options.node);
+    const { device } = await openStripes({
+      volumeId,
+      optionsOf: (id) => {
+        const maps = id === volumeId ? first : mapsOf(id);
+        return stripeOptionsOf(options, { maps, volume: objectIdOf(id), holder });
+      },
     });
+    return device;
   } catch (cause: unknown) {
-    maps.close();
+    first.close();
     throw cause;
   }
+}
+
+function objectIdOf(volumeId: string): ObjectId {
+  const id = parseObjectId(volumeId);
+  if (id !== undefined) return id;
+  throw new RawstorError("RAWSTOR_REFUSED", `volumeId: ${volumeId} is no UUID`);
+}
+
+function stripeOptionsOf(
+  options: OpenVolumeOptions,
+  stripe: { readonly maps: MdsClient; readonly volume: ObjectId; readonly holder: string },
+): RedundantVolumeOptions {
+  return {
+    ...stripe,
+    connect: connectWith(() => stripe.maps.key),
+    time: systemTime,
+    node: options.node,
+    isBackground: false,
+    ...(options.attach === undefined ? {} : { attach: options.attach }),
+    retryForMs: RETRY_FOR_MS,
+    timeoutMs: options.timeoutMs ?? 60_000,
+    requestTimeoutMs: options.requestTimeoutMs ?? options.timeoutMs ?? Infinity,
+    rebuildBytesPerSecond: options.rebuildBytesPerSecond ?? 100_000_000,
+  };
 }
 
 /** Rejects with RAWSTOR_FENCED if a client of another node has the volume. */

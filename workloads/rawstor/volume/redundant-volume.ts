@@ -1,5 +1,6 @@
 // A replicated volume as a block device. This file connects the volume state machine
 // (workloads/core/rawstor/volume) to the replicas, the volume map and the background maintenance.
+import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
 import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import type { VolumeRequest, VolumeState } from "#workloads/core/rawstor/volume/index.ts";
@@ -47,8 +48,8 @@ const DISCARD_BYTES_MAX = 1 << 30;
  */
 export async function openRedundantVolume(
   options: RedundantVolumeOptions,
+  deadlineAtMs: number = options.time.nowMs() + options.timeoutMs,
 ): Promise<RedundantVolume> {
-  const deadlineAtMs = options.time.nowMs() + options.timeoutMs;
   const membership = new Membership(options, await takeLease(options, deadlineAtMs));
   try {
     const regions = await takeOver(membership, deadlineAtMs);
@@ -125,6 +126,11 @@ export class RedundantVolume implements RemoteDevice {
     this.#unsubscribes.push(options.maps.watch(() => (this.#isMapStale = true)));
     this.#tick();
     this.#maintenanceLoop = this.#runMaintenance();
+  }
+
+  /** The volume map as this client last saw it. */
+  get spec(): RawstorMapSpec {
+    return this.#membership.spec;
   }
 
   get sizeBytes(): number {
