@@ -79,6 +79,12 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 260
+                      currentUntilEpoch:
+                        description: "Last epoch in which it was current; it lacks later snapshots. Default: it has none."
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
                       disk:
                         description: "The disk that holds it: status.incarnation of the OstTarget, recorded by the
                           operator."
@@ -145,6 +151,15 @@ spec:
                       maxLength: 253
                   required:
                     - account
+                features:
+                  description: "Features that a client must have to open the volume. Default: none."
+                  type: array
+                  items:
+                    description: A feature of volumes that older releases lack, such as "snapshots".
+                    type: string
+                    maxLength: 63
+                  maxItems: 16
+                  x-kubernetes-list-type: set
                 growToBytes:
                   description: "Desired size while the volume grows. Default: none."
                   type: integer
@@ -165,6 +180,15 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    features:
+                      description: "Features that the client has. Default: none."
+                      type: array
+                      items:
+                        description: A feature of volumes that older releases lack, such as "snapshots".
+                        type: string
+                        maxLength: 63
+                      maxItems: 16
+                      x-kubernetes-list-type: atomic
                     holder:
                       description: Random id that the client chooses when it opens the volume.
                       type: string
@@ -317,6 +341,91 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                snapshots:
+                  description: "Snapshots; those that have been taken are listed oldest first. Default: none."
+                  type: array
+                  items:
+                    description: The volume as it was at one moment.
+                    type: object
+                    properties:
+                      deleteWhenRead:
+                        description: "True: it is deleted once it has no readers. Default false."
+                        type: boolean
+                      epoch:
+                        description: "Epoch that began when it became Ready. Default: it has not been taken."
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      failure:
+                        description: "Why the last attempt to take it failed, or why it is Lost. Default: no failure."
+                        type: string
+                        maxLength: 1024
+                      id:
+                        description: Id that the requester chose, unique in the volume.
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                      layer:
+                        description: "Name of its layer on the targets. Default: it has not been taken."
+                        type: string
+                        maxLength: 63
+                      name:
+                        description: Name that the requester chose, unique in the volume.
+                        type: string
+                        minLength: 1
+                        maxLength: 128
+                      namespaces:
+                        description: "Namespaces that may clone it, besides that of the volume. Default: none."
+                        type: array
+                        items:
+                          description: A DNS subdomain (RFC 1123), as most object names are.
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                        maxItems: 16
+                        x-kubernetes-list-type: set
+                      owner:
+                        description: "The object that it was requested for, as KIND/NAMESPACE/NAME. Default: none."
+                        type: string
+                        maxLength: 400
+                      readers:
+                        description: "Ids of the clones that are reading it. Default: none."
+                        type: array
+                        items:
+                          description: A DNS subdomain (RFC 1123), as most object names are.
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                        maxItems: 64
+                        x-kubernetes-list-type: atomic
+                      sizeBytes:
+                        description: "Size of the whole volume when it was taken. Default: it has not been taken."
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      state:
+                        description: Whether it can be read.
+                        type: string
+                        enum:
+                          - Pending
+                          - Ready
+                          - Deleting
+                          - Lost
+                      time:
+                        description: "When it was taken. Default: it has not been taken."
+                        type: string
+                        format: date-time
+                        maxLength: 64
+                    required:
+                      - id
+                      - name
+                      - state
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
                 stripe:
                   description: "Its place in a striped volume. Default: it is a whole volume."
                   type: object
@@ -379,6 +488,10 @@ spec:
                 - epoch
                 - policy
                 - sizeBytes
+              x-kubernetes-validations:
+                - rule: "!has(self.lease) || has(self.lease.features) || !(has(self.features) || has(self.stripe) ||
+                    has(self.encryption))"
+                  message: "the volume uses features that the lease holder lacks: upgrade mds and the driver"
             status:
               description: Work on the copies, reported by its client.
               type: object
@@ -446,6 +559,28 @@ spec:
                   format: int64
                   minimum: -1
                   maximum: 9007199254740991
+                snapshots:
+                  description: Space that the Ready snapshots take on one copy, as last reported.
+                  type: array
+                  items:
+                    description: The space of one snapshot.
+                    type: object
+                    properties:
+                      id:
+                        description: Id of the snapshot.
+                        type: string
+                        maxLength: 63
+                      usedBytes:
+                        description: "Bytes that its layer holds: what was overwritten between it and the next snapshot."
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                    required:
+                      - id
+                      - usedBytes
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
                 work:
                   description: Resynchronization of copies, and why it is blocked.
                   type: object

@@ -15,7 +15,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file rawstor-mds.proto.
  */
 export const file_rawstor_mds: GenFile = /*@__PURE__*/
-  fileDesc("ChFyYXdzdG9yLW1kcy5wcm90bxIKcmF3c3Rvci52MSIlChBHZXRWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCSLAAwoJVm9sdW1lTWFwEhEKCXZvbHVtZV9pZBgBIAEoCRISCgpzaXplX2J5dGVzGAIgASgEEhUKDWdyb3dfdG9fYnl0ZXMYAyABKAQSDQoFZXBvY2gYBCABKAQSIAoGY29waWVzGAUgAygLMhAucmF3c3Rvci52MS5Db3B5EiAKBWxlYXNlGAYgASgLMhEucmF3c3Rvci52MS5MZWFzZRIVCg13YW50ZWRfY29waWVzGAcgASgNEhIKCm1pbl9jb3BpZXMYCCABKA0SFgoOZmFpbHVyZV9kb21haW4YCSABKAkSCwoDa2V5GAogASgMEiYKBW93bmVyGAsgASgLMhcucmF3c3Rvci52MS5Wb2x1bWVPd25lchIqCgphdHRhY2htZW50GAwgASgLMhYucmF3c3Rvci52MS5BdHRhY2htZW50EiIKBnN0cmlwZRgoIAEoCzISLnJhd3N0b3IudjEuU3RyaXBlEioKCmVuY3J5cHRpb24YHiABKAsyFi5yYXdzdG9yLnYxLkVuY3J5cHRpb24SEAoIaW9wc19tYXgYHyABKA0SHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYICABKAQiIQoKRW5jcnlwdGlvbhITCgt3cmFwcGVkX2tleRgBIAEoCSJOCgZTdHJpcGUSEQoJdm9sdW1lX2lkGAEgASgJEg0KBWluZGV4GAIgASgNEg0KBWNvdW50GAMgASgNEhMKC2NodW5rX2J5dGVzGAQgASgEIkgKCkF0dGFjaG1lbnQSDAoEbm9kZRgBIAEoCRILCgNwb2QYAiABKAkSDgoGbnVtYmVyGAMgASgEEg8KB2ZhaWx1cmUYBCABKAkiJgoWTGlzdEF0dGFjaG1lbnRzUmVxdWVzdBIMCgRub2RlGAEgASgJIrABChdMaXN0QXR0YWNobWVudHNSZXNwb25zZRJJCgthdHRhY2htZW50cxgBIAMoCzI0LnJhd3N0b3IudjEuTGlzdEF0dGFjaG1lbnRzUmVzcG9uc2UuQXR0YWNobWVudHNFbnRyeRpKChBBdHRhY2htZW50c0VudHJ5EgsKA2tleRgBIAEoCRIlCgV2YWx1ZRgCIAEoCzIWLnJhd3N0b3IudjEuQXR0YWNobWVudDoCOAEiOwoLVm9sdW1lT3duZXISEQoJbmFtZXNwYWNlGAEgASgJEgwKBG5hbWUYAiABKAkSCwoDdWlkGAMgASgJIm0KBENvcHkSDgoGdGFyZ2V0GAEgASgJEg8KB2FkZHJlc3MYAiABKAkSJAoFc3RhdGUYAyABKA4yFS5yYXdzdG9yLnYxLkNvcHlTdGF0ZRIQCghyZXRpcmluZxgEIAEoCBIMCgRub2RlGAUgASgJIkgKBUxlYXNlEg4KBmhvbGRlchgBIAEoCRIMCgRub2RlGAIgASgJEg0KBWVwb2NoGAMgASgEEhIKCmJhY2tncm91bmQYBCABKAgiSgoPR2V0UmFuZ2VSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIOCgZvZmZzZXQYAiABKAQSFAoMbGVuZ3RoX2J5dGVzGAMgASgEIjwKCFJhbmdlTWFwEg0KBWVwb2NoGAEgASgEEiEKBmNodW5rcxgCIAMoCzIRLnJhd3N0b3IudjEuQ2h1bmsiYgoFQ2h1bmsSDgoGb2Zmc2V0GAEgASgEEhQKDGxlbmd0aF9ieXRlcxgCIAEoBBIRCglvYmplY3RfaWQYAyABKAkSIAoGY29waWVzGAQgAygLMhAucmF3c3Rvci52MS5Db3B5IsYBChFPcGVuVm9sdW1lUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSDgoGaG9sZGVyGAIgASgJEgwKBG5vZGUYAyABKAkSEgoKYmFja2dyb3VuZBgEIAEoCBISCgpzZWVuX2Vwb2NoGAUgASgEEioKBWJlZ2luGAYgASgLMhkucmF3c3Rvci52MS5OZXdBdHRhY2htZW50SAASEAoGcmVzdW1lGAcgASgESAASEAoGZm9sbG93GCggASgESABCCAoGYXR0YWNoIhwKDU5ld0F0dGFjaG1lbnQSCwoDcG9kGAEgASgJIosDChNDaGFuZ2VWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIOCgZob2xkZXIYAiABKAkSJwoFY2xvc2UYAyABKAsyFi5yYXdzdG9yLnYxLkNsb3NlTGVhc2VIABITCglsZWF2ZV9vdXQYBCABKAlIABIOCgRqb2luGAUgASgJSAASEAoGc3luY2VkGAYgASgJSAASGAoOZ3Jvd25fdG9fYnl0ZXMYByABKARIABInCgVyZW5ldxgIIAEoCzIWLnJhd3N0b3IudjEuUmVuZXdFcG9jaEgAEicKB2NvcnJlY3QYCSABKAsyFC5yYXdzdG9yLnYxLk5ld2VyTWFwSAASKAoGZGV0YWNoGAsgASgLMhYucmF3c3Rvci52MS5BdHRhY2htZW50SAASJgoEZmFpbBgMIAEoCzIWLnJhd3N0b3IudjEuQXR0YWNobWVudEgAEhUKC3dyYXBwZWRfa2V5GB4gASgJSAASEgoKc2Vlbl9lcG9jaBgKIAEoBEIICgZjaGFuZ2UiDAoKQ2xvc2VMZWFzZSIMCgpSZW5ld0Vwb2NoIk8KCE5ld2VyTWFwEg0KBWVwb2NoGAEgASgEEhIKCnNpemVfYnl0ZXMYAiABKAQSIAoGY29waWVzGAMgAygLMhAucmF3c3Rvci52MS5Db3B5InAKEVJlcG9ydFdvcmtSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIOCgZob2xkZXIYAiABKAkSEwoLdG90YWxfYnl0ZXMYAyABKAQSEgoKZG9uZV9ieXRlcxgEIAEoBBIPCgd0cm91YmxlGAUgASgJIhQKElJlcG9ydFdvcmtSZXNwb25zZSIsChJMaXN0VGFyZ2V0c1JlcXVlc3QSFgoOZnJlZV9ieXRlc19taW4YASABKAQiOgoTTGlzdFRhcmdldHNSZXNwb25zZRIjCgd0YXJnZXRzGAEgAygLMhIucmF3c3Rvci52MS5UYXJnZXQirgEKBlRhcmdldBIMCgRuYW1lGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSDAoEbm9kZRgDIAEoCRIMCgRyYWNrGAQgASgJEgwKBHpvbmUYBSABKAkSEwoLdG90YWxfYnl0ZXMYBiABKAQSEgoKZnJlZV9ieXRlcxgHIAEoBBIOCgZ3ZWlnaHQYCCABKA0SDQoFcmVhZHkYCSABKAgSEwoLbWFpbnRlbmFuY2UYCiABKAkqawoJQ29weVN0YXRlEhoKFkNPUFlfU1RBVEVfVU5TUEVDSUZJRUQQABIWChJDT1BZX1NUQVRFX0NVUlJFTlQQARIWChJDT1BZX1NUQVRFX1NZTkNJTkcQAhISCg5DT1BZX1NUQVRFX09VVBADMtEECgNNZHMSQAoJR2V0Vm9sdW1lEhwucmF3c3Rvci52MS5HZXRWb2x1bWVSZXF1ZXN0GhUucmF3c3Rvci52MS5Wb2x1bWVNYXASRAoLV2F0Y2hWb2x1bWUSHC5yYXdzdG9yLnYxLkdldFZvbHVtZVJlcXVlc3QaFS5yYXdzdG9yLnYxLlZvbHVtZU1hcDABEj0KCEdldFJhbmdlEhsucmF3c3Rvci52MS5HZXRSYW5nZVJlcXVlc3QaFC5yYXdzdG9yLnYxLlJhbmdlTWFwEkIKCk9wZW5Wb2x1bWUSHS5yYXdzdG9yLnYxLk9wZW5Wb2x1bWVSZXF1ZXN0GhUucmF3c3Rvci52MS5Wb2x1bWVNYXASRgoMQ2hhbmdlVm9sdW1lEh8ucmF3c3Rvci52MS5DaGFuZ2VWb2x1bWVSZXF1ZXN0GhUucmF3c3Rvci52MS5Wb2x1bWVNYXASWgoPTGlzdEF0dGFjaG1lbnRzEiIucmF3c3Rvci52MS5MaXN0QXR0YWNobWVudHNSZXF1ZXN0GiMucmF3c3Rvci52MS5MaXN0QXR0YWNobWVudHNSZXNwb25zZRJLCgpSZXBvcnRXb3JrEh0ucmF3c3Rvci52MS5SZXBvcnRXb3JrUmVxdWVzdBoeLnJhd3N0b3IudjEuUmVwb3J0V29ya1Jlc3BvbnNlEk4KC0xpc3RUYXJnZXRzEh4ucmF3c3Rvci52MS5MaXN0VGFyZ2V0c1JlcXVlc3QaHy5yYXdzdG9yLnYxLkxpc3RUYXJnZXRzUmVzcG9uc2ViBnByb3RvMw");
+  fileDesc("ChFyYXdzdG9yLW1kcy5wcm90bxIKcmF3c3Rvci52MSIlChBHZXRWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCSKRBAoJVm9sdW1lTWFwEhEKCXZvbHVtZV9pZBgBIAEoCRISCgpzaXplX2J5dGVzGAIgASgEEhUKDWdyb3dfdG9fYnl0ZXMYAyABKAQSDQoFZXBvY2gYBCABKAQSIAoGY29waWVzGAUgAygLMhAucmF3c3Rvci52MS5Db3B5EiAKBWxlYXNlGAYgASgLMhEucmF3c3Rvci52MS5MZWFzZRIVCg13YW50ZWRfY29waWVzGAcgASgNEhIKCm1pbl9jb3BpZXMYCCABKA0SFgoOZmFpbHVyZV9kb21haW4YCSABKAkSCwoDa2V5GAogASgMEiYKBW93bmVyGAsgASgLMhcucmF3c3Rvci52MS5Wb2x1bWVPd25lchIqCgphdHRhY2htZW50GAwgASgLMhYucmF3c3Rvci52MS5BdHRhY2htZW50EhAKCGZlYXR1cmVzGBQgAygJEicKCXNuYXBzaG90cxgVIAMoCzIULnJhd3N0b3IudjEuU25hcHNob3QSFAoMbWRzX2ZlYXR1cmVzGBYgAygJEiIKBnN0cmlwZRgoIAEoCzISLnJhd3N0b3IudjEuU3RyaXBlEioKCmVuY3J5cHRpb24YHiABKAsyFi5yYXdzdG9yLnYxLkVuY3J5cHRpb24SEAoIaW9wc19tYXgYHyABKA0SHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYICABKAQiIQoKRW5jcnlwdGlvbhITCgt3cmFwcGVkX2tleRgBIAEoCSJOCgZTdHJpcGUSEQoJdm9sdW1lX2lkGAEgASgJEg0KBWluZGV4GAIgASgNEg0KBWNvdW50GAMgASgNEhMKC2NodW5rX2J5dGVzGAQgASgEItIBCghTbmFwc2hvdBIKCgJpZBgBIAEoCRIMCgRuYW1lGAIgASgJEg0KBW93bmVyGAMgASgJEhIKCm5hbWVzcGFjZXMYBCADKAkSDQoFc3RhdGUYBSABKAkSDQoFbGF5ZXIYBiABKAkSEgoKc2l6ZV9ieXRlcxgHIAEoBBIMCgR0aW1lGAggASgJEg0KBWVwb2NoGAkgASgEEg8KB2ZhaWx1cmUYCiABKAkSDwoHcmVhZGVycxgLIAMoCRIYChBkZWxldGVfd2hlbl9yZWFkGAwgASgIIkgKCkF0dGFjaG1lbnQSDAoEbm9kZRgBIAEoCRILCgNwb2QYAiABKAkSDgoGbnVtYmVyGAMgASgEEg8KB2ZhaWx1cmUYBCABKAkiJgoWTGlzdEF0dGFjaG1lbnRzUmVxdWVzdBIMCgRub2RlGAEgASgJIrABChdMaXN0QXR0YWNobWVudHNSZXNwb25zZRJJCgthdHRhY2htZW50cxgBIAMoCzI0LnJhd3N0b3IudjEuTGlzdEF0dGFjaG1lbnRzUmVzcG9uc2UuQXR0YWNobWVudHNFbnRyeRpKChBBdHRhY2htZW50c0VudHJ5EgsKA2tleRgBIAEoCRIlCgV2YWx1ZRgCIAEoCzIWLnJhd3N0b3IudjEuQXR0YWNobWVudDoCOAEiOwoLVm9sdW1lT3duZXISEQoJbmFtZXNwYWNlGAEgASgJEgwKBG5hbWUYAiABKAkSCwoDdWlkGAMgASgJIm0KBENvcHkSDgoGdGFyZ2V0GAEgASgJEg8KB2FkZHJlc3MYAiABKAkSJAoFc3RhdGUYAyABKA4yFS5yYXdzdG9yLnYxLkNvcHlTdGF0ZRIQCghyZXRpcmluZxgEIAEoCBIMCgRub2RlGAUgASgJIloKBUxlYXNlEg4KBmhvbGRlchgBIAEoCRIMCgRub2RlGAIgASgJEg0KBWVwb2NoGAMgASgEEhIKCmJhY2tncm91bmQYBCABKAgSEAoIZmVhdHVyZXMYBSADKAkiSgoPR2V0UmFuZ2VSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIOCgZvZmZzZXQYAiABKAQSFAoMbGVuZ3RoX2J5dGVzGAMgASgEIjwKCFJhbmdlTWFwEg0KBWVwb2NoGAEgASgEEiEKBmNodW5rcxgCIAMoCzIRLnJhd3N0b3IudjEuQ2h1bmsiYgoFQ2h1bmsSDgoGb2Zmc2V0GAEgASgEEhQKDGxlbmd0aF9ieXRlcxgCIAEoBBIRCglvYmplY3RfaWQYAyABKAkSIAoGY29waWVzGAQgAygLMhAucmF3c3Rvci52MS5Db3B5ItgBChFPcGVuVm9sdW1lUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSDgoGaG9sZGVyGAIgASgJEgwKBG5vZGUYAyABKAkSEgoKYmFja2dyb3VuZBgEIAEoCBISCgpzZWVuX2Vwb2NoGAUgASgEEioKBWJlZ2luGAYgASgLMhkucmF3c3Rvci52MS5OZXdBdHRhY2htZW50SAASEAoGcmVzdW1lGAcgASgESAASEAoGZm9sbG93GCggASgESAASEAoIZmVhdHVyZXMYCCADKAlCCAoGYXR0YWNoIhwKDU5ld0F0dGFjaG1lbnQSCwoDcG9kGAEgASgJIvEEChNDaGFuZ2VWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIOCgZob2xkZXIYAiABKAkSJwoFY2xvc2UYAyABKAsyFi5yYXdzdG9yLnYxLkNsb3NlTGVhc2VIABITCglsZWF2ZV9vdXQYBCABKAlIABIOCgRqb2luGAUgASgJSAASEAoGc3luY2VkGAYgASgJSAASGAoOZ3Jvd25fdG9fYnl0ZXMYByABKARIABInCgVyZW5ldxgIIAEoCzIWLnJhd3N0b3IudjEuUmVuZXdFcG9jaEgAEicKB2NvcnJlY3QYCSABKAsyFC5yYXdzdG9yLnYxLk5ld2VyTWFwSAASKAoGZGV0YWNoGAsgASgLMhYucmF3c3Rvci52MS5BdHRhY2htZW50SAASJgoEZmFpbBgMIAEoCzIWLnJhd3N0b3IudjEuQXR0YWNobWVudEgAEjAKEHJlcXVlc3Rfc25hcHNob3QYFCABKAsyFC5yYXdzdG9yLnYxLlNuYXBzaG90SAASGQoPZGVsZXRlX3NuYXBzaG90GBUgASgJSAASMQoNdGFrZV9zbmFwc2hvdBgWIAEoCzIYLnJhd3N0b3IudjEuVGFrZVNuYXBzaG90SAASMQoNZmFpbF9zbmFwc2hvdBgXIAEoCzIYLnJhd3N0b3IudjEuRmFpbFNuYXBzaG90SAASMQoNZHJvcF9zbmFwc2hvdBgYIAEoCzIYLnJhd3N0b3IudjEuRHJvcFNuYXBzaG90SAASFQoLd3JhcHBlZF9rZXkYHiABKAlIABISCgpzZWVuX2Vwb2NoGAogASgEQggKBmNoYW5nZSJuCgxUYWtlU25hcHNob3QSCgoCaWQYASABKAkSDQoFbGF5ZXIYAiABKAkSDwoHdGFyZ2V0cxgDIAMoCRISCgpzaXplX2J5dGVzGAQgASgEEgwKBHRpbWUYBSABKAkSEAoIZm9sbG93ZXIYBiABKAgiOQoMRmFpbFNuYXBzaG90EgoKAmlkGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSDAoEbG9zdBgDIAEoCCIpCgxEcm9wU25hcHNob3QSCgoCaWQYASABKAkSDQoFbGF5ZXIYAiABKAkitAEKFlJlcG9ydFNuYXBzaG90c1JlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEg4KBmhvbGRlchgCIAEoCRJFCgp1c2VkX2J5dGVzGAMgAygLMjEucmF3c3Rvci52MS5SZXBvcnRTbmFwc2hvdHNSZXF1ZXN0LlVzZWRCeXRlc0VudHJ5GjAKDlVzZWRCeXRlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoBDoCOAEiGQoXUmVwb3J0U25hcHNob3RzUmVzcG9uc2UiDAoKQ2xvc2VMZWFzZSIMCgpSZW5ld0Vwb2NoIooBCghOZXdlck1hcBINCgVlcG9jaBgBIAEoBBISCgpzaXplX2J5dGVzGAIgASgEEiAKBmNvcGllcxgDIAMoCzIQLnJhd3N0b3IudjEuQ29weRIQCghmZWF0dXJlcxgEIAMoCRInCglzbmFwc2hvdHMYBSADKAsyFC5yYXdzdG9yLnYxLlNuYXBzaG90InAKEVJlcG9ydFdvcmtSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIOCgZob2xkZXIYAiABKAkSEwoLdG90YWxfYnl0ZXMYAyABKAQSEgoKZG9uZV9ieXRlcxgEIAEoBBIPCgd0cm91YmxlGAUgASgJIhQKElJlcG9ydFdvcmtSZXNwb25zZSIsChJMaXN0VGFyZ2V0c1JlcXVlc3QSFgoOZnJlZV9ieXRlc19taW4YASABKAQiOgoTTGlzdFRhcmdldHNSZXNwb25zZRIjCgd0YXJnZXRzGAEgAygLMhIucmF3c3Rvci52MS5UYXJnZXQirgEKBlRhcmdldBIMCgRuYW1lGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSDAoEbm9kZRgDIAEoCRIMCgRyYWNrGAQgASgJEgwKBHpvbmUYBSABKAkSEwoLdG90YWxfYnl0ZXMYBiABKAQSEgoKZnJlZV9ieXRlcxgHIAEoBBIOCgZ3ZWlnaHQYCCABKA0SDQoFcmVhZHkYCSABKAgSEwoLbWFpbnRlbmFuY2UYCiABKAkqawoJQ29weVN0YXRlEhoKFkNPUFlfU1RBVEVfVU5TUEVDSUZJRUQQABIWChJDT1BZX1NUQVRFX0NVUlJFTlQQARIWChJDT1BZX1NUQVRFX1NZTkNJTkcQAhISCg5DT1BZX1NUQVRFX09VVBADMq0FCgNNZHMSQAoJR2V0Vm9sdW1lEhwucmF3c3Rvci52MS5HZXRWb2x1bWVSZXF1ZXN0GhUucmF3c3Rvci52MS5Wb2x1bWVNYXASRAoLV2F0Y2hWb2x1bWUSHC5yYXdzdG9yLnYxLkdldFZvbHVtZVJlcXVlc3QaFS5yYXdzdG9yLnYxLlZvbHVtZU1hcDABEj0KCEdldFJhbmdlEhsucmF3c3Rvci52MS5HZXRSYW5nZVJlcXVlc3QaFC5yYXdzdG9yLnYxLlJhbmdlTWFwEkIKCk9wZW5Wb2x1bWUSHS5yYXdzdG9yLnYxLk9wZW5Wb2x1bWVSZXF1ZXN0GhUucmF3c3Rvci52MS5Wb2x1bWVNYXASRgoMQ2hhbmdlVm9sdW1lEh8ucmF3c3Rvci52MS5DaGFuZ2VWb2x1bWVSZXF1ZXN0GhUucmF3c3Rvci52MS5Wb2x1bWVNYXASWgoPTGlzdEF0dGFjaG1lbnRzEiIucmF3c3Rvci52MS5MaXN0QXR0YWNobWVudHNSZXF1ZXN0GiMucmF3c3Rvci52MS5MaXN0QXR0YWNobWVudHNSZXNwb25zZRJLCgpSZXBvcnRXb3JrEh0ucmF3c3Rvci52MS5SZXBvcnRXb3JrUmVxdWVzdBoeLnJhd3N0b3IudjEuUmVwb3J0V29ya1Jlc3BvbnNlEloKD1JlcG9ydFNuYXBzaG90cxIiLnJhd3N0b3IudjEuUmVwb3J0U25hcHNob3RzUmVxdWVzdBojLnJhd3N0b3IudjEuUmVwb3J0U25hcHNob3RzUmVzcG9uc2USTgoLTGlzdFRhcmdldHMSHi5yYXdzdG9yLnYxLkxpc3RUYXJnZXRzUmVxdWVzdBofLnJhd3N0b3IudjEuTGlzdFRhcmdldHNSZXNwb25zZWIGcHJvdG8z");
 
 /**
  * @generated from message rawstor.v1.GetVolumeRequest
@@ -117,6 +117,27 @@ export type VolumeMap = Message<"rawstor.v1.VolumeMap"> & {
   attachment?: Attachment | undefined;
 
   /**
+   * Features that a client must have to open the volume.
+   *
+   * @generated from field: repeated string features = 20;
+   */
+  features: string[];
+
+  /**
+   * Those that have been taken are listed oldest first.
+   *
+   * @generated from field: repeated rawstor.v1.Snapshot snapshots = 21;
+   */
+  snapshots: Snapshot[];
+
+  /**
+   * Features of the mds that answers. It leaves out the fields of features that it lacks.
+   *
+   * @generated from field: repeated string mds_features = 22;
+   */
+  mdsFeatures: string[];
+
+  /**
    * Unset: the map is a whole volume.
    *
    * @generated from field: rawstor.v1.Stripe stripe = 40;
@@ -209,6 +230,92 @@ export const StripeSchema: GenMessage<Stripe> = /*@__PURE__*/
   messageDesc(file_rawstor_mds, 3);
 
 /**
+ * The volume as it was at one moment; see MapSnapshot of RawstorMap.
+ *
+ * @generated from message rawstor.v1.Snapshot
+ */
+export type Snapshot = Message<"rawstor.v1.Snapshot"> & {
+  /**
+   * @generated from field: string id = 1;
+   */
+  id: string;
+
+  /**
+   * @generated from field: string name = 2;
+   */
+  name: string;
+
+  /**
+   * @generated from field: string owner = 3;
+   */
+  owner: string;
+
+  /**
+   * Namespaces that may clone it, besides that of the volume.
+   *
+   * @generated from field: repeated string namespaces = 4;
+   */
+  namespaces: string[];
+
+  /**
+   * "Pending" | "Ready" | "Deleting" | "Lost"
+   *
+   * @generated from field: string state = 5;
+   */
+  state: string;
+
+  /**
+   * Empty, like the next three fields, until it has been taken.
+   *
+   * @generated from field: string layer = 6;
+   */
+  layer: string;
+
+  /**
+   * @generated from field: uint64 size_bytes = 7;
+   */
+  sizeBytes: bigint;
+
+  /**
+   * RFC 3339
+   *
+   * @generated from field: string time = 8;
+   */
+  time: string;
+
+  /**
+   * @generated from field: uint64 epoch = 9;
+   */
+  epoch: bigint;
+
+  /**
+   * @generated from field: string failure = 10;
+   */
+  failure: string;
+
+  /**
+   * Ids of the clones that are reading it.
+   *
+   * @generated from field: repeated string readers = 11;
+   */
+  readers: string[];
+
+  /**
+   * It is deleted once it has no readers.
+   *
+   * @generated from field: bool delete_when_read = 12;
+   */
+  deleteWhenRead: boolean;
+};
+
+/**
+ * Describes the message rawstor.v1.Snapshot.
+ * Use `create(SnapshotSchema)` to create a new message.
+ */
+export const SnapshotSchema: GenMessage<Snapshot> = /*@__PURE__*/
+  messageDesc(file_rawstor_mds, 4);
+
+/**
  * The use of a volume by one node. It outlives the lease.
  *
  * @generated from message rawstor.v1.Attachment
@@ -246,7 +353,7 @@ export type Attachment = Message<"rawstor.v1.Attachment"> & {
  * Use `create(AttachmentSchema)` to create a new message.
  */
 export const AttachmentSchema: GenMessage<Attachment> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 4);
+  messageDesc(file_rawstor_mds, 5);
 
 /**
  * @generated from message rawstor.v1.ListAttachmentsRequest
@@ -263,7 +370,7 @@ export type ListAttachmentsRequest = Message<"rawstor.v1.ListAttachmentsRequest"
  * Use `create(ListAttachmentsRequestSchema)` to create a new message.
  */
 export const ListAttachmentsRequestSchema: GenMessage<ListAttachmentsRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 5);
+  messageDesc(file_rawstor_mds, 6);
 
 /**
  * @generated from message rawstor.v1.ListAttachmentsResponse
@@ -282,7 +389,7 @@ export type ListAttachmentsResponse = Message<"rawstor.v1.ListAttachmentsRespons
  * Use `create(ListAttachmentsResponseSchema)` to create a new message.
  */
 export const ListAttachmentsResponseSchema: GenMessage<ListAttachmentsResponse> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 6);
+  messageDesc(file_rawstor_mds, 7);
 
 /**
  * The RawstorVolume that a map belongs to.
@@ -311,7 +418,7 @@ export type VolumeOwner = Message<"rawstor.v1.VolumeOwner"> & {
  * Use `create(VolumeOwnerSchema)` to create a new message.
  */
 export const VolumeOwnerSchema: GenMessage<VolumeOwner> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 7);
+  messageDesc(file_rawstor_mds, 8);
 
 /**
  * @generated from message rawstor.v1.Copy
@@ -356,7 +463,7 @@ export type Copy = Message<"rawstor.v1.Copy"> & {
  * Use `create(CopySchema)` to create a new message.
  */
 export const CopySchema: GenMessage<Copy> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 8);
+  messageDesc(file_rawstor_mds, 9);
 
 /**
  * @generated from message rawstor.v1.Lease
@@ -385,6 +492,13 @@ export type Lease = Message<"rawstor.v1.Lease"> & {
    * @generated from field: bool background = 4;
    */
   background: boolean;
+
+  /**
+   * Features that the client has.
+   *
+   * @generated from field: repeated string features = 5;
+   */
+  features: string[];
 };
 
 /**
@@ -392,7 +506,7 @@ export type Lease = Message<"rawstor.v1.Lease"> & {
  * Use `create(LeaseSchema)` to create a new message.
  */
 export const LeaseSchema: GenMessage<Lease> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 9);
+  messageDesc(file_rawstor_mds, 10);
 
 /**
  * @generated from message rawstor.v1.GetRangeRequest
@@ -421,7 +535,7 @@ export type GetRangeRequest = Message<"rawstor.v1.GetRangeRequest"> & {
  * Use `create(GetRangeRequestSchema)` to create a new message.
  */
 export const GetRangeRequestSchema: GenMessage<GetRangeRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 10);
+  messageDesc(file_rawstor_mds, 11);
 
 /**
  * @generated from message rawstor.v1.RangeMap
@@ -443,7 +557,7 @@ export type RangeMap = Message<"rawstor.v1.RangeMap"> & {
  * Use `create(RangeMapSchema)` to create a new message.
  */
 export const RangeMapSchema: GenMessage<RangeMap> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 11);
+  messageDesc(file_rawstor_mds, 12);
 
 /**
  * @generated from message rawstor.v1.Chunk
@@ -477,7 +591,7 @@ export type Chunk = Message<"rawstor.v1.Chunk"> & {
  * Use `create(ChunkSchema)` to create a new message.
  */
 export const ChunkSchema: GenMessage<Chunk> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 12);
+  messageDesc(file_rawstor_mds, 13);
 
 /**
  * @generated from message rawstor.v1.OpenVolumeRequest
@@ -540,6 +654,13 @@ export type OpenVolumeRequest = Message<"rawstor.v1.OpenVolumeRequest"> & {
     value: bigint;
     case: "follow";
   } | { case: undefined; value?: undefined };
+
+  /**
+   * Features that the client has. Refused with the reason Unsupported if the map names another.
+   *
+   * @generated from field: repeated string features = 8;
+   */
+  features: string[];
 };
 
 /**
@@ -547,7 +668,7 @@ export type OpenVolumeRequest = Message<"rawstor.v1.OpenVolumeRequest"> & {
  * Use `create(OpenVolumeRequestSchema)` to create a new message.
  */
 export const OpenVolumeRequestSchema: GenMessage<OpenVolumeRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 13);
+  messageDesc(file_rawstor_mds, 14);
 
 /**
  * @generated from message rawstor.v1.NewAttachment
@@ -566,7 +687,7 @@ export type NewAttachment = Message<"rawstor.v1.NewAttachment"> & {
  * Use `create(NewAttachmentSchema)` to create a new message.
  */
 export const NewAttachmentSchema: GenMessage<NewAttachment> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 14);
+  messageDesc(file_rawstor_mds, 15);
 
 /**
  * @generated from message rawstor.v1.ChangeVolumeRequest
@@ -659,6 +780,40 @@ export type ChangeVolumeRequest = Message<"rawstor.v1.ChangeVolumeRequest"> & {
     case: "fail";
   } | {
     /**
+     * Lists a Pending snapshot with this id, name, owner and namespaces. Needs no holder.
+     *
+     * @generated from field: rawstor.v1.Snapshot request_snapshot = 20;
+     */
+    value: Snapshot;
+    case: "requestSnapshot";
+  } | {
+    /**
+     * Id of the snapshot to delete. Needs no holder.
+     *
+     * @generated from field: string delete_snapshot = 21;
+     */
+    value: string;
+    case: "deleteSnapshot";
+  } | {
+    /**
+     * @generated from field: rawstor.v1.TakeSnapshot take_snapshot = 22;
+     */
+    value: TakeSnapshot;
+    case: "takeSnapshot";
+  } | {
+    /**
+     * @generated from field: rawstor.v1.FailSnapshot fail_snapshot = 23;
+     */
+    value: FailSnapshot;
+    case: "failSnapshot";
+  } | {
+    /**
+     * @generated from field: rawstor.v1.DropSnapshot drop_snapshot = 24;
+     */
+    value: DropSnapshot;
+    case: "dropSnapshot";
+  } | {
+    /**
      * Stores the data key of an encrypted volume, unless it has one.
      *
      * @generated from field: string wrapped_key = 30;
@@ -681,7 +836,154 @@ export type ChangeVolumeRequest = Message<"rawstor.v1.ChangeVolumeRequest"> & {
  * Use `create(ChangeVolumeRequestSchema)` to create a new message.
  */
 export const ChangeVolumeRequestSchema: GenMessage<ChangeVolumeRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 15);
+  messageDesc(file_rawstor_mds, 16);
+
+/**
+ * The copies on these targets have the layer, which makes the snapshot Ready in a new epoch.
+ *
+ * @generated from message rawstor.v1.TakeSnapshot
+ */
+export type TakeSnapshot = Message<"rawstor.v1.TakeSnapshot"> & {
+  /**
+   * @generated from field: string id = 1;
+   */
+  id: string;
+
+  /**
+   * @generated from field: string layer = 2;
+   */
+  layer: string;
+
+  /**
+   * @generated from field: repeated string targets = 3;
+   */
+  targets: string[];
+
+  /**
+   * @generated from field: uint64 size_bytes = 4;
+   */
+  sizeBytes: bigint;
+
+  /**
+   * RFC 3339
+   *
+   * @generated from field: string time = 5;
+   */
+  time: string;
+
+  /**
+   * The map is that of a stripe other than stripe 0, and has no Pending entry.
+   *
+   * @generated from field: bool follower = 6;
+   */
+  follower: boolean;
+};
+
+/**
+ * Describes the message rawstor.v1.TakeSnapshot.
+ * Use `create(TakeSnapshotSchema)` to create a new message.
+ */
+export const TakeSnapshotSchema: GenMessage<TakeSnapshot> = /*@__PURE__*/
+  messageDesc(file_rawstor_mds, 17);
+
+/**
+ * An attempt to take the snapshot has failed.
+ *
+ * @generated from message rawstor.v1.FailSnapshot
+ */
+export type FailSnapshot = Message<"rawstor.v1.FailSnapshot"> & {
+  /**
+   * @generated from field: string id = 1;
+   */
+  id: string;
+
+  /**
+   * @generated from field: string message = 2;
+   */
+  message: string;
+
+  /**
+   * The snapshot was Ready, and no current copy has it.
+   *
+   * @generated from field: bool lost = 3;
+   */
+  lost: boolean;
+};
+
+/**
+ * Describes the message rawstor.v1.FailSnapshot.
+ * Use `create(FailSnapshotSchema)` to create a new message.
+ */
+export const FailSnapshotSchema: GenMessage<FailSnapshot> = /*@__PURE__*/
+  messageDesc(file_rawstor_mds, 18);
+
+/**
+ * Removes a Deleting entry whose layer is gone.
+ *
+ * @generated from message rawstor.v1.DropSnapshot
+ */
+export type DropSnapshot = Message<"rawstor.v1.DropSnapshot"> & {
+  /**
+   * @generated from field: string id = 1;
+   */
+  id: string;
+
+  /**
+   * If set, the entry with this layer becomes Deleting instead.
+   *
+   * @generated from field: string layer = 2;
+   */
+  layer: string;
+};
+
+/**
+ * Describes the message rawstor.v1.DropSnapshot.
+ * Use `create(DropSnapshotSchema)` to create a new message.
+ */
+export const DropSnapshotSchema: GenMessage<DropSnapshot> = /*@__PURE__*/
+  messageDesc(file_rawstor_mds, 19);
+
+/**
+ * @generated from message rawstor.v1.ReportSnapshotsRequest
+ */
+export type ReportSnapshotsRequest = Message<"rawstor.v1.ReportSnapshotsRequest"> & {
+  /**
+   * @generated from field: string volume_id = 1;
+   */
+  volumeId: string;
+
+  /**
+   * @generated from field: string holder = 2;
+   */
+  holder: string;
+
+  /**
+   * Bytes on one copy, by the id of the snapshot.
+   *
+   * @generated from field: map<string, uint64> used_bytes = 3;
+   */
+  usedBytes: { [key: string]: bigint };
+};
+
+/**
+ * Describes the message rawstor.v1.ReportSnapshotsRequest.
+ * Use `create(ReportSnapshotsRequestSchema)` to create a new message.
+ */
+export const ReportSnapshotsRequestSchema: GenMessage<ReportSnapshotsRequest> = /*@__PURE__*/
+  messageDesc(file_rawstor_mds, 20);
+
+/**
+ * @generated from message rawstor.v1.ReportSnapshotsResponse
+ */
+export type ReportSnapshotsResponse = Message<"rawstor.v1.ReportSnapshotsResponse"> & {
+};
+
+/**
+ * Describes the message rawstor.v1.ReportSnapshotsResponse.
+ * Use `create(ReportSnapshotsResponseSchema)` to create a new message.
+ */
+export const ReportSnapshotsResponseSchema: GenMessage<ReportSnapshotsResponse> = /*@__PURE__*/
+  messageDesc(file_rawstor_mds, 21);
 
 /**
  * @generated from message rawstor.v1.CloseLease
@@ -694,7 +996,7 @@ export type CloseLease = Message<"rawstor.v1.CloseLease"> & {
  * Use `create(CloseLeaseSchema)` to create a new message.
  */
 export const CloseLeaseSchema: GenMessage<CloseLease> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 16);
+  messageDesc(file_rawstor_mds, 22);
 
 /**
  * @generated from message rawstor.v1.RenewEpoch
@@ -707,7 +1009,7 @@ export type RenewEpoch = Message<"rawstor.v1.RenewEpoch"> & {
  * Use `create(RenewEpochSchema)` to create a new message.
  */
 export const RenewEpochSchema: GenMessage<RenewEpoch> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 17);
+  messageDesc(file_rawstor_mds, 23);
 
 /**
  * What a target stored with an epoch. Of its copies, target and state count.
@@ -729,6 +1031,16 @@ export type NewerMap = Message<"rawstor.v1.NewerMap"> & {
    * @generated from field: repeated rawstor.v1.Copy copies = 3;
    */
   copies: Copy[];
+
+  /**
+   * @generated from field: repeated string features = 4;
+   */
+  features: string[];
+
+  /**
+   * @generated from field: repeated rawstor.v1.Snapshot snapshots = 5;
+   */
+  snapshots: Snapshot[];
 };
 
 /**
@@ -736,7 +1048,7 @@ export type NewerMap = Message<"rawstor.v1.NewerMap"> & {
  * Use `create(NewerMapSchema)` to create a new message.
  */
 export const NewerMapSchema: GenMessage<NewerMap> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 18);
+  messageDesc(file_rawstor_mds, 24);
 
 /**
  * @generated from message rawstor.v1.ReportWorkRequest
@@ -775,7 +1087,7 @@ export type ReportWorkRequest = Message<"rawstor.v1.ReportWorkRequest"> & {
  * Use `create(ReportWorkRequestSchema)` to create a new message.
  */
 export const ReportWorkRequestSchema: GenMessage<ReportWorkRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 19);
+  messageDesc(file_rawstor_mds, 25);
 
 /**
  * @generated from message rawstor.v1.ReportWorkResponse
@@ -788,7 +1100,7 @@ export type ReportWorkResponse = Message<"rawstor.v1.ReportWorkResponse"> & {
  * Use `create(ReportWorkResponseSchema)` to create a new message.
  */
 export const ReportWorkResponseSchema: GenMessage<ReportWorkResponse> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 20);
+  messageDesc(file_rawstor_mds, 26);
 
 /**
  * @generated from message rawstor.v1.ListTargetsRequest
@@ -807,7 +1119,7 @@ export type ListTargetsRequest = Message<"rawstor.v1.ListTargetsRequest"> & {
  * Use `create(ListTargetsRequestSchema)` to create a new message.
  */
 export const ListTargetsRequestSchema: GenMessage<ListTargetsRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 21);
+  messageDesc(file_rawstor_mds, 27);
 
 /**
  * @generated from message rawstor.v1.ListTargetsResponse
@@ -824,7 +1136,7 @@ export type ListTargetsResponse = Message<"rawstor.v1.ListTargetsResponse"> & {
  * Use `create(ListTargetsResponseSchema)` to create a new message.
  */
 export const ListTargetsResponseSchema: GenMessage<ListTargetsResponse> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 22);
+  messageDesc(file_rawstor_mds, 28);
 
 /**
  * @generated from message rawstor.v1.Target
@@ -890,7 +1202,7 @@ export type Target = Message<"rawstor.v1.Target"> & {
  * Use `create(TargetSchema)` to create a new message.
  */
 export const TargetSchema: GenMessage<Target> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 23);
+  messageDesc(file_rawstor_mds, 29);
 
 /**
  * @generated from enum rawstor.v1.CopyState
@@ -1008,6 +1320,16 @@ export const Mds: GenService<{
     methodKind: "unary";
     input: typeof ReportWorkRequestSchema;
     output: typeof ReportWorkResponseSchema;
+  },
+  /**
+   * The space that snapshots take, for the status of the volume. By the holder of the lease.
+   *
+   * @generated from rpc rawstor.v1.Mds.ReportSnapshots
+   */
+  reportSnapshots: {
+    methodKind: "unary";
+    input: typeof ReportSnapshotsRequestSchema;
+    output: typeof ReportSnapshotsResponseSchema;
   },
   /**
    * Targets with their room and where they stand. For administrators.

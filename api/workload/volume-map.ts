@@ -13,6 +13,15 @@ import type { AccessChange, KeyChange } from "./volume-access.ts";
 import { changeAccess, withKey } from "./volume-access.ts";
 import type { AttachmentChange, AttachRequest } from "./volume-attachment.ts";
 import { attachmentOf, changeAttachment, refuseClient, withClient } from "./volume-attachment.ts";
+import { refuseOlderClient } from "./volume-features.ts";
+import type { SnapshotChange, SnapshotHolderChange } from "./volume-snapshots.ts";
+import {
+  changeHeldSnapshots,
+  changeSnapshots,
+  copyLeftOut,
+  withLossByPromotion,
+  withNewerSnapshots,
+} from "./volume-snapshots.ts";
 import { isLaterStripe } from "./volume-stripes.ts";
 
 /** Finalizer of a RawstorMap: mds releases the objects on all targets, then takes it off. */
@@ -60,7 +69,7 @@ export type WantedChange =
   | ({ readonly kind: "restore"; readonly attachment?: MapAttachment } & NewerMap);
 
 /** By a client that wants to write, and by the one that does. */
-export type HolderChange = LeaseChange & {
+export type HolderChange = (LeaseChange | SnapshotHolderChange) & {
   /**
    * The epoch at which the client decided. `open` and `synced` are refused if the map has a newer
    * one: they arrive late. A map with an older one is from a backup, and changes of its copies do
@@ -81,6 +90,8 @@ type LeaseChange =
       readonly node: string;
       readonly isBackground?: boolean;
       readonly attach?: AttachRequest;
+      /** The features that the client has. */
+      readonly features?: readonly string[];
     }
   /** Gives the lease back. */
   | { readonly kind: "close"; readonly holder: string }
@@ -98,22 +109,30 @@ type LeaseChange =
   | ({ readonly kind: "correct"; readonly holder: string } & NewerMap);
 
 /** What a target stored with an epoch. */
-export interface NewerMap {
+export interface NewerMap extends Pick<RawstorMapSpec, "features" | "snapshots"> {
   readonly epoch: number;
   readonly sizeBytes: number;
   readonly copies: readonly (Pick<MapCopy, "target" | "state"> & { readonly address?: string })[];
 }
 
 /** Any change. */
-export type MapChange = MakingChange | WantedChange | HolderChange | AttachmentChange;
+export type MapChange =
+  MakingChange | WantedChange | HolderChange | AttachmentChange | SnapshotChange;
 
 /**
  * Why a change cannot be: `NotMade` its objects do not exist yet, `Made` they do; `InUse` another
  * client uses it; `Fenced` the lease is another's; `LastCopy` no current copy would be left;
  * `NoCopy` there is no such copy, or not in that state; `Smaller` volumes only grow;
- * `Attached` another node has the volume; `Stale` the change was decided at an older epoch.
+ * `Attached` another node has the volume; `Stale` the change was decided at an older epoch;
+ * `Unsupported` a program lacks a feature; `Invalid` a request is malformed; `Exists` another
+ * snapshot has the id or name; `TooMany` snapshots; `NoSnapshot` none is in the required state.
  */
 export type MapRefusal =
+  | "Unsupported"
+  | "Invalid"
+  | "Exists"
+  | "TooMany"
+  | "NoSnapshot"
   | "NotMade"
   | "Made"
   | "InUse"
@@ -178,7 +197,13 @@ export function changeMap(spec: RawstorMapSpec, change: MapChange): MapOutcome {
     case "renew":
     case "key":
     case "correct":
+    case "take-snapshot":
+    case "fail-snapshot":
+    case "drop-snapshot":
       return changeHeld(spec, change);
+    case "request-snapshot":
+    case "delete-snapshot":
+      return changeSnapshots(spec, change);
     case "detach":
     case "fail":
     case "revoke":
@@ -270,6 +295,10 @@ function changeHeld(spec: RawstorMapSpec, change: HolderChange): MapOutcome {
       return nextEpoch(changed(spec));
     case "correct":
       return correct(spec, change);
+    case "take-snapshot":
+    case "fail-snapshot":
+    case "drop-snapshot":
+      return changeHeldSnapshots(spec, change);
   }
 }
 
@@ -369,6 +398,8 @@ function open(spec: RawstorMapSpec, change: Extract<HolderChange, { kind: "open"
   if (spec.epoch === 0) return refused("NotMade", "its objects are being made");
   const { lease } = spec;
   if (lease?.holder === holder) return same;
+  const unsupported = refuseOlderClient(spec, change);
+  if (unsupported !== undefined) return unsupported;
   if (isBackground && lease !== undefined && lease.background !== true) {
     return refused("InUse", `a client on node ${lease.node} uses it`);
   }
@@ -376,7 +407,13 @@ function open(spec: RawstorMapSpec, change: Extract<HolderChange, { kind: "open"
   if (refusal !== undefined) return refused(refusal.reason, refusal.message);
   if (isStale(spec, change)) return stale(spec);
   const epoch = spec.epoch + 1;
-  const next = { holder, node, epoch, ...(isBackground ? { background: true } : {}) };
+  const next = {
+    holder,
+    node,
+    epoch,
+    ...(isBackground ? { background: true } : {}),
+    ...(change.features === undefined ? {} : { features: change.features }),
+  };
   const opened = { ...spec, epoch, lease: next };
   return changed(isBackground ? opened : withClient(opened, node, attach));
 }
@@ -391,7 +428,7 @@ function leaveOut(spec: RawstorMapSpec, target: string): MapOutcome {
   }
   // mds forgets a retired copy as soon as it is out, so a repeated request may find none.
   if (copy === undefined || copy.state === "Out") return same;
-  return nextEpoch(update(spec, target, (one) => ({ ...one, state: "Out" })));
+  return nextEpoch(update(spec, target, (one) => copyLeftOut(spec, one)));
 }
 
 /**
@@ -417,7 +454,8 @@ function correct(spec: RawstorMapSpec, newer: NewerMap): MapOutcome {
       const since = `epoch ${String(newer.epoch)} has a copy there`;
       return refused("NoCopy", `there is no OstTarget ${target}, and ${since}`);
     }
-    copies.push({ ...known, target, address: where, state });
+    const next = { ...known, target, address: where, state };
+    copies.push(known?.state === "Current" && state === "Out" ? copyLeftOut(spec, known) : next);
   }
   for (const copy of spec.copies) {
     // Added since the backup was restored, or removed since it was made: filled, or removed again.
@@ -425,7 +463,7 @@ function correct(spec: RawstorMapSpec, newer: NewerMap): MapOutcome {
       copies.push({ ...copy, state: "Out" });
   }
   const sizeBytes = Math.max(spec.sizeBytes, newer.sizeBytes);
-  return changed({ ...spec, sizeBytes, epoch: newer.epoch + 1, copies });
+  return changed({ ...withNewerSnapshots(spec, newer), sizeBytes, epoch: newer.epoch + 1, copies });
 }
 
 /** The attachment is that of the targets too, and a lease of the backup cannot contradict it. */
@@ -457,9 +495,9 @@ function promote(spec: RawstorMapSpec, target: string): MapOutcome {
   if (copy === undefined) return refused("NoCopy", `no copy is on ${target}`);
   if (copy.state === "Current" && copiesIn(spec, "Current").length === 1) return same;
   const copies = spec.copies.map((one): MapCopy => {
-    return { ...one, state: one.target === target ? "Current" : "Out" };
+    return one.target === target ? { ...one, state: "Current" } : copyLeftOut(spec, one);
   });
   // A mounted file system must not continue on data that lacks its last writes.
-  const { lease: _, attachment: _attachment, ...rest } = spec;
+  const { lease: _, attachment: _attachment, ...rest } = withLossByPromotion(spec, target);
   return changed({ ...rest, epoch: spec.epoch + 1, copies });
 }

@@ -14,6 +14,8 @@ import type {
   OstTarget,
   RawstorMap,
   RawstorMapSpec,
+  RawstorMapStatus,
+  SnapshotSpace,
 } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET, RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import type { MapChange, MapRefusal } from "#api/workload/volume-map.ts";
@@ -72,6 +74,8 @@ export interface MapStore {
   confirmObjects(made: RawstorMap): Promise<boolean>;
   /** Writes progress or an error to the map's `status.work`. Undefined clears that field. */
   report(id: string, work: MapWork | undefined): Promise<void>;
+  /** Writes the space of the snapshots to the map's status. A store without a status lacks it. */
+  reportSnapshots?(id: string, space: readonly SnapshotSpace[]): Promise<void>;
   /**
    * Removes the finalizer of a deleted map, after its objects were deleted from the targets. A map
    * that is gone, or a new one with the same name and another `uid`, is left alone.
@@ -203,15 +207,27 @@ export class KubeMaps implements MapStore {
     return { ...change, copies };
   }
 
-  async report(id: string, work: MapWork | undefined): Promise<void> {
+  report(id: string, work: MapWork | undefined): Promise<void> {
+    return this.#setStatus(id, "work", work);
+  }
+
+  reportSnapshots(id: string, space: readonly SnapshotSpace[]): Promise<void> {
+    return this.#setStatus(id, "snapshots", space.length === 0 ? undefined : space);
+  }
+
+  async #setStatus<Field extends keyof RawstorMapStatus>(
+    id: string,
+    field: Field,
+    value: RawstorMapStatus[Field] | undefined,
+  ): Promise<void> {
     // Compare with the stored map, not the cache: clients report a stall or a recovery only once,
     // so a stale cache must not make the report look redundant.
     for (let attempt = 1; ; attempt++) {
       try {
         const map = (await this.#api.getClusterCustomObject(mapRequest(id))) as RawstorMap;
-        if (JSON.stringify(map.status?.work) === JSON.stringify(work)) return;
-        const { work: _, ...status } = map.status ?? {};
-        const body = { ...map, status: work === undefined ? status : { ...status, work } };
+        if (JSON.stringify(map.status?.[field]) === JSON.stringify(value)) return;
+        // An undefined value is left out of the request, which clears the field.
+        const body = { ...map, status: { ...map.status, [field]: value } };
         await this.#api.replaceClusterCustomObjectStatus({ ...mapRequest(id), body });
         return;
       } catch (cause: unknown) {

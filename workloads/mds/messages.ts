@@ -18,7 +18,14 @@ import type {
 } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import type { AttachRequest, NodeChange } from "#api/workload/volume-attachment.ts";
+import { VOLUME_FEATURES } from "#api/workload/volume-features.ts";
 import type { HolderChange } from "#api/workload/volume-map.ts";
+import type { SnapshotChange } from "#api/workload/volume-snapshots.ts";
+import {
+  parseSnapshotChange,
+  parseSnapshots,
+  snapshotMessages,
+} from "#workloads/rawstor/volume/snapshot-messages.ts";
 
 const STATES: Readonly<Record<CopyState, State>> = {
   Current: State.CURRENT,
@@ -65,6 +72,7 @@ export function mapMessage(
             node: lease.node,
             epoch: BigInt(lease.epoch),
             background: lease.background ?? false,
+            features: [...(lease.features ?? [])],
           },
         }),
     ...(volume === undefined ? {} : { owner: volume }),
@@ -77,6 +85,8 @@ export function mapMessage(
     ...(stripe === undefined
       ? {}
       : { stripe: { ...stripe, chunkBytes: BigInt(stripe.chunkBytes) } }),
+    ...snapshotMessages(spec),
+    mdsFeatures: [...VOLUME_FEATURES],
     wantedCopies: policy.copies,
     minCopies: policy.minCopies,
     failureDomain: policy.failureDomain,
@@ -113,7 +123,15 @@ export function targetMessage(target: OstTarget): MessageInitShape<typeof Target
 export function openingOf(request: OpenVolumeRequest): HolderChange {
   const { holder, node, background: isBackground } = request;
   const attach = attachOf(request);
-  const change = { kind: "open", holder, node, isBackground, ...seenOf(request) } as const;
+  const features = request.features.length === 0 ? {} : { features: request.features };
+  const change = {
+    kind: "open",
+    holder,
+    node,
+    isBackground,
+    ...features,
+    ...seenOf(request),
+  } as const;
   return attach === undefined ? change : { ...change, attach };
 }
 
@@ -135,7 +153,9 @@ function seenOf({ seenEpoch }: { readonly seenEpoch: bigint }): { readonly seenE
 }
 
 /** The change that a request asks for; undefined if it names none. */
-export function changeOf(request: ChangeVolumeRequest): HolderChange | NodeChange | undefined {
+export function changeOf(
+  request: ChangeVolumeRequest,
+): HolderChange | NodeChange | SnapshotChange | undefined {
   const change = bareChangeOf(request);
   return change && { ...change, ...seenOf(request) };
 }
@@ -143,7 +163,7 @@ export function changeOf(request: ChangeVolumeRequest): HolderChange | NodeChang
 function bareChangeOf({
   holder,
   change,
-}: ChangeVolumeRequest): HolderChange | NodeChange | undefined {
+}: ChangeVolumeRequest): HolderChange | NodeChange | SnapshotChange | undefined {
   switch (change.case) {
     case "detach":
       return { kind: "detach", node: change.value.node, number: Number(change.value.number) };
@@ -173,8 +193,15 @@ function bareChangeOf({
         epoch: Number(epoch),
         sizeBytes: Number(sizeBytes),
         copies: copies.map(({ target, state }) => ({ target, state: stateOf(state) })),
+        ...parseSnapshots(change.value),
       };
     }
+    case "requestSnapshot":
+    case "deleteSnapshot":
+    case "takeSnapshot":
+    case "failSnapshot":
+    case "dropSnapshot":
+      return parseSnapshotChange(holder, change);
     case undefined:
       return undefined;
   }

@@ -7,6 +7,7 @@ import {
   ListTargetsResponseSchema,
   Mds,
   RangeMapSchema,
+  ReportSnapshotsResponseSchema,
   ReportWorkResponseSchema,
   VolumeMapSchema,
 } from "#api/gen/rawstor-mds_pb.ts";
@@ -121,6 +122,18 @@ class MdsHandlers {
             },
       );
       return create(ReportWorkResponseSchema);
+    },
+
+    reportSnapshots: async ({ volumeId, holder, usedBytes }, context) => {
+      await this.#admit(context);
+      const { lease, snapshots = [] } = this.#spec(volumeId);
+      if (lease?.holder !== holder) throw refused("Fenced", "another client holds the volume");
+      const reported = new Map(Object.entries(usedBytes));
+      const space = snapshots
+        .filter(({ id }) => reported.has(id))
+        .map(({ id }) => ({ id, usedBytes: Number(reported.get(id)) }));
+      await this.#maps.reportSnapshots?.(volumeId, space);
+      return create(ReportSnapshotsResponseSchema);
     },
 
     listTargets: async ({ freeBytesMin }, context) => {

@@ -9,6 +9,7 @@ import type {
   KubeResource,
   LabelSelector,
   StatusBase,
+  Time,
 } from "../../meta/index.ts";
 
 import type { MapEncryption, MapExport, MapQos } from "./map-access.ts";
@@ -43,7 +44,17 @@ export interface RawstorMap extends KubeResource<RawstorMapSpec, RawstorMapStatu
   readonly kind: "RawstorMap";
 }
 
-/** Size, copies and user of a volume. */
+/**
+ * Size, copies and user of a volume.
+ *
+ * @x-kubernetes-validations [
+ *   {
+ *     rule: "!has(self.lease) || has(self.lease.features) || \
+ *       !(has(self.features) || has(self.stripe) || has(self.encryption))",
+ *     message: "the volume uses features that the lease holder lacks: upgrade mds and the driver",
+ *   },
+ * ]
+ */
 export interface RawstorMapSpec {
   /** Size that clients see; of a stripe, its share of that. */
   readonly sizeBytes: Int64;
@@ -66,6 +77,20 @@ export interface RawstorMapSpec {
    * @x-kubernetes-list-map-keys ["target"]
    */
   readonly copies: readonly MapCopy[];
+  /**
+   * Features that a client must have to open the volume. Default: none.
+   *
+   * @maxItems 16
+   * @x-kubernetes-list-type set
+   */
+  readonly features?: readonly FeatureName[];
+  /**
+   * Snapshots; those that have been taken are listed oldest first. Default: none.
+   *
+   * @maxItems 64
+   * @x-kubernetes-list-type atomic
+   */
+  readonly snapshots?: readonly MapSnapshot[];
   /** The client that may write. Default: none. */
   readonly lease?: MapLease;
   /**
@@ -128,6 +153,8 @@ export interface MapCopy {
   readonly state: CopyState;
   /** True: it is removed once there are enough others. Default false. */
   readonly retiring?: boolean;
+  /** Last epoch in which it was current; it lacks later snapshots. Default: it has none. */
+  readonly currentUntilEpoch?: Int64;
 }
 
 /**
@@ -151,7 +178,87 @@ export interface MapLease {
   readonly epoch: Int64;
   /** True: it only repairs copies, and yields to a client that uses the volume. Default false. */
   readonly background?: boolean;
+  /**
+   * Features that the client has. Default: none.
+   *
+   * @maxItems 16
+   * @x-kubernetes-list-type atomic
+   */
+  readonly features?: readonly FeatureName[];
 }
+
+/**
+ * A feature of volumes that older releases lack, such as "snapshots".
+ *
+ * @maxLength 63
+ */
+export type FeatureName = string;
+
+/** The volume as it was at one moment. */
+export interface MapSnapshot {
+  /**
+   * Id that the requester chose, unique in the volume.
+   *
+   * @minLength 1
+   * @maxLength 63
+   */
+  readonly id: string;
+  /**
+   * Name that the requester chose, unique in the volume.
+   *
+   * @minLength 1
+   * @maxLength 128
+   */
+  readonly name: string;
+  /**
+   * The object that it was requested for, as KIND/NAMESPACE/NAME. Default: none.
+   *
+   * @maxLength 400
+   */
+  readonly owner?: string;
+  /**
+   * Namespaces that may clone it, besides that of the volume. Default: none.
+   *
+   * @maxItems 16
+   * @x-kubernetes-list-type set
+   */
+  readonly namespaces?: readonly DnsName[];
+  /**
+   * Ids of the clones that are reading it. Default: none.
+   *
+   * @maxItems 64
+   * @x-kubernetes-list-type atomic
+   */
+  readonly readers?: readonly DnsName[];
+  /** True: it is deleted once it has no readers. Default false. */
+  readonly deleteWhenRead?: boolean;
+  /** Whether it can be read. */
+  readonly state: SnapshotState;
+  /**
+   * Name of its layer on the targets. Default: it has not been taken.
+   *
+   * @maxLength 63
+   */
+  readonly layer?: string;
+  /** Size of the whole volume when it was taken. Default: it has not been taken. */
+  readonly sizeBytes?: Int64;
+  /** When it was taken. Default: it has not been taken. */
+  readonly time?: Time;
+  /** Epoch that began when it became Ready. Default: it has not been taken. */
+  readonly epoch?: Int64;
+  /**
+   * Why the last attempt to take it failed, or why it is Lost. Default: no failure.
+   *
+   * @maxLength 1024
+   */
+  readonly failure?: string;
+}
+
+/**
+ * Pending: the lease holder takes it, and retries after a failure. Ready: every current copy has
+ * it. Deleting: its layer is being removed. Lost: no current copy has it; it can only be deleted.
+ */
+export type SnapshotState = "Pending" | "Ready" | "Deleting" | "Lost";
 
 /** The use of a volume by one node. It outlives the lease while the node's driver restarts. */
 export interface MapAttachment {
@@ -216,6 +323,25 @@ export interface MapVolume {
 export interface RawstorMapStatus extends StatusBase {
   /** Resynchronization of copies, and why it is blocked. */
   readonly work?: MapWork;
+  /**
+   * Space that the Ready snapshots take on one copy, as last reported.
+   *
+   * @maxItems 64
+   * @x-kubernetes-list-type atomic
+   */
+  readonly snapshots?: readonly SnapshotSpace[];
+}
+
+/** The space of one snapshot. */
+export interface SnapshotSpace {
+  /**
+   * Id of the snapshot.
+   *
+   * @maxLength 63
+   */
+  readonly id: string;
+  /** Bytes that its layer holds: what was overwritten between it and the next snapshot. */
+  readonly usedBytes: Int64;
 }
 
 /** Work on the copies. */

@@ -1,5 +1,6 @@
 // Acquires a volume's lease from mds, which makes this client the only writer and starts a new
 // epoch. If the client asks for it, the same request attaches the volume to the client's node.
+import { VOLUME_FEATURES } from "#api/workload/volume-features.ts";
 import type { MapRefusal } from "#api/workload/volume-map.ts";
 import { isLaterStripe } from "#api/workload/volume-stripes.ts";
 
@@ -16,6 +17,7 @@ const PERMANENT_REFUSALS: Partial<Record<MapRefusal | "Missing", RawstorErrorCod
   InUse: "RAWSTOR_BUSY",
   Attached: "RAWSTOR_BUSY",
   Fenced: "RAWSTOR_FENCED",
+  Unsupported: "RAWSTOR_REFUSED",
 };
 
 /**
@@ -72,6 +74,7 @@ async function requestLease(options: MembershipOptions): Promise<ChangeAnswer> {
     holder,
     node,
     isBackground,
+    features: VOLUME_FEATURES,
     seenEpoch: Math.max(1, epoch),
   } as const;
   return await maps.change(attach === undefined ? change : { ...change, attach });

@@ -1,30 +1,28 @@
 // The map of one volume behind rawstor.v1.Mds.
 import { readFile } from "node:fs/promises";
 
-import type { MessageInitShape } from "@bufbuild/protobuf";
-
-import type {
-  Attachment,
-  ChangeVolumeRequest,
-  ChangeVolumeRequestSchema,
-  VolumeMap,
-} from "#api/gen/rawstor-mds_pb.ts";
+import type { Attachment, VolumeMap } from "#api/gen/rawstor-mds_pb.ts";
 import { CopyState as State, Mds } from "#api/gen/rawstor-mds_pb.ts";
 import type {
   CopyState,
   FailureDomain,
   MapAttachment,
   MapWork,
+  SnapshotSpace,
   RawstorMapSpec,
 } from "#api/rawstor/v1alpha1/index.ts";
 import type { AttachRequest, NodeChange } from "#api/workload/volume-attachment.ts";
+import { featuresOf, missingFeatures } from "#api/workload/volume-features.ts";
 import type { HolderChange, MapRefusal } from "#api/workload/volume-map.ts";
+import type { SnapshotChange } from "#api/workload/volume-snapshots.ts";
 import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/index.ts";
 import type { DialTarget } from "#workloads/platform/http2/index.ts";
 import { createGrpcClient, GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 
 import { accessIn } from "./access-messages.ts";
 import type { ChangeAnswer, MapService, VolumeView } from "./ports.ts";
+import type { ChangeMessage } from "./snapshot-messages.ts";
+import { parseSnapshots, snapshotChangeMessage, snapshotMessages } from "./snapshot-messages.ts";
 
 const TIMEOUT_MS = 5_000;
 /** A watch is made again after so long; the map is looked at then. */
@@ -54,6 +52,8 @@ export class MdsClient implements MapService {
   #client: GrpcClient<typeof Mds>;
   readonly #options: MdsClientOptions;
   readonly #watches = new AbortController();
+  /** The features that the map has been seen to use. `#viewOf` adds to them. */
+  readonly #features = new Set<string>();
   /** Opens the volume on its targets; known once the volume is opened here. */
   key: Uint8Array = new Uint8Array(0);
 
@@ -66,16 +66,16 @@ export class MdsClient implements MapService {
     try {
       const { volumeId } = this.#ids;
       const options = await this.#call();
-      return viewOf(await this.#ask((client) => client.getVolume({ volumeId }, options)));
+      return this.#viewOf(await this.#ask((client) => client.getVolume({ volumeId }, options)));
     } catch (cause: unknown) {
       if (cause instanceof GrpcFailure && cause.status === status.NOT_FOUND) return undefined;
       throw cause;
     }
   }
 
-  async change(change: HolderChange | NodeChange): Promise<ChangeAnswer> {
+  async change(change: HolderChange | NodeChange | SnapshotChange): Promise<ChangeAnswer> {
     try {
-      return { kind: "ok", view: viewOf(await this.#send(change)) };
+      return { kind: "ok", view: this.#viewOf(await this.#send(change)) };
     } catch (cause: unknown) {
       const isAnswer = cause instanceof GrpcFailure && ANSWERS.includes(cause.status);
       if (!isAnswer) throw cause;
@@ -99,6 +99,12 @@ export class MdsClient implements MapService {
     await this.#ask((client) => client.reportWork({ ...this.#ids, ...message }, options));
   }
 
+  async reportSnapshots(space: readonly SnapshotSpace[]): Promise<void> {
+    const usedBytes = Object.fromEntries(space.map((one) => [one.id, BigInt(one.usedBytes)]));
+    const options = await this.#call();
+    await this.#ask((client) => client.reportSnapshots({ ...this.#ids, usedBytes }, options));
+  }
+
   watch(changed: () => void): () => void {
     const stop = new AbortController();
     const signal = AbortSignal.any([stop.signal, this.#watches.signal]);
@@ -117,6 +123,23 @@ export class MdsClient implements MapService {
     return { volumeId, holder };
   }
 
+  /**
+   * Throws on the answer of an older mds, which leaves out the fields of features that it lacks.
+   * The next call goes over a new connection, which may reach an upgraded replica.
+   */
+  #viewOf(map: VolumeMap): VolumeView {
+    const view = viewOf(map);
+    for (const name of featuresOf(view.spec)) this.#features.add(name);
+    const [lacking] = missingFeatures([...this.#features], map.mdsFeatures);
+    if (lacking === undefined) return view;
+    if (!this.#watches.signal.aborted) {
+      this.#client.close();
+      this.#client = connectTo(this.#options);
+    }
+    const message = `the volume uses the feature "${lacking}", which mds lacks: upgrade it`;
+    throw new GrpcFailure(status.UNAVAILABLE, "Unsupported", message);
+  }
+
   async #call(timeoutMs = TIMEOUT_MS): Promise<ClientCallOptions> {
     const { tokenFile } = this.#options;
     if (tokenFile === undefined) return { timeoutMs };
@@ -124,7 +147,7 @@ export class MdsClient implements MapService {
     return { timeoutMs, headers: { authorization: `Bearer ${token}` } };
   }
 
-  async #send(change: HolderChange | NodeChange): Promise<VolumeMap> {
+  async #send(change: HolderChange | NodeChange | SnapshotChange): Promise<VolumeMap> {
     const options = await this.#call();
     const seenEpoch = BigInt(("seenEpoch" in change ? change.seenEpoch : undefined) ?? 0);
     if (change.kind === "open") {
@@ -135,6 +158,7 @@ export class MdsClient implements MapService {
         background,
         seenEpoch,
         attach: attachMessage(change.attach),
+        features: [...(change.features ?? [])],
       };
       const map = await this.#ask((client) => client.openVolume(wanted, options));
       this.key = map.key;
@@ -203,11 +227,9 @@ function stripeIn({ stripe }: VolumeMap): Pick<RawstorMapSpec, "stripe"> {
   return { stripe: { volumeId, index, count, chunkBytes: Number(chunkBytes) } };
 }
 
-type ChangeMessage = NonNullable<
-  Exclude<MessageInitShape<typeof ChangeVolumeRequestSchema>, ChangeVolumeRequest>["change"]
->;
-
-function messageOf(change: Exclude<HolderChange | NodeChange, { kind: "open" }>): ChangeMessage {
+function messageOf(
+  change: Exclude<HolderChange | NodeChange | SnapshotChange, { kind: "open" }>,
+): ChangeMessage {
   switch (change.kind) {
     case "detach":
       return {
@@ -236,8 +258,14 @@ function messageOf(change: Exclude<HolderChange | NodeChange, { kind: "open" }>)
       const { epoch, sizeBytes } = change;
       const copies = change.copies.map(({ target, state }) => ({ target, state: NUMBERS[state] }));
       const value = { epoch: BigInt(epoch), sizeBytes: BigInt(sizeBytes), copies };
-      return { case: "correct", value } as const;
+      return { case: "correct", value: { ...value, ...snapshotMessages(change) } } as const;
     }
+    case "request-snapshot":
+    case "delete-snapshot":
+    case "take-snapshot":
+    case "fail-snapshot":
+    case "drop-snapshot":
+      return snapshotChangeMessage(change);
   }
 }
 
@@ -262,6 +290,7 @@ function viewOf(map: VolumeMap): VolumeView {
       sizeBytes: Number(map.sizeBytes),
       ...(growToBytes === 0n ? {} : { growToBytes: Number(growToBytes) }),
       epoch: Number(map.epoch),
+      ...parseSnapshots(map),
       ...accessIn(map),
       ...stripeIn(map),
       // The service sends what the schema of RawstorMap allows.
@@ -286,6 +315,7 @@ function viewOf(map: VolumeMap): VolumeView {
               node: lease.node,
               epoch: Number(lease.epoch),
               background: lease.background,
+              ...(lease.features.length === 0 ? {} : { features: lease.features }),
             },
           }),
     },

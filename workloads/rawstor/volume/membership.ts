@@ -3,6 +3,7 @@
 // acknowledged.
 import type { MapAttachment, MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { AttachRequest } from "#api/workload/volume-attachment.ts";
+import { VOLUME_FEATURES } from "#api/workload/volume-features.ts";
 import type { HolderChange } from "#api/workload/volume-map.ts";
 import { copiesIn, IO_WAITS } from "#api/workload/volume-map.ts";
 import type {
@@ -17,6 +18,7 @@ import { RawstorError } from "../errors.ts";
 import { CopyError, CopyLink, isSameIncarnation } from "./copy-link.ts";
 import type { ChangeAnswer, Connect, MapService, VolumeTime, VolumeView } from "./ports.ts";
 import { pause } from "./ports.ts";
+import { storedSnapshots } from "./stored-snapshots.ts";
 
 /** Identifies the client that opens a volume, and supplies its dependencies. */
 export interface MembershipOptions {
@@ -42,7 +44,7 @@ export interface MembershipOptions {
  * The part of the volume map that each target stores with an epoch. A lost or outdated map can be
  * reconstructed from these records.
  */
-export interface StoredMap {
+export interface StoredMap extends Pick<RawstorMapSpec, "features" | "snapshots"> {
   readonly sizeBytes: number;
   readonly stripe?: RawstorMapSpec["stripe"];
   readonly policy: RawstorMapSpec["policy"];
@@ -299,6 +301,7 @@ export class Membership {
       holder,
       node,
       isBackground,
+      features: VOLUME_FEATURES,
       seenEpoch: this.spec.epoch,
       ...(number === undefined ? {} : { attach: { kind: "resume", number } }),
     });
@@ -363,7 +366,8 @@ export class Membership {
 
   #correction(): HolderChange {
     const { epoch, sizeBytes, copies } = this.spec;
-    return { kind: "correct", holder: this.options.holder, epoch, sizeBytes, copies };
+    const { holder } = this.options;
+    return { kind: "correct", holder, epoch, sizeBytes, copies, ...storedSnapshots(this.spec) };
   }
 
   #buildStoredMap(): VolumeMapDocument {
@@ -382,6 +386,7 @@ export class Membership {
       ...(volume === undefined ? {} : { volume }),
       ...(this.spec.stripe === undefined ? {} : { stripe: this.spec.stripe }),
       ...(attachment === undefined ? {} : { attachment }),
+      ...storedSnapshots(this.spec),
       incarnations,
     };
     return { ...stored };

@@ -1,7 +1,7 @@
 // The dependencies of a replicated volume's client: the metadata service (mds) that stores the
 // volume map, connections to the storage targets, and a clock. Simulations supply their own.
 import type { Scheduler } from "#api/base/index.ts";
-import type { MapWork, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { MapWork, RawstorMapSpec, SnapshotSpace } from "#api/rawstor/v1alpha1/index.ts";
 import type { HolderChange, MapRefusal } from "#api/workload/volume-map.ts";
 import type { ObjectId, VolumeTarget } from "#workloads/core/rawstor/ost/index.ts";
 
@@ -28,6 +28,8 @@ export interface MapService {
   change(change: HolderChange): Promise<ChangeAnswer>;
   /** Publishes rebuild progress or an error in the volume's status. Undefined clears the report. */
   report(work: MapWork | undefined): Promise<void>;
+  /** Publishes the space of the snapshots. A service without a status lacks this method. */
+  reportSnapshots?(space: readonly SnapshotSpace[]): Promise<void>;
   /** Calls `changed` whenever the map may have changed. Returns a function that ends the watch. */
   watch(changed: () => void): () => void;
   close(): void;

@@ -13,6 +13,7 @@ import { equalize } from "./equalize.ts";
 import type { Membership, StoredMap } from "./membership.ts";
 import { pause } from "./ports.ts";
 import { mayResume } from "./stored-attachment.ts";
+import { storedSnapshots } from "./stored-snapshots.ts";
 
 /** The number of dirty regions that are resynced concurrently. */
 const RESYNC_CONCURRENCY = 4;
@@ -170,7 +171,14 @@ async function correctOutdatedMap(
   const { epoch, map } = newest;
   const { sizeBytes = 0, copies = [] } = map as Partial<StoredMap>;
   const { holder } = membership.options;
-  const change = { kind: "correct", holder, epoch, sizeBytes, copies } as const;
+  const change = {
+    kind: "correct",
+    holder,
+    epoch,
+    sizeBytes,
+    copies,
+    ...storedSnapshots(map),
+  } as const;
   const answer = await membership.change(change, () => undefined);
   if (answer.kind === "ok") return true;
   const code = answer.reason === "Fenced" ? "RAWSTOR_FENCED" : "RAWSTOR_REFUSED";
