@@ -2,16 +2,40 @@
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn, lastCopyTargets } from "#api/workload/volume-map.ts";
-import type { Live, Reader } from "#controllers/runtime/index.ts";
+import type { Index, Live, Reader, Tally } from "#controllers/runtime/index.ts";
 import { defineKind, watch } from "#controllers/runtime/index.ts";
 
 const MAP = defineKind<RawstorMap>(RAWSTOR_MAP);
 
-/** Degraded volumes that would stop without the target: NAMESPACE/NAME, or the id if retained. */
+/** Above this number, volumes are counted in steps of this size instead of being named. */
+const NAMED_MAX = 100;
+
+/** Maps by the targets that hold their last copies. The controller must declare this index. */
+export const MAPS_BY_LAST_COPY: Index<RawstorMap> = {
+  kind: MAP,
+  name: "last-copy",
+  values: (map) => (isDeleted(map) ? [] : lastCopyTargets(map.spec)),
+};
+
+const LAST_COPIES = countByTarget("last-copies", MAPS_BY_LAST_COPY.values);
+const NEEDED_COPIES = countByTarget("needed-copies", neededTargets);
+const DELETED_COPIES = countByTarget("deleted-copies", (map) =>
+  isDeleted(map) ? map.spec.copies.map(({ target }) => target) : [],
+);
+
+function countByTarget(name: string, targetsOf: Index<RawstorMap>["values"]): Tally<RawstorMap> {
+  return { kind: MAP, name, amounts: (map) => targetsOf(map).map((target) => [target, 1]) };
+}
+
+/**
+ * Degraded volumes that would stop without the target: NAMESPACE/NAME, or the id if retained. If
+ * there are very many, a single entry gives their approximate number.
+ */
 export function lastCopyOf(target: string, reader: Reader): readonly string[] {
+  const count = reader.sums(LAST_COPIES).get(target) ?? 0;
+  if (count > NAMED_MAX) return [`at least ${count - (count % NAMED_MAX)} volumes`];
   return reader
-    .list(MAP)
-    .filter((map) => !isDeleted(map) && lastCopyTargets(map.spec).includes(target))
+    .list(MAP, { index: { name: MAPS_BY_LAST_COPY.name, value: target } })
     .map(({ metadata, spec: { volume } }) =>
       volume === undefined ? metadata.name : `${volume.namespace}/${volume.name}`,
     )
@@ -20,15 +44,12 @@ export function lastCopyOf(target: string, reader: Reader): readonly string[] {
 
 /** Whether some volume lacks redundancy without the target. */
 export function isNeeded(target: string, reader: Reader): boolean {
-  return reader.list(MAP).some((map) => neededTargets(map).includes(target));
+  return reader.sums(NEEDED_COPIES).has(target);
 }
 
 /** How many deleted volumes wait for the release of their copy on the target. */
 export function deletionsWaitingFor(target: string, reader: Reader): number {
-  return reader
-    .list(MAP)
-    .filter((map) => isDeleted(map) && map.spec.copies.some((copy) => copy.target === target))
-    .length;
+  return reader.sums(DELETED_COPIES).get(target) ?? 0;
 }
 
 /** A volume with a single copy needs none: stopping other targets does it no further harm. */

@@ -4,9 +4,9 @@ import type { Node, Pod } from "kubernetes-types/core/v1.js";
 import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS, LABELS } from "#api/meta/index.ts";
 import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
-import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
+import { defineController, index, KINDS, watch } from "#controllers/runtime/index.ts";
 
-import { dependentsWatch } from "./dependents.ts";
+import { dependentsWatch, MAPS_BY_LAST_COPY } from "./dependents.ts";
 import { served, unserved } from "./fields.ts";
 import { finalize } from "./plan/finalize.ts";
 import { observe, TARGET, targetsOf } from "./observe.ts";
@@ -70,6 +70,7 @@ export function ostTargetController(defaults: TargetDefaults, port: TargetPort):
             .map((target) => ({ namespace: "", name: target.metadata.name })),
       }),
     ],
+    indexes: [index(MAPS_BY_LAST_COPY)],
     sources: [{ start: (wake) => port.start((name) => wake({ namespace: "", name })) }],
     permissions: permissions(defaults.namespace),
     served,

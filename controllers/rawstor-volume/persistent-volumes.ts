@@ -3,7 +3,7 @@ import type { PersistentVolume } from "kubernetes-types/core/v1.js";
 
 import { MAP_ATTRIBUTE, parseVolumeHandle } from "#api/workload/claim-volume.ts";
 import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
-import type { Kind, Live, Reader } from "#controllers/runtime/index.ts";
+import type { Index, Kind, Live, Reader } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 
 import type { ProvisionedVolume } from "./plan/plan.ts";
@@ -42,11 +42,20 @@ function isProvisioned({ metadata }: PersistentVolume): boolean {
   return metadata?.annotations?.[PROVISIONED_BY] === CSI_DRIVER_NAME;
 }
 
+/** Provisioned PersistentVolumes by the map that they name. */
+export const VOLUMES_BY_MAP: Index<PersistentVolume> = {
+  kind: KINDS.PersistentVolume,
+  name: "provisioned-map",
+  values: (volume) => {
+    const mapId = mapIdOf(volume);
+    return mapId !== undefined && isProvisioned(volume) ? [mapId] : [];
+  },
+};
+
 /** The provisioned PersistentVolume that names the map, in any phase. */
 export function provisionedVolumeOf(mapId: string, reader: Reader): ProvisionedVolume | undefined {
-  const found = reader
-    .list(KINDS.PersistentVolume)
-    .find((one) => mapIdOf(one) === mapId && isProvisioned(one));
+  const index = { name: VOLUMES_BY_MAP.name, value: mapId };
+  const [found] = reader.list(KINDS.PersistentVolume, { index });
   if (found === undefined) return undefined;
   const { claimRef, csi } = found.spec ?? {};
   const namespace = claimRef?.namespace ?? parseVolumeHandle(csi?.volumeHandle ?? "")?.namespace;

@@ -7,11 +7,12 @@ import {
   FINALIZERS,
   RAWSTOR_SYSTEM_NAMESPACE,
 } from "#api/meta/index.ts";
-import type { OstTarget, RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
+import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
 import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
 
 import { served } from "./fields.ts";
+import { INDEXES } from "./indexes.ts";
 import { isServing, MDS_SELECTOR } from "./mds.ts";
 import {
   adoptersOf,
@@ -19,12 +20,9 @@ import {
   MAP,
   nodeMatters,
   observe,
-  TARGET,
-  targetMatters,
   VOLUME,
   volumesOfMap,
   volumesOfNode,
-  volumesOfTarget,
 } from "./observe.ts";
 import { permissions } from "./permissions.ts";
 import { PERSISTENT_VOLUMES } from "./persistent-volumes.ts";
@@ -34,11 +32,12 @@ import { plan } from "./plan/plan.ts";
 import type { VolumePort } from "./port.ts";
 import type { VolumeFields } from "./status.ts";
 import { computeStatus } from "./status.ts";
+import { targetWatches } from "./target-watches.ts";
 
 /** A volume may go once its data is gone; after this long it says so as `Stalled`. */
 const FINALIZE_TIMEOUT_MS = 10 * 60 * 1000;
 
-/** Places change slowly, and nothing tells when a target has been away for too long. */
+/** How often a volume that waits for a place looks for one without being woken. */
 const LOOK_AGAIN_MS = 30_000;
 
 /** The controller. `port` changes maps. */
@@ -58,7 +57,7 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
     children: [],
     watches: [
       watch<RawstorMap>({ kind: MAP, wakes: volumesOfMap }),
-      watch<OstTarget>({ kind: TARGET, wakes: volumesOfTarget, matters: targetMatters }),
+      ...targetWatches,
       watch<Node>({ kind: KINDS.Node, wakes: volumesOfNode, matters: nodeMatters }),
       watch<PersistentVolume>({ ...PERSISTENT_VOLUMES, wakes: adoptersOf }),
       watch<Pod>({
@@ -69,6 +68,7 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
         matters: (pod, before) => isServing(pod) !== isServing(before),
       }),
     ],
+    indexes: INDEXES,
     permissions,
     served,
     port,
@@ -83,13 +83,10 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
       for (const call of calls) await at.change(call, signal);
     },
     computeStatus,
-    requeueAfterMs: ({ map, places }, { trouble, shortage }) => {
-      const isAway = map?.spec.copies.some(
-        (copy) => places.find(({ target }) => target === copy.target)?.downSinceMs !== undefined,
-      );
-      const waits = isAway === true || trouble !== undefined || shortage !== undefined;
-      return waits ? LOOK_AGAIN_MS : undefined;
-    },
+    requeueAfterMs: (_observed, { trouble, shortage, dueInMs }) =>
+      trouble === undefined && shortage === undefined
+        ? dueInMs
+        : Math.min(LOOK_AGAIN_MS, dueInMs ?? Infinity),
     finalizer: {
       name: FINALIZERS.rawstorVolume,
       timeoutMs: FINALIZE_TIMEOUT_MS,

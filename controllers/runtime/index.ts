@@ -30,6 +30,7 @@ export type {
   PermissionRule,
   PolicyChild,
   Reader,
+  Tally,
   Refusal,
   RemoteView,
   Rendered,

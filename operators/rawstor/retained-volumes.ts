@@ -50,18 +50,23 @@ async function keepAll(
   signal: AbortSignal,
 ): Promise<Map<string, string>> {
   const problems = new Map<string, string>();
-  const places = placesOf(reader);
   const timing = { now: new Date(clock.nowMs()), replaceAfterMs };
-  for (const { metadata, spec } of reader.list(MAP)) {
-    if (spec.volume !== undefined || metadata.deletionTimestamp !== undefined) continue;
+  const retained = reader
+    .list(MAP)
+    .filter(({ metadata, spec }) => spec.volume === undefined && !metadata.deletionTimestamp);
+  let places = placesOf(reader);
+  for (const { metadata, spec, status } of retained) {
     const id = metadata.name;
-    const { changes, shortage } = planCopies({ id, spec, selector: spec.selector }, places, timing);
+    const copies = { id, spec, selector: spec.selector, work: status?.work };
+    const { changes, shortage } = planCopies(copies, places, timing);
     if (shortage !== undefined) problems.set(id, shortage);
     try {
       for (const change of changes) await port.change({ kind: "change-map", id, change }, signal);
     } catch (cause: unknown) {
       problems.set(id, errorMessage(cause));
     }
+    // The next volume must not choose the space that this one has just taken.
+    if (changes.length > 0) places = placesOf(reader);
   }
   return problems;
 }

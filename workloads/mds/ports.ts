@@ -22,7 +22,11 @@ export interface TargetObjects {
 /** Maintains the replicas of volumes that no client has open. */
 export interface Repairs {
   needs(spec: RawstorMapSpec, volumeId: string): boolean;
-  run(volumeId: string): Promise<void>;
+  /**
+   * Repairs a volume. `mustYield` is asked regularly, with whether the repair is blocked; if it
+   * answers true, the repair ends unfinished.
+   */
+  run(volumeId: string, mustYield?: (isBlocked: boolean) => boolean): Promise<void>;
   /** Opens the volume in the background, which fences earlier clients, calls `then`, and closes. */
   takeOver(volumeId: string, then: () => Promise<void>): Promise<void>;
 }

@@ -8,25 +8,36 @@ import type { RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts"
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 import { connectWith, RETRY_FOR_MS, systemTime } from "#workloads/rawstor/volume/open-volume.ts";
-import type { MapService, VolumeView } from "#workloads/rawstor/volume/ports.ts";
+import type { Connect, MapService, VolumeView } from "#workloads/rawstor/volume/ports.ts";
 import { pause } from "#workloads/rawstor/volume/ports.ts";
 import type { RedundantVolume } from "#workloads/rawstor/volume/redundant-volume.ts";
 import { openRedundantVolume } from "#workloads/rawstor/volume/redundant-volume.ts";
 
 import type { MapStore } from "./maps.ts";
 import { MapRefusedError } from "./maps.ts";
+import { downForMs } from "./target-health.ts";
 
-const POLL_INTERVAL_MS = 1_000;
+const POLL_INTERVAL_MS = 200;
+/** A repair is blocked if it has reported a failure and has not advanced for this long since. */
+const BLOCKED_AFTER_MS = 3_000;
+/** A repair does not try to connect to a target that has not been ready for this long. */
+const SKIP_TARGET_AFTER_MS = 20_000;
 const TIMEOUT_MS = 60_000;
 /** The rate limit of a background rebuild, which leaves bandwidth for volumes that are in use. */
 const REBUILD_BYTES_PER_SECOND = 50_000_000;
 
-/** Whether the volume has a replica to rebuild or retire, or is waiting to grow. */
-function needsRepair({ copies, policy, growToBytes, epoch }: RawstorMapSpec): boolean {
+/**
+ * Whether the volume has a replica to rebuild or retire, or is waiting to grow. A stale replica on
+ * a target that is down needs nothing until that target returns.
+ */
+function needsRepair(spec: RawstorMapSpec, isDown: (target: string) => boolean): boolean {
+  const { copies, policy, growToBytes, epoch } = spec;
   const current = copies.filter(({ state }) => state === "Current");
   // A repair needs a volume whose objects exist, and a current replica to copy from.
   if (epoch === 0 || current.length === 0) return false;
-  const isStale = copies.some(({ state, retiring }) => state !== "Current" && retiring !== true);
+  const isStale = copies.some(
+    ({ target, state, retiring }) => state !== "Current" && retiring !== true && !isDown(target),
+  );
   const staying = current.filter(({ retiring }) => retiring !== true);
   const isSurplus = staying.length < current.length && staying.length >= policy.copies;
   return isStale || isSurplus || growToBytes !== undefined;
@@ -64,7 +75,8 @@ export class Repair {
   needs(spec: RawstorMapSpec, volumeId: string): boolean {
     const damage = this.#damageFingerprint(spec, volumeId);
     if (damage === undefined) this.#attemptedDamage.delete(volumeId);
-    return needsRepair(spec) || damage !== this.#attemptedDamage.get(volumeId);
+    const isDown = (target: string): boolean => downForMs(this.#maps, target) !== undefined;
+    return needsRepair(spec, isDown) || damage !== this.#attemptedDamage.get(volumeId);
   }
 
   /**
@@ -82,17 +94,42 @@ export class Repair {
     return isRepairable ? JSON.stringify(reports) : undefined;
   }
 
-  /** Keeps the volume open until it is repaired, a client takes it over, or mds stops. */
-  async run(volumeId: string): Promise<void> {
+  /**
+   * Keeps the volume open until nothing is left that it can repair, a client takes it over,
+   * `mustYield` answers true, or mds stops.
+   */
+  async run(volumeId: string, mustYield?: (isBlocked: boolean) => boolean): Promise<void> {
     const damage = this.#damageFingerprint(this.#maps.get(volumeId)?.spec, volumeId);
-    const opened = await this.#open(volumeId);
+    const maps = new LocalMaps(this.#maps, volumeId);
+    const opened = await this.#open(volumeId, maps, this.#connectUnlessDown(volumeId));
     this.#log.info("repairing a volume that is not in use", { volume: volumeId });
-    while (!opened.isFenced && !opened.isFullyRepaired && !this.isStopped) {
+    const isDone = (): boolean =>
+      opened.isFullyRepaired || (maps.spec !== undefined && !this.needs(maps.spec, volumeId));
+    while (!opened.isFenced && !isDone() && !this.isStopped) {
+      if (mustYield?.(maps.isBlocked) === true) break;
       await pause(systemTime, POLL_INTERVAL_MS);
     }
     if (opened.isFullyRepaired && damage !== undefined) this.#attemptedDamage.set(volumeId, damage);
     this.#log.info("repair ended", { volume: volumeId, isWhole: opened.isFullyRepaired });
     await opened.close();
+  }
+
+  /**
+   * Connects to targets, but fails at once for one that is known to be down while another current
+   * replica is up. Otherwise every volume of a lost target would wait for the same timeouts.
+   */
+  #connectUnlessDown(volumeId: string): Connect {
+    const connect = connectWith(() => this.#keyOf(volumeId));
+    return (request) => {
+      const copies = this.#maps.get(volumeId)?.spec.copies ?? [];
+      const copy = copies.find(({ address }) => address === request.address);
+      const downMs = copy === undefined ? undefined : downForMs(this.#maps, copy.target);
+      const hasSource = copies.some(
+        ({ target, state }) => state === "Current" && downForMs(this.#maps, target) === undefined,
+      );
+      if ((downMs ?? 0) < SKIP_TARGET_AFTER_MS || !hasSource) return connect(request);
+      return Promise.reject(new RawstorError("RAWSTOR_REFUSED", "its OstTarget is not ready"));
+    };
   }
 
   /**
@@ -107,12 +144,16 @@ export class Repair {
     }
   }
 
-  async #open(volumeId: string): Promise<RedundantVolume> {
+  async #open(
+    volumeId: string,
+    maps: MapService = new LocalMaps(this.#maps, volumeId),
+    connect: Connect = connectWith(() => this.#keyOf(volumeId)),
+  ): Promise<RedundantVolume> {
     const volume = parseObjectId(volumeId);
     if (volume === undefined) throw new RawstorError("RAWSTOR_REFUSED", `${volumeId} is no UUID`);
     return await openRedundantVolume({
-      maps: new LocalMaps(this.#maps, volumeId),
-      connect: connectWith(() => this.#keyOf(volumeId)),
+      maps,
+      connect,
       time: systemTime,
       volume,
       holder: randomUUID(),
@@ -129,10 +170,25 @@ export class Repair {
 class LocalMaps implements MapService {
   readonly #maps: MapStore;
   readonly #id: string;
+  /** The map after the client's last change, which the watch cache may not have yet. */
+  #changed: RawstorMapSpec | undefined;
+  /** When the client first reported a failure. Reset when a rebuild starts or advances. */
+  #failingSinceMs: number | undefined;
 
   constructor(maps: MapStore, id: string) {
     this.#maps = maps;
     this.#id = id;
+  }
+
+  /** The newest known map; undefined if it was deleted. */
+  get spec(): RawstorMapSpec | undefined {
+    const cached = this.#maps.get(this.#id)?.spec;
+    const isBehind = cached !== undefined && cached.epoch < (this.#changed?.epoch ?? 0);
+    return isBehind ? this.#changed : cached;
+  }
+
+  get isBlocked(): boolean {
+    return performance.now() - (this.#failingSinceMs ?? Infinity) >= BLOCKED_AFTER_MS;
   }
 
   get(): Promise<VolumeView | undefined> {
@@ -142,7 +198,10 @@ class LocalMaps implements MapService {
 
   async change(change: Parameters<MapService["change"]>[0]): ReturnType<MapService["change"]> {
     try {
-      return { kind: "ok", view: { spec: await this.#maps.change(this.#id, change), nodes: {} } };
+      const spec = await this.#maps.change(this.#id, change);
+      this.#changed = spec;
+      if (change.kind === "join") this.#failingSinceMs = undefined;
+      return { kind: "ok", view: { spec, nodes: {} } };
     } catch (cause: unknown) {
       if (!(cause instanceof MapRefusedError)) throw cause;
       return { kind: "refused", reason: cause.reason, message: cause.message };
@@ -150,6 +209,8 @@ class LocalMaps implements MapService {
   }
 
   report(work: Parameters<MapService["report"]>[0]): Promise<void> {
+    if (work?.trouble === undefined) this.#failingSinceMs = undefined;
+    else this.#failingSinceMs ??= performance.now();
     return this.#maps.report(this.#id, work);
   }
 

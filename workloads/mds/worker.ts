@@ -7,26 +7,30 @@ import type { MapCopy, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
 
 import { Fencing } from "./fencing.ts";
+import { Lane } from "./lane.ts";
 import type { MapStore } from "./maps.ts";
 import { isBeingDeleted, isMissing, uidOf } from "./maps.ts";
 import type { Repairs, TargetObjects } from "./ports.ts";
+import { RepairQueue } from "./repair-queue.ts";
 
-/**
- * How long the map of an unused volume must stay unchanged before a repair starts. The delay gives
- * a restarting client time to reopen the volume.
- */
-const REPAIR_DELAY_MS = 30_000;
-/**
- * How long a map may stay unchanged under another mds instance's lease before that instance's
- * repair counts as abandoned.
- */
-const PEER_REPAIR_TIMEOUT_MS = 60_000;
 /**
  * The interval for polling the targets' epochs while another client takes over a revoked volume.
  */
 const FENCE_POLL_MS = 1_000;
 const RETRY_MIN_MS = 500;
 const RETRY_MAX_MS = 30_000;
+/** How many steps of one kind run at a time. Repairs have their own limit. */
+const STEPS_MAX = 32;
+
+/** Work on one volume, and the lane in which it waits for its turn. */
+interface Step {
+  readonly lane: Lane;
+  /** Lower ranks start first. Default 0. */
+  readonly rank?: number;
+  /** The share of the lane's capacity that the step takes. Default 1. */
+  readonly weight?: number;
+  readonly run: () => Promise<void>;
+}
 
 /** A step was chosen from a cached map that has changed since. It is retried without a report. */
 class OutdatedError extends PlatformError {
@@ -51,18 +55,22 @@ class NoSurvivorError extends PlatformError {
   }
 }
 
-/** Reconciles volume maps. Each volume runs one step at a time; volumes proceed concurrently. */
+/**
+ * Reconciles volume maps. Each volume runs one step at a time. Each kind of step has a lane of
+ * limited capacity, so that a backlog of repairs or deletions delays neither fencing nor new volumes.
+ */
 export class Worker {
   readonly #maps: MapStore;
   readonly #objects: TargetObjects;
   readonly #repairs: Repairs;
   readonly #fencing: Fencing;
   readonly #log: Logger;
-  /**
-   * For each volume that needs a repair, its map's resourceVersion and when that version was first
-   * seen. The entry is deleted when the volume is in use or needs no repair.
-   */
-  readonly #unchangedSince = new Map<string, { readonly version: string; readonly atMs: number }>();
+  readonly #repairQueue: RepairQueue;
+  readonly #lanes = {
+    create: new Lane(STEPS_MAX),
+    delete: new Lane(STEPS_MAX),
+    fence: new Lane(STEPS_MAX),
+  };
   /** The volumes for which a step is running. */
   readonly #running = new Set<string>();
   /** The volumes whose map changed during a running step. They are reconciled again afterwards. */
@@ -74,7 +82,8 @@ export class Worker {
    * is allocated, or when the map is gone and the objects have been deleted again.
    */
   readonly #unconfirmed = new Map<string, readonly MapCopy[]>();
-  readonly #timers = new Set<NodeJS.Timeout>();
+  /** The pending requeue of each volume. A later request replaces an earlier one. */
+  readonly #timers = new Map<string, NodeJS.Timeout>();
   #unwatch: () => void = () => undefined;
   #stopped = false;
 
@@ -83,79 +92,103 @@ export class Worker {
     this.#objects = objects;
     this.#repairs = repairs;
     this.#fencing = new Fencing(maps, objects, repairs);
+    this.#repairQueue = new RepairQueue(maps, repairs);
     this.#log = log;
   }
 
   start(): void {
     this.#unwatch = this.#maps.watch((id) => this.#reconcile(id));
-    for (const map of this.#maps.list()) this.#reconcile(nameOf(map));
+    for (const map of this.#maps.list()) this.#enqueue(nameOf(map));
+    this.#startWaiting();
   }
 
   stop(): void {
     this.#stopped = true;
     this.#unwatch();
-    for (const timer of this.#timers) clearTimeout(timer);
+    for (const timer of this.#timers.values()) clearTimeout(timer);
+  }
+
+  get #allLanes(): readonly Lane[] {
+    return [...Object.values(this.#lanes), this.#repairQueue.lane];
   }
 
   #reconcile(id: string): void {
-    if (this.#stopped) return;
+    this.#enqueue(id);
+    this.#startWaiting();
+  }
+
+  /** Puts a volume into the lane of its next step, and returns that step. */
+  #enqueue(id: string): Step | undefined {
+    if (this.#stopped) return undefined;
     if (this.#running.has(id)) {
       this.#dirty.add(id);
-      return;
+      return undefined;
     }
     const map = this.#maps.get(id);
     const step = map === undefined ? this.#stepWithoutMap(id) : this.#nextStep(map);
-    if (step === undefined) {
-      this.#failureCounts.delete(id);
-      return;
-    }
-    this.#running.add(id);
-    void this.#run(id, step);
+    for (const lane of this.#allLanes) if (lane !== step?.lane) lane.remove(id);
+    if (step === undefined) this.#failureCounts.delete(id);
+    else step.lane.add(id, step.rank ?? 0);
+    return step;
   }
 
-  #stepWithoutMap(id: string): (() => Promise<void>) | undefined {
+  /** Starts waiting steps while their lanes have room. Each step is chosen anew from its map. */
+  #startWaiting(): void {
+    for (const lane of this.#allLanes) {
+      for (let id = lane.next(); id !== undefined && !this.#stopped; id = lane.next()) {
+        const step = this.#enqueue(id);
+        if (step === undefined || lane.next() !== id) continue;
+        if (!lane.start(id, step.weight ?? 1)) break;
+        this.#running.add(id);
+        void this.#run(id, step);
+      }
+    }
+  }
+
+  #stepWithoutMap(id: string): Step | undefined {
+    this.#repairQueue.forget(id);
     const copies = this.#unconfirmed.get(id);
-    return copies === undefined ? undefined : () => this.#undoCreation(id, copies);
+    if (copies === undefined) return undefined;
+    return { lane: this.#lanes.delete, run: () => this.#undoCreation(id, copies) };
   }
 
   /** Chooses the most urgent step for a volume, or undefined if there is nothing to do now. */
-  #nextStep(map: RawstorMap): (() => Promise<void>) | undefined {
-    if (isBeingDeleted(map)) return () => this.#deleteObjects(map);
-    if (map.spec.epoch === 0) return () => this.#createObjects(map);
+  #nextStep(map: RawstorMap): Step | undefined {
+    const lanes = this.#lanes;
+    if (isBeingDeleted(map)) return { lane: lanes.delete, run: () => this.#deleteObjects(map) };
+    if (map.spec.epoch === 0) return { lane: lanes.create, run: () => this.#createObjects(map) };
     // The map is allocated, so the instance that deletes it will find its objects.
     this.#unconfirmed.delete(nameOf(map));
     const { revocation } = map.spec;
-    if (revocation !== undefined && revocation.fenced !== true) return () => this.#fence(map);
+    if (revocation !== undefined && revocation.fenced !== true) {
+      return { lane: lanes.fence, run: () => this.#fence(map) };
+    }
     const retired = map.spec.copies.find((copy) => this.#mayDeleteCopy(copy));
-    if (retired !== undefined) return () => this.#deleteCopy(map, retired);
+    if (retired !== undefined) {
+      return { lane: lanes.delete, run: () => this.#deleteCopy(map, retired) };
+    }
+    return this.#repairStep(map);
+  }
+
+  /** The repair of a volume if it is due. A repair that is due later requeues the volume. */
+  #repairStep(map: RawstorMap): Step | undefined {
+    const id = nameOf(map);
+    const queue = this.#repairQueue;
     const isUsed = map.spec.lease !== undefined && map.spec.lease.background !== true;
-    if (isUsed || !this.#repairs.needs(map.spec, nameOf(map))) {
-      this.#unchangedSince.delete(nameOf(map));
+    if (isUsed || !this.#repairs.needs(map.spec, id)) {
+      queue.forget(id);
       return undefined;
     }
-    return this.#isRepairDue(map) ? () => this.#repairs.run(nameOf(map)) : undefined;
+    const waitMs = queue.dueInMs(map, performance.now());
+    if (waitMs <= 0) return { lane: queue.lane, ...queue.placeOf(map), run: () => queue.run(map) };
+    this.#requeueAfter(id, waitMs);
+    return undefined;
   }
 
-  /**
-   * Whether the map has been unchanged long enough to start a repair. If not, requeues the volume.
-   */
-  #isRepairDue({ metadata, spec }: RawstorMap): boolean {
-    const { name: id = "", resourceVersion: version = "" } = metadata;
-    const nowMs = performance.now();
-    const known = this.#unchangedSince.get(id);
-    const since = known?.version === version ? known : { version, atMs: nowMs };
-    this.#unchangedSince.set(id, since);
-    const remainingMs =
-      since.atMs + (spec.lease === undefined ? REPAIR_DELAY_MS : PEER_REPAIR_TIMEOUT_MS) - nowMs;
-    // The jitter keeps several mds instances from starting the same repair at the same time.
-    if (remainingMs > 0) this.#requeueAfter(id, remainingMs + Math.random() * REPAIR_DELAY_MS);
-    return remainingMs <= 0;
-  }
-
-  async #run(id: string, step: () => Promise<void>): Promise<void> {
+  async #run(id: string, step: Step): Promise<void> {
     let delayMs: number | undefined;
     try {
-      await step();
+      await step.run();
       this.#failureCounts.delete(id);
     } catch (cause: unknown) {
       const count = (this.#failureCounts.get(id) ?? 0) + 1;
@@ -168,8 +201,10 @@ export class Worker {
       }
     }
     this.#running.delete(id);
+    step.lane.finish(id);
     if (delayMs !== undefined) this.#requeueAfter(id, delayMs);
-    else if (this.#dirty.delete(id)) this.#reconcile(id);
+    else if (this.#dirty.delete(id)) this.#enqueue(id);
+    this.#startWaiting();
   }
 
   async #reportFailure(id: string, trouble: string): Promise<void> {
@@ -183,12 +218,13 @@ export class Worker {
 
   #requeueAfter(id: string, delayMs: number): void {
     if (this.#stopped) return;
+    clearTimeout(this.#timers.get(id));
     const timer = setTimeout(() => {
-      this.#timers.delete(timer);
+      this.#timers.delete(id);
       this.#dirty.delete(id);
       this.#reconcile(id);
     }, delayMs);
-    this.#timers.add(timer);
+    this.#timers.set(id, timer);
   }
 
   async #createObjects(map: RawstorMap): Promise<void> {

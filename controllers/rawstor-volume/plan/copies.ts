@@ -1,9 +1,10 @@
 // Keeps the copies of one map on targets that serve, whether a RawstorVolume owns the map or its
 // data is retained. Pure.
 import type { LabelSelector } from "#api/meta/index.ts";
-import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { MapCopy, MapWork, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { MakingChange, WantedChange } from "#api/workload/volume-map.ts";
 import { changeMap } from "#api/workload/volume-map.ts";
+import { copyBytesOf } from "#api/workload/volume-space.ts";
 
 import type { Place } from "./placement.ts";
 import { place } from "./placement.ts";
@@ -13,6 +14,10 @@ export interface Copies {
   readonly id: string;
   readonly spec: RawstorMapSpec;
   readonly selector: LabelSelector | undefined;
+  /** The last report of the client that rebuilds its copies. */
+  readonly work?: MapWork | undefined;
+  /** Targets that a new copy takes last, such as those of the volume's other stripes. */
+  readonly avoid?: readonly string[] | undefined;
 }
 
 /** A target that has not served for `replaceAfterMs` is replaced. */
@@ -26,6 +31,8 @@ export interface CopiesPlan {
   readonly changes: readonly (WantedChange | MakingChange)[];
   /** Why there is no place for a copy that is missing. */
   readonly shortage?: string;
+  /** When the plan changes without an event, such as when a target counts as lost. */
+  readonly dueInMs?: number;
 }
 
 /** No data is lost with a target of a volume that no client has had, and its claim waits. */
@@ -34,7 +41,32 @@ const REPLACE_NEW_AFTER_MS = 60_000;
 /** Follows disks and addresses of the targets, then adds and retires copies. */
 export function planCopies(copies: Copies, places: readonly Place[], timing: Timing): CopiesPlan {
   const wanted = copiesWanted(copies, places, timing);
-  return { ...wanted, changes: [...followTargets(copies.spec, places), ...wanted.changes] };
+  const changes = [...followTargets(copies.spec, places), ...wanted.changes];
+  const waitsMs = places
+    .filter(({ target }) => copies.spec.copies.some((copy) => copy.target === target))
+    .map((one) => lostInMs(copies.spec, one, timing))
+    .filter((ms) => ms > 0);
+  const dueInMs = Math.min(...waitsMs);
+  return { ...wanted, changes, ...(dueInMs === Infinity ? {} : { dueInMs }) };
+}
+
+/** The time until a target counts as lost: Infinity while it serves, 0 or less once it is lost. */
+function lostInMs({ epoch }: RawstorMapSpec, { downSinceMs }: Place, timing: Timing): number {
+  const { now, replaceAfterMs } = timing;
+  const afterMs = epoch === 0 ? Math.min(REPLACE_NEW_AFTER_MS, replaceAfterMs) : replaceAfterMs;
+  return (downSinceMs ?? Infinity) + afterMs - now.getTime();
+}
+
+/**
+ * Whether a stale copy cannot be rebuilt because its running target has no room. A copy without a
+ * recorded disk may still have to be allocated. A rebuild that fails to allocate stays `Syncing`,
+ * so only its report distinguishes it from one that has taken the last free space.
+ */
+function lacksRoom({ spec, work }: Copies, { state, disk }: MapCopy, at: Place): boolean {
+  if (state === "Current" || at.downSinceMs !== undefined) return false;
+  if (at.isFull === true) return true;
+  const mayBeUnallocated = disk === undefined && (state === "Out" || work?.trouble !== undefined);
+  return mayBeUnallocated && (at.availableBytes ?? Infinity) < copyBytesOf(spec);
 }
 
 function followTargets(spec: RawstorMapSpec, places: readonly Place[]): readonly WantedChange[] {
@@ -52,22 +84,18 @@ function followTargets(spec: RawstorMapSpec, places: readonly Place[]): readonly
 }
 
 /**
- * Another copy for each that is lost, on a target that is drained, or wanted since the policy has
- * changed; and once all of those are current, what is too many goes.
+ * Adds a copy for each one that is lost, is on a drained target, has no room to be rebuilt, or is
+ * missing since the policy changed. Once enough copies are current, retires all others.
  */
-function copiesWanted(
-  { id, spec, selector }: Copies,
-  places: readonly Place[],
-  { now, replaceAfterMs }: Timing,
-): CopiesPlan {
+function copiesWanted(given: Copies, places: readonly Place[], timing: Timing): CopiesPlan {
+  const { id, spec, selector, avoid } = given;
   const placeOf = (target: string): Place | undefined =>
     places.find((one) => one.target === target);
   const isNew = spec.epoch === 0;
-  const lostAfterMs = isNew ? Math.min(REPLACE_NEW_AFTER_MS, replaceAfterMs) : replaceAfterMs;
-  const stays = spec.copies.filter(({ target, retiring }) => {
-    const found = placeOf(target);
-    const isLost = now.getTime() - (found?.downSinceMs ?? Infinity) >= lostAfterMs;
-    return retiring !== true && found !== undefined && found.isLeaving !== true && !isLost;
+  const stays = spec.copies.filter((copy) => {
+    const found = placeOf(copy.target);
+    if (copy.retiring === true || found === undefined || found.isLeaving === true) return false;
+    return lostInMs(spec, found, timing) > 0 && !lacksRoom(given, copy, found);
   });
   const isLeft = ({ target }: Place): boolean =>
     spec.copies.some((one) => one.target === target && !stays.includes(one));
@@ -77,10 +105,11 @@ function copiesWanted(
     const found = place(
       {
         volumeId: id,
-        sizeBytes: spec.sizeBytes,
+        sizeBytes: copyBytesOf(spec),
         count,
         failureDomain,
         selector,
+        avoid,
         taken: stays.map(({ target }) => target),
       },
       places.map((one) => (isLeft(one) ? { closed: "has a retiring copy", ...one } : one)),

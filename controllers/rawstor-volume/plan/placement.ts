@@ -23,8 +23,10 @@ export interface Place {
   /** Relative to targets of the same size, in percent. */
   readonly weight: number;
   readonly totalBytes: number;
-  /** What is left, less what has been promised to volumes that are being made. */
+  /** What is left, less what has been promised to copies that are being made. */
   readonly freeBytes: number;
+  /** What the target reports as left for new copies, before any promises. */
+  readonly availableBytes?: number;
   /** What its file system has left; undefined if it does not report. */
   readonly diskFreeBytes?: number | undefined;
   /** Its file system has no room for writes. */
@@ -47,6 +49,8 @@ export interface Placing {
   readonly selector: LabelSelector | undefined;
   /** Targets that have a copy, whose domains are taken. */
   readonly taken: readonly string[];
+  /** Targets that are chosen last; one that is listed more often is chosen later. */
+  readonly avoid?: readonly string[] | undefined;
 }
 
 /** Targets in the order of their draw, or which failure domain is short of what. */
@@ -63,7 +67,7 @@ export function place(wanted: Placing, all: readonly Place[]): Placement {
   );
   const places: Place[] = [];
   const fit = all.filter((one) => obstacle(wanted, one) === undefined);
-  for (const one of byDraw(wanted.volumeId, fit)) {
+  for (const one of byDraw(wanted, fit)) {
     const domain = domainOf(one, wanted.failureDomain);
     if (places.length === wanted.count || domains.has(domain)) continue;
     domains.add(domain);
@@ -71,6 +75,17 @@ export function place(wanted: Placing, all: readonly Place[]): Placement {
   }
   if (places.length === wanted.count) return { kind: "placed", places };
   return { kind: "short", message: shortage(wanted, all) };
+}
+
+/** The places after `bytes` have been promised to each of `targets` in the same pass. */
+export function withPromised(
+  places: readonly Place[],
+  targets: readonly string[],
+  bytes: number,
+): readonly Place[] {
+  return places.map((one) =>
+    targets.includes(one.target) ? { ...one, freeBytes: Math.max(0, one.freeBytes - bytes) } : one,
+  );
 }
 
 /** Whether the labels are those that the selector wants. */
@@ -120,9 +135,15 @@ function obstacle(wanted: Placing, one: Place): string | undefined {
   return undefined;
 }
 
-function byDraw(volumeId: string, places: readonly Place[]): readonly Place[] {
-  const drawn = places.map((one) => ({ one, length: draw(volumeId, one) }));
-  drawn.sort((a, b) => b.length - a.length || (a.one.target < b.one.target ? -1 : 1));
+function byDraw({ volumeId, avoid = [] }: Placing, places: readonly Place[]): readonly Place[] {
+  const drawn = places.map((one) => ({
+    one,
+    uses: avoid.filter((target) => target === one.target).length,
+    length: draw(volumeId, one),
+  }));
+  drawn.sort(
+    (a, b) => a.uses - b.uses || b.length - a.length || (a.one.target < b.one.target ? -1 : 1),
+  );
   return drawn.map(({ one }) => one);
 }
 

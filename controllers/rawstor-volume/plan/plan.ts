@@ -86,6 +86,8 @@ export interface VolumePlan {
   readonly trouble?: Problem;
   /** Why there is no place for a copy that is missing. */
   readonly shortage?: string;
+  /** When the plan changes without an event, such as when a target counts as lost. */
+  readonly dueInMs?: number;
 }
 
 /** Settings of the operator. */
@@ -129,10 +131,11 @@ export function plan(observed: Observed, now: Date, defaults: VolumeDefaults): V
     return { calls: promoted.map((change) => ({ kind: "change-map", id, change })) };
   }
   const { selector } = volume.spec.policy ?? {};
-  const moves = planCopies({ id, spec: map.spec, selector }, observed.places, { now, ...defaults });
-  const changes = [...changesOf(observed, map, effective), ...moves.changes];
+  const copies = { id, spec: map.spec, selector, work: map.status?.work };
+  const { changes: moves, ...waits } = planCopies(copies, observed.places, { now, ...defaults });
+  const changes = [...changesOf(observed, map, effective), ...moves];
   const calls = changes.map((change): VolumeCall => ({ kind: "change-map", id, change }));
-  return { calls, ...(moves.shortage === undefined ? {} : { shortage: moves.shortage }) };
+  return { calls, ...waits };
 }
 
 /**

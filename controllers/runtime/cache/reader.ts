@@ -3,7 +3,7 @@
 import { assert } from "#api/base/index.ts";
 import { ownerUidLabel } from "#api/meta/index.ts";
 
-import type { ListFilter, Reader, RemoteView } from "../controller/types.ts";
+import type { ListFilter, Reader, RemoteView, Tally } from "../controller/types.ts";
 import type { Kind, Live, ObjectKey } from "../kinds/kind.ts";
 import { keyOf, keyText, kindId } from "../kinds/kind.ts";
 import type { Informer } from "./informers.ts";
@@ -89,6 +89,12 @@ export class CacheReader implements Reader {
 
   owned<T extends object>(kind: Kind<T>, ownerUid: string): readonly Live<T>[] {
     return this.#collect<T>(kind, (informer) => informer.store.lookup(this.#ownerIndex, ownerUid));
+  }
+
+  sums<T extends object>({ kind, name, amounts }: Tally<T>): ReadonlyMap<string, number> {
+    const [informer, ...others] = this.#informers(kind);
+    assert(informer !== undefined && others.length === 0, `tally ${name} needs a single cache`);
+    return informer.store.sums(name, (object) => amounts(typed<T>(object)));
   }
 
   isInstalled(kind: Kind): boolean {

@@ -15,10 +15,11 @@ import { isDeepStrictEqual } from "node:util";
 
 import type { Logger } from "#api/base/index.ts";
 
-import type { Index } from "../controller/types.ts";
+import type { Index, Tally } from "../controller/types.ts";
 import type { Live, ObjectKey } from "../kinds/kind.ts";
 import { keyOf, keyText } from "../kinds/kind.ts";
 import { compareVersions } from "./resource-version.ts";
+import { RunningSums } from "./tally.ts";
 
 /** A change of one key, told after the store has it. */
 export interface StoreChange {
@@ -71,6 +72,7 @@ export class Store {
   /** Keys with a floor of kind `left`, at least. */
   readonly #leaving = new Set<string>();
   readonly #indexes = new Map<string, DerivedIndex>();
+  readonly #tallies = new Map<string, RunningSums>();
   readonly #listeners = new Set<StoreListener>();
   /** How far the watch has come, by the namespace that it is limited to. */
   readonly #progress = new Map<string, string>();
@@ -127,6 +129,17 @@ export class Store {
     const index: DerivedIndex = { values, byValue: new Map() };
     this.#indexes.set(name, index);
     for (const [text, object] of this.#objects) insert(index, text, object);
+  }
+
+  /** The sums of a tally, which is kept up to date from its first use on. */
+  sums(name: string, amounts: Tally["amounts"]): ReadonlyMap<string, number> {
+    let tally = this.#tallies.get(name);
+    if (tally === undefined) {
+      tally = new RunningSums(amounts);
+      for (const object of this.#objects.values()) tally.count(object, 1);
+      this.#tallies.set(name, tally);
+    }
+    return new Map(tally.sums);
   }
 
   /** Told of every change from now on; returns how to stop. */
@@ -393,11 +406,16 @@ export class Store {
       if (previous !== undefined) erase(index, text, previous);
       insert(index, text, object);
     }
+    for (const tally of this.#tallies.values()) {
+      if (previous !== undefined) tally.count(previous, -1);
+      tally.count(object, 1);
+    }
   }
 
   #drop(text: string, object: Live): void {
     this.#objects.delete(text);
     for (const index of this.#indexes.values()) erase(index, text, object);
+    for (const tally of this.#tallies.values()) tally.count(object, -1);
   }
 
   #tell(change: StoreChange): void {

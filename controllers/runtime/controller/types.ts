@@ -21,6 +21,8 @@ export interface Reader {
   list<T extends object>(kind: Kind<T>, filter?: ListFilter): readonly Live<T>[];
   /** Objects of a kind that carry this inventory label, from any creator, sorted likewise. */
   owned<T extends object>(kind: Kind<T>, ownerUid: string): readonly Live<T>[];
+  /** The sums of a tally by key. The first call reads all objects; later calls read none. */
+  sums<T extends object>(tally: Tally<T>): ReadonlyMap<string, number>;
   /** False while an optional kind has no CRD. A change wakes all objects of the controller. */
   isInstalled(kind: Kind): boolean;
   /**
@@ -55,6 +57,18 @@ export interface Index<T extends object = object> {
   /** Unique per kind. Declaring the same index twice is allowed if both mean the same. */
   readonly name: string;
   readonly values: (object: Live<T>) => readonly string[];
+}
+
+/**
+ * Whole numbers that are summed over all cached objects of a kind; see {@link Reader.sums}. The
+ * controller must declare the kind with one selector only.
+ */
+export interface Tally<T extends object = object> {
+  readonly kind: Kind<T>;
+  /** Unique per kind. */
+  readonly name: string;
+  /** The keys that an object adds to, each with its amount. Pure. */
+  readonly amounts: (object: Live<T>) => readonly (readonly [string, number])[];
 }
 
 /** A rule of RBAC, with the scope it needs. `scope` defaults to Namespace. */

@@ -23,6 +23,7 @@ function watched(reader: Reader, see: (object: Live) => void): Reader {
     signal: reader.signal,
     cluster: (name) => reader.cluster(name),
     isInstalled: (kind) => reader.isInstalled(kind),
+    sums: (tally) => reader.sums(tally),
     get(kind, key) {
       const object = reader.get(kind, key);
       if (object !== undefined) see(object);

@@ -1,0 +1,77 @@
+// The kinds that the controller reads, and the indexes that keep a pass or an event from listing
+// all maps or all volumes.
+import { conditions, REASONS } from "#api/meta/index.ts";
+import type { OstTarget, RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
+import { OST_TARGET, RAWSTOR_MAP, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
+import { attachmentOf } from "#api/workload/volume-attachment.ts";
+import type { Index, Kind, Live, Reader } from "#controllers/runtime/index.ts";
+import { defineKind, index } from "#controllers/runtime/index.ts";
+
+import { VOLUMES_BY_MAP } from "./persistent-volumes.ts";
+import { volumeIdOf } from "./plan/plan.ts";
+
+/** The controller's own kind. */
+export const VOLUME: Kind<RawstorVolume> = defineKind<RawstorVolume>(RAWSTOR_VOLUME);
+/** Maps of volumes. */
+export const MAP: Kind<RawstorMap> = defineKind<RawstorMap>(RAWSTOR_MAP);
+/** Targets. */
+export const TARGET: Kind<OstTarget> = defineKind<OstTarget>(OST_TARGET);
+
+/** Maps by the targets of their copies. */
+export const MAPS_BY_TARGET: Index<RawstorMap> = {
+  kind: MAP,
+  name: "target",
+  values: ({ spec }) => spec.copies.map(({ target }) => target),
+};
+
+/** Maps by the node that they are attached to. */
+export const MAPS_BY_NODE: Index<RawstorMap> = {
+  kind: MAP,
+  name: "attached-node",
+  values: ({ spec }) => {
+    const node = attachmentOf(spec)?.node;
+    return node === undefined ? [] : [node];
+  },
+};
+
+/** Volumes by the id of the map that they own or would adopt. */
+export const VOLUMES_BY_ID: Index<RawstorVolume> = {
+  kind: VOLUME,
+  name: "volume-id",
+  values: (volume) => [volumeIdOf(volume)],
+};
+
+/**
+ * Volumes by what their status says they lack: `copies` if they are not redundant, and `place` if
+ * they are not allocated or a copy cannot leave its target.
+ */
+export const VOLUMES_BY_LACK: Index<RawstorVolume> = {
+  kind: VOLUME,
+  name: "lack",
+  values: ({ status }) => {
+    const all = status?.conditions ?? [];
+    const isTrue = (type: string): boolean =>
+      all.some((one) => one.type === type && one.status === "True");
+    const lacksPlace =
+      !isTrue(conditions.ALLOCATED) || all.some(({ reason }) => reason === REASONS.Unschedulable);
+    return [...(isTrue(conditions.REDUNDANT) ? [] : ["copies"]), ...(lacksPlace ? ["place"] : [])];
+  },
+};
+
+/** The indexes that the controller declares. */
+export const INDEXES: readonly Index<never>[] = [
+  index(MAPS_BY_TARGET),
+  index(MAPS_BY_NODE),
+  index(VOLUMES_BY_ID),
+  index(VOLUMES_BY_LACK),
+  index(VOLUMES_BY_MAP),
+];
+
+/** The objects that a declared index lists under `value`. */
+export function lookUp<T extends object>(
+  reader: Reader,
+  { kind, name }: Index<T>,
+  value: string,
+): readonly Live<T>[] {
+  return reader.list(kind, { index: { name, value } });
+}

@@ -1,0 +1,91 @@
+// Reads the targets as places for copies. The free space of a place is what its target reports,
+// less the copies that maps have promised to it and that the report does not include yet.
+import { conditions } from "#api/meta/index.ts";
+import type { OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
+import { copyBytesOf } from "#api/workload/volume-space.ts";
+import type { Live, Reader, Tally } from "#controllers/runtime/index.ts";
+
+import { MAP, TARGET } from "./indexes.ts";
+import type { Place } from "./plan/placement.ts";
+
+/** Bytes of the copies that each target holds or will hold. Retired copies are not counted. */
+const ALL_BYTES: Tally<RawstorMap> = {
+  kind: MAP,
+  name: "copy-bytes",
+  amounts: ({ spec }) =>
+    spec.copies
+      .filter(({ state, retiring }) => state !== "Out" || retiring !== true)
+      .map(({ target }) => [target, copyBytesOf(spec)]),
+};
+
+/** Bytes of the copies of new volumes, and of added copies whose rebuild has not begun. */
+const UNALLOCATED_BYTES: Tally<RawstorMap> = {
+  kind: MAP,
+  name: "unallocated-bytes",
+  amounts: ({ spec }) =>
+    spec.copies
+      .filter(({ retiring }) => retiring !== true)
+      .filter(({ state, disk }) => spec.epoch === 0 || (state === "Out" && disk === undefined))
+      .map(({ target }) => [target, copyBytesOf(spec)]),
+};
+
+/** The sums of the two tallies, by target. */
+interface Promised {
+  readonly all: ReadonlyMap<string, number>;
+  readonly unallocated: ReadonlyMap<string, number>;
+}
+
+/** Every target as a place for data. The cost does not depend on the number of maps. */
+export function placesOf(reader: Reader): readonly Place[] {
+  const promised = { all: reader.sums(ALL_BYTES), unallocated: reader.sums(UNALLOCATED_BYTES) };
+  return reader.list(TARGET).map((target) => placeOf(target, promised));
+}
+
+function placeOf(target: Live<OstTarget>, promised: Promised): Place {
+  const { metadata, spec, status } = target;
+  const { weight, maintenance } = effectiveOstTarget(spec);
+  const { totalBytes = 0, usedBytes = 0, availableBytes = 0 } = status?.capacity ?? {};
+  const isGoing = metadata.deletionTimestamp !== undefined;
+  const ready = status?.conditions?.find(({ type }) => type === "Ready");
+  const isDown = ready?.status !== "True";
+  const closed = closedBy(maintenance, { isGoing, isDown });
+  // The second term covers copies that were allocated after the target's last report.
+  const comingBytes = Math.max(
+    promised.unallocated.get(metadata.name) ?? 0,
+    (promised.all.get(metadata.name) ?? 0) - usedBytes,
+  );
+  return {
+    target: metadata.name,
+    address: status?.address,
+    disk: status?.incarnation,
+    ...(status?.damage === undefined ? {} : { damage: status.damage }),
+    labels: metadata.labels ?? {},
+    host: spec.nodeName,
+    rack: status?.topology?.rack,
+    zone: status?.topology?.zone,
+    weight,
+    totalBytes,
+    freeBytes: Math.max(0, availableBytes - comingBytes),
+    availableBytes,
+    diskFreeBytes: status?.capacity?.diskFreeBytes,
+    isFull: isFull(target),
+    ...(closed === undefined ? {} : { closed }),
+    isLeaving: isGoing || maintenance === "Drain",
+    ...(isDown && ready !== undefined ? { downSinceMs: Date.parse(ready.lastTransitionTime) } : {}),
+  };
+}
+
+/** Whether the target reports that its file system has no room for writes. */
+export function isFull({ status }: Live<OstTarget>): boolean {
+  return status?.conditions?.some(({ type }) => type === conditions.DISK_FULL) ?? false;
+}
+
+function closedBy(
+  maintenance: "None" | "Cordon" | "Drain",
+  { isGoing, isDown }: { readonly isGoing: boolean; readonly isDown: boolean },
+): string | undefined {
+  if (isGoing) return "is being deleted";
+  if (maintenance !== "None") return maintenance === "Drain" ? "is drained" : "is cordoned";
+  return isDown ? "is not ready" : undefined;
+}

@@ -1,0 +1,84 @@
+// Which volumes a change of a target wakes. Targets report their space every few seconds while
+// volumes heal, so each kind of change wakes only the volumes that it concerns.
+import type { OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { copiesIn } from "#api/workload/volume-map.ts";
+import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
+import { keyOf, watch } from "#controllers/runtime/index.ts";
+
+import { lookUp, MAP, MAPS_BY_TARGET, TARGET, VOLUMES_BY_LACK } from "./indexes.ts";
+import { volumesOfMap } from "./observe.ts";
+import { isFull } from "./places.ts";
+import { diskFreeText } from "./plan/full-disks.ts";
+
+type Target = Live<OstTarget>;
+
+/** The controller's watches on targets. */
+export const targetWatches = [
+  watch<OstTarget>({
+    kind: TARGET,
+    matters: differsIn(stateOf),
+    wakes: (target, reader) => [
+      ...volumesOn(target, reader),
+      ...lacking("copies", reader),
+      ...lacking("place", reader),
+    ],
+  }),
+  // A degraded volume that finds no place for a replacement is requeued by a timer.
+  watch<OstTarget>({
+    kind: TARGET,
+    matters: (target, before) => availableBytesOf(target) > availableBytesOf(before),
+    wakes: (_target, reader) => lacking("place", reader),
+  }),
+  watch<OstTarget>({
+    kind: TARGET,
+    matters: differsIn(({ status }) => diskFreeText(status?.capacity?.diskFreeBytes ?? 0)),
+    wakes: volumesOn,
+  }),
+  watch<OstTarget>({
+    kind: TARGET,
+    matters: differsIn(({ status }) => status?.damage),
+    wakes: damagedVolumes,
+  }),
+];
+
+function differsIn(part: (target: Target) => unknown): (target: Target, before: Target) => boolean {
+  return (target, before) => JSON.stringify(part(target)) !== JSON.stringify(part(before));
+}
+
+/** What placement depends on, apart from free space. */
+function stateOf(target: Target): unknown {
+  const { metadata, spec, status } = target;
+  return [
+    metadata.labels,
+    metadata.deletionTimestamp,
+    spec,
+    status?.address,
+    status?.incarnation,
+    status?.topology,
+    status?.conditions?.find(({ type }) => type === "Ready")?.status,
+    isFull(target),
+  ];
+}
+
+function availableBytesOf({ status }: Target): number {
+  return status?.capacity?.availableBytes ?? 0;
+}
+
+/** Volumes with a copy on the target. Those with the fewest current copies choose a place first. */
+function volumesOn({ metadata }: Target, reader: Reader): readonly ObjectKey[] {
+  const currentOf = ({ spec }: RawstorMap): number => copiesIn(spec, "Current").length;
+  return [...lookUp(reader, MAPS_BY_TARGET, metadata.name)]
+    .sort((a, b) => currentOf(a) - currentOf(b))
+    .flatMap((map) => volumesOfMap(map, reader));
+}
+
+function lacking(what: "copies" | "place", reader: Reader): readonly ObjectKey[] {
+  return lookUp(reader, VOLUMES_BY_LACK, what).map(keyOf);
+}
+
+function damagedVolumes({ status }: Target, reader: Reader): readonly ObjectKey[] {
+  return (status?.damage ?? []).flatMap(({ id }) => {
+    const map = reader.get(MAP, { namespace: "", name: id });
+    return map === undefined ? [] : volumesOfMap(map, reader);
+  });
+}

@@ -1,0 +1,124 @@
+// Decides when and in which order unused volumes are repaired. The volume with the fewest current
+// replicas on running targets goes first. A running repair yields to a more urgent volume, and a
+// blocked one yields to any. Little is lost by that, because a rebuild copies only the blocks that
+// still differ.
+import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { copiesIn } from "#api/workload/volume-map.ts";
+
+import { Lane } from "./lane.ts";
+import type { MapStore } from "./maps.ts";
+import type { Repairs } from "./ports.ts";
+import { downForMs } from "./target-health.ts";
+
+/**
+ * How long the map of an unused volume must stay unchanged before a repair starts. The delay gives
+ * a restarting client time to reopen the volume.
+ */
+const REPAIR_DELAY_MS = 30_000;
+/**
+ * How long a map may stay unchanged under another mds instance's lease before that instance's
+ * repair counts as abandoned.
+ */
+const PEER_REPAIR_TIMEOUT_MS = 60_000;
+const OFFSET_MAX_MS = 5_000;
+
+/**
+ * The total weight of the running repairs. A repair weighs 1 per 256 MiB and at most 8, so 4 large
+ * volumes share the bandwidth, and 32 small ones overlap their waits for a lost target's read lease.
+ */
+export const REPAIR_CAPACITY = 32;
+const WEIGHT_BYTES = 256 << 20;
+const WEIGHT_MAX = 8;
+
+/** Ranks from 1 to 16 are numbers of current replicas. A volume with all its replicas follows. */
+const REDUNDANT_RANK = 17;
+/** The rank of a volume whose last repair was blocked or failed, or that has no running replica. */
+const BLOCKED_RANK = 18;
+
+/** The repairs of one mds instance. */
+export class RepairQueue {
+  readonly lane = new Lane(REPAIR_CAPACITY);
+  readonly #maps: MapStore;
+  readonly #repairs: Repairs;
+  /** Delays all repairs of this instance alike, so that instances do not start the same one. */
+  readonly #offsetMs = Math.random() * OFFSET_MAX_MS;
+  /**
+   * For each volume that needs a repair, its map's resourceVersion and when that version was first
+   * seen. `forget` deletes the entry.
+   */
+  readonly #unchangedSince = new Map<string, { readonly version: string; readonly atMs: number }>();
+  /**
+   * The volumes whose last repair was blocked or failed, each with its replicas' targets at that
+   * time. The entry counts only while the targets are the same. `run` and `forget` delete it.
+   */
+  readonly #blocked = new Map<string, string>();
+  /** The volume whose repair is ending for a more urgent one. Only one yields at a time. */
+  #yielding: string | undefined;
+
+  constructor(maps: MapStore, repairs: Repairs) {
+    this.#maps = maps;
+    this.#repairs = repairs;
+  }
+
+  /** The time until the map has been unchanged for long enough; 0 or less if it has. */
+  dueInMs({ metadata, spec }: RawstorMap, nowMs: number): number {
+    const { name: id = "", resourceVersion: version = "" } = metadata;
+    const known = this.#unchangedSince.get(id);
+    const since = known?.version === version ? known : { version, atMs: nowMs };
+    this.#unchangedSince.set(id, since);
+    const delayMs = spec.lease === undefined ? REPAIR_DELAY_MS : PEER_REPAIR_TIMEOUT_MS;
+    return since.atMs + delayMs + this.#offsetMs - nowMs;
+  }
+
+  /** The rank and weight of a volume's repair in {@link lane}. */
+  placeOf(map: RawstorMap): { readonly rank: number; readonly weight: number } {
+    const isBlocked = this.#blocked.get(map.metadata.name ?? "") === targetsOf(map);
+    const weight = Math.min(WEIGHT_MAX, Math.ceil(map.spec.sizeBytes / WEIGHT_BYTES));
+    return { rank: isBlocked ? BLOCKED_RANK : this.#urgencyOf(map), weight };
+  }
+
+  /** Drops what is known of a volume that is in use, deleted, or needs no repair. */
+  forget(id: string): void {
+    this.#unchangedSince.delete(id);
+    this.#blocked.delete(id);
+  }
+
+  /** Repairs a volume whose turn has come, until it is done or has to yield. */
+  async run(map: RawstorMap): Promise<void> {
+    const id = map.metadata.name ?? "";
+    let isBlocked = false;
+    try {
+      await this.#repairs.run(id, (isBlockedNow) => {
+        isBlocked = isBlockedNow;
+        return isBlocked ? this.lane.next() !== undefined : this.#isDisplaced(id);
+      });
+    } catch (cause: unknown) {
+      isBlocked = true;
+      throw cause;
+    } finally {
+      if (this.#yielding === id) this.#yielding = undefined;
+      if (isBlocked) this.#blocked.set(id, targetsOf(map));
+      else this.#blocked.delete(id);
+    }
+  }
+
+  #isDisplaced(id: string): boolean {
+    const map = this.#maps.get(id);
+    if (map === undefined || this.#yielding !== undefined) return false;
+    if (this.lane.nextRank >= this.#urgencyOf(map)) return false;
+    this.#yielding = id;
+    return true;
+  }
+
+  #urgencyOf({ spec }: RawstorMap): number {
+    const running = copiesIn(spec, "Current").filter(
+      ({ target }) => downForMs(this.#maps, target) === undefined,
+    );
+    if (running.length === 0) return BLOCKED_RANK;
+    return running.length < spec.policy.copies ? running.length : REDUNDANT_RANK;
+  }
+}
+
+function targetsOf({ spec }: RawstorMap): string {
+  return spec.copies.map(({ target }) => target).join();
+}
