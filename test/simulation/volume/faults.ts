@@ -5,19 +5,34 @@ import { copiesIn } from "#api/workload/volume-map.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import type { StoredMap } from "#workloads/rawstor/volume/membership.ts";
 
-import type { SimTarget } from "./sim-target.ts";
-import type { VolumeWorld } from "./world.ts";
+import type { SimMaps } from "./sim-maps.ts";
+import type { SimClient, SimTarget } from "./sim-target.ts";
+import type { SimTime } from "./sim-time.ts";
+
+/** What a fault strikes: one map with its targets, and the clients of the volume. */
+export interface FaultWorld {
+  readonly time: SimTime;
+  readonly targets: readonly SimTarget[];
+  readonly maps: SimMaps;
+  readonly users: readonly { readonly client: SimClient }[];
+  /** No fault strikes before. */
+  calmUntilMs: number;
+  /** Until then all copies but one may lack something: no other may lose data. */
+  fragileUntilMs: number;
+  open(node: string): Promise<void>;
+  kill(user: { readonly client: SimClient }): void;
+}
 
 /** One kind of fault. */
 export interface Fault {
   readonly name: string;
   readonly weight?: number;
   /** False: it cannot happen now. */
-  strike(world: VolumeWorld, dice: Dice): boolean;
+  strike(world: FaultWorld, dice: Dice): boolean;
 }
 
 /** Whether all targets serve. */
-function isQuiet({ targets, time: { nowMs } }: VolumeWorld): boolean {
+export function isQuiet({ targets, time: { nowMs } }: FaultWorld): boolean {
   return targets.every(
     (one) =>
       !one.isDown &&
@@ -33,7 +48,7 @@ function isQuiet({ targets, time: { nowMs } }: VolumeWorld): boolean {
  * The targets whose copies are current both in the map and in the newest record on a target. The map
  * alone does not tell, because it may have been restored from a backup.
  */
-function currentTargets({ maps, targets }: VolumeWorld): readonly string[] {
+export function currentTargets({ maps, targets }: FaultWorld): readonly string[] {
   const records = targets.map(({ disk }) => disk).filter(({ map }) => "copies" in map);
   const newest = records.toSorted((a, b) => a.epoch - b.epoch).at(-1);
   const { copies = maps.spec.copies } = (newest?.map ?? {}) as Partial<StoredMap>;
@@ -46,7 +61,7 @@ function currentTargets({ maps, targets }: VolumeWorld): readonly string[] {
  * Whether a client that starts from this old map finds the current copies. It follows the records of
  * the targets that the map names, so the trail can end at a disk that was emptied since.
  */
-function leadsToCurrent(world: VolumeWorld, old: RawstorMapSpec): boolean {
+export function leadsToCurrent(world: FaultWorld, old: RawstorMapSpec): boolean {
   const current = currentTargets(world);
   const named = world.targets.filter(({ name }) =>
     old.copies.some(({ target }) => target === name),
@@ -57,13 +72,17 @@ function leadsToCurrent(world: VolumeWorld, old: RawstorMapSpec): boolean {
   );
 }
 
+/** Whether one copy may lose data now, because the others have everything and can be asked. */
+export function hasSpare(world: FaultWorld): boolean {
+  const isFragile = world.time.nowMs < world.fragileUntilMs;
+  return currentTargets(world).length >= 2 && isQuiet(world) && !isFragile;
+}
+
 /** A target whose unflushed data others have, too, and can be asked for. */
-function spare(world: VolumeWorld, dice: Dice): SimTarget | undefined {
-  const current = currentTargets(world);
-  if (current.length < 2 || !isQuiet(world) || world.time.nowMs < world.fragileUntilMs)
-    return undefined;
+function spare(world: FaultWorld, dice: Dice): SimTarget | undefined {
+  if (!hasSpare(world)) return undefined;
   world.fragileUntilMs = world.time.nowMs + 60_000;
-  const name = dice.pick(current);
+  const name = dice.pick(currentTargets(world));
   return world.targets.find((one) => one.name === name);
 }
 

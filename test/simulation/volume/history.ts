@@ -1,8 +1,11 @@
-interface Written {
+/** A write or discard of one block. */
+export interface Written {
   readonly value: number;
   readonly beganAtMs: number;
   /** Infinity: it has failed or has no answer, and may take effect at any time, or never. */
   endedAtMs: number;
+  /** Set by the user once it was acknowledged as a sync write or covered by a flush. */
+  isDurable?: boolean;
 }
 
 /**
@@ -14,13 +17,34 @@ interface Written {
 export class History {
   readonly #blocks = new Map<number, Written[]>();
 
-  /** A write begins; call what is returned once it is acknowledged. */
-  begin(block: number, value: number, nowMs: number): (endedAtMs: number) => void {
+  /** A write begins; set its `endedAtMs` once it is acknowledged. */
+  begin(block: number, value: number, nowMs: number): Written {
     const written: Written = { value, beganAtMs: nowMs, endedAtMs: Infinity };
     const list = this.#blocks.get(block);
     if (list === undefined) this.#blocks.set(block, [written]);
     else list.push(written);
-    return (endedAtMs) => (written.endedAtMs = endedAtMs);
+    return written;
+  }
+
+  /** The numbers of all blocks that a write or discard has named. */
+  get blocks(): readonly number[] {
+    return [...this.#blocks.keys()];
+  }
+
+  /** When the first write of a value to a block began; -1 for zeros and for unknown values. */
+  beganAtMs(block: number, value: number): number {
+    const written = this.#blocks.get(block)?.find((one) => one.value === value);
+    return value === 0 ? -1 : (written?.beganAtMs ?? -1);
+  }
+
+  /** No copy is sure to have the writes that are not durable: each may be there, or not. */
+  loseUnflushed(): void {
+    for (const list of this.#blocks.values()) {
+      const sinceMs = list.findLast(({ isDurable }) => isDurable)?.beganAtMs ?? -1;
+      for (const one of list) {
+        if (one.isDurable !== true && one.endedAtMs >= sinceMs) one.endedAtMs = Infinity;
+      }
+    }
   }
 
   /** Why a read that began then may not have returned this value; undefined: it may. */

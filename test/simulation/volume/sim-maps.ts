@@ -18,6 +18,8 @@ export class SimMaps {
   /** As an mds of an earlier release, which refuses to leave out a copy that it has forgotten. */
   refusesForgotten = false;
   readonly cut = new Set<string>();
+  /** Called after each change of the map. */
+  onChange: (before: RawstorMapSpec) => void = () => undefined;
   readonly #time: SimTime;
   readonly #dice: Dice;
   /** Maps of the past, for backups. */
@@ -40,8 +42,10 @@ export class SimMaps {
   change(change: MapChange): MapOutcome {
     const outcome = changeMap(this.spec, change);
     if (outcome.kind === "changed") {
-      this.#past.push(this.spec);
+      const before = this.spec;
+      this.#past.push(before);
       this.spec = outcome.spec;
+      this.onChange(before);
       for (const tell of this.#watchers) this.#time.after(5, tell);
     }
     return outcome;

@@ -6,6 +6,9 @@ interface Event {
   run: (() => void) | undefined;
 }
 
+/** The event loop gets a turn this often, so that a test's time limit can end a run. */
+const EVENTS_PER_TURN = 256;
+
 /** A queue of events by time. */
 export class SimTime {
   nowMs = 0;
@@ -36,7 +39,7 @@ export class SimTime {
       if (event.run === undefined) continue;
       this.nowMs = event.atMs;
       event.run();
-      await turn();
+      await (event.order % EVENTS_PER_TURN === 0 ? turn() : settle());
     }
   }
 
@@ -83,4 +86,9 @@ function isBefore(a: Event, b: Event): boolean {
 /** Everything that has been resolved has had its consequences then. */
 function turn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
+}
+
+/** Like `turn` without a system call: a tick queued by a microtask follows all microtasks. */
+function settle(): Promise<void> {
+  return new Promise((resolve) => process.nextTick(resolve));
 }

@@ -191,7 +191,7 @@ export class VolumeWorld {
     const block = this.#dice.pick(BLOCKS);
     const count = this.#dice.int(1, Math.min(3, SIZE_BYTES / BLOCK - block));
     const value = kind === "write" ? (this.#value += 1) : 0;
-    const ends = Array.from({ length: count }, (_, at) =>
+    const writes = Array.from({ length: count }, (_, at) =>
       this.#history.begin(block + at, value, this.time.nowMs),
     );
     if (kind === "discard") await volume.discard(block * BLOCK, count * BLOCK);
@@ -205,7 +205,7 @@ export class VolumeWorld {
         this.#spare.push(buffer.fill(0xee));
       }
     }
-    for (const end of ends) end(this.time.nowMs);
+    for (const written of writes) written.endedAtMs = this.time.nowMs;
     this.acknowledged += 1;
   }
 
@@ -229,5 +229,6 @@ export class VolumeWorld {
 function valueOf(block: Uint8Array): number | undefined {
   const words = new Uint32Array(block.buffer, block.byteOffset, block.byteLength / 4);
   const [first = 0] = words;
-  return words.every((word) => word === first) ? first : undefined;
+  for (let at = 1; at < words.length; at += 1) if (words[at] !== first) return undefined;
+  return first;
 }
