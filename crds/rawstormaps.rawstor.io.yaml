@@ -124,6 +124,24 @@ spec:
                       type: string
                       enum:
                         - Aes256Xts
+                    secretRef:
+                      description: "As in the RawstorVolume. Default: entry key of the Secret that the PersistentVolume
+                        names."
+                      type: object
+                      properties:
+                        key:
+                          description: Key in it. Default key.
+                          type: string
+                          pattern: ^[-._a-zA-Z0-9]+$
+                          maxLength: 253
+                        name:
+                          description: Name of the Secret.
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                      required:
+                        - name
                     wrappedKey:
                       description: "The data key, encrypted with the user's passphrase. Of a chunked volume, only the
                         first stripe has it. Default: no client has opened the volume yet."

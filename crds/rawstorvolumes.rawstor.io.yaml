@@ -128,12 +128,13 @@ spec:
                           minimum: 0
                           maximum: 10000
                     encryption:
-                      description: "Encryption by the client. Immutable. Default: none. Not served yet: setting it stalls
-                        the object with reason Unsupported."
+                      description: "Encryption by the client. Immutable. Default: none."
                       type: object
                       properties:
                         secretRef:
-                          description: Secret with the key, in the namespace of the volume.
+                          description: "Secret with the passphrase, in the namespace of the volume. A PersistentVolume of this
+                            volume must name it as nodeStageSecretRef. Default: entry key of
+                            whichever Secret that names."
                           type: object
                           properties:
                             key:
@@ -149,8 +150,6 @@ spec:
                               maxLength: 253
                           required:
                             - name
-                      required:
-                        - secretRef
                     failureDomain:
                       description: Domain that no two copies of a chunk share. Default Host.
                       type: string
@@ -248,12 +247,11 @@ spec:
                             maxLength: 63
                           maxProperties: 16
                 qos:
-                  description: "Limits of all its clients together. Not served yet: setting it stalls the object with
-                    reason Unsupported."
+                  description: "Limits of its client; may change while it is in use. Default: none."
                   type: object
                   properties:
                     bytesPerSecond:
-                      description: Bytes per second.
+                      description: "Bytes read and written per second, at least 4Ki. Default: no limit."
                       anyOf:
                         - type: integer
                         - type: string
@@ -261,7 +259,7 @@ spec:
                       pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                       maxLength: 32
                     iops:
-                      description: Operations per second.
+                      description: "Reads, writes and discards per second. Default: no limit."
                       type: integer
                       format: int32
                       minimum: 1
@@ -309,6 +307,10 @@ spec:
                     || (has(self.mode) && self.mode == 'Immutable')"
                   message: erasure coding needs mode Immutable; use copies
                   fieldPath: .policy.redundancy.dataShards
+                - rule: (has(self.policy) && has(self.policy.encryption)) == (has(oldSelf.policy) &&
+                    has(oldSelf.policy.encryption))
+                  message: "policy.encryption is immutable: copy the data into a new volume"
+                  fieldPath: .policy.encryption
                 - rule: "!(has(self.volumeId) && has(self.source))"
                   message: "volumeId adopts a volume, source makes one: set at most one"
                   fieldPath: .source

@@ -20,6 +20,12 @@ export const csiParameters = {
   copies: "copies",
   /** What no two copies share: Target, Host, Rack or Zone. */
   failureDomain: "failureDomain",
+  /** "true": volumes are encrypted with the passphrase in the class's node-stage Secret. */
+  encrypted: "encrypted",
+  /** Limit of each volume's operations per second. */
+  iops: "iops",
+  /** Limit of each volume's bytes per second, such as 100Mi. */
+  bytesPerSecond: "bytesPerSecond",
   /**
    * `ost://IP:PORT`: volumes are objects of this one target, made through the published protocol,
    * without RawstorVolume and without copies.

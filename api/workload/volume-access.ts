@@ -1,6 +1,7 @@
 // Changes of a RawstorMap that concern how clients use the volume: its data key, its limits and its
 // export. `changeMap` of volume-map.ts applies them.
 import type {
+  EncryptionSecretRef,
   MapEncryption,
   MapExport,
   MapQos,
@@ -10,8 +11,12 @@ import type {
 /** The encryption of a new volume, whose first client adds the key. */
 export const NEW_ENCRYPTION: MapEncryption = { cipher: "Aes256Xts" };
 
+/** The entry of a Secret that has the passphrase, unless `secretRef.key` names another. */
+export const DEFAULT_SECRET_ENTRY = "key";
+
 /** By the operator. An absent value removes the field. */
 export type AccessChange =
+  | { readonly kind: "secret"; readonly secretRef?: EncryptionSecretRef }
   | { readonly kind: "qos"; readonly qos?: MapQos }
   | { readonly kind: "export"; readonly export?: MapExport };
 
@@ -27,6 +32,7 @@ export function changeAccess(
   spec: RawstorMapSpec,
   change: AccessChange,
 ): RawstorMapSpec | undefined {
+  if (change.kind === "secret") return withSecretRef(spec, change.secretRef);
   if (change.kind === "qos") {
     const { qos: before, ...rest } = spec;
     const { qos } = change;
@@ -40,12 +46,22 @@ export function changeAccess(
   return change.export === undefined ? rest : { ...rest, export: change.export };
 }
 
+function withSecretRef(
+  spec: RawstorMapSpec,
+  secretRef: EncryptionSecretRef | undefined,
+): RawstorMapSpec | undefined {
+  if (spec.encryption === undefined) return undefined;
+  const { secretRef: before, ...rest } = spec.encryption;
+  if (before?.name === secretRef?.name && before?.key === secretRef?.key) return undefined;
+  return { ...spec, encryption: secretRef === undefined ? rest : { ...rest, secretRef } };
+}
+
 /**
  * The map with this data key and a new epoch, with which the targets store the key. Undefined if
  * the map has a key already: a key is never replaced, because the data depends on it.
  */
 export function withKey(spec: RawstorMapSpec, wrappedKey: string): RawstorMapSpec | undefined {
   if (spec.encryption?.wrappedKey !== undefined) return undefined;
-  const encryption = { cipher: NEW_ENCRYPTION.cipher, wrappedKey };
+  const encryption = { ...(spec.encryption ?? NEW_ENCRYPTION), wrappedKey };
   return { ...spec, epoch: spec.epoch + 1, encryption };
 }

@@ -227,6 +227,7 @@ function changeWanted(spec: RawstorMapSpec, change: WantedChange): MapOutcome {
       if (volume?.uid !== uid) return same;
       return changed(selector === undefined ? rest : { ...rest, selector });
     }
+    case "secret":
     case "qos":
     case "export":
       return sameUnless(changeAccess(spec, change));

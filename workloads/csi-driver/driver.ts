@@ -131,7 +131,8 @@ async function restoredVolumes(options: DriverOptions): Promise<NodeVolumes> {
   const keeper = new KeeperClient(keeperSocket);
   const volumes = new NodeVolumes({
     keeper,
-    open: (volumeId, context, attach) => openSource(volumeId, context, { ...mds, attach }),
+    open: (volumeId, context, attach, keys = {}) =>
+      openSource(volumeId, context, { ...mds, attach, keys }),
     attachments:
       env["KUBERNETES_SERVICE_HOST"] === undefined ? undefined : new NodeAttachments(mds),
     log,

@@ -3,8 +3,12 @@ import { MDS_ADDRESS, MDS_TLS_FOLDER, MDS_TOKEN_FILE } from "#api/workload/mds.t
 import type { AttachRequest } from "#api/workload/volume-attachment.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import type { NodeAttachmentsOptions, TargetAddress } from "#workloads/rawstor/index.ts";
-import { openTargetDevice, openVolume, RawstorError } from "#workloads/rawstor/index.ts";
+import type {
+  NodeAttachmentsOptions,
+  TargetAddress,
+  VolumeKeys,
+} from "#workloads/rawstor/index.ts";
+import { openTargetDevice, openVolume, RawstorError, Unlocker } from "#workloads/rawstor/index.ts";
 
 import type { VolumeDevice } from "./node/source-ports.ts";
 
@@ -53,12 +57,13 @@ export function mdsOfCluster(node: string): NodeAttachmentsOptions {
 export async function openSource(
   volumeId: string,
   context: Readonly<Record<string, string>>,
-  options: NodeAttachmentsOptions & { readonly attach: AttachRequest },
+  options: NodeAttachmentsOptions & { readonly attach: AttachRequest; readonly keys?: VolumeKeys },
 ): Promise<VolumeDevice | undefined> {
   const object = parseTargetObject(volumeId);
   const { [VOLUME_ID_KEY]: mapId } = context;
   try {
     if (object !== undefined) {
+      await new Unlocker(options.keys).check(undefined);
       const { address, id } = object;
       return await openTargetDevice({ address, id, retry: RETRY, requestAttempts: Infinity });
     }

@@ -13,6 +13,7 @@ import { CopyState as State } from "#api/gen/rawstor-mds_pb.ts";
 import type {
   CopyState,
   MapAttachment,
+  MapEncryption,
   OstTarget,
   RawstorMapSpec,
 } from "#api/rawstor/v1alpha1/index.ts";
@@ -77,9 +78,7 @@ export function mapMessage(
         }),
     ...(volume === undefined ? {} : { owner: volume }),
     ...(attachment === undefined ? {} : { attachment: attachmentMessage(attachment) }),
-    ...(spec.encryption === undefined
-      ? {}
-      : { encryption: { wrappedKey: spec.encryption.wrappedKey ?? "" } }),
+    ...(spec.encryption === undefined ? {} : { encryption: encryptionMessage(spec.encryption) }),
     iopsMax: spec.qos?.iops ?? 0,
     bytesPerSecondMax: BigInt(spec.qos?.bytesPerSecond ?? 0),
     ...(stripe === undefined
@@ -91,6 +90,10 @@ export function mapMessage(
     minCopies: policy.minCopies,
     failureDomain: policy.failureDomain,
   };
+}
+
+function encryptionMessage({ wrappedKey = "", secretRef }: MapEncryption) {
+  return { wrappedKey, secretName: secretRef?.name ?? "", secretKey: secretRef?.key ?? "" };
 }
 
 /** An attachment. */

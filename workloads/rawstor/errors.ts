@@ -17,6 +17,7 @@ import { errno } from "#workloads/core/rawstor/ost/index.ts";
  * - RAWSTOR_FENCED: another client has opened the volume since; `epoch` is the target's.
  * - RAWSTOR_DAMAGED: no block that matches its checksum is to be had.
  * - RAWSTOR_FILL_ENDED: the target has forgotten what was written since the filling began.
+ * - RAWSTOR_KEY: the key of an encrypted volume is missing or wrong, or a plain volume got one.
  * - RAWSTOR_CLOSED: the caller closed the client or object.
  */
 export type RawstorErrorCode =
@@ -32,6 +33,7 @@ export type RawstorErrorCode =
   | "RAWSTOR_FENCED"
   | "RAWSTOR_DAMAGED"
   | "RAWSTOR_FILL_ENDED"
+  | "RAWSTOR_KEY"
   | "RAWSTOR_CLOSED";
 
 /** An operation on a target failed for good: what can be retried has been. */

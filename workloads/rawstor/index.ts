@@ -3,6 +3,9 @@ export type { BlockDevice, DeviceHealth, RemoteDevice } from "./block-device.ts"
 export { OstClient } from "./client.ts";
 export type { OstClientOptions } from "./client.ts";
 export type { ConnectionTimeouts, TargetAddress } from "./connection.ts";
+export { EncryptedDevice } from "./encryption/encrypted-device.ts";
+export { Unlocker } from "./encryption/unlock.ts";
+export type { VolumeKeys } from "./encryption/unlock.ts";
 export { RawstorError } from "./errors.ts";
 export type { RawstorErrorCode } from "./errors.ts";
 export type { RemoteObject } from "./object.ts";

@@ -2,6 +2,8 @@
 
 import type { DnsName, Int32, Int64 } from "../../meta/index.ts";
 
+import type { EncryptionSecretRef } from "./policy.ts";
+
 /** Encryption of a volume by its client. */
 export interface MapEncryption {
   /** Cipher of the data. */
@@ -14,6 +16,8 @@ export interface MapEncryption {
    * @maxLength 512
    */
   readonly wrappedKey?: string;
+  /** As in the RawstorVolume. Default: entry key of the Secret that the PersistentVolume names. */
+  readonly secretRef?: EncryptionSecretRef;
 }
 
 /** Limits that the client applies to its own requests. */

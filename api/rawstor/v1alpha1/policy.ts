@@ -26,10 +26,7 @@ export interface StoragePolicy {
    * are not served yet.
    */
   readonly compression?: Compression;
-  /**
-   * Encryption by the client. Immutable. Default: none. Not served yet: setting it stalls the
-   * object with reason Unsupported.
-   */
+  /** Encryption by the client. Immutable. Default: none. */
   readonly encryption?: Encryption;
 }
 
@@ -132,8 +129,11 @@ export interface Distribution {
 
 /** Encryption by the client: AES-XTS in units of 4 KiB. */
 export interface Encryption {
-  /** Secret with the key, in the namespace of the volume. */
-  readonly secretRef: EncryptionSecretRef;
+  /**
+   * Secret with the passphrase, in the namespace of the volume. A PersistentVolume of this volume
+   * must name it as nodeStageSecretRef. Default: entry key of whichever Secret that names.
+   */
+  readonly secretRef?: EncryptionSecretRef;
 }
 
 /** A key in a Secret. */

@@ -84,6 +84,12 @@ export interface RawstorVolume extends KubeResource<RawstorVolumeSpec, RawstorVo
  *     fieldPath: ".policy.redundancy.dataShards",
  *   },
  *   {
+ *     rule: "(has(self.policy) && has(self.policy.encryption)) == \
+ *       (has(oldSelf.policy) && has(oldSelf.policy.encryption))",
+ *     message: "policy.encryption is immutable: copy the data into a new volume",
+ *     fieldPath: ".policy.encryption",
+ *   },
+ *   {
  *     rule: "!(has(self.volumeId) && has(self.source))",
  *     message: "volumeId adopts a volume, source makes one: set at most one",
  *     fieldPath: ".source",
@@ -107,10 +113,7 @@ export interface RawstorVolumeSpec {
   readonly volumeId?: string;
   /** How its data is cut up, copied and prepared. */
   readonly policy?: StoragePolicy;
-  /**
-   * Limits of all its clients together. Not served yet: setting it stalls the object with reason
-   * Unsupported.
-   */
+  /** Limits of its client; may change while it is in use. Default: none. */
   readonly qos?: VolumeQos;
   /**
    * Initial content. Immutable. Default: zeros. Not served yet: setting it stalls the object with
@@ -138,12 +141,12 @@ export type VolumeDeletionPolicy = "Retain" | "Delete";
 /** Limits. */
 export interface VolumeQos {
   /**
-   * Operations per second.
+   * Reads, writes and discards per second. Default: no limit.
    *
    * @minimum 1
    */
   readonly iops?: Int32;
-  /** Bytes per second. */
+  /** Bytes read and written per second, at least 4Ki. Default: no limit. */
   readonly bytesPerSecond?: Quantity;
 }
 

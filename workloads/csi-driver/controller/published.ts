@@ -10,6 +10,7 @@ import { OstClient, RawstorError } from "#workloads/rawstor/index.ts";
 
 import { invalid, notFound } from "../refusals.ts";
 import { parseLocation, parseTargetObject } from "../source.ts";
+import { parseAccess } from "./access-parameters.ts";
 import type { KnownVolume, Volumes, WantedVolume } from "./volumes.ts";
 
 /** The caller tries again, so that a target that is away is told soon. */
@@ -22,6 +23,11 @@ export function publishedVolumes(): Volumes {
     canGrow: false,
     create: async ({ name, sizeBytes, parameters }: WantedVolume) => {
       const location = parameters[csiParameters.location] ?? "";
+      const { isEncrypted, qos } = parseAccess(parameters);
+      if (isEncrypted || qos !== undefined) {
+        const names = "parameters.encrypted, iops and bytesPerSecond";
+        throw invalid(`${names} need a RawstorVolume: remove parameters.location`);
+      }
       const id = idOf(name);
       seen.add(location);
       return await withTarget(location, async (client) => {

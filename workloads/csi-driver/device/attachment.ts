@@ -78,7 +78,7 @@ export class Attachment {
    * kernel calls it. Throws KernelError.
    */
   static async create(
-    device: BlockDevice,
+    device: BlockDevice & { readonly sectorBytes?: number },
     name: string,
     options: AttachmentOptions,
   ): Promise<Attachment> {
@@ -88,7 +88,7 @@ export class Attachment {
       const mounted = await mountFuse(fuse, `rawstor:${name}`);
       try {
         server = new FuseServer({ ...options, fuse, device });
-        const path = await withoutSpawns(() => attachServed(mounted, name, device.sizeBytes));
+        const path = await withoutSpawns(() => attachServed(mounted, name, device));
         const abort = await openAbort(path, options.log);
         return new Attachment({ path, name, fuse, device, server, abort });
       } finally {
@@ -197,12 +197,16 @@ export class Attachment {
   }
 }
 
-async function attachServed(mounted: number, name: string, sizeBytes: number): Promise<string> {
+async function attachServed(
+  mounted: number,
+  name: string,
+  { sizeBytes, sectorBytes }: { readonly sizeBytes: number; readonly sectorBytes?: number },
+): Promise<string> {
   const file = await openServedFile(mounted);
   try {
     // Before Linux 6.17 a loop device takes the cached size, which is 0 until the first stat.
     await blockingCall(() => file.stat());
-    const path = await attachLoop(file.fd, name);
+    const path = await attachLoop(file.fd, name, sectorBytes);
     try {
       await checkSize(path, sizeBytes);
     } catch (cause: unknown) {

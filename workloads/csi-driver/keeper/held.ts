@@ -20,6 +20,11 @@ export interface Held {
   readonly context: Readonly<Record<string, string>>;
   /** Of the volume's attachment in its map. Absent: it has none, or an older driver staged it. */
   readonly attachmentNumber?: number;
+  /**
+   * Of an encrypted volume, so that the next driver needs no Secret. Keepers of all releases hold
+   * it in memory like any other field. It must never reach a log or a disk.
+   */
+  readonly dataKey?: string | undefined;
   /** The process had answered every request when it let the volume go. */
   readonly isIdle?: boolean;
   /** Why the volume has failed. It may lack acknowledged writes, so no driver may resume it. */

@@ -87,11 +87,11 @@ export function numberOf({ attachmentNumber }: VolumeDevice): Pick<Held, "attach
 }
 
 async function reopen(held: Held, parts: AdoptionParts): Promise<VolumeDevice | undefined> {
-  const { volumeId, context, attachmentNumber: number } = held;
+  const { volumeId, context, attachmentNumber: number, dataKey } = held;
   while (!parts.isStopped()) {
     try {
       const attach = number === undefined ? {} : { number };
-      return await parts.open(volumeId, context, { kind: "resume", ...attach });
+      return await parts.open(volumeId, context, { kind: "resume", ...attach }, { dataKey });
     } catch (cause: unknown) {
       const code = cause instanceof RawstorError ? cause.code : undefined;
       if (code === "RAWSTOR_FENCED" || code === "RAWSTOR_IN_DOUBT") throw cause;

@@ -118,6 +118,7 @@ function stagingOf(request: NodeStageVolumeRequest | NodePublishVolumeRequest): 
     context: { ...request.volumeContext, ...request.publishContext },
     path: required(request.stagingTargetPath, "staging_target_path"),
     usage: requiredUsage(request.volumeCapability),
+    secret: request.secrets,
   };
 }
 

@@ -1,18 +1,25 @@
 // What the volumes of a node need of the storage: their data, and their attachments at mds.
 import type { AttachRequest } from "#api/workload/volume-attachment.ts";
-import type { BlockDevice, NodeAttachments, OpenedVolume } from "#workloads/rawstor/index.ts";
+import type {
+  BlockDevice,
+  NodeAttachments,
+  OpenedVolume,
+  VolumeKeys,
+} from "#workloads/rawstor/index.ts";
 
 /** Of a volume, as CSI has it. */
 export type VolumeContext = Readonly<Record<string, string>>;
 
 /** The data of a volume. An object on a single target has no attachment. */
-export type VolumeDevice = BlockDevice & Partial<Pick<OpenedVolume, "health" | "attachmentNumber">>;
+export type VolumeDevice = BlockDevice &
+  Partial<Pick<OpenedVolume, "health" | "attachmentNumber" | "sectorBytes" | "dataKey">>;
 
 /** Opens the data of a volume; undefined if there is no such volume. Rejects with RawstorError. */
 export type OpenVolume = (
   volumeId: string,
   context: VolumeContext,
   attach: AttachRequest,
+  keys?: VolumeKeys,
 ) => Promise<VolumeDevice | undefined>;
 
 /** The attachments of this node, by the volumes' ids in mds. */

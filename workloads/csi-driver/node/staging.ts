@@ -17,12 +17,18 @@ const ADVICE =
   "This pod starts once that node has unmounted it. " +
   "Give a Deployment `strategy: Recreate`: its rolling update waits for its own old pod";
 
+const KEY_ADVICE =
+  "The PersistentVolume must name it as nodeStageSecretRef. If it does, delete the claim's pods " +
+  "on this node, so that the kubelet stages the volume again";
+
 /** What to stage, and where. */
 export interface Staging {
   readonly volumeId: string;
   readonly context: VolumeContext;
   readonly path: string;
   readonly usage: Usage;
+  /** The node-stage Secret, or the node-publish Secret when NodePublish stages again. */
+  readonly secret?: Readonly<Record<string, string>>;
 }
 
 /**
@@ -46,7 +52,7 @@ async function stageWorking(volumes: NodeVolumes, staging: Staging): Promise<Att
     if (!(await volumes.announceFailure(known, health.reason))) throw unreported(volumeId);
     await remove(volumes, volumeId, path, health.reason);
   }
-  const { attachment } = working ?? (await attach(volumes, staging));
+  const { attachment } = working ?? (await attach(volumes, staging, known?.held.dataKey));
   if (usage.kind === "block") return attachment;
   try {
     await mountVolume(attachment, path, usage);
@@ -113,12 +119,21 @@ function unreported(volumeId: string): Error {
   return unavailable(`the mount of ${volumeId} has failed, and stays until mds has recorded that`);
 }
 
-async function attach(volumes: NodeVolumes, { volumeId, context, path }: Staging): Promise<Served> {
+/** `dataKey` is that of a failed mount, because NodePublish does not get the node-stage Secret. */
+async function attach(
+  volumes: NodeVolumes,
+  { volumeId, context, path, secret }: Staging,
+  dataKey: string | undefined,
+): Promise<Served> {
   try {
-    const served = await volumes.attach(volumeId, context, path);
+    const served = await volumes.attach(volumeId, context, path, { secret, dataKey });
     if (served === undefined) throw notFound(`there is no volume ${volumeId}`);
     return served;
   } catch (cause: unknown) {
+    if (cause instanceof RawstorError && cause.code === "RAWSTOR_KEY") {
+      const hasSecret = Object.keys(secret ?? {}).length > 0;
+      throw notNow(hasSecret ? cause.message : `${cause.message}. ${KEY_ADVICE}`);
+    }
     const isElsewhere = cause instanceof RawstorError && cause.code === "RAWSTOR_BUSY";
     throw isElsewhere ? notNow(`${cause.message}. ${ADVICE}`) : cause;
   }

@@ -72,8 +72,9 @@ export class VolumeStore {
     return this.#volumes.get(volumeId);
   }
 
-  /** Changes the given fields, or adds the volume. */
-  set(held: Held, fields: Partial<Omit<StoredVolume, "held">> = {}): Promise<void> {
+  /** Changes the given fields, or adds the volume. Its data key is not stored. */
+  set(withKey: Held, fields: Partial<Omit<StoredVolume, "held">> = {}): Promise<void> {
+    const { dataKey: _, ...held } = withKey;
     const before = this.#volumes.get(held.volumeId);
     this.#volumes.set(held.volumeId, { deadMounts: [], ...before, ...fields, held });
     return this.#save();

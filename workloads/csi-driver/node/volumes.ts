@@ -11,6 +11,7 @@ import {
   Readiness,
 } from "#workloads/platform/kernel/index.ts";
 import { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
+import type { VolumeKeys } from "#workloads/rawstor/index.ts";
 
 import type { AttachmentOptions } from "../device/attachment.ts";
 import { Attachment } from "../device/attachment.ts";
@@ -134,18 +135,20 @@ export class NodeVolumes {
     volumeId: string,
     context: VolumeContext,
     stagingPath?: string,
+    keys?: VolumeKeys,
   ): Promise<Served | undefined> {
     const opening = { context };
     this.#opening.add(opening);
     let number: Pick<Held, "attachmentNumber"> = {};
     try {
-      const device = await this.#options.open(volumeId, context, { kind: "new" });
+      const device = await this.#options.open(volumeId, context, { kind: "new" }, keys);
       if (device === undefined) return undefined;
       number = numberOf(device);
       const name = nameOf(volumeId);
       const attachment = await Attachment.create(device, name, this.#settings(volumeId));
       const { fuse: fd, path } = attachment;
-      const held = { name, pid: process.pid, fd, path, volumeId, context, ...number };
+      const key = device.dataKey === undefined ? {} : { dataKey: device.dataKey() };
+      const held = { name, pid: process.pid, fd, path, volumeId, context, ...number, ...key };
       await this.#options.keeper.hold(held).catch(async (cause: unknown) => {
         await attachment.detach();
         throw cause;

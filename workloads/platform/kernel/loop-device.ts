@@ -30,10 +30,14 @@ const STATUS_BYTES = 232;
  * Attaches an open file under a name of at most {@link LOOP_NAME_BYTES_MAX} bytes; answers the path
  * of the block device. The file may be closed then. Throws KernelError.
  */
-export async function attachLoop(file: number, name: string): Promise<string> {
+export async function attachLoop(
+  file: number,
+  name: string,
+  sectorBytes: number = SECTOR_BYTES,
+): Promise<string> {
   const config = Buffer.alloc(CONFIG_BYTES);
   config.writeUInt32LE(file, 0);
-  config.writeUInt32LE(SECTOR_BYTES, 4);
+  config.writeUInt32LE(sectorBytes, 4);
   config.writeUInt32LE(FLAG_DIRECT_IO, FLAGS_AT);
   config.write(name, NAME_AT, LOOP_NAME_BYTES_MAX, "latin1");
   for (let attempt = 1; ; attempt += 1) {

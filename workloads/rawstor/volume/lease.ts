@@ -57,6 +57,7 @@ async function requestLease(options: MembershipOptions): Promise<ChangeAnswer> {
   const { maps, holder, node, isBackground, attach } = options;
   const spec = (await maps.get())?.spec;
   const { lease, epoch = 0 } = spec ?? {};
+  if (spec !== undefined && options.checkMap !== undefined) await options.checkMap(spec);
   // Refuse a volume that another node is using. An older mds does not check attachments and would
   // hand over the lease. For a later stripe, the attachment of stripe 0 has decided already.
   if (

@@ -18,6 +18,7 @@ import { RawstorError } from "../errors.ts";
 import { CopyError, CopyLink, isSameIncarnation } from "./copy-link.ts";
 import type { ChangeAnswer, Connect, MapService, VolumeTime, VolumeView } from "./ports.ts";
 import { pause } from "./ports.ts";
+import { withStoredKey } from "./stored-key.ts";
 import { storedSnapshots } from "./stored-snapshots.ts";
 
 /** Identifies the client that opens a volume, and supplies its dependencies. */
@@ -38,6 +39,8 @@ export interface MembershipOptions {
   readonly attach?: AttachRequest;
   /** How long an unreachable target is retried before its replica counts as failed. */
   readonly retryForMs: number;
+  /** Sees the map before the lease is taken. A RawstorError from it ends the opening. */
+  readonly checkMap?: (spec: RawstorMapSpec) => Promise<void>;
 }
 
 /**
@@ -47,6 +50,7 @@ export interface MembershipOptions {
 export interface StoredMap extends Pick<RawstorMapSpec, "features" | "snapshots"> {
   readonly sizeBytes: number;
   readonly stripe?: RawstorMapSpec["stripe"];
+  readonly encryption?: RawstorMapSpec["encryption"];
   readonly policy: RawstorMapSpec["policy"];
   readonly copies: readonly Pick<MapCopy, "target" | "state">[];
   readonly volume?: RawstorMapSpec["volume"];
@@ -96,6 +100,8 @@ export class Membership {
    */
   isResumable = true;
   #view: VolumeView;
+  /** The last result of `encryption`. Once it has a key, it never changes. */
+  #encryption: RawstorMapSpec["encryption"];
   /** The incarnations in the newest record that `install` built for the targets. */
   #storedIncarnations: StoredMap["incarnations"] = {};
   /**
@@ -115,6 +121,13 @@ export class Membership {
 
   get spec(): RawstorMapSpec {
     return this.#view.spec;
+  }
+
+  /** The map's encryption, with the key that the targets have if the map has lost it. */
+  get encryption(): RawstorMapSpec["encryption"] {
+    if (this.#encryption?.wrappedKey !== undefined) return this.#encryption;
+    const documents = [...this.links.values()].map((link) => link.initialRecord?.map ?? {});
+    return (this.#encryption = withStoredKey(this.spec.encryption, documents));
   }
 
   /** The replicas that receive writes, in the form that the volume state machine takes. */
@@ -379,6 +392,7 @@ export class Membership {
     );
     this.#storedIncarnations = incarnations;
     const attachment = this.isResumable ? this.attachment : undefined;
+    const { encryption } = this;
     const stored: StoredMap = {
       sizeBytes,
       policy,
@@ -386,6 +400,7 @@ export class Membership {
       ...(volume === undefined ? {} : { volume }),
       ...(this.spec.stripe === undefined ? {} : { stripe: this.spec.stripe }),
       ...(attachment === undefined ? {} : { attachment }),
+      ...(encryption === undefined ? {} : { encryption }),
       ...storedSnapshots(this.spec),
       incarnations,
     };

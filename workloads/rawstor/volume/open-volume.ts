@@ -7,10 +7,14 @@ import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { RemoteDevice } from "../block-device.ts";
 import type { TargetAddress } from "../connection.ts";
+import type { VolumeKeys } from "../encryption/unlock.ts";
+import { Unlocker } from "../encryption/unlock.ts";
 import { RawstorError } from "../errors.ts";
 import { openStripes } from "../stripes/open-stripes.ts";
 import { systemTime } from "../system-time.ts";
 import { connectVolumeTarget } from "../volume-target.ts";
+import type { EncryptionFacts } from "./client-layers.ts";
+import { withClientLayers } from "./client-layers.ts";
 import { MdsClient } from "./mds-client.ts";
 import { dialMds } from "./mds-dial.ts";
 import type { Connect } from "./ports.ts";
@@ -46,10 +50,12 @@ export interface OpenVolumeOptions {
   readonly attach?: AttachRequest;
   /** Not if a client of another node has the volume: what is cached on this node is old then. */
   readonly isResumed?: boolean;
+  /** Required for an encrypted volume, and refused for a plain one. */
+  readonly keys?: VolumeKeys;
 }
 
 /** A volume that {@link openVolume} has opened. */
-export interface OpenedVolume extends RemoteDevice {
+export interface OpenedVolume extends RemoteDevice, EncryptionFacts {
   /** To resume or detach with; undefined without an attachment, as with an older mds. */
   readonly attachmentNumber: number | undefined;
 }
@@ -64,7 +70,8 @@ const TIMEOUTS = { connectMs: 2_000, requestMs: 5_000 };
  * Takes the volume: a client that has it gets RAWSTOR_FENCED from then on. Rejects with
  * RawstorError: RAWSTOR_NOT_FOUND if there is no such volume, RAWSTOR_UNREACHABLE if its last
  * current copy is away, RAWSTOR_BUSY if it is attached to another node, RAWSTOR_FENCED if the
- * attachment to resume has ended, RAWSTOR_IN_DOUBT if its unflushed writes may be lost.
+ * attachment to resume has ended, RAWSTOR_IN_DOUBT if its unflushed writes may be lost,
+ * RAWSTOR_KEY if `keys` do not fit the volume.
  */
 export async function openVolume(options: OpenVolumeOptions): Promise<OpenedVolume> {
   const volumeId = objectIdOf(options.volumeId);
@@ -82,16 +89,19 @@ export async function openVolume(options: OpenVolumeOptions): Promise<OpenedVolu
     return maps;
   };
   const first = mapsOf(volumeId);
+  const unlocker = new Unlocker(options.keys);
   try {
     if (options.isResumed === true) await assertNotTaken(first, options.node);
-    const { device } = await openStripes({
+    const opened = await openStripes({
       volumeId,
       optionsOf: (id) => {
         const maps = id === volumeId ? first : mapsOf(id);
-        return stripeOptionsOf(options, { maps, volume: objectIdOf(id), holder });
+        const stripe = stripeOptionsOf(options, { maps, volume: objectIdOf(id), holder });
+        if (id !== volumeId) return stripe;
+        return { ...stripe, checkMap: ({ encryption }) => unlocker.check(encryption) };
       },
     });
-    return device;
+    return await withClientLayers(opened, unlocker);
   } catch (cause: unknown) {
     first.close();
     throw cause;

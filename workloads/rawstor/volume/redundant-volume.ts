@@ -144,6 +144,22 @@ export class RedundantVolume implements RemoteDevice {
     return this.#membership.attachment?.number;
   }
 
+  /** According to the map and to the targets. */
+  get encryption(): RawstorMapSpec["encryption"] {
+    return this.#membership.encryption;
+  }
+
+  /** Stores a wrapped data key in the map and on the replicas. Returns the key that counts. */
+  async storeKey(wrappedKey: string): Promise<string> {
+    if (this.spec.encryption?.wrappedKey === undefined) {
+      const { holder } = this.#options;
+      await this.#membership.change({ kind: "key", holder, wrappedKey }, this.#onFailed);
+    }
+    const stored = this.spec.encryption?.wrappedKey;
+    if (stored !== undefined && !this.isFenced) return stored;
+    throw new RawstorError("RAWSTOR_FENCED", "mds refused to store the volume's key");
+  }
+
   /** True once another client has taken the volume over. All requests fail from then on. */
   get isFenced(): boolean {
     return this.#state.isFenced;

@@ -1,0 +1,58 @@
+// What the map of a volume must say about encryption, limits and the export. Pure.
+import { REASONS } from "#api/meta/index.ts";
+import type { MapQos, RawstorMapSpec, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
+import type { AccessChange } from "#api/workload/volume-access.ts";
+import { changeAccess, NEW_ENCRYPTION } from "#api/workload/volume-access.ts";
+import { isLaterStripe } from "#api/workload/volume-stripes.ts";
+import type { Problem } from "#controllers/objects/index.ts";
+import { parseQuantity, present } from "#controllers/objects/index.ts";
+
+/** One block per second. */
+const BYTES_PER_SECOND_MIN = 4096;
+
+/** The fields of a new map. The others follow by {@link accessChanges}. */
+export function accessOf({ spec }: RawstorVolume): Pick<RawstorMapSpec, "encryption"> {
+  const { encryption } = spec.policy ?? {};
+  if (encryption === undefined) return {};
+  return {
+    encryption: present({ cipher: NEW_ENCRYPTION.cipher, secretRef: encryption.secretRef }),
+  };
+}
+
+/** The changes that one map of the volume needs. */
+export function accessChanges(volume: RawstorVolume, map: RawstorMapSpec): readonly AccessChange[] {
+  const { secretRef } = volume.spec.policy?.encryption ?? {};
+  const qos = isLaterStripe(map) ? undefined : qosOf(volume);
+  const wanted: readonly AccessChange[] = [
+    secretRef === undefined ? { kind: "secret" } : { kind: "secret", secretRef },
+    qos === undefined ? { kind: "qos" } : { kind: "qos", qos },
+  ];
+  return wanted.filter((change) => changeAccess(map, change) !== undefined);
+}
+
+/** Why the spec cannot be served, with this map if there is one. */
+export function accessProblem(
+  volume: RawstorVolume,
+  map: RawstorMapSpec | undefined,
+): Problem | undefined {
+  const { policy, qos } = volume.spec;
+  const rate = qosOf(volume)?.bytesPerSecond ?? BYTES_PER_SECOND_MIN;
+  if (rate < BYTES_PER_SECOND_MIN || !Number.isSafeInteger(rate)) {
+    const message = `${String(qos?.bytesPerSecond)} is no rate from 4Ki to 7Pi, such as 100Mi`;
+    return { reason: REASONS.Invalid, path: "spec.qos.bytesPerSecond", message };
+  }
+  const isWanted = policy?.encryption !== undefined;
+  if (map === undefined || isWanted === (map.encryption !== undefined)) return undefined;
+  const message = isWanted
+    ? "its RawstorMap is not encrypted: the data is plain, or the CRD of RawstorMap is outdated. " +
+      "Upgrade the CRDs, and copy the data into a new volume"
+    : "the data of this volume is encrypted: create the RawstorVolume again with this field";
+  return { reason: REASONS.Invalid, path: "spec.policy.encryption", message };
+}
+
+function qosOf({ spec }: RawstorVolume): MapQos | undefined {
+  const { iops, bytesPerSecond: rate } = spec.qos ?? {};
+  if (rate === undefined) return iops === undefined ? undefined : { iops };
+  const bytesPerSecond = Number((parseQuantity(rate)?.nano ?? 0n) / 1_000_000_000n);
+  return present({ iops, bytesPerSecond });
+}

@@ -1,0 +1,71 @@
+// The parameters of a StorageClass for encryption and limits, as fields of a RawstorVolume.
+import type { VolumeQos } from "#api/rawstor/v1alpha1/index.ts";
+import { parseQuantity } from "#api/meta/index.ts";
+import type { KubeClient } from "#workloads/platform/kube/index.ts";
+
+import { invalid } from "../refusals.ts";
+import { answered } from "./kube-objects.ts";
+
+type Parameters = Readonly<Record<string, string>>;
+
+const IOPS_MAX = 2 ** 31 - 1;
+const BYTES_PER_SECOND_MIN = 4096;
+const STAGE_SECRET = "csi.storage.k8s.io/node-stage-secret";
+/** The provisioner uses this Secret for every call that has none of its own. */
+const DEFAULT_SECRET = "csi.storage.k8s.io/secret";
+
+/** What the parameters ask for. */
+export interface ClassAccess {
+  readonly isEncrypted: boolean;
+  readonly qos?: VolumeQos;
+}
+
+/** Throws INVALID_ARGUMENT that names the first bad parameter. */
+export function parseAccess({ encrypted, iops, bytesPerSecond }: Parameters): ClassAccess {
+  if (encrypted !== undefined && encrypted !== "true" && encrypted !== "false") {
+    throw invalid(`parameters.encrypted: "${encrypted}" is neither "true" nor "false"`);
+  }
+  if (iops !== undefined && !(/^[1-9]\d*$/.test(iops) && Number(iops) <= IOPS_MAX)) {
+    throw invalid(`parameters.iops: "${iops}" is not a number from 1 to ${String(IOPS_MAX)}`);
+  }
+  if (bytesPerSecond !== undefined) {
+    const rate = Number((parseQuantity(bytesPerSecond)?.nano ?? 0n) / 1_000_000_000n);
+    if (rate < BYTES_PER_SECOND_MIN || !Number.isSafeInteger(rate)) {
+      const text = `"${bytesPerSecond}" is no rate from 4Ki to 7Pi, such as 100Mi`;
+      throw invalid(`parameters.bytesPerSecond: ${text}`);
+    }
+  }
+  const qos = {
+    ...(iops === undefined ? {} : { iops: Number(iops) }),
+    ...(bytesPerSecond === undefined ? {} : { bytesPerSecond }),
+  };
+  return { isEncrypted: encrypted === "true", ...(Object.keys(qos).length === 0 ? {} : { qos }) };
+}
+
+/**
+ * Throws INVALID_ARGUMENT unless the claim's StorageClass names a Secret for staging. Without one,
+ * the PersistentVolume could never be mounted, and it cannot be edited. The provisioner removes
+ * these parameters from its request, so the class is read from the API server.
+ */
+export async function requireStageSecret(
+  kube: KubeClient,
+  namespace: string,
+  claim: string,
+): Promise<void> {
+  const get = (path: string): Promise<unknown> => answered(kube({ method: "GET", path }));
+  const { spec } = (await get(
+    `/api/v1/namespaces/${namespace}/persistentvolumeclaims/${claim}`,
+  )) as {
+    readonly spec: { readonly storageClassName?: string };
+  };
+  const name = spec.storageClassName ?? "";
+  if (name === "") return;
+  const { parameters = {} } = (await get(`/apis/storage.k8s.io/v1/storageclasses/${name}`)) as {
+    readonly parameters?: Parameters;
+  };
+  if ([STAGE_SECRET, DEFAULT_SECRET].some((prefix) => `${prefix}-name` in parameters)) return;
+  throw invalid(
+    `parameters.encrypted needs a key: add ${STAGE_SECRET}-name and ${STAGE_SECRET}-namespace ` +
+      `to StorageClass ${name}`,
+  );
+}

@@ -1,0 +1,120 @@
+// A device that delays requests to keep the limits of a volume's `qos`, in the order of their
+// arrival. A read, write or discard is one operation, and only reads and writes count as bytes.
+// Flushes are free, and rebuilds run below this device.
+import type { MapQos } from "#api/rawstor/v1alpha1/index.ts";
+
+import type { DeviceHealth, RemoteDevice } from "../block-device.ts";
+import { RawstorError } from "../errors.ts";
+import type { VolumeTime } from "../volume/ports.ts";
+import { TokenBucket } from "./token-bucket.ts";
+
+/** Waiting requests notice a changed limit within this time. */
+const RECHECK_MS = 100;
+/** Further requests are refused. The CSI driver and the NBD export send at most 64 at a time. */
+export const WAITING_MAX = 4096;
+
+/** Applies the limits that `limits` returns at each moment. Closing it closes `device`. */
+export class LimitedDevice implements RemoteDevice {
+  readonly #device: RemoteDevice;
+  readonly #limits: () => MapQos | undefined;
+  readonly #time: VolumeTime;
+  readonly #operations = new TokenBucket();
+  readonly #bytes = new TokenBucket();
+  /** Oldest first. A timer for `#drain` runs whenever it is not empty. */
+  readonly #waiting: { readonly bytes: number; readonly start: () => void }[] = [];
+  /** Set by `close` and `abort`. The device below then answers or refuses all requests. */
+  #isEnding = false;
+
+  constructor(device: RemoteDevice, limits: () => MapQos | undefined, time: VolumeTime) {
+    this.#device = device;
+    this.#limits = limits;
+    this.#time = time;
+  }
+
+  get sizeBytes(): number {
+    return this.#device.sizeBytes;
+  }
+
+  get health(): DeviceHealth {
+    return this.#device.health;
+  }
+
+  read(offset: number, lengthBytes: number): Promise<Uint8Array> {
+    return this.#admit(lengthBytes, () => this.#device.read(offset, lengthBytes));
+  }
+
+  write(offset: number, data: Uint8Array, options?: { readonly sync?: boolean }): Promise<void> {
+    return this.#admit(data.byteLength, () => this.#device.write(offset, data, options));
+  }
+
+  discard(offset: number, lengthBytes: number): Promise<void> {
+    return this.#admit(0, () => this.#device.discard(offset, lengthBytes));
+  }
+
+  flush(): Promise<void> {
+    return this.#device.flush();
+  }
+
+  resized(): Promise<number> {
+    return this.#device.resized();
+  }
+
+  abort(): void {
+    this.#device.abort();
+    this.#startAll();
+  }
+
+  close(): Promise<void> {
+    this.#startAll();
+    return this.#device.close();
+  }
+
+  #admit<T>(bytes: number, call: () => Promise<T>): Promise<T> {
+    const waiting = this.#waiting.length;
+    if (waiting === 0) {
+      if (this.#isEnding || this.#limits() === undefined) return call();
+      const waitMs = this.#tryTake(bytes);
+      if (waitMs === 0) return call();
+      this.#drainAfter(waitMs);
+    } else if (waiting >= WAITING_MAX) {
+      const message = `${String(waiting)} requests already wait for the limits in spec.qos`;
+      return Promise.reject(new RawstorError("RAWSTOR_BUSY", message));
+    }
+    return new Promise((resolve) => this.#waiting.push({ bytes, start: () => resolve(call()) }));
+  }
+
+  /** Takes the tokens of a request and returns 0, or returns how long it must wait. */
+  #tryTake(bytes: number): number {
+    const { iops, bytesPerSecond } = this.#limits() ?? {};
+    const nowMs = this.#time.nowMs();
+    const waitMs = Math.max(
+      this.#operations.waitMs(iops, nowMs),
+      this.#bytes.waitMs(bytesPerSecond, nowMs),
+    );
+    if (waitMs > 0) return waitMs;
+    this.#operations.take(1);
+    this.#bytes.take(bytes);
+    return 0;
+  }
+
+  #drainAfter(waitMs: number): void {
+    this.#time.schedule(Math.min(RECHECK_MS, Math.ceil(waitMs)), () => this.#drain());
+  }
+
+  #drain(): void {
+    for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
+      const waitMs = this.#tryTake(next.bytes);
+      if (waitMs > 0) {
+        this.#drainAfter(waitMs);
+        return;
+      }
+      this.#waiting.shift();
+      next.start();
+    }
+  }
+
+  #startAll(): void {
+    this.#isEnding = true;
+    for (const { start } of this.#waiting.splice(0)) start();
+  }
+}
