@@ -83,8 +83,9 @@ spec:
                         - None
                         - Xxh3
                     chunkSize:
-                      description: "Size of a chunk: Whole for one chunk per object, else a power of two from 1Mi to 1Ti.
-                        Immutable. Default Whole. Sizes other than Whole are not served yet."
+                      description: "Size of a chunk, a power of two from 1Mi to 1Ti. Chunks are spread over several
+                        targets, so the volume may be larger than any disk. Whole: each copy is on
+                        one target. Immutable. Default Whole."
                       type: string
                       enum:
                         - Whole
@@ -122,7 +123,10 @@ spec:
                       type: object
                       properties:
                         targets:
-                          description: "1: one target per copy (local). 0: all. Default 0. Values above 1 are not served yet."
+                          description: "Number of stripes, up to 32: each copy is spread over this many targets if there are
+                            enough. Above 1 it needs a chunkSize, and with a chunkSize it is
+                            immutable. 0: as many as there are targets at creation, up to 8. Default
+                            0."
                           type: integer
                           format: int32
                           minimum: 0
@@ -311,6 +315,13 @@ spec:
                     has(oldSelf.policy.encryption))
                   message: "policy.encryption is immutable: copy the data into a new volume"
                   fieldPath: .policy.encryption
+                - rule: "!has(self.policy) || !has(self.policy.chunkSize) || self.policy.chunkSize == 'Whole' ||
+                    (has(self.policy.distribution) && has(self.policy.distribution.targets) ?
+                    self.policy.distribution.targets : 0) == (has(oldSelf.policy) &&
+                    has(oldSelf.policy.distribution) && has(oldSelf.policy.distribution.targets) ?
+                    oldSelf.policy.distribution.targets : 0)"
+                  message: "policy.distribution.targets is immutable: copy the data into a new volume"
+                  fieldPath: .policy.distribution.targets
                 - rule: "!(has(self.volumeId) && has(self.source))"
                   message: "volumeId adopts a volume, source makes one: set at most one"
                   fieldPath: .source
@@ -541,6 +552,12 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                stripes:
+                  description: "Stripes that its chunks are spread over. Default: each copy is whole."
+                  type: integer
+                  format: int32
+                  minimum: 0
+                  maximum: 2147483647
                 targets:
                   description: Targets that hold some of them.
                   type: integer
@@ -582,6 +599,10 @@ spec:
           type: string
           priority: 1
           jsonPath: .spec.mode
+        - name: Stripes
+          type: integer
+          priority: 1
+          jsonPath: .status.stripes
         - name: Volume
           type: string
           priority: 1

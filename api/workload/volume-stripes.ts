@@ -101,12 +101,11 @@ export function piecesOf(
  */
 export function stripeCountsOf(volume: {
   readonly sizeBytes: number;
-  readonly chunkBytes: number | undefined;
+  readonly chunkBytes: number;
   readonly targets: number;
   readonly targetCount: number;
 }): readonly number[] {
   const { sizeBytes, chunkBytes, targets, targetCount } = volume;
-  if (chunkBytes === undefined) return [1];
   const chunks = Math.max(1, Math.ceil(sizeBytes / chunkBytes));
   if (targets > 0) return [Math.min(targets, chunks)];
   const most = Math.min(AUTOMATIC_STRIPES_MAX, chunks);

@@ -38,7 +38,8 @@ spec:
     - expression: >-
         params.spec.?csi.?driver.orValue('') != 'csi.rawstor.io' ||
         (request.resource.resource == 'rawstormaps' &&
-        params.spec.csi.?volumeAttributes.?volumeId.orValue('') != oldObject.metadata.name)
+        params.spec.csi.?volumeAttributes.?volumeId.orValue('') !=
+        oldObject.spec.?stripe.?volumeId.orValue(oldObject.metadata.name))
       messageExpression: >-
         (request.resource.resource == 'rawstormaps' ? 'this map' : 'a map of this CRD') +
         ' holds the data of PersistentVolume ' + params.metadata.name +

@@ -4,6 +4,7 @@ import type { Node, PersistentVolume } from "kubernetes-types/core/v1.js";
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
+import { stripeIdsOf } from "#api/workload/volume-stripes.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { keyOf, KINDS } from "#controllers/runtime/index.ts";
 
@@ -12,7 +13,7 @@ import { isMdsAway } from "./mds.ts";
 import { mapIdOf, provisionedVolumeOf } from "./persistent-volumes.ts";
 import { placesOf } from "./places.ts";
 import { nodeStateOf } from "./plan/handover.ts";
-import type { Observed } from "./plan/plan.ts";
+import type { Observed, ObservedMap } from "./plan/plan.ts";
 import { volumeIdOf } from "./plan/plan.ts";
 
 export { MAP, placesOf, TARGET, VOLUME };
@@ -22,16 +23,12 @@ export function observe(key: ObjectKey, reader: Reader): Observed | undefined {
   const volume = reader.get(VOLUME, key);
   if (volume === undefined) return undefined;
   const map = reader.get(MAP, { namespace: "", name: volumeIdOf(volume) });
-  const adoptableBy = map?.metadata.annotations?.[ANNOTATIONS.adoptableBy];
-  const seen =
-    map === undefined
-      ? undefined
-      : {
-          spec: map.spec,
-          isGoing: map.metadata.deletionTimestamp !== undefined,
-          ...(adoptableBy === undefined ? {} : { adoptableBy }),
-          ...(map.status === undefined ? {} : { status: map.status }),
-        };
+  const laterStripes = (
+    map?.spec.stripe?.index === 0 ? stripeIdsOf(map.metadata.name, map.spec) : []
+  )
+    .slice(1)
+    .map((id) => reader.get(MAP, { namespace: "", name: id }))
+    .map((one) => one && observedMapOf(one));
   const name = map && attachmentOf(map.spec)?.node;
   const isSettled =
     map?.spec.volume !== undefined && volume.metadata.deletionTimestamp === undefined;
@@ -42,10 +39,21 @@ export function observe(key: ObjectKey, reader: Reader): Observed | undefined {
     places: placesOf(reader),
     isMdsAway: isMdsAway(reader),
     ...(provisioned === undefined ? {} : { provisioned }),
-    ...(seen === undefined ? {} : { map: seen }),
+    ...(map === undefined ? {} : { map: observedMapOf(map) }),
+    ...(laterStripes.length === 0 ? {} : { laterStripes }),
     ...(name === undefined
       ? {}
       : { node: nodeStateOf(reader.get(KINDS.Node, { namespace: "", name })) }),
+  };
+}
+
+function observedMapOf({ metadata, spec, status }: Live<RawstorMap>): ObservedMap {
+  const adoptableBy = metadata.annotations?.[ANNOTATIONS.adoptableBy];
+  return {
+    spec,
+    isGoing: metadata.deletionTimestamp !== undefined,
+    ...(adoptableBy === undefined ? {} : { adoptableBy }),
+    ...(status === undefined ? {} : { status }),
   };
 }
 
@@ -53,7 +61,7 @@ export function observe(key: ObjectKey, reader: Reader): Observed | undefined {
 export function volumesOfMap(map: Live<RawstorMap>, reader: Reader): readonly ObjectKey[] {
   const { volume } = map.spec;
   if (volume !== undefined) return [{ namespace: volume.namespace, name: volume.name }];
-  return lookUp(reader, VOLUMES_BY_ID, map.metadata.name).map(keyOf);
+  return lookUp(reader, VOLUMES_BY_ID, map.spec.stripe?.volumeId ?? map.metadata.name).map(keyOf);
 }
 
 /** Volumes that would adopt the retained map of a PersistentVolume. */

@@ -28,10 +28,10 @@ import { permissions } from "./permissions.ts";
 import { PERSISTENT_VOLUMES } from "./persistent-volumes.ts";
 import { finalize } from "./plan/finalize.ts";
 import type { Observed, VolumeCall, VolumeDefaults, VolumePlan } from "./plan/plan.ts";
-import { plan } from "./plan/plan.ts";
+import { planVolume } from "./plan/stripes.ts";
 import type { VolumePort } from "./port.ts";
 import type { VolumeFields } from "./status.ts";
-import { computeStatus } from "./status.ts";
+import { computeVolumeStatus } from "./stripe-status.ts";
 import { targetWatches } from "./target-watches.ts";
 
 /** A volume may go once its data is gone; after this long it says so as `Stalled`. */
@@ -76,13 +76,13 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
     // One at a time: each sees what the one before has promised.
     concurrency: 1,
     observe,
-    plan,
+    plan: planVolume,
     render: (_observed, next) => (next.refusal === undefined ? [] : { refused: next.refusal }),
     calls: (next) => next.calls,
     act: async (calls, at, signal) => {
       for (const call of calls) await at.change(call, signal);
     },
-    computeStatus,
+    computeStatus: computeVolumeStatus,
     requeueAfterMs: (_observed, { trouble, shortage, dueInMs }) =>
       trouble === undefined && shortage === undefined
         ? dueInMs

@@ -93,7 +93,8 @@ function fieldsOf({ volume, map, places }: Observed): VolumeFields {
   });
 }
 
-function ratioOf(done: number, total: number): string {
+/** A fraction as text, rounded down to three digits. */
+export function ratioOf(done: number, total: number): string {
   if (total === 0 || done >= total) return "1";
   return (Math.floor((done / total) * 1000) / 1000).toString();
 }

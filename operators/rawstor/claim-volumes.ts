@@ -3,7 +3,9 @@
 import { errorMessage } from "#api/base/index.ts";
 import { FIELD_MANAGERS, REASONS } from "#api/meta/index.ts";
 import type { RawstorMapSpec, RawstorVolumeSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { CHUNK_SIZES, chunkSizeBytes } from "#api/rawstor/v1alpha1/index.ts";
 import { claimVolumeMetadata, parseVolumeHandle } from "#api/workload/claim-volume.ts";
+import { stripeIdsOf, volumeBytesOf } from "#api/workload/volume-stripes.ts";
 import { canonicalQuantity } from "#controllers/objects/index.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import { bindingsOf, PERSISTENT_VOLUMES } from "#controllers/rawstor-volume/persistent-volumes.ts";
@@ -52,17 +54,28 @@ function missingVolumes(reader: Reader, parts: SweepParts): readonly Missing[] {
     const map = reader.get(MAP, { namespace: "", name: mapId });
     if (map === undefined || map.metadata.deletionTimestamp !== undefined) return [];
     if (map.spec.volume !== undefined) return [];
-    return { key, claim: claim.name, spec: specOf(mapId, map.spec) };
+    const stripes = stripeIdsOf(mapId, map.spec).map((id) =>
+      reader.get(MAP, { namespace: "", name: id }),
+    );
+    const sizes = stripes.flatMap((one) => one?.spec.growToBytes ?? one?.spec.sizeBytes ?? []);
+    // Without the map of a stripe, the size of the volume is unknown.
+    if (sizes.length < stripes.length) return [];
+    const sizeBytes = volumeBytesOf(map.spec.stripe, sizes);
+    return { key, claim: claim.name, spec: specOf(mapId, map.spec, sizeBytes) };
   });
 }
 
-function specOf(volumeId: string, map: RawstorMapSpec): RawstorVolumeSpec {
+function specOf(volumeId: string, map: RawstorMapSpec, sizeBytes: number): RawstorVolumeSpec {
   const { copies, minCopies, failureDomain } = map.policy;
-  const { selector } = map;
+  const { selector, stripe } = map;
+  const chunkSize = CHUNK_SIZES.find((one) => chunkSizeBytes(one) === stripe?.chunkBytes);
   return {
-    size: canonicalQuantity(`${(map.growToBytes ?? map.sizeBytes) / KIB}Ki`),
+    size: canonicalQuantity(`${sizeBytes / KIB}Ki`),
     volumeId,
     policy: {
+      ...(stripe === undefined || chunkSize === undefined
+        ? {}
+        : { chunkSize, distribution: { targets: stripe.count } }),
       redundancy: { copies, minCopies },
       failureDomain,
       ...(selector === undefined ? {} : { selector }),

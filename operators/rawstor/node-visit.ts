@@ -6,7 +6,9 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Reason } from "#api/meta/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import type { MapAttachment, RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { isStripeFenced } from "#api/workload/stripe-handover.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
+import { stripeIdsOf } from "#api/workload/volume-stripes.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import { bindingsOf } from "#controllers/rawstor-volume/persistent-volumes.ts";
 import type { NodeState, PodVerdict } from "#controllers/rawstor-volume/plan/handover.ts";
@@ -178,13 +180,26 @@ export class NodeVisit {
       return { kind: "keep", why: "the operator runs with --force-delete-pods=false" };
     }
     const maps = new Map<string, RawstorMapSpec>();
+    let areStripesFenced = true;
     for (const claim of claimsOf(pod)) {
       const name = this.#mapIds.get(claim);
       if (name === undefined) continue;
       const map = await manager.client.get(MAP, { namespace: "", name }, { signal });
-      if (map !== undefined) maps.set(claim, map.spec);
+      if (map === undefined) continue;
+      maps.set(claim, map.spec);
+      areStripesFenced &&= await this.#areLaterStripesFenced(map);
     }
-    return judgePod(pod, maps);
+    const verdict = judgePod(pod, maps);
+    return verdict.kind === "delete" && !areStripesFenced ? { kind: "wait" } : verdict;
+  }
+
+  async #areLaterStripesFenced({ metadata, spec }: Live<RawstorMap>): Promise<boolean> {
+    const { manager, signal } = this.#context;
+    for (const name of stripeIdsOf(metadata.name, spec).slice(1)) {
+      const later = await manager.client.get(MAP, { namespace: "", name }, { signal });
+      if (!isStripeFenced(spec, later?.spec)) return false;
+    }
+    return true;
   }
 
   /** The RawstorVolume, or the map if there is none. */

@@ -1,6 +1,7 @@
 // Heals and drains retained volumes. Their maps have no RawstorVolume, so no controller keeps them.
 import type { Clock, Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
+import { stripeIdsOf } from "#api/workload/volume-stripes.ts";
 import { MAP, placesOf, TARGET } from "#controllers/rawstor-volume/observe.ts";
 import { planCopies } from "#controllers/rawstor-volume/plan/copies.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
@@ -57,7 +58,10 @@ async function keepAll(
   let places = placesOf(reader);
   for (const { metadata, spec, status } of retained) {
     const id = metadata.name;
-    const copies = { id, spec, selector: spec.selector, work: status?.work };
+    const avoid = stripeIdsOf(id, spec)
+      .flatMap((name) => reader.get(MAP, { namespace: "", name })?.spec.copies ?? [])
+      .map(({ target }) => target);
+    const copies = { id, spec, selector: spec.selector, work: status?.work, avoid };
     const { changes, shortage } = planCopies(copies, places, timing);
     if (shortage !== undefined) problems.set(id, shortage);
     try {

@@ -12,6 +12,7 @@ import type { MapStore } from "./maps.ts";
 import { isBeingDeleted, isMissing, uidOf } from "./maps.ts";
 import type { Repairs, TargetObjects } from "./ports.ts";
 import { RepairQueue } from "./repair-queue.ts";
+import { followingChangeOf, laterIdsOf, STRIPE_POLL_MS, waitsForLaterStripes } from "./stripes.ts";
 
 /**
  * The interval for polling the targets' epochs while another client takes over a revoked volume.
@@ -97,7 +98,9 @@ export class Worker {
   }
 
   start(): void {
-    this.#unwatch = this.#maps.watch((id) => this.#reconcile(id));
+    this.#unwatch = this.#maps.watch((id) => {
+      for (const one of [id, ...laterIdsOf(this.#maps.get(id))]) this.#reconcile(one);
+    });
     for (const map of this.#maps.list()) this.#enqueue(nameOf(map));
     this.#startWaiting();
   }
@@ -155,10 +158,21 @@ export class Worker {
   /** Chooses the most urgent step for a volume, or undefined if there is nothing to do now. */
   #nextStep(map: RawstorMap): Step | undefined {
     const lanes = this.#lanes;
+    if (waitsForLaterStripes(this.#maps, map)) {
+      this.#requeueAfter(nameOf(map), STRIPE_POLL_MS);
+      return undefined;
+    }
     if (isBeingDeleted(map)) return { lane: lanes.delete, run: () => this.#deleteObjects(map) };
     if (map.spec.epoch === 0) return { lane: lanes.create, run: () => this.#createObjects(map) };
     // The map is allocated, so the instance that deletes it will find its objects.
     this.#unconfirmed.delete(nameOf(map));
+    const following = followingChangeOf(this.#maps, map);
+    if (following !== undefined) {
+      return {
+        lane: lanes.fence,
+        run: async () => void (await this.#maps.change(nameOf(map), following)),
+      };
+    }
     const { revocation } = map.spec;
     if (revocation !== undefined && revocation.fenced !== true) {
       return { lane: lanes.fence, run: () => this.#fence(map) };

@@ -7,8 +7,8 @@ import type { DnsName, Int32, LabelSelector } from "../../meta/index.ts";
  */
 export interface StoragePolicy {
   /**
-   * Size of a chunk: Whole for one chunk per object, else a power of two from 1Mi to 1Ti.
-   * Immutable. Default Whole. Sizes other than Whole are not served yet.
+   * Size of a chunk, a power of two from 1Mi to 1Ti. Chunks are spread over several targets, so the
+   * volume may be larger than any disk. Whole: each copy is on one target. Immutable. Default Whole.
    */
   readonly chunkSize?: ChunkSize;
   /** Copies, or data and parity. Default: two copies, one of which suffices to read and write. */
@@ -120,7 +120,9 @@ export interface Redundancy {
 /** Over how many targets chunks are spread. */
 export interface Distribution {
   /**
-   * 1: one target per copy (local). 0: all. Default 0. Values above 1 are not served yet.
+   * Number of stripes, up to 32: each copy is spread over this many targets if there are enough.
+   * Above 1 it needs a chunkSize, and with a chunkSize it is immutable. 0: as many as there are
+   * targets at creation, up to 8. Default 0.
    *
    * @maximum 10000
    */

@@ -27,7 +27,7 @@ export type EffectiveRedundancy =
 export interface EffectivePolicy {
   readonly chunkSize: ChunkSize;
   readonly redundancy: EffectiveRedundancy;
-  /** 0: all. */
+  /** Stripes; 0: chosen by the operator. */
   readonly targets: number;
   readonly failureDomain: FailureDomain;
   readonly checksum: Checksum;
@@ -63,6 +63,14 @@ export function effectivePolicy(policy: StoragePolicy | undefined): EffectivePol
     encrypted: policy?.encryption !== undefined,
   };
 }
+
+/** Every value of chunkSize. */
+export const CHUNK_SIZES: readonly ChunkSize[] = [
+  "Whole",
+  ...(["1Mi", "2Mi", "4Mi", "8Mi", "16Mi", "32Mi", "64Mi", "128Mi", "256Mi", "512Mi"] as const),
+  ...(["1Gi", "2Gi", "4Gi", "8Gi", "16Gi", "32Gi", "64Gi", "128Gi", "256Gi", "512Gi"] as const),
+  "1Ti",
+];
 
 /** Bytes of a chunk; undefined for Whole, one chunk of the volume's size. */
 export function chunkSizeBytes(size: ChunkSize): number | undefined {

@@ -34,6 +34,7 @@ import type { CopyState } from "./rawstor-map.ts";
  *   {name: "Disk-Free", type: "string", jsonPath: ".status.diskFree"},
  *   {name: "Endpoint", type: "string", jsonPath: ".status.endpoint", priority: 1},
  *   {name: "Mode", type: "string", jsonPath: ".spec.mode", priority: 1},
+ *   {name: "Stripes", type: "integer", jsonPath: ".status.stripes", priority: 1},
  *   {name: "Volume", type: "string", jsonPath: ".status.volumeId", priority: 1},
  *   {name: "Degraded", type: "integer", jsonPath: ".status.redundancy.degraded", priority: 1},
  *   {name: "Redundancy", condition: "Redundant", field: "reason", priority: 1},
@@ -88,6 +89,15 @@ export interface RawstorVolume extends KubeResource<RawstorVolumeSpec, RawstorVo
  *       (has(oldSelf.policy) && has(oldSelf.policy.encryption))",
  *     message: "policy.encryption is immutable: copy the data into a new volume",
  *     fieldPath: ".policy.encryption",
+ *   },
+ *   {
+ *     rule: "!has(self.policy) || !has(self.policy.chunkSize) || self.policy.chunkSize == 'Whole' \
+ *       || (has(self.policy.distribution) && has(self.policy.distribution.targets) ? \
+ *       self.policy.distribution.targets : 0) == (has(oldSelf.policy) && \
+ *       has(oldSelf.policy.distribution) && has(oldSelf.policy.distribution.targets) ? \
+ *       oldSelf.policy.distribution.targets : 0)",
+ *     message: "policy.distribution.targets is immutable: copy the data into a new volume",
+ *     fieldPath: ".policy.distribution.targets",
  *   },
  *   {
  *     rule: "!(has(self.volumeId) && has(self.source))",
@@ -199,6 +209,8 @@ export interface RawstorVolumeStatus extends StatusBase {
    * @maxLength 36
    */
   readonly volumeId?: string;
+  /** Stripes that its chunks are spread over. Default: each copy is whole. */
+  readonly stripes?: Int32;
   /** Chunks. */
   readonly chunks?: Int64;
   /** Targets that hold some of them. */

@@ -19,7 +19,8 @@ export type VolumeFinalization =
     };
 
 /** With Retain once the map stands alone; with Delete once the data is gone from all targets. */
-export function finalize({ volume, map, places, provisioned }: Observed): VolumeFinalization {
+export function finalize(observed: Observed): VolumeFinalization {
+  const { volume, map, laterStripes = [], places, provisioned } = observed;
   const { uid } = volume.metadata;
   if (map?.spec.volume?.uid !== uid) return { kind: "done" };
   const id = volumeIdOf(volume);
@@ -39,7 +40,7 @@ export function finalize({ volume, map, places, provisioned }: Observed): Volume
   }
   return {
     kind: "waiting",
-    ...releaseProgress(map, places),
+    ...releaseProgress([map, ...laterStripes.filter((one) => one !== undefined)], places),
     ...(map.isGoing ? {} : { calls: [{ kind: "delete-map", id }] }),
   };
 }
@@ -51,17 +52,17 @@ function deletesData({ metadata, spec }: ObservedVolume): boolean {
 }
 
 function releaseProgress(
-  { spec, status }: ObservedMap,
+  maps: readonly ObservedMap[],
   places: readonly Place[],
 ): { readonly reason: string; readonly message: string } {
-  const targets = spec.copies.map(({ target }) => target);
+  const targets = [...new Set(maps.flatMap(({ spec }) => spec.copies.map(({ target }) => target)))];
   const down = places.filter(
     (one) => targets.includes(one.target) && one.downSinceMs !== undefined,
   );
   if (down.length > 0) {
     return { reason: REASONS.Unreachable, message: down.map(removalAdvice).join("; ") };
   }
-  const trouble = status?.work?.trouble;
+  const [trouble] = maps.flatMap(({ status }) => status?.work?.trouble ?? []);
   const message = `its data is being deleted from ${targets.join(", ")}`;
   return {
     reason: REASONS.Deleting,

@@ -108,7 +108,7 @@ export function selects(
 }
 
 /** The failure domain that a place is in; undefined if its node does not tell. */
-function domainOf(one: Place, domain: FailureDomain): string | undefined {
+export function domainOf(one: Place, domain: FailureDomain): string | undefined {
   switch (domain) {
     case "Target":
       return one.target;
@@ -122,7 +122,7 @@ function domainOf(one: Place, domain: FailureDomain): string | undefined {
 }
 
 /** Why the volume cannot have a copy there. */
-function obstacle(wanted: Placing, one: Place): string | undefined {
+export function obstacle(wanted: Placing, one: Place): string | undefined {
   if (wanted.taken.includes(one.target)) return "has a copy";
   if (!selects(wanted.selector, one.labels)) return "is not selected";
   if (one.closed !== undefined) return one.closed;

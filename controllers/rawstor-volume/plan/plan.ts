@@ -16,12 +16,19 @@ import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import type { AttachmentChange } from "#api/workload/volume-attachment.ts";
 import type { MakingChange, WantedChange } from "#api/workload/volume-map.ts";
 import { copiesIn, newMap } from "#api/workload/volume-map.ts";
+import type { StripeLayout } from "#api/workload/volume-stripes.ts";
+import { stripeBytesOf, stripeIdOf, volumeBytesOf } from "#api/workload/volume-stripes.ts";
 import { parseQuantity } from "#controllers/objects/index.ts";
 
+import { accessOf } from "./access.ts";
+import type { Copies, Timing } from "./copies.ts";
 import { planCopies } from "./copies.ts";
 import type { NodeState } from "./handover.ts";
 import type { Place } from "./placement.ts";
-import { place, sizeText } from "./placement.ts";
+import { sizeText } from "./placement.ts";
+import { layoutProblem } from "./stripe-layout.ts";
+import type { PlacedStripe } from "./stripe-placement.ts";
+import { placeVolume } from "./stripe-placement.ts";
 
 /** The volume with what the API server filled in. */
 export type ObservedVolume = RawstorVolume & {
@@ -54,7 +61,10 @@ export interface ProvisionedVolume {
 /** Everything that was seen in one pass. */
 export interface Observed {
   readonly volume: ObservedVolume;
+  /** Its only map, or that of stripe 0. */
   readonly map?: ObservedMap;
+  /** The maps of stripe 1 and above, with undefined for one that does not exist. */
+  readonly laterStripes?: readonly (ObservedMap | undefined)[];
   /** Every target. */
   readonly places: readonly Place[];
   /** The node that the volume is attached to; undefined if there is no attachment. */
@@ -88,6 +98,8 @@ export interface VolumePlan {
   readonly shortage?: string;
   /** When the plan changes without an event, such as when a target counts as lost. */
   readonly dueInMs?: number;
+  /** Of a striped volume: the part of this plan that concerns each stripe. */
+  readonly stripes?: readonly VolumePlan[];
 }
 
 /** Settings of the operator. */
@@ -113,11 +125,12 @@ export function wantedBytes({ spec }: RawstorVolume): number {
   return Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
 }
 
-/** Decides what happens next. */
+/** Decides what happens next to the only map of a volume, or to that of stripe 0. */
 export function plan(observed: Observed, now: Date, defaults: VolumeDefaults): VolumePlan {
   const { volume, map } = observed;
   const effective = effectiveRawstorVolume(volume.spec);
-  const refusal = invalid(volume, effective) ?? foreign(observed);
+  const refusal =
+    invalid(volume, effective) ?? layoutProblem(volume, map?.spec) ?? foreign(observed);
   if (refusal !== undefined) return { refusal, calls: [] };
   if (volume.metadata.deletionTimestamp !== undefined) return { calls: [] };
   if (map === undefined && !wasAllocated(volume)) return make(observed, effective);
@@ -125,14 +138,27 @@ export function plan(observed: Observed, now: Date, defaults: VolumeDefaults): V
     const message = "its map was deleted; docs/runbooks/lost-maps.md says when its data remains";
     return { calls: [], trouble: { reason: REASONS.Lost, message } };
   }
-  const id = volumeIdOf(volume);
+  const avoid = observed.laterStripes?.flatMap(
+    (one) => one?.spec.copies.map(({ target }) => target) ?? [],
+  );
+  return planMap(observed, { id: volumeIdOf(volume), map, avoid }, { now, ...defaults });
+}
+
+/** Keeps one existing map as the spec says. New copies take the targets in `avoid` last. */
+export function planMap(
+  observed: Observed,
+  { id, map, avoid }: Pick<Copies, "id" | "avoid"> & { readonly map: ObservedMap },
+  timing: Timing,
+): VolumePlan {
+  const { volume } = observed;
+  const effective = effectiveRawstorVolume(volume.spec);
   const promoted = promotions(observed, map);
   if (promoted.length > 0) {
     return { calls: promoted.map((change) => ({ kind: "change-map", id, change })) };
   }
   const { selector } = volume.spec.policy ?? {};
-  const copies = { id, spec: map.spec, selector, work: map.status?.work };
-  const { changes: moves, ...waits } = planCopies(copies, observed.places, { now, ...defaults });
+  const copies = { id, spec: map.spec, selector, work: map.status?.work, avoid };
+  const { changes: moves, ...waits } = planCopies(copies, observed.places, timing);
   const changes = [...changesOf(observed, map, effective), ...moves];
   const calls = changes.map((change): VolumeCall => ({ kind: "change-map", id, change }));
   return { calls, ...waits };
@@ -190,17 +216,34 @@ function make(observed: Observed, effective: EffectiveRawstorVolume): VolumePlan
   const policy = policyOf(effective);
   const sizeBytes = wantedBytes(volume);
   const { selector } = volume.spec.policy ?? {};
-  const { copies: count, failureDomain } = policy;
-  const found = place(
-    { volumeId: id, sizeBytes, count, failureDomain, selector, taken: [] },
+  const found = placeVolume(
+    { volumeId: id, sizeBytes, policy, selector },
+    effective.policy,
     places,
   );
   if (found.kind === "short") {
     return { calls: [], trouble: { reason: REASONS.Unschedulable, message: found.message } };
   }
-  const copies = found.places.map(({ target, address = "" }) => ({ target, address }));
-  const spec = newMap({ sizeBytes, policy, copies, volume: mapVolumeOf(volume) });
-  return { calls: [{ kind: "create-map", id, spec }] };
+  // The map of stripe 0 fixes the layout. The others follow once that map has been observed.
+  return { calls: found.stripes.slice(0, 1).map((one) => createMap(volume, one, found.layout)) };
+}
+
+/** The call that creates the map of one stripe. A volume of one stripe is a whole volume. */
+export function createMap(
+  volume: ObservedVolume,
+  { index, sizeBytes, places }: PlacedStripe,
+  { count, chunkBytes }: StripeLayout,
+): VolumeCall {
+  const volumeId = volumeIdOf(volume);
+  const spec = newMap({
+    sizeBytes,
+    ...(count === 1 ? {} : { stripe: { volumeId, index, count, chunkBytes } }),
+    policy: policyOf(effectiveRawstorVolume(volume.spec)),
+    copies: places.map(({ target, address = "" }) => ({ target, address })),
+    volume: mapVolumeOf(volume),
+  });
+  const id = stripeIdOf(volumeId, index);
+  return { kind: "create-map", id, spec: { ...spec, ...accessOf(volume) } };
 }
 
 function changesOf(
@@ -216,8 +259,11 @@ function changesOf(
     policy.minCopies === spec.policy.minCopies &&
     policy.failureDomain === spec.policy.failureDomain;
   if (!isSame) wanted.push({ kind: "policy", policy });
-  const toBytes = wantedBytes(volume);
-  if (toBytes !== (spec.growToBytes ?? spec.sizeBytes)) wanted.push({ kind: "grow", toBytes });
+  const toBytes = stripeBytesOf(spec.stripe, wantedBytes(volume), spec.stripe?.index ?? 0);
+  // A stripe of an adopted volume may be larger already, if its growth was interrupted.
+  if (toBytes >= spec.sizeBytes && toBytes !== (spec.growToBytes ?? spec.sizeBytes)) {
+    wanted.push({ kind: "grow", toBytes });
+  }
   return wanted;
 }
 
@@ -234,10 +280,8 @@ function invalid(volume: ObservedVolume, effective: EffectiveRawstorVolume): Pro
   const { mode, policy } = effective;
   const unserved: readonly (readonly [boolean, string, string])[] = [
     [mode === "Mutable", "mode", "Mutable"],
-    [policy.chunkSize === "Whole", "policy.chunkSize", "Whole"],
     [policy.checksum === "Xxh3", "policy.checksum", "Xxh3"],
     [policy.compression === "None", "policy.compression", "None"],
-    [policy.targets <= 1, "policy.distribution.targets", "0 and 1"],
   ];
   for (const [isServed, field, values] of unserved) {
     if (isServed) continue;
@@ -251,9 +295,11 @@ function invalid(volume: ObservedVolume, effective: EffectiveRawstorVolume): Pro
 }
 
 /** The volume to be adopted is another's, or larger. */
-function foreign({ volume, map, provisioned }: Observed): Problem | undefined {
+function foreign({ volume, map, laterStripes = [], provisioned }: Observed): Problem | undefined {
   if (map === undefined) return undefined;
-  const { volume: owner, sizeBytes } = map.spec;
+  const { volume: owner, stripe } = map.spec;
+  const sizes = [map, ...laterStripes].map((one) => one?.spec.sizeBytes ?? 0);
+  const sizeBytes = volumeBytesOf(stripe, sizes);
   if (owner !== undefined && owner.uid !== volume.metadata.uid) {
     const message = `it is used by RawstorVolume ${owner.namespace}/${owner.name}`;
     return { reason: REASONS.InUse, path: "spec.volumeId", message };

@@ -1,0 +1,23 @@
+// When the data of a deleted volume leaves the targets. Deleting a RawstorMap only marks it: its
+// finalizer keeps it, and its copies are still healed and moved, until it lists no snapshot.
+import type { RawstorMapSpec } from "../rawstor/v1alpha1/index.ts";
+
+/** A RawstorMap as the API server returns it. */
+interface StoredMap {
+  readonly metadata: object;
+  readonly spec: Pick<RawstorMapSpec, "snapshots">;
+}
+
+/** Whether the volume is deleted and has no snapshot left, so that mds releases its objects. */
+export function isReleasing(map: StoredMap): boolean {
+  return isDeleted(map) && (map.spec.snapshots?.length ?? 0) === 0;
+}
+
+/** Whether the volume is deleted and its map stays only for its snapshots. */
+export function isKeptForSnapshots(map: StoredMap): boolean {
+  return isDeleted(map) && !isReleasing(map);
+}
+
+function isDeleted({ metadata }: StoredMap): boolean {
+  return "deletionTimestamp" in metadata && metadata.deletionTimestamp !== undefined;
+}
