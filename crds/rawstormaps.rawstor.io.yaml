@@ -125,8 +125,7 @@ spec:
                       enum:
                         - Aes256Xts
                     secretRef:
-                      description: "As in the RawstorVolume. Default: entry key of the Secret that the PersistentVolume
-                        names."
+                      description: "As in the RawstorVolume. Default: entry key of the Secret that the client is given."
                       type: object
                       properties:
                         key:

@@ -136,9 +136,8 @@ spec:
                       type: object
                       properties:
                         secretRef:
-                          description: "Secret with the passphrase, in the namespace of the volume. A PersistentVolume of this
-                            volume must name it as nodeStageSecretRef. Default: entry key of
-                            whichever Secret that names."
+                          description: Secret with the passphrase. The PersistentVolume of this volume must name it, with its
+                            namespace, as nodeStageSecretRef.
                           type: object
                           properties:
                             key:
@@ -154,6 +153,8 @@ spec:
                               maxLength: 253
                           required:
                             - name
+                      required:
+                        - secretRef
                     failureDomain:
                       description: Domain that no two copies of a chunk share. Default Host.
                       type: string
@@ -311,10 +312,6 @@ spec:
                     || (has(self.mode) && self.mode == 'Immutable')"
                   message: erasure coding needs mode Immutable; use copies
                   fieldPath: .policy.redundancy.dataShards
-                - rule: (has(self.policy) && has(self.policy.encryption)) == (has(oldSelf.policy) &&
-                    has(oldSelf.policy.encryption))
-                  message: "policy.encryption is immutable: copy the data into a new volume"
-                  fieldPath: .policy.encryption
                 - rule: "!has(self.policy) || !has(self.policy.chunkSize) || self.policy.chunkSize == 'Whole' ||
                     (has(self.policy.distribution) && has(self.policy.distribution.targets) ?
                     self.policy.distribution.targets : 0) == (has(oldSelf.policy) &&

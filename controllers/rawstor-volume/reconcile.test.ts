@@ -506,7 +506,6 @@ it("fields and values that are not served are refused by path, and no map is mad
   );
   expect(messages).toEqual([
     expect.stringContaining("spec.policy.redundancy.dataShards"),
-    expect.stringContaining("spec.policy.encryption"),
     expect.stringContaining("spec.source"),
   ]);
   expect(world.server.readAll(MAPS)).toEqual([]);

@@ -17,6 +17,8 @@ import { addSweeper, isWatched } from "./sweeper.ts";
 
 const RETRY_MS = 10_000;
 const KIB = 1024;
+/** For a map without the name. The kubelet takes the Secret from the PersistentVolume anyway. */
+const UNKNOWN_SECRET = { name: "node-stage-secret" };
 
 interface Missing {
   readonly key: ObjectKey;
@@ -67,7 +69,7 @@ function missingVolumes(reader: Reader, parts: SweepParts): readonly Missing[] {
 
 function specOf(volumeId: string, map: RawstorMapSpec, sizeBytes: number): RawstorVolumeSpec {
   const { copies, minCopies, failureDomain } = map.policy;
-  const { selector, stripe } = map;
+  const { selector, stripe, encryption, qos } = map;
   const chunkSize = CHUNK_SIZES.find((one) => chunkSizeBytes(one) === stripe?.chunkBytes);
   return {
     size: canonicalQuantity(`${sizeBytes / KIB}Ki`),
@@ -78,8 +80,12 @@ function specOf(volumeId: string, map: RawstorMapSpec, sizeBytes: number): Rawst
         : { chunkSize, distribution: { targets: stripe.count } }),
       redundancy: { copies, minCopies },
       failureDomain,
+      ...(encryption === undefined
+        ? {}
+        : { encryption: { secretRef: encryption.secretRef ?? UNKNOWN_SECRET } }),
       ...(selector === undefined ? {} : { selector }),
     },
+    ...(qos === undefined ? {} : { qos }),
     deletionPolicy: "Retain",
   };
 }

@@ -16,7 +16,7 @@ export interface MapEncryption {
    * @maxLength 512
    */
   readonly wrappedKey?: string;
-  /** As in the RawstorVolume. Default: entry key of the Secret that the PersistentVolume names. */
+  /** As in the RawstorVolume. Default: entry key of the Secret that the client is given. */
   readonly secretRef?: EncryptionSecretRef;
 }
 

@@ -132,10 +132,10 @@ export interface Distribution {
 /** Encryption by the client: AES-XTS in units of 4 KiB. */
 export interface Encryption {
   /**
-   * Secret with the passphrase, in the namespace of the volume. A PersistentVolume of this volume
-   * must name it as nodeStageSecretRef. Default: entry key of whichever Secret that names.
+   * Secret with the passphrase. The PersistentVolume of this volume must name it, with its
+   * namespace, as nodeStageSecretRef.
    */
-  readonly secretRef?: EncryptionSecretRef;
+  readonly secretRef: EncryptionSecretRef;
 }
 
 /** A key in a Secret. */

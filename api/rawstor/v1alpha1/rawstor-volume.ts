@@ -85,12 +85,6 @@ export interface RawstorVolume extends KubeResource<RawstorVolumeSpec, RawstorVo
  *     fieldPath: ".policy.redundancy.dataShards",
  *   },
  *   {
- *     rule: "(has(self.policy) && has(self.policy.encryption)) == \
- *       (has(oldSelf.policy) && has(oldSelf.policy.encryption))",
- *     message: "policy.encryption is immutable: copy the data into a new volume",
- *     fieldPath: ".policy.encryption",
- *   },
- *   {
  *     rule: "!has(self.policy) || !has(self.policy.chunkSize) || self.policy.chunkSize == 'Whole' \
  *       || (has(self.policy.distribution) && has(self.policy.distribution.targets) ? \
  *       self.policy.distribution.targets : 0) == (has(oldSelf.policy) && \

@@ -10,13 +10,11 @@ import { parseQuantity, present } from "#controllers/objects/index.ts";
 /** One block per second. */
 const BYTES_PER_SECOND_MIN = 4096;
 
-/** The fields of a new map. The others follow by {@link accessChanges}. */
-export function accessOf({ spec }: RawstorVolume): Pick<RawstorMapSpec, "encryption"> {
-  const { encryption } = spec.policy ?? {};
-  if (encryption === undefined) return {};
-  return {
-    encryption: present({ cipher: NEW_ENCRYPTION.cipher, secretRef: encryption.secretRef }),
-  };
+/** The fields of a new map. */
+export function accessOf(volume: RawstorVolume): Pick<RawstorMapSpec, "encryption" | "qos"> {
+  const wanted = volume.spec.policy?.encryption;
+  const encryption = wanted && { cipher: NEW_ENCRYPTION.cipher, secretRef: wanted.secretRef };
+  return present({ encryption, qos: qosOf(volume) });
 }
 
 /** The changes that one map of the volume needs. */

@@ -20,7 +20,7 @@ import type { StripeLayout } from "#api/workload/volume-stripes.ts";
 import { stripeBytesOf, stripeIdOf, volumeBytesOf } from "#api/workload/volume-stripes.ts";
 import { parseQuantity } from "#controllers/objects/index.ts";
 
-import { accessOf } from "./access.ts";
+import { accessChanges, accessOf, accessProblem } from "./access.ts";
 import type { Copies, Timing } from "./copies.ts";
 import { planCopies } from "./copies.ts";
 import type { NodeState } from "./handover.ts";
@@ -130,7 +130,10 @@ export function plan(observed: Observed, now: Date, defaults: VolumeDefaults): V
   const { volume, map } = observed;
   const effective = effectiveRawstorVolume(volume.spec);
   const refusal =
-    invalid(volume, effective) ?? layoutProblem(volume, map?.spec) ?? foreign(observed);
+    invalid(volume, effective) ??
+    layoutProblem(volume, map?.spec) ??
+    foreign(observed) ??
+    accessProblem(volume, map?.spec);
   if (refusal !== undefined) return { refusal, calls: [] };
   if (volume.metadata.deletionTimestamp !== undefined) return { calls: [] };
   if (map === undefined && !wasAllocated(volume)) return make(observed, effective);
@@ -264,7 +267,7 @@ function changesOf(
   if (toBytes >= spec.sizeBytes && toBytes !== (spec.growToBytes ?? spec.sizeBytes)) {
     wanted.push({ kind: "grow", toBytes });
   }
-  return wanted;
+  return [...wanted, ...accessChanges(volume, spec)];
 }
 
 function policyOf({ policy }: EffectiveRawstorVolume): MapPolicy {

@@ -1,5 +1,5 @@
 // The parameters of a StorageClass for encryption and limits, as fields of a RawstorVolume.
-import type { VolumeQos } from "#api/rawstor/v1alpha1/index.ts";
+import type { EncryptionSecretRef, VolumeQos } from "#api/rawstor/v1alpha1/index.ts";
 import { parseQuantity } from "#api/meta/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
@@ -8,6 +8,17 @@ import { answered } from "./kube-objects.ts";
 
 type Parameters = Readonly<Record<string, string>>;
 
+interface Claim {
+  readonly metadata: { readonly annotations?: Parameters };
+  readonly spec: { readonly storageClassName?: string };
+}
+
+interface StorageClass {
+  readonly parameters?: Parameters;
+}
+
+const CLASSES = "/apis/storage.k8s.io/v1/storageclasses";
+const BETA_CLASS = "volume.beta.kubernetes.io/storage-class";
 const IOPS_MAX = 2 ** 31 - 1;
 const BYTES_PER_SECOND_MIN = 4096;
 const STAGE_SECRET = "csi.storage.k8s.io/node-stage-secret";
@@ -43,29 +54,35 @@ export function parseAccess({ encrypted, iops, bytesPerSecond }: Parameters): Cl
 }
 
 /**
- * Throws INVALID_ARGUMENT unless the claim's StorageClass names a Secret for staging. Without one,
- * the PersistentVolume could never be mounted, and it cannot be edited. The provisioner removes
- * these parameters from its request, so the class is read from the API server.
+ * The node-stage Secret of a claim. The provisioner removes these parameters from its request, so
+ * the class is read from the API server. Throws INVALID_ARGUMENT if the class names no Secret: the
+ * PersistentVolume could never be mounted, and it cannot be edited.
  */
-export async function requireStageSecret(
+export async function stageSecretOf(
   kube: KubeClient,
-  namespace: string,
-  claim: string,
-): Promise<void> {
+  names: { readonly namespace: string; readonly claim: string; readonly volume: string },
+): Promise<EncryptionSecretRef> {
   const get = (path: string): Promise<unknown> => answered(kube({ method: "GET", path }));
-  const { spec } = (await get(
-    `/api/v1/namespaces/${namespace}/persistentvolumeclaims/${claim}`,
-  )) as {
-    readonly spec: { readonly storageClassName?: string };
-  };
-  const name = spec.storageClassName ?? "";
-  if (name === "") return;
-  const { parameters = {} } = (await get(`/apis/storage.k8s.io/v1/storageclasses/${name}`)) as {
-    readonly parameters?: Parameters;
-  };
-  if ([STAGE_SECRET, DEFAULT_SECRET].some((prefix) => `${prefix}-name` in parameters)) return;
-  throw invalid(
-    `parameters.encrypted needs a key: add ${STAGE_SECRET}-name and ${STAGE_SECRET}-namespace ` +
-      `to StorageClass ${name}`,
-  );
+  const { metadata, spec } = (await get(
+    `/api/v1/namespaces/${names.namespace}/persistentvolumeclaims/${names.claim}`,
+  )) as Claim;
+  const className = spec.storageClassName ?? metadata.annotations?.[BETA_CLASS] ?? "";
+  const { parameters = {} } = (await get(`${CLASSES}/${className}`)) as StorageClass;
+  const template = parameters[`${STAGE_SECRET}-name`] ?? parameters[`${DEFAULT_SECRET}-name`];
+  if (template === undefined) {
+    throw invalid(
+      `parameters.encrypted needs a key: add ${STAGE_SECRET}-name and ${STAGE_SECRET}-namespace ` +
+        `to StorageClass ${className}`,
+    );
+  }
+  // The provisioner has refused every other placeholder already.
+  const values = new Map([
+    ["pv.name", names.volume],
+    ["pvc.name", names.claim],
+    ["pvc.namespace", names.namespace],
+    ...Object.entries(metadata.annotations ?? {}).map(
+      ([key, value]) => [`pvc.annotations['${key}']`, value] as const,
+    ),
+  ]);
+  return { name: template.replace(/\$\{([^}]*)\}/g, (all, key: string) => values.get(key) ?? all) };
 }

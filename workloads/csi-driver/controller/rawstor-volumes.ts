@@ -12,6 +12,7 @@ import { KubeError } from "#workloads/platform/kube/index.ts";
 
 import { invalid, notFound } from "../refusals.ts";
 import { VOLUME_ID_KEY } from "../source.ts";
+import { parseAccess, stageSecretOf } from "./access-parameters.ts";
 import { missingGrowth, roomFor } from "./capacity.ts";
 import { answered, failureOf, GROUP, volumePath } from "./kube-objects.ts";
 import { findVolume, locate } from "./locate.ts";
@@ -66,7 +67,10 @@ async function make(kube: KubeClient, wanted: WantedVolume): Promise<string> {
     throw invalid(`parameters.${CLAIM_NAMESPACE} is missing: set --extra-create-metadata`);
   }
   const { copies, failureDomain } = parsePolicy(parameters);
+  const { isEncrypted, qos } = parseAccess(parameters);
+  const names = { namespace, claim, volume: name };
   const policy = {
+    ...(isEncrypted ? { encryption: { secretRef: await stageSecretOf(kube, names) } } : {}),
     ...(copies === undefined ? {} : { redundancy: { copies } }),
     ...(failureDomain === undefined ? {} : { failureDomain }),
   };
@@ -75,7 +79,7 @@ async function make(kube: KubeClient, wanted: WantedVolume): Promise<string> {
     kind: "RawstorVolume",
     metadata: { name, ...claimVolumeMetadata(claim) },
     // The reclaim policy of the PersistentVolume decides, through DeleteVolume.
-    spec: { size: quantityOf(sizeBytes), policy, deletionPolicy: "Retain" },
+    spec: { size: quantityOf(sizeBytes), policy, qos, deletionPolicy: "Retain" },
   };
   await finishDiscarding(kube, `${namespace}/${name}`);
   const path = `${GROUP}/namespaces/${namespace}/rawstorvolumes`;

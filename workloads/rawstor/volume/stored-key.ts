@@ -5,12 +5,17 @@ import { NEW_ENCRYPTION } from "#api/workload/volume-access.ts";
 import type { VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
 import { isRecord } from "#workloads/core/rawstor/ost/index.ts";
 
-/** Undefined if the document is that of a plain volume. The operator restores `secretRef`. */
+/** Undefined if the document is that of a plain volume. */
 export function storedEncryption({ encryption }: VolumeMapDocument): MapEncryption | undefined {
   if (!isRecord(encryption)) return undefined;
-  const { wrappedKey } = encryption;
-  const { cipher } = NEW_ENCRYPTION;
-  return typeof wrappedKey === "string" ? { cipher, wrappedKey } : { cipher };
+  const { wrappedKey, secretRef } = encryption;
+  const { name, key } = isRecord(secretRef) ? secretRef : {};
+  const entry = typeof key === "string" ? { key } : {};
+  return {
+    cipher: NEW_ENCRYPTION.cipher,
+    ...(typeof wrappedKey === "string" ? { wrappedKey } : {}),
+    ...(typeof name === "string" ? { secretRef: { name, ...entry } } : {}),
+  };
 }
 
 /** `known`, completed with the key that the targets' documents have. */
@@ -20,5 +25,5 @@ export function withStoredKey(
 ): MapEncryption | undefined {
   if (known?.wrappedKey !== undefined) return known;
   const stored = documents.map(storedEncryption).find((one) => one?.wrappedKey !== undefined);
-  return stored === undefined ? known : { ...known, ...stored };
+  return stored === undefined ? known : { ...stored, ...known };
 }
